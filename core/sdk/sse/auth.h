@@ -14,8 +14,8 @@
 
 namespace sse {
 
-/// What somebody wants to do.
-enum class Action : std::uint8_t { Publish, Subscribe, Admin };
+/// What somebody wants to do. End: end a channel that grows, without writing into it (see Auth::judgesEnding).
+enum class Action : std::uint8_t { Publish, Subscribe, Admin, End };
 
 /// One question to the auth plugins. Views are valid during the call only.
 struct AuthRequest {
@@ -101,6 +101,10 @@ class SSE_PUBLIC Auth : public Plugin {
   /// Whether `check` understands channels that begin with kEveryChannel. Rights do: a client may read all of `news/…`
   /// if it has `news/*` or `*`. [any]
   [[nodiscard]] virtual bool judgesPatterns() const { return false; }
+
+  /// Whether `check` understands Action::End; else it is asked with Action::Publish in its place. Who may publish must
+  /// be allowed to end, too. Rights do that. [any]
+  [[nodiscard]] virtual bool judgesEnding() const { return false; }
 };
 
 }  // namespace sse

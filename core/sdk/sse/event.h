@@ -57,7 +57,9 @@ struct EventView {
   std::string_view channel;       ///< empty for Broadcast and Hole
   std::string_view client;        ///< Client and CloseClient only
   std::string_view publisher_id;  ///< the publisher's own id; empty: none
-  std::string_view idempotency;   ///< opaque, from the publish that had a key; empty: none
+  /// Opaque, from the publish that had a key; empty: none. One of more than 24 bytes (up to 1,024 on the
+  /// relay) is a mark of a channel that grows. An event with a mark may have an empty body.
+  std::string_view idempotency;
   /// The event's `event`, `data` and `retry` lines as SSE sends them, each with its LF, in this order, without id and
   /// closing empty line. The same on every node.
   std::string_view body;
@@ -67,6 +69,9 @@ struct EventView {
   /// Several and Restricted only: channels besides `channel`, each followed by LF.
   std::string_view more_channels = {};
   std::uint32_t age_ms = 0;  ///< how long ago it was published; each node adds the time that it has had the event
+
+  /// Whether `idempotency` is a mark. [any]
+  [[nodiscard]] bool hasMark() const { return idempotency.size() > 24; }
 };
 
 /// A lost range: events of one epoch and channel that cannot be had. Example: `{"news", {a, 44}}` says that events of

@@ -45,6 +45,7 @@ inline bool matchesPattern(std::string_view pattern, std::string_view channel, s
 inline std::string missingRight(Action action, std::span<const std::string_view> channels) {
   const std::string list = action == Action::Publish     ? "\"publish\""
                            : action == Action::Subscribe ? "\"subscribe\""
+                           : action == Action::End       ? "\"publish\" or \"end\""
                                                          : "\"admin\"";
   if (channels.empty()) return list + " has no \"*\", which this needs";
   if (channels.size() > 1) return "no pattern of " + list + " fits every one of the channels";
@@ -67,8 +68,22 @@ struct Rights {
   std::vector<std::string> publish;
   std::vector<std::string> subscribe;
   std::vector<std::string> admin;
+  std::vector<std::string> end = {};  ///< channels that may be ended besides those of `publish`
+
+  /// The patterns of a list such as `["news", 7]`; nothing for any other value.
+  static std::optional<std::vector<std::string>> patternsFrom(const nlohmann::json& list) {
+    if (!list.is_array()) return std::nullopt;
+    std::vector<std::string> patterns;
+    for (const auto& item : list) {
+      auto pattern = nameFrom(item);
+      if (!pattern) return std::nullopt;
+      patterns.push_back(*std::move(pattern));
+    }
+    return patterns;
+  }
 
   /// From an object with a list of patterns for each action, all of them optional; other members are not looked at.
+  /// An `end` that is no list of patterns gives no right and is no error: in older credentials it may be a time.
   static Result<Rights> read(const nlohmann::json& object) {
     if (!object.is_object()) return Error{Code::InvalidArgument, "expected an object"};
     Rights rights;
@@ -76,25 +91,28 @@ struct Rights {
          {std::pair{"publish", &rights.publish}, {"subscribe", &rights.subscribe}, {"admin", &rights.admin}}) {
       const auto list = object.find(name);
       if (list == object.end()) continue;
-      const Error wrong{Code::InvalidArgument, std::string(name) + ": expected a list of patterns"};
-      if (!list->is_array()) return wrong;
-      for (const auto& item : *list) {
-        auto pattern = nameFrom(item);
-        if (!pattern) return wrong;
-        patterns->push_back(*std::move(pattern));
-      }
+      auto found = patternsFrom(*list);
+      if (!found) return Error{Code::InvalidArgument, std::string(name) + ": expected a list of patterns"};
+      *patterns = *std::move(found);
+    }
+    if (const auto list = object.find("end"); list != object.end()) {
+      rights.end = patternsFrom(*list).value_or(std::vector<std::string>());
     }
     return rights;
   }
 
   /// Whether each of `channels` matches a pattern of the action; no channels stand for all of them and need `*`.
+  /// For Action::End the patterns of `publish` count, too.
   [[nodiscard]] bool allows(Action action, std::span<const std::string_view> channels,
                             std::string_view identity) const {
-    const auto& patterns = action == Action::Publish ? publish : action == Action::Subscribe ? subscribe : admin;
-    if (channels.empty()) return std::find(patterns.begin(), patterns.end(), "*") != patterns.end();
+    const auto& patterns = action == Action::Subscribe ? subscribe : action == Action::Admin ? admin : publish;
+    const auto has = [&](const auto& fits) {
+      return std::any_of(patterns.begin(), patterns.end(), fits) ||
+             (action == Action::End && std::any_of(end.begin(), end.end(), fits));
+    };
+    if (channels.empty()) return has([](const std::string& pattern) { return pattern == "*"; });
     return std::all_of(channels.begin(), channels.end(), [&](std::string_view channel) {
-      return std::any_of(patterns.begin(), patterns.end(),
-                         [&](const std::string& pattern) { return matchesPattern(pattern, channel, identity); });
+      return has([&](const std::string& pattern) { return matchesPattern(pattern, channel, identity); });
     });
   }
   /// Why `allows` says no: `missingRight` of the first of `channels` that it refuses.

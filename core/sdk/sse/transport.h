@@ -53,6 +53,9 @@ struct Guarantees {
   bool several = false;     ///< it carries events with `more_channels`; else the node refuses to publish them
   bool restricted = false;  ///< the same of EventKind::Restricted
   bool presence = false;    ///< it carries PresenceChanged, or else NoticeSent, to all nodes
+  /// For a transport with a log: an EventView::idempotency of more than 24 bytes comes back whole, in
+  /// PeerEvents and in OlderEventsRead. Only then can channels grow. Transports without a log carry it anyway.
+  bool marks = false;
 
   /// Whether it carries such an event. [any]
   [[nodiscard]] bool carries(EventKind kind, bool to_more_channels) const {

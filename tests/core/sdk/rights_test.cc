@@ -39,6 +39,26 @@ TEST_CASE("rights are per action and all of the channels must be allowed") {
   CHECK_FALSE(Rights::read({{"publish", {1.5}}}).ok());
 }
 
+TEST_CASE("who may publish may end, and the right to end gives nothing else") {
+  const auto rights = Rights::read({{"publish", {"a"}}, {"end", {"run-{sub}"}}}).value();
+  const std::vector<std::string_view> both = {"a", "run-7"};
+  CHECK(rights.allows(Action::End, both, "7"));
+  CHECK_FALSE(rights.allows(Action::End, {}, "7"));
+  CHECK(rights.missing(Action::End, both, "8") == "no pattern of \"publish\" or \"end\" fits the channel \"run-7\"");
+  for (const auto action : {Action::Publish, Action::Subscribe, Action::Admin}) {
+    CHECK_FALSE(rights.allows(action, {&both[1], 1}, "7"));
+  }
+  CHECK_FALSE(Rights{{}, {"*"}, {"*"}}.allows(Action::End, both, "7"));
+}
+
+TEST_CASE("credentials whose member end means something else stay good, and end nothing") {
+  for (const Json& other : {Json(1800000000), Json("*"), Json{"*", true}}) {
+    const auto rights = Rights::read({{"subscribe", {"*"}}, {"end", other}});
+    REQUIRE(rights.ok());
+    CHECK(rights.value().end.empty());
+  }
+}
+
 TEST_CASE("the first channel that lacks a right is named") {
   const auto rights = Rights::read({{"subscribe", {"a", "b", "me-{sub}"}}}).value();
   const auto missing = [&rights](std::vector<std::string_view> channels) {
