@@ -354,7 +354,7 @@ void EventFile::add(const EventView& event, std::uint64_t number) {
 Stored EventFile::repeated(const EventView& event) {
   if (event.idempotency.size() < kKeyName) return {};
   const std::string first(event.idempotency.substr(0, kKeyName));
-  const std::string last = first + std::string(kKeyName, '\xff');
+  const std::string last = first + std::string(event.idempotency.size(), '\xff');
   StatementRun row(database_->statements->with_key, Blob{first}, Blob{last}, nowUs() - kKeyLifeUs);
   if (!row.next()) return {};
   return {row.text(1) == event.idempotency ? row.number(0) : 0, true};
@@ -418,7 +418,9 @@ Result<std::vector<Stored>> EventFile::append(std::span<const EventView> events)
   for (const auto& event : events) {
     constexpr std::size_t kRow = 100;  // with its places in the indexes
     const bool deletion = event.kind == EventKind::DeleteChannel || event.kind == EventKind::CloseClient;
-    if (!deletion) bytes += event.body.size() + 2 * (event.channel.size() + event.more_channels.size()) + kRow;
+    const auto indexed =
+        event.channel.size() + event.more_channels.size() + (event.hasMark() ? event.idempotency.size() : 0);
+    if (!deletion) bytes += event.body.size() + 2 * indexed + kRow;
   }
   auto stored = attempt([&] { return write(events, bytes); });
   if (!stored) refused_ = std::min(refused_, bytes);

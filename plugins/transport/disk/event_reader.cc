@@ -35,7 +35,7 @@ constexpr const char* kOfEvery =
     "WHERE number > ? AND number <= ? ORDER BY number LIMIT ?";
 
 constexpr const char* kLastNumbers =
-    "SELECT number FROM event WHERE channel = ?1 AND number <= ?2 AND kind IN (0, 2) "
+    "SELECT number FROM event WHERE channel = ?1 AND number <= ?2 AND kind IN (0, 2) AND body <> '' "
     "AND number > ifnull((SELECT number FROM deleted WHERE channel = ?1), 0) UNION "
     "SELECT also.number FROM also JOIN event USING (number) WHERE also.channel = ?1 AND also.number <= ?2 AND kind = 6 "
     "AND also.number > ifnull((SELECT number FROM deleted WHERE channel = ?1), 0) ORDER BY number DESC LIMIT ?3";
@@ -54,7 +54,7 @@ class Collector {
       const auto event = eventOf(rows);
       if (event) batch_.events.push_back(*event);
       last_ = std::max(last_, rows.number(0));
-      bytes += event ? event->body.size() : 0;
+      bytes += event ? event->body.size() + event->idempotency.size() : 0;
       if (++count == most_ || bytes > kMostBytes) return rows.number(0);
     }
     return std::nullopt;

@@ -94,7 +94,13 @@ class Disk final : public Transport {
   }
 
   [[nodiscard]] Guarantees guarantees() const override {
-    return {.ordered = true, .durable = true, .log = true, .one_node = true, .several = true, .restricted = true};
+    return {.ordered = true,
+            .durable = true,
+            .log = true,
+            .one_node = true,
+            .several = true,
+            .restricted = true,
+            .marks = true};
   }
 
   /// Ready from the first time that the events of the file are in the journal: an outage later must not take the node
@@ -223,7 +229,7 @@ class Disk final : public Transport {
     std::size_t bytes = 0;
     std::size_t count = 0;
     while (count < offered_.size() && count < most_ && bytes < kGroup) {
-      for (const auto& event : offered_[count++].batch.events) bytes += event.body.size();
+      for (const auto& event : offered_[count++].batch.events) bytes += event.body.size() + event.idempotency.size();
     }
     const auto end = offered_.begin() + static_cast<std::ptrdiff_t>(count);
     Group group(std::make_move_iterator(offered_.begin()), std::make_move_iterator(end));

@@ -63,4 +63,16 @@ std::string hexOf(std::string_view bytes) {
   return out;
 }
 
+std::string bytesOf(std::string_view digits) {
+  if (digits.size() % 2 != 0) return {};
+  std::string out(digits.size() / 2, '\0');
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    unsigned char byte = 0;
+    const char* const pair = digits.data() + 2 * i;
+    if (std::from_chars(pair, pair + 2, byte, 16).ptr != pair + 2) return {};
+    out[i] = static_cast<char>(byte);
+  }
+  return out;
+}
+
 }  // namespace sse::nats

@@ -14,5 +14,7 @@ std::string headerPart(std::string_view text);
 std::string textOf(std::string_view part);
 
 std::string hexOf(std::string_view bytes);
+/// The bytes that `hexOf` was given. Empty if `digits` is no such text.
+std::string bytesOf(std::string_view digits);
 
 }  // namespace sse::nats

@@ -444,7 +444,7 @@ void Pages::count(std::uint64_t ticket, const Page& page) {
   auto& open = open_.at(ticket);
   for (const auto& event : page.events.events) {
     const bool to_all = event.kind == EventKind::Broadcast || event.kind == EventKind::Several;
-    if (to_all || event.kind == EventKind::Channel) open.found.push_back(event.id.number);
+    if (to_all || (event.kind == EventKind::Channel && !event.body.empty())) open.found.push_back(event.id.number);
   }
   const auto& wanted = open.wanted;
   if (page.upto < wanted.until) return readOn(open);

@@ -218,7 +218,13 @@ class Nats final : public Transport {
   void drain() override;
   void stop() override;
   [[nodiscard]] Guarantees guarantees() const override {
-    return {.ordered = true, .durable = true, .log = true, .several = true, .restricted = true, .presence = true};
+    return {.ordered = true,
+            .durable = true,
+            .log = true,
+            .several = true,
+            .restricted = true,
+            .presence = true,
+            .marks = true};
   }
   /// Ready from the first time that the newest events are in the journal: an outage later must not take all nodes out
   /// of their balancer, as streams go on.

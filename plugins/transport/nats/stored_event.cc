@@ -13,6 +13,7 @@ constexpr const char* kOrigin = "Sse";
 constexpr const char* kClient = "Sse-Client";
 constexpr const char* kChannels = "Sse-Channels";
 constexpr const char* kId = "Sse-Id";
+constexpr const char* kKey = "Nats-Msg-Id";
 constexpr const char* kContent = "Sse-Content";
 constexpr std::size_t kKeyName = 16;  ///< bytes of an idempotency that name the key; those behind them tell the content
 
@@ -116,7 +117,7 @@ Message stored(const std::string& stream, const EventView& event, const Publish&
   if (!event.client.empty()) message.set(kClient, headerPart(event.client));
   if (!event.publisher_id.empty()) message.set(kId, headerPart(event.publisher_id));
   if (!event.idempotency.empty()) {
-    message.set("Nats-Msg-Id", hexOf(event.idempotency.substr(0, kKeyName)));
+    message.set(kKey, hexOf(event.idempotency.substr(0, kKeyName)));
     message.set(kContent, contentOf(event.idempotency));
   }
   if (event.kind == EventKind::DeleteChannel) message.set("Nats-Rollup", "sub");
@@ -139,6 +140,15 @@ void StoredEvents::setChannels(EventView& event, std::string_view list) {
   std::string more(list.substr(end + 1));
   std::ranges::replace(more, ' ', '\n');
   event.more_channels = texts_->others.emplace_back(textOf(more + "\n"));
+}
+
+/// Gives the event its idempotency back if that is a mark of a channel that grows.
+void StoredEvents::setMark(EventView& event, const Message& message) {
+  constexpr std::size_t kContentOfKey = 16;  // digits
+  const auto content = message.header(kContent);
+  if (content.size() <= kContentOfKey) return;
+  auto whole = bytesOf(std::string(message.header(kKey)).append(content));
+  if (whole.size() == kKeyName + content.size() / 2) event.idempotency = texts_->others.emplace_back(std::move(whole));
 }
 
 std::optional<Publish> StoredEvents::add(std::uint64_t number, Message given) {
@@ -164,12 +174,13 @@ std::optional<Publish> StoredEvents::add(std::uint64_t number, Message given) {
   event.client = keep(message.header(kClient));
   event.publisher_id = keep(message.header(kId));
   event.body = mark ? message.data() : std::string_view(texts_->others.emplace_back(dataLines(message.data())));
-  bytes_ += event.body.size();
+  if (mark) setMark(event, message);
+  bytes_ += event.body.size() + event.idempotency.size();
   return publish;
 }
 
 void StoredEvents::dropLast() {
-  bytes_ -= last().body.size();
+  bytes_ -= last().body.size() + last().idempotency.size();
   batch_.events.pop_back();
   texts_->messages.pop_back();
 }

@@ -64,6 +64,7 @@ class StoredEvents {
   };
   std::string_view keep(std::string_view part);
   void setChannels(EventView& event, std::string_view list);
+  void setMark(EventView& event, const Message& message);
 
   std::string prefix_;
   Tag log_;

@@ -236,7 +236,7 @@ void Feed::deliver(const redisReply& entries, const Reply& storage, std::uint64_
     auto stored = storedEventOf(*entry);
     if (!stored) continue;
     stored->event.id.origin = log_;
-    bytes += stored->event.body.size();
+    bytes += stored->event.body.size() + stored->event.idempotency.size();
     events_.event(stored->by, stored->event.id.number);
     message.batch.events.push_back(stored->event);
   }
@@ -351,7 +351,7 @@ bool Appender::sendGroup() {
     words.insert(words.end(), {"", keep(hexOf(key)), keep(hexOf(event.idempotency.substr(key.size())))});
     appendTexts(event, keep(self_ + std::to_string(ticket)), words);
     words[count] = keep(std::to_string(words.size() - count - 3));
-    bytes += event.body.size();
+    bytes += event.body.size() + event.idempotency.size();
     tickets.push_back(ticket);
     if (tickets.size() >= kMostEvents || bytes >= kMostBytes) break;
   }

@@ -32,7 +32,13 @@ class Redis final : public Transport {
   Result<void> start() override;
   void stop() override;
   [[nodiscard]] Guarantees guarantees() const override {
-    return {.ordered = true, .durable = true, .log = true, .several = true, .restricted = true, .presence = true};
+    return {.ordered = true,
+            .durable = true,
+            .log = true,
+            .several = true,
+            .restricted = true,
+            .presence = true,
+            .marks = true};
   }
   /// Ready from the first time that the newest events are here: an outage later must not take the node out of its
   /// balancer, as streams go on.

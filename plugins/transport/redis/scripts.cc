@@ -318,7 +318,7 @@ local function collect(list)
     for i = #places, 1, -1 do
       local number = tonumber(places[i])
       local event = number <= upto and redis.call('XRANGE', log, number, number)[1]
-      local kind = event and event[2][1]
+      local kind = event and event[2][#event[2]] ~= '' and event[2][1]  -- the last text is the body
       if kind == 'event' or kind == 'broadcast' or kind == 'several' then
         found = found + 1
         numbers[#numbers + 1] = number

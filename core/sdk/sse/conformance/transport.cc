@@ -41,7 +41,9 @@ void checkLog(Report& report, const Subject& subject) {
   run("log: an Idempotency-Key gives the first event's number", checkLogKeys);
   run("log: older events are read page by page", checkLogOlder);
   run("log: events for several channels are in each of them", checkLogLabels);
-  if (guaranteesOf(subject).durable) run("log: it goes on after a restart", checkLogRestart);
+  const auto promised = guaranteesOf(subject);
+  if (promised.marks) run("log: marks come back whole, also of events without a body", checkLogMarks);
+  if (promised.durable) run("log: it goes on after a restart", checkLogRestart);
 }
 
 void checkOffer(Check& check, const Subject& subject) {

@@ -22,6 +22,7 @@ void checkLogEvents(Check& check, const Subject& subject);
 void checkLogKeys(Check& check, const Subject& subject);
 void checkLogOlder(Check& check, const Subject& subject);
 void checkLogLabels(Check& check, const Subject& subject);
+void checkLogMarks(Check& check, const Subject& subject);
 void checkLogRestart(Check& check, const Subject& subject);
 
 // transport_peers.cc: peers that do not keep up.

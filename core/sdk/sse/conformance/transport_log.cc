@@ -41,6 +41,19 @@ Entries eventsOfSeveral() {
           {.kind = EventKind::Restricted, .channel = "d", .body = "data: 7\n", .more_channels = "a b\nc\n"}};
 }
 
+/// Events of the channel `c` with marks from the shortest to one of several KB, in which every byte occurs.
+Entries markedEvents() {
+  const auto mark = [](std::size_t size) {
+    auto bytes = newKey();
+    for (unsigned char byte = 0; bytes.size() < size; ++byte) bytes += static_cast<char>(byte);
+    return bytes;
+  };
+  return {{.channel = "c", .idempotency = mark(25)},
+          {.channel = "c", .publisher_id = "p", .idempotency = mark(300), .body = bodyOf(1)},
+          {.channel = "c", .idempotency = mark(8'000), .body = bodyOf(2)},
+          {.channel = "c", .idempotency = mark(1'024)}};
+}
+
 bool isSame(const Entry& a, const Entry& b) {
   return a.kind == b.kind && a.channel == b.channel && a.client == b.client && a.publisher_id == b.publisher_id &&
          a.body == b.body && a.more_channels == b.more_channels;
@@ -126,6 +139,29 @@ void checkLogLabels(Check& check, const Subject& subject) {
   check.expect(std::ranges::equal(older, offered, isSame),
                "each of them among the older events of each of its channels", std::to_string(older.size()) + " others",
                "find them by more_channels, too");
+}
+
+void checkLogMarks(Check& check, const Subject& subject) {
+  LogNode node(check, subject, "a");
+  if (!node.run()) return;
+  const auto offered = markedEvents();
+  const auto outcomes = node.offer(offered);
+  if (!allTaken(check, outcomes, offered.size()) || !node.reach(outcomes.back().id.number)) return;
+  const auto is_whole = [](const Entry& a, const Entry& b) { return isSame(a, b) && a.idempotency == b.idempotency; };
+  const char* const advice = "keep an `idempotency` of more than 24 bytes, or do not declare Guarantees::marks";
+  const auto& events = node.events();
+  const auto first = std::ranges::find(events, outcomes.front().id, &Entry::id);
+  check.expect(std::equal(first, events.end(), offered.begin(), offered.end(), is_whole), "PeerEvents with their marks",
+               "others", advice);
+  const auto newest = outcomes.back().id.number;
+  check.expect(std::ranges::equal(node.older("c", outcomes.front().id.number - 1, newest), offered, is_whole),
+               "older events with their marks", "others", advice);
+  check.expect(node.beforeNewest("c", newest) == outcomes[2].id.number - 1,
+               "the number before the newest event with a body for `last` = 1", "another",
+               "do not count events without a body, which nobody is shown");
+  const auto again = node.offer({offered[2]});
+  check.expect(again.size() == 1 && again[0].repeated && again[0].id == outcomes[2].id,
+               "the first event's id for a repeated mark", "another", "treat a mark as any `idempotency`");
 }
 
 void checkLogRestart(Check& check, const Subject& subject) {

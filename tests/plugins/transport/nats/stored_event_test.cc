@@ -66,6 +66,29 @@ TEST_CASE("an event is stored and read back as it was") {
   }
 }
 
+TEST_CASE("a mark comes back from the headers, and a key does not") {
+  Entry event{.channel = "c", .idempotency = std::string(24, '\xAF')};
+  CHECK(readBack(stored("sse", event.view(), kPublish, "")).idempotency.empty());
+  event.idempotency += '\0';
+  CHECK(readBack(stored("sse", event.view(), kPublish, "")).idempotency == event.idempotency);
+}
+
+TEST_CASE("headers that no node has written are no mark") {
+  const std::string digits(32, 'A');
+  const auto mark_of = [](const char* origin, const std::string& name, const std::string& content) {
+    auto message = plain("sse.c.news", "data: 1\n");
+    if (*origin != 0) message.set("Sse", origin);
+    message.set("Nats-Msg-Id", name);
+    message.set("Sse-Content", content);
+    return readBack(std::move(message)).idempotency;
+  };
+  CHECK(mark_of("0.nodenode.1", digits, digits).size() == 32);
+  CHECK(mark_of("", digits, digits).empty());
+  CHECK(mark_of("0.nodenode.1", "AA", digits + digits).empty());
+  CHECK(mark_of("0.nodenode.1", digits, digits + "A").empty());
+  CHECK(mark_of("0.nodenode.1", digits, digits + "Ax").empty());
+}
+
 TEST_CASE("an event to several channels that has one is stored as older versions know it") {
   const Entry event{.kind = EventKind::Several, .channel = "\x02room/1", .body = "data: 1\n"};
   auto message = stored("sse", event.view(), kPublish, "");

@@ -41,6 +41,25 @@ TEST_CASE("an event of every kind is read as it was stored") {
   }
 }
 
+TEST_CASE("a mark is stored behind the channels and before the body, where scripts look, and a key is not stored") {
+  EventView event;
+  event.kind = EventKind::Several;
+  event.channel = "a";
+  event.more_channels = "b\n";
+  event.idempotency = "0123456789abcdef012345678";
+  std::vector<std::string_view> texts;
+  appendTexts(event, "n.7", texts);
+  const std::vector<std::string_view> expected{"several",         "a",  "also", "b\n",  "mark",
+                                               event.idempotency, "by", "n.7",  "body", ""};
+  CHECK(texts == expected);
+  CHECK(storedEventOf(*entryOf("43-1", texts))->event.idempotency == event.idempotency);
+
+  event.idempotency.remove_suffix(1);
+  texts.clear();
+  appendTexts(event, "n.7", texts);
+  CHECK(texts.size() == expected.size() - 2);
+}
+
 TEST_CASE("an event of a later version's kind is a hole and is shown to nobody") {
   const auto entry = entryOf("43-1", {"private", "news", "by", "aaaaaaaa.7", "body", "data: secret\n"});
   const auto stored = storedEventOf(*entry);

@@ -81,6 +81,9 @@ TEST_CASE("only events with data for subscribers are posted") {
   CHECK(isPostable(event("data: 1\n")));
   CHECK(isPostable(event("event: e\ndata: 1\n")));
   CHECK_FALSE(isPostable(event("retry: 1\n")));
+  auto only_mark = event("");
+  only_mark.idempotency = "the mark of a channel that begins";
+  CHECK_FALSE(isPostable(only_mark));
   CHECK_FALSE(isPostable(event("event: data: x\nretry: 1\n")));
   for (const auto kind : {EventKind::DeleteChannel, EventKind::CloseClient, EventKind::Hole}) {
     auto view = event("data: 1\n");
