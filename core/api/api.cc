@@ -491,6 +491,12 @@ void Api::onRequest(server::Exchange& connection, const http::Head& head, std::s
   dispatch({connection, head, body, verb, param(0), param(1)});
 }
 
+/// `curl -X POST URL?end=stopped` tells no length.
+bool Api::needsNoBody(const http::Head& head) {
+  const auto end = http::param(head.query, "end");
+  return head.path.starts_with("/publish/") && end && end.value().has_value();
+}
+
 std::string Api::linesFor(const server::Exchange& connection, const http::Head& head) {
   std::string lines;
   if (!connection.admin()) node_.cors.addLines(head, lines);

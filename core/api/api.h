@@ -29,6 +29,7 @@ class Api final : public server::Handler {
   void attach(server::HttpServer& server);
 
   void onRequest(server::Exchange& connection, const http::Head& head, std::string_view body) override;
+  bool needsNoBody(const http::Head& head) override;
   void settle() override { publisher_.flush(); }
   std::string linesFor(const server::Exchange& connection, const http::Head& head) override;
   void onRefused(const server::Exchange& connection, int status, std::string_view type,

@@ -67,6 +67,7 @@ Parse ChunkedDecoder::sizeSpace(char c, Problem& problem) {
 
 Parse ChunkedDecoder::sizeEnd(std::size_t limit, Problem& problem) {
   digits_ = 0;
+  if (limit == kEndless) total_ = around_ = 0;
   if (left_ > limit || total_ > limit - left_) {
     return refuse(problem, 413, tooLarge(limit, "more"));
   }

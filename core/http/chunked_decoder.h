@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <string>
 #include <string_view>
 
@@ -17,6 +18,8 @@ class ChunkedDecoder {
  public:
   static constexpr std::size_t kMaxAround = 8192;
   static constexpr std::size_t kMaxSizeDigits = 16;
+  /// As a limit: none. What stands around the data then counts for each chunk by itself, so chunks may be tiny.
+  static constexpr std::size_t kEndless = std::numeric_limits<std::size_t>::max();
 
   /// Appends the data in `bytes` to `body`. `consumed` is what was used of `bytes`: all of them on NeedMore, up to the
   /// end of this body on Done. Bad: 413 when the data would exceed `limit` bytes (known from the chunk's size, before

@@ -53,13 +53,23 @@ void Http2Request::takeLength(std::string_view value) {
   if (error == std::errc::result_out_of_range) length_ = std::numeric_limits<std::uint64_t>::max();
 }
 
-void Http2Request::endFields(std::size_t limit) {
-  fields_ended_ = true;
-  if (length_ > limit) refuse(413, tooLarge(limit, std::to_string(length_)));
+std::string Http2Request::firstLines() const {
   std::string head = method_ + " " + path_ + " HTTP/1.1\r\n";
   if (!has_host_) head.append("host: ").append(authority_).append("\r\n");
   if (!cookie_.empty()) head.append("cookie: ").append(cookie_).append("\r\n");
-  fields_.insert(0, head);
+  return head;
+}
+
+void Http2Request::endFields(std::size_t limit) {
+  fields_ended_ = true;
+  if (length_ > limit && !in_pieces_) refuse(413, tooLarge(limit, std::to_string(length_)));
+  fields_.insert(0, firstLines());
+}
+
+bool Http2Request::addPiece(std::string_view bytes) {
+  const bool first = pieces_.empty();
+  pieces_ += bytes;
+  return first;
 }
 
 void Http2Request::addBody(std::string_view bytes, std::size_t limit) {

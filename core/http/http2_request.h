@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "http/types.h"
 
@@ -21,6 +22,11 @@ class Http2Request {
   void endFields(std::size_t limit);
   /// Takes a part of the body; beyond `limit` bytes it is dropped and the request refused with 413.
   void addBody(std::string_view bytes, std::size_t limit);
+  /// Its body is taken in pieces, and may have any size. [before endFields]
+  void setInPieces() { in_pieces_ = true; }
+  /// Keeps a part of such a body; true if it is the first since `takePieces`.
+  bool addPiece(std::string_view bytes);
+  [[nodiscard]] std::string takePieces() { return std::exchange(pieces_, {}); }
   /// All is there.
   void finish() { finished_ = true; }
   /// The first reason counts. Drops what there is of the body.
@@ -30,16 +36,22 @@ class Http2Request {
   [[nodiscard]] std::size_t listSize() const { return list_size_; }
   [[nodiscard]] bool expectsContinue() const { return expects_continue_; }
   [[nodiscard]] bool headOnly() const { return method_ == "HEAD"; }
+  [[nodiscard]] bool isPut() const { return method_ == std::string_view("PUT"); }
+  [[nodiscard]] bool inPieces() const { return in_pieces_; }
   [[nodiscard]] bool fieldsEnded() const { return fields_ended_; }
   [[nodiscard]] bool finished() const { return finished_; }
   [[nodiscard]] std::size_t bodySize() const { return body_.size(); }
   /// Set where it is to be refused.
   [[nodiscard]] const Problem& problem() const { return problem_; }
-  /// Head and body, as of HTTP/1.1. Takes the request apart. [finished]
+  /// A copy of the head, as of HTTP/1.1. [before endFields]
+  [[nodiscard]] std::string headText() const { return firstLines() + fields_ + "\r\n"; }
+  /// Head and body, as of HTTP/1.1; the head alone if the body is in pieces. Takes the request apart. [finished, or in
+  /// pieces]
   [[nodiscard]] std::string takeText();
 
  private:
   void takeLength(std::string_view value);
+  [[nodiscard]] std::string firstLines() const;
 
   std::string method_;
   std::string path_;
@@ -47,6 +59,7 @@ class Http2Request {
   std::string cookie_;
   std::string fields_;
   std::string body_;
+  std::string pieces_;
   std::size_t list_size_ = 0;
   std::uint64_t length_ = 0;  ///< as content-length tells
   bool has_length_ = false;
@@ -54,6 +67,7 @@ class Http2Request {
   bool expects_continue_ = false;
   bool fields_ended_ = false;
   bool finished_ = false;
+  bool in_pieces_ = false;
   Problem problem_;
 };
 

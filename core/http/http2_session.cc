@@ -53,9 +53,9 @@ struct Http2Session::Callbacks {
     self(user).refuse(*stream, 400, "headers: a malformed name or value");
     return 0;
   }
-  static int data(nghttp2_session* /*session*/, std::uint8_t /*flags*/, std::int32_t id, const std::uint8_t* bytes,
+  static int data(nghttp2_session* /*session*/, std::uint8_t flags, std::int32_t id, const std::uint8_t* bytes,
                   std::size_t size, void* user) {
-    self(user).onData(id, view(bytes, size));
+    self(user).onData(id, view(bytes, size), (flags & NGHTTP2_FLAG_END_STREAM) != 0);
     return 0;
   }
   static int frame(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* user) {
@@ -123,6 +123,7 @@ struct Http2Session::Callbacks {
       nghttp2_option_new(&out);
       nghttp2_option_set_max_deflate_dynamic_table_size(out, 0);
       nghttp2_option_set_no_closed_streams(out, 1);
+      nghttp2_option_set_no_auto_window_update(out, 1);
       return out;
     }();
     return made;
@@ -213,6 +214,10 @@ void Http2Session::respond(Http2Stream& stream, int status, std::span<const Head
 void Http2Session::sendContinue(Http2Stream& stream) {
   const nghttp2_nv status = field(":status", "100");
   nghttp2_submit_headers(session_, NGHTTP2_FLAG_NONE, stream.stream_id, nullptr, &status, 1, nullptr);
+}
+
+void Http2Session::consume(const Http2Stream& stream, std::size_t size) {
+  nghttp2_session_consume_stream(session_, stream.stream_id, size);
 }
 
 void Http2Session::resume(const Http2Stream& stream) { nghttp2_session_resume_data(session_, stream.stream_id); }
@@ -331,14 +336,25 @@ int Http2Session::onField(std::int32_t id, std::string_view name, std::string_vi
 void Http2Session::onFieldsEnd(std::int32_t id, bool end_of_stream) {
   Http2Stream* stream = find(id);
   if (stream == nullptr || !stream->incoming) return;
-  stream->incoming->endFields(limits_.body);
-  if (end_of_stream) stream->incoming->finish();
-  if (end_of_stream || stream->incoming->problem().status != 0) return complete(*stream);
-  if (stream->incoming->expectsContinue()) sendContinue(*stream);
+  auto& request = *stream->incoming;
+  if (request.isPut() && request.problem().status == 0 && stream->takesPieces(request.headText())) {
+    request.setInPieces();
+  }
+  request.endFields(limits_.body);
+  if (end_of_stream) request.finish();
+  if (end_of_stream || request.problem().status != 0 || request.inPieces()) return complete(*stream);
+  if (request.expectsContinue()) sendContinue(*stream);
 }
 
-void Http2Session::onData(std::int32_t id, std::string_view bytes) {
+/// The connection's window opens at once, so that a body that waits holds back no other stream.
+void Http2Session::onData(std::int32_t id, std::string_view bytes, bool last) {
+  nghttp2_session_consume_connection(session_, bytes.size());
   Http2Stream* stream = find(id);
+  if (stream != nullptr && stream->incoming && stream->incoming->inPieces()) {
+    if (stream->incoming->addPiece(bytes)) stream->onPieces();
+    return;
+  }
+  if (!last) nghttp2_session_consume_stream(session_, id, bytes.size());
   if (stream == nullptr || !stream->incoming || stream->incoming->problem().status != 0) return;
   auto& request = *stream->incoming;
   const std::size_t before = request.bodySize();
@@ -360,6 +376,7 @@ void Http2Session::onEnd(std::int32_t id) {
   Http2Stream* stream = find(id);
   if (stream == nullptr || !stream->incoming || stream->incoming->finished()) return;
   stream->incoming->finish();
+  if (stream->incoming->inPieces()) return stream->onPieces();
   if (stream->incoming->problem().status == 0) complete(*stream);
 }
 

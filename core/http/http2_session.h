@@ -49,9 +49,14 @@ class Http2Stream {
   /// DATA may be sent now, at most `room` bytes, so `give` says how many there are, and `put` hands that many over.
   virtual Given give(std::size_t room) = 0;
   virtual void put(std::size_t size) = 0;
+  /// Whether the body of the PUT with this head is taken in pieces. The request is then told as soon as its head is
+  /// there, and its window opens only by Http2Session::consume.
+  virtual bool takesPieces(std::string_view /*head*/) { return false; }
+  /// `incoming` has pieces where it had none, or is finished.
+  virtual void onPieces() {}
 
-  std::int32_t stream_id = 0;
   std::unique_ptr<Http2Request> incoming;  ///< until it is answered
+  std::int32_t stream_id = 0;              ///< last, so that a field of the heir fills the gap behind it
 
  protected:
   ~Http2Stream() = default;
@@ -66,7 +71,7 @@ class Http2Session {
    public:
     /// A request begins; none: it is refused.
     virtual Http2Stream* onStream(std::int32_t id) = 0;
-    /// The request is whole or has a problem; told once.
+    /// The request is whole, has a problem, or has a body in pieces; told once.
     virtual void onRequest(Http2Stream& stream) = 0;
     /// The stream is over, whoever ended it; never named again.
     virtual void onClosed(Http2Stream& stream) = 0;
@@ -96,6 +101,8 @@ class Http2Session {
   void sendContinue(Http2Stream& stream);
   /// Its request is not wanted any more, and what came of it makes room; who calls answers it.
   void refuse(Http2Stream& stream, int status, std::string_view detail);
+  /// So many bytes of a body in pieces have been taken: the client may send as many more.
+  void consume(const Http2Stream& stream, std::size_t size);
   /// There is something to give.
   void resume(const Http2Stream& stream);
   void reset(const Http2Stream& stream);
@@ -141,7 +148,7 @@ class Http2Session {
   int onHeaders(std::int32_t id);
   int onField(std::int32_t id, std::string_view name, std::string_view value);
   void onFieldsEnd(std::int32_t id, bool end_of_stream);
-  void onData(std::int32_t id, std::string_view bytes);
+  void onData(std::int32_t id, std::string_view bytes, bool last);
   void onEnd(std::int32_t id);
   void onClose(std::int32_t id);
   void complete(Http2Stream& stream);

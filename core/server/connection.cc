@@ -16,6 +16,7 @@ namespace {
 constexpr std::size_t kMaxUnsent = 256 << 10;  ///< no further request is handled before this much has left
 constexpr std::size_t kKeepBuffer = 4 << 10;
 constexpr std::size_t kMostOpening = 1024;  ///< bytes of the head of most streams and of their first block
+constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 /// The part of a stream's head that is always the same.
 const std::string& streamHead() {
@@ -75,7 +76,8 @@ void Connection::readAll() {
   auto& buffer = *server_.buffer_;
   for (int i = 0; i < HttpServer::kReadsPerTurn; ++i) {
     if (closed_) return;
-    unread_ = held_ || waiting_in_ || crammed();
+    const bool wanted = reading_ == Reading::On ? pieces_->state() == http::Parse::NeedMore : !held_ && !crammed();
+    unread_ = waiting_in_ || !wanted;
     if (unread_) return;
     const ssize_t got = socket_.receive(buffer);
     const int why = errno;
@@ -111,6 +113,11 @@ void Connection::broken() {
 /// Who sends no more may still wait for answers.
 void Connection::endOfInput() {
   peer_done_ = true;
+  if (reading_ == Reading::On) {
+    loseBody(BodyReader::Lost::Gone);
+    held_ = false;
+    waitForPiece();
+  }
   if (!lingering_) server_.handler_.settle();
   if (lingering_ || (out_.size() == sent_ && !held_)) return server_.remove(*this);
   framing_.keep_alive = false;
@@ -133,10 +140,10 @@ void Connection::take(std::string_view fresh) {
 bool Connection::crammed() const { return out_.size() - sent_ > kMaxUnsent; }
 
 std::size_t Connection::process(std::string_view bytes) {
-  std::size_t used = 0;
+  std::size_t used = reading_ == Reading::On ? takePieces(bytes) : 0;
   auto& head = server_.head_;
   waiting_in_ = false;
-  while (used < bytes.size() && !closed_ && !held_ && framing_.keep_alive && !crammed()) {
+  while (used < bytes.size() && !closed_ && !held_ && !pieces_ && framing_.keep_alive && !crammed()) {
     const auto rest = bytes.substr(used);
     if (first_ && preface(rest)) return closed_ ? bytes.size() : used;
     std::size_t head_size = 0;
@@ -189,8 +196,13 @@ bool Connection::preface(std::string_view bytes) {
 }
 
 /// Whether the whole body is there: `body` and `used` are set. Else what is missing is noted, or the request refused.
-bool Connection::takeBody(std::string_view bytes, const http::Head& head, std::size_t head_size, std::string_view& body,
+bool Connection::takeBody(std::string_view bytes, http::Head& head, std::size_t head_size, std::string_view& body,
                           std::size_t& used) {
+  if (head.method == http::Method::Put && server_.handler_.readsBody(head)) {
+    beginPieces(head);
+    used = head_size;
+    return true;
+  }
   const std::size_t limit = server_.settings_.body;
   http::Problem problem;
   if (head.chunked) {
@@ -204,6 +216,9 @@ bool Connection::takeBody(std::string_view bytes, const http::Head& head, std::s
   } else {
     // A body of no known length would be taken for the next request.
     if (!head.content_length && head.method == http::Method::Post) {
+      head.keep_alive = false;
+      used = head_size;
+      if (server_.handler_.needsNoBody(head)) return true;
       http::refuse(problem, 411,
                    "Content-Length: expected one, also 0 for no body, or Transfer-Encoding: chunked; to publish with "
                    "curl, give it an event: curl -d hello URL");
@@ -221,12 +236,71 @@ bool Connection::takeBody(std::string_view bytes, const http::Head& head, std::s
   }
   if (head.expect_continue && !continued_) {
     server_.handler_.settle();
-    out_ += "HTTP/1.1 100 Continue\r\n\r\n";
+    out_ += kContinue;
     continued_ = true;
     server_.markDirty(*this);
   }
   wait(Waiting::Body);
   return false;
+}
+
+/// Earlier requests are answered first, so that the next response is known to be this one's.
+void Connection::beginPieces(const http::Head& head) {
+  server_.handler_.settle();
+  pieces_ = std::make_unique<http::PieceDecoder>(head);
+  reading_ = Reading::NotYet;
+}
+
+void Connection::readBody(BodyReader& reader) {
+  if (reading_ == Reading::Over) return;
+  reader_ = &reader;
+  const Reading before = std::exchange(reading_, Reading::On);
+  if (before == Reading::On) return;
+  if (before == Reading::NotYet && pieces_->expectsContinue()) {
+    out_ += kContinue;
+    server_.markDirty(*this);
+  }
+  waitForPiece();
+  server_.resumeSoon(*this);
+}
+
+void Connection::pauseBody() {
+  if (reading_ != Reading::On) return;
+  reading_ = Reading::Paused;
+  waitForPiece();
+}
+
+std::size_t Connection::takePieces(std::string_view bytes) {
+  std::size_t used = 0;
+  std::string scratch;
+  if (const auto data = pieces_->feed(bytes, scratch, used); !data.empty()) {
+    waitForPiece();
+    reader_->onBody(data);
+  }
+  if (reading_ != Reading::On || pieces_->state() == http::Parse::NeedMore) return used;
+  BodyReader* reader = takeReader();
+  waitForPiece();
+  if (pieces_->state() == http::Parse::Done) {
+    pieces_.reset();
+    reader->onBodyEnd();
+  } else {
+    server_.metrics_.countRefused(400);
+    reader->onBodyLost(BodyReader::Lost::Malformed);
+  }
+  return used;
+}
+
+void Connection::leavePieces() {
+  takeReader();
+  if (waiting_ == Waiting::Piece) waitForPiece();
+  if (pieces_->state() == http::Parse::Done) return pieces_.reset();
+  framing_.keep_alive = false;
+}
+
+/// The time for a piece begins anew, or ends if none is wanted. Who does not read its answers has less.
+void Connection::waitForPiece() {
+  if (blocked_) return wait(Waiting::Writing);
+  server_.enlist(*this, reading_ == Reading::On ? Waiting::Piece : Waiting::Nothing);
 }
 
 void Connection::fail(const http::Problem& what, std::string_view request) {
@@ -242,6 +316,7 @@ void Connection::fail(const http::Problem& what, std::string_view request) {
 void Connection::respond(int status, std::string_view content_type, std::string_view body,
                          std::span<const http::Header> extra) {
   if (closed_) return;
+  if (pieces_) leavePieces();
   if (refuses(status, content_type, body)) server_.handler_.onRefused(*this, status, content_type, body);
   const bool bodiless = unsized(status, content_type, body);
   auto headers = asHeaders(headers_);
@@ -254,6 +329,7 @@ void Connection::respond(int status, std::string_view content_type, std::string_
 
 void Connection::respondId(std::string_view id) {
   if (closed_) return;
+  if (pieces_) leavePieces();
   if (framing_.minor == 1 && framing_.keep_alive) {
     out_ += "HTTP/1.1 200 OK\r\nDate: ";
     out_ += server_.date();
@@ -274,7 +350,7 @@ void Connection::respondId(std::string_view id) {
 
 ConnectionId Connection::hold() {
   held_ = true;
-  wait(Waiting::Nothing);
+  if (reading_ != Reading::On) wait(Waiting::Nothing);
   return id();
 }
 
@@ -331,8 +407,9 @@ void Connection::flush() {
 }
 
 void Connection::finish() {
+  if (held_ && waiting_ == Waiting::Writing) waitForPiece();
   if (held_) return;
-  if (!framing_.keep_alive) return goodbye();
+  if (!framing_.keep_alive || pieces_) return goodbye();
   if (waiting_ == Waiting::Writing) wait(Waiting::Request);
   if (unread_ || !in_.empty()) server_.resumeSoon(*this);
 }
@@ -352,8 +429,12 @@ void Connection::goodbye() {
 }
 
 void Connection::resume() {
+  if (reading_ == Reading::On) {
+    take({});
+    return server_.readAgain(*this);
+  }
   if (held_ || lingering_) return;
-  if (!framing_.keep_alive) return server_.markDirty(*this);
+  if (!framing_.keep_alive || pieces_) return server_.markDirty(*this);
   unread_ = false;
   if (!in_.empty()) {
     const std::size_t used = process(in_);

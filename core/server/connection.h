@@ -1,12 +1,14 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
 
 #include "http/chunked_decoder.h"
 #include "http/head.h"
+#include "http/piece_decoder.h"
 #include "net/connected.h"
 #include "net/event_loop.h"
 #include "server/exchange.h"
@@ -36,6 +38,8 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   void respondId(std::string_view id) override;
   ConnectionId hold() override;
   void answered() override;
+  void readBody(BodyReader& reader) override;
+  void pauseBody() override;
   Upstream beginStream() override;
   Connection* wholeConnection() override { return this; }
   /// Gives the socket away together with what came behind the request. The connection is gone at the turn's end. [loop]
@@ -47,7 +51,7 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
 
  private:
   friend class HttpServer;
-  enum class Waiting : std::uint8_t { Nothing, Handshake, Head, Body, Request, Writing, Goodbye };
+  enum class Waiting : std::uint8_t { Nothing, Handshake, Head, Body, Piece, Request, Writing, Goodbye };
 
   void readAll();
   void handshakeDone();
@@ -58,8 +62,14 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   [[nodiscard]] bool crammed() const;
   std::size_t process(std::string_view bytes);
   bool preface(std::string_view bytes);
-  bool takeBody(std::string_view bytes, const http::Head& head, std::size_t head_size, std::string_view& body,
+  bool takeBody(std::string_view bytes, http::Head& head, std::size_t head_size, std::string_view& body,
                 std::size_t& used);
+  void beginPieces(const http::Head& head);
+  /// Gives the reader what `bytes` have of its body; returns how many belong to it.
+  std::size_t takePieces(std::string_view bytes);
+  /// The request is answered: no more of its body is read.
+  void leavePieces();
+  void waitForPiece();
   /// Answers `request`, of which there may be a part only, by itself; nothing can be read behind it.
   void fail(const http::Problem& problem, std::string_view request);
   void flush();
@@ -81,7 +91,8 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   std::size_t chunks_fed_ = 0;  ///< bytes of the request that went through the decoder, head included
   http::ChunkedDecoder decoder_;
   std::string body_;
-  Connection* newer_ = nullptr;  ///< neighbours in the list of those who wait for the same thing
+  std::unique_ptr<http::PieceDecoder> pieces_;  ///< while it is there, no byte is taken for a request
+  Connection* newer_ = nullptr;                 ///< neighbours in the list of those who wait for the same thing
   Connection* older_ = nullptr;
   std::int64_t deadline_ms_ = 0;
   Waiting waiting_ = Waiting::Nothing;

@@ -48,6 +48,26 @@ struct Upstream {
 /// Header lines, each with CRLF, as values; views into `lines`. [any]
 std::vector<http::Header> asHeaders(std::string_view lines);
 
+/// Takes a request's body in pieces, as they arrive. Owned by the handler. It is called on the loop, never from inside
+/// a call of its Exchange, and never again after `onBodyEnd`, `onBodyLost` or a response. Until then HttpServer::find
+/// finds the exchange.
+class BodyReader {
+ public:
+  enum class Lost : std::uint8_t {
+    Gone,       ///< the exchange is closed or its client sends no more: no answer is needed
+    Late,       ///< limits.piece_time; the reader answers, now or later
+    Malformed,  ///< a bad chunk; the same
+  };
+  /// All data that one read brought: decoded, not empty, valid during the call only.
+  virtual void onBody(std::string_view bytes) = 0;
+  virtual void onBodyEnd() = 0;
+  /// Gone may also come while the body is paused.
+  virtual void onBodyLost(Lost why) = 0;
+
+ protected:
+  ~BodyReader() = default;
+};
+
 /// One request and the place of its answer: an HTTP/1 connection, or a stream of HTTP/2. Owned by its server, lives on
 /// its loop, to the end of the turn in which it closed.
 class Exchange {
@@ -98,6 +118,12 @@ class Exchange {
   /// It was held and is handled once more: it may be held again. [loop]
   void reopen() { held_ = false; }
 
+  /// Begins to read a body that Handler::readsBody asked for, or goes on. The first call sends 100 if the client
+  /// expects it. A response before the body's end closes a connection of HTTP/1, and a stream of HTTP/2. [loop] [held]
+  virtual void readBody(BodyReader& reader) = 0;
+  /// No pieces until `readBody`, and no time limit. TCP or the stream's window holds the client back. [loop]
+  virtual void pauseBody() = 0;
+
   /// How responses are written now. Who answers an earlier request of the turn (a publish) sets that request's and puts
   /// the present one back. [loop]
   struct Framing {
@@ -139,10 +165,23 @@ class Exchange {
     return status == 204 || status == 304 || stream;
   }
 
+  /// Of a body in pieces. Over: there is none, or its reader has heard the last of it.
+  enum class Reading : std::uint8_t { Over, NotYet, On, Paused };
+  /// The reader, if there is one, for its last call. [loop]
+  BodyReader* takeReader() {
+    reading_ = Reading::Over;
+    return std::exchange(reader_, nullptr);
+  }
+  void loseBody(BodyReader::Lost why) {
+    if (BodyReader* reader = takeReader()) reader->onBodyLost(why);
+  }
+
   std::string headers_;
+  BodyReader* reader_ = nullptr;
   const http::Head* asked_ = nullptr;
   Framing framing_;
   bool held_ = false;
+  Reading reading_ = Reading::Over;
 };
 
 /// Answers requests. One per loop.
@@ -150,6 +189,12 @@ class Handler {
  public:
   /// A whole request, valid during the call only. The handler responds, holds or begins a stream. [loop]
   virtual void onRequest(Exchange& exchange, const http::Head& head, std::string_view body) = 0;
+  /// Whether the body of this PUT is read in pieces, by Exchange::readBody. Then `onRequest` comes as soon as the head
+  /// is there, with an empty body, and limits.body and limits.body_time do not apply. Only a question: it may be asked
+  /// several times. [loop]
+  virtual bool readsBody(const http::Head& /*head*/) { return false; }
+  /// Whether this POST, which tells no length, is one without a body. Else it gets 411. [loop]
+  virtual bool needsNoBody(const http::Head& /*head*/) { return false; }
   /// The connection is about to answer by itself: responses that are due before must be written now. [loop]
   virtual void settle() = 0;
   /// Header lines, each with CRLF, for such an answer. `head` is what could be read of the request. [loop]

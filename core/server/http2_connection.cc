@@ -126,6 +126,8 @@ void Http2Connection::dispatch() {
     const auto [exchange, what] = todo_[i];
     if (what == What::Closed) {
       forget(*exchange);
+    } else if (what == What::Pieces) {
+      exchange->handPieces();
     } else if (exchange->closed_) {
       continue;
     } else if (what == What::Request) {
@@ -148,7 +150,7 @@ void Http2Connection::handle(Http2Exchange& exchange) {
   exchange.setFraming({1, true, request.headOnly()});
   if (request.problem().status != 0) return refuse(exchange, request.problem(), request.takeText());
   const std::string text = request.takeText();
-  exchange.incoming.reset();
+  if (!request.inPieces()) exchange.incoming.reset();
   std::size_t head_size = 0;
   http::Problem problem;
   const auto parsed = http::HeadParser::parse(text, text.size(), server_.head_, head_size, problem);
@@ -184,11 +186,17 @@ void Http2Connection::forget(Http2Exchange& exchange) {
   }
   server_.metrics_.http2_streams.add(-1);
   if (auto* user = std::exchange(exchange.user_, nullptr)) user->onReady(EPOLLHUP);
+  exchange.loseBody(BodyReader::Lost::Gone);
   server_.loop_.bury(std::shared_ptr<Http2Exchange>(&exchange));
 }
 
 Exchange* Http2Connection::find(std::int32_t stream) const {
-  return static_cast<Http2Exchange*>(session_.find(stream));
+  if (auto* open = session_.find(stream)) return static_cast<Http2Exchange*>(open);
+  // Until a reader has heard that its stream is gone, a response is its only way to leave.
+  const auto untold = std::ranges::find_if(todo_, [stream](const Todo& todo) {
+    return todo.exchange->stream_id == stream && todo.exchange->reader_ != nullptr;
+  });
+  return untold == todo_.end() ? nullptr : untold->exchange;
 }
 
 std::size_t Http2Connection::sendNow(Http2Exchange& exchange, std::span<const net::Piece> pieces,
@@ -344,6 +352,10 @@ void Http2Connection::tickStreams(std::uint32_t now_s) {
       // A block that is not ended holds up the whole connection.
       server_.metrics_.countRefused(408);
       return endLate(server_.metrics_.limited_header_time);
+    } else if (exchange.incoming && exchange.incoming->inPieces()) {
+      if (exchange.reading_ != Http2Exchange::Reading::On || waited_ms < settings.piece_time_ms) continue;
+      server_.metrics_.countLate(server_.metrics_.limited_piece_time);
+      exchange.loseBody(BodyReader::Lost::Late);
     } else if (exchange.incoming && !exchange.incoming->finished()) {
       if (waited_ms < settings.body_time_ms) continue;
       server_.metrics_.countLate(server_.metrics_.limited_body_time);

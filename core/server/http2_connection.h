@@ -62,7 +62,7 @@ class Http2Connection final : public net::Pollable, public Idle, private http::H
     std::size_t left = 0;
     std::size_t offset = 0;  ///< of the first piece, taken already
   };
-  enum class What : std::uint8_t { Request, Writable, Closed };
+  enum class What : std::uint8_t { Request, Pieces, Writable, Closed };
   struct Todo {
     Http2Exchange* exchange;
     What what;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "http/head_parser.h"
 #include "server/http2_connection.h"
 #include "server/http2_server.h"
 #include "server/http_server.h"
@@ -16,6 +17,7 @@ const net::TlsSession* Http2Exchange::tls() const { return connection_.tls(); }
 
 void Http2Exchange::respond(int status, std::string_view content_type, std::string_view body,
                             std::span<const http::Header> extra) {
+  if (incoming && incoming->inPieces()) leavePieces();
   if (closed_ || answering() || streaming_) return;
   if (refuses(status, content_type, body)) {
     connection_.server_.handler_.onRefused(*this, status, content_type, body);
@@ -60,6 +62,54 @@ Upstream Http2Exchange::beginStream() {
 ConnectionId Http2Exchange::hold() {
   held_ = true;
   return id();
+}
+
+bool Http2Exchange::takesPieces(std::string_view head) {
+  auto& server = connection_.server_;
+  std::size_t size = 0;
+  http::Problem problem;
+  const bool valid = http::HeadParser::parse(head, head.size(), server.head_, size, problem) == http::Parse::Done;
+  if (valid && server.handler_.readsBody(server.head_)) reading_ = Reading::NotYet;
+  return reading_ == Reading::NotYet;
+}
+
+void Http2Exchange::readBody(BodyReader& reader) {
+  if (reading_ == Reading::Over) return;
+  reader_ = &reader;
+  const Reading before = std::exchange(reading_, Reading::On);
+  if (before == Reading::On) return;
+  if (before == Reading::NotYet && incoming->expectsContinue() && !incoming->finished()) {
+    connection_.session_.sendContinue(*this);
+  }
+  since_ = connection_.server_.nowSeconds();
+  onPieces();
+  connection_.markDirty();
+}
+
+void Http2Exchange::pauseBody() {
+  if (reading_ == Reading::On) reading_ = Reading::Paused;
+}
+
+void Http2Exchange::onPieces() {
+  if (reading_ == Reading::On) connection_.todo_.push_back({this, Http2Connection::What::Pieces});
+}
+
+void Http2Exchange::handPieces() {
+  if (reading_ != Reading::On) return;
+  connection_.markDirty();
+  if (const std::string bytes = incoming->takePieces(); !bytes.empty()) {
+    since_ = connection_.server_.nowSeconds();
+    connection_.session_.consume(*this, bytes.size());
+    reader_->onBody(bytes);
+  }
+  // Some clients end a stream that they give up, and reset it right behind.
+  if (reading_ == Reading::On && incoming->finished() && !closed_) takeReader()->onBodyEnd();
+}
+
+void Http2Exchange::leavePieces() {
+  takeReader();
+  connection_.session_.consume(*this, incoming->takePieces().size());
+  incoming.reset();
 }
 
 std::size_t Http2Exchange::send(std::span<const net::Piece> pieces, const net::Keeper& keeper) {

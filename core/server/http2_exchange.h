@@ -29,6 +29,8 @@ class Http2Exchange final : public Exchange, public net::Outlet, public http::Ht
   Upstream beginStream() override;
   ConnectionId hold() override;
   void answered() override { held_ = false; }
+  void readBody(BodyReader& reader) override;
+  void pauseBody() override;
 
   void attach(net::Pollable* user) override { user_ = user; }
   std::size_t send(std::span<const net::Piece> pieces, const net::Keeper& keeper) override;
@@ -38,16 +40,22 @@ class Http2Exchange final : public Exchange, public net::Outlet, public http::Ht
 
   Given give(std::size_t room) override;
   void put(std::size_t size) override;
+  bool takesPieces(std::string_view head) override;
+  void onPieces() override;
 
  private:
   friend class Http2Connection;
   Given giveLive(std::size_t room);
+  /// Gives the reader what has come of its body.
+  void handPieces();
+  /// The request is answered: what comes of its body is dropped.
+  void leavePieces();
   [[nodiscard]] bool answering() const { return body_ != nullptr || finished_; }
 
+  std::uint32_t sent_ = 0;  ///< of `body_`
   Http2Connection& connection_;
   net::Pollable* user_ = nullptr;
   std::unique_ptr<std::string> body_;  ///< of the response, while it goes out
-  std::uint32_t sent_ = 0;             ///< of the body
   std::uint32_t place_;                ///< among the connection's
   std::uint32_t since_ = 0;            ///< loop seconds of the last progress, where there is a deadline
   bool streaming_ = false;

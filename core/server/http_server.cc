@@ -66,6 +66,7 @@ HttpServer::HttpServer(net::EventLoop& loop, Handler& handler, const ServerSetti
   set(Waiting::Handshake, settings.handshake_time_ms);
   set(Waiting::Head, settings.header_time_ms);
   set(Waiting::Body, settings.body_time_ms);
+  set(Waiting::Piece, settings.piece_time_ms);
   set(Waiting::Request, settings.idle_time_ms);
   set(Waiting::Writing, settings.body_time_ms);
   set(Waiting::Goodbye, kGoodbyeMs);
@@ -181,6 +182,7 @@ void HttpServer::remove(Connection& connection) {
   connection.closed_ = true;
   loop_.remove(connection.socket_.fd.get());
   release(connection);
+  connection.loseBody(BodyReader::Lost::Gone);
 }
 
 /// The connection leaves the tables; whoever holds a reference in this turn finds it closed.
@@ -286,6 +288,7 @@ Counter* HttpServer::limitOf(Connection::Waiting waiting) {
     case Connection::Waiting::Head: return &metrics_.limited_header_time;
     case Connection::Waiting::Body:
     case Connection::Waiting::Writing: return &metrics_.limited_body_time;
+    case Connection::Waiting::Piece: return &metrics_.limited_piece_time;
     case Connection::Waiting::Request: return &metrics_.limited_idle_time;
     case Connection::Waiting::Nothing:
     case Connection::Waiting::Goodbye: break;
@@ -299,8 +302,9 @@ void HttpServer::expire(Connection& connection) {
       waiting == Connection::Waiting::Head ? !connection.in_.empty() : waiting == Connection::Waiting::Body;
   if (Counter* limit = limitOf(waiting)) metrics_.countLate(*limit);
   if (waiting == Connection::Waiting::Handshake) metrics_.tls_timeouts.add();
-  if (!mid_request) return remove(connection);
+  if (!mid_request && waiting != Connection::Waiting::Piece) return remove(connection);
   delist(connection);
+  if (!mid_request) return connection.loseBody(BodyReader::Lost::Late);
   connection.fail({408, waiting == Connection::Waiting::Head ? "request head: not complete in time (limits.header_time)"
                                                              : "request body: not complete in time (limits.body_time)"},
                   connection.in_);

@@ -11,6 +11,7 @@ ServerSettings ServerSettings::from(const Settings& settings) {
   out.handshake_time_ms = settings.duration("limits.handshake_time").count();
   out.header_time_ms = settings.duration("limits.header_time").count();
   out.body_time_ms = settings.duration("limits.body_time").count();
+  out.piece_time_ms = settings.duration("limits.piece_time").count();
   out.idle_time_ms = settings.duration("limits.idle_time").count();
   out.http2_enabled = settings.boolean("http2.enabled");
   const auto number = [&settings](const char* key) { return static_cast<std::uint32_t>(settings.integer(key)); };

@@ -20,6 +20,7 @@ struct ServerSettings {
   std::int64_t handshake_time_ms = 10'000;
   std::int64_t header_time_ms = 10'000;
   std::int64_t body_time_ms = 30'000;
+  std::int64_t piece_time_ms = 300'000;
   std::int64_t idle_time_ms = 95'000;
   bool http2_enabled = true;
   http::Http2Limits http2;  ///< but for `headers` and `body`, which are those above
@@ -49,6 +50,7 @@ struct ServerMetrics {
   Counter& limited_handshake_time = limited("limits.handshake_time");
   Counter& limited_header_time = limited("limits.header_time");
   Counter& limited_body_time = limited("limits.body_time");
+  Counter& limited_piece_time = limited("limits.piece_time");
   Counter& limited_idle_time = limited("limits.idle_time");
   Counter& tls_handshakes = metrics.counter("sse_server_tls_handshakes_total", "TLS handshakes that were completed");
   Counter& tls_resumed =
