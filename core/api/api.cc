@@ -432,6 +432,7 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
           {node.auth, node.auth_cookie, node.trusted_proxies, errors_, waiting_, node.counters->undecided, loop}),
       publishes_({authorizer_, errors_, publisher_, *node.counters, *node.info, node.state, node.publish_rates,
                   node.transport, node.original_nodes, node.trusted_proxies, loop}),
+      grows_({node, authorizer_, errors_, publishes_, publisher_, waiting_, loop}),
       stream_admission_({node.state, *node.clients, node.loops, streamer, *node.counters, number}),
       starts_(*node.journal, *node.others, node.log_outside, *node.counters, loop),
       subscribes_({errors_, authorizer_, waiting_, stream_admission_, starts_, streamer, *node.presence,
@@ -450,10 +451,12 @@ Api::~Api() = default;
 void Api::attach(server::HttpServer& server) {
   publisher_.attach(server);
   waiting_.attach(server);
+  grows_.attach(server);
 }
 
 void Api::revoke(const std::vector<std::uint64_t>& credentials) {
   authorizer_.revoke(credentials);
+  grows_.revoke(credentials);
   streamer_.expiry().revoke(credentials);
 }
 
@@ -491,6 +494,10 @@ void Api::onRequest(server::Exchange& connection, const http::Head& head, std::s
   dispatch({connection, head, body, verb, param(0), param(1)});
 }
 
+bool Api::readsBody(const http::Head& head) {
+  return head.path.starts_with("/publish/") && node_.protocols.find(head.path) == nullptr;
+}
+
 /// `curl -X POST URL?end=stopped` tells no length.
 bool Api::needsNoBody(const http::Head& head) {
   const auto end = http::param(head.query, "end");
@@ -505,7 +512,11 @@ std::string Api::linesFor(const server::Exchange& connection, const http::Head& 
 
 void Api::dispatch(const Request& request) {
   switch (request.verb) {
+    case Verb::Grow: return grows_.grow(request);
+    case Verb::Grown: return grows_.tell(request);
     case Verb::Publish:
+      if (!request.head.query.empty() && grows_.end(request)) return;
+      [[fallthrough]];
     case Verb::PublishClient:
     case Verb::PublishAll: return publishes_.publish(request);
     case Verb::PublishBatch: return publishes_.publishBatch(request);

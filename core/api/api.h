@@ -8,6 +8,7 @@
 
 #include "api/authorizer.h"
 #include "api/error_responder.h"
+#include "api/grow_handler.h"
 #include "api/node.h"
 #include "api/pages_handler.h"
 #include "api/publish_handler.h"
@@ -29,6 +30,7 @@ class Api final : public server::Handler {
   void attach(server::HttpServer& server);
 
   void onRequest(server::Exchange& connection, const http::Head& head, std::string_view body) override;
+  bool readsBody(const http::Head& head) override;
   bool needsNoBody(const http::Head& head) override;
   void settle() override { publisher_.flush(); }
   std::string linesFor(const server::Exchange& connection, const http::Head& head) override;
@@ -43,6 +45,8 @@ class Api final : public server::Handler {
   void held(std::shared_ptr<const std::vector<Identity>> highest) { publisher_.held(std::move(highest)); }
   /// Credentials count no more: their streams end, and requests that wait open none. [loop]
   void revoke(const std::vector<std::uint64_t>& credentials);
+  /// The node is about to close its connections: writers are sent to another one. [loop]
+  void drain() { grows_.drain(); }
 
  private:
   struct Handlers;
@@ -67,6 +71,7 @@ class Api final : public server::Handler {
 
   // A handler for each group of routes, behind the parts that it alone needs.
   PublishHandler publishes_;
+  GrowHandler grows_;
   StreamAdmission stream_admission_;
   StartFinder starts_;
   SubscribeHandler subscribes_;

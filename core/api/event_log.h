@@ -17,7 +17,8 @@ class EventLog {
   virtual ~EventLog() = default;
 
   using Done = std::function<void(std::vector<channel::Submission> submissions)>;
-  /// Appends events in their order. Calls `done` once, on any thread, with the outcome of each. [any]
+  /// Appends events in their order, except those that have a problem already. Calls `done` once, on any thread, with
+  /// the outcome of each. [any]
   virtual void append(std::vector<channel::Submission> submissions, Done done) = 0;
 
   /// Finds the position before the last `count` events of `channels` and of those to all. If the log cannot tell, that
@@ -28,6 +29,10 @@ class EventLog {
   /// Whether the log has events from `position` on, which the journal has not reached yet. True also if the log cannot
   /// be asked now. Calls `done` once, on any thread. [any]
   virtual void reaches(std::uint64_t position, std::function<void(bool reaches)> done) = 0;
+
+  /// Tells the journal what the log has of `channel`, as the channel may have begun to grow before this node knew it.
+  /// `hurried`: the caller can do without. Calls `done` once, on any thread; false: the log cannot be read now. [any]
+  virtual void recall(std::string channel, bool hurried, std::function<void(bool told)> done) = 0;
 };
 
 }  // namespace sse::api

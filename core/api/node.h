@@ -81,6 +81,7 @@ struct ApiMetrics {
   Counter& published = metrics.counter("sse_api_published_total", "events accepted from publishers");
   Counter& repeated = metrics.counter("sse_api_repeated_total", "publishes whose idempotency key was known");
   Counter& refused = metrics.counter("sse_api_refused_total", "publishes refused after parsing");
+  Gauge& writers = metrics.gauge("sse_api_writers", "requests that write into a channel that grows");
   Counter& streams_deferred = metrics.counter("sse_api_streams_deferred_total", "streams refused for now");
   Counter& clients_waiting = metrics.counter("sse_api_client_id_waits_total",
                                              "streams refused for now because another one has their client id");
@@ -128,7 +129,8 @@ struct Node {
   std::string auth_cookie;  ///< name of the cookie that may hold a token
   net::Networks trusted_proxies;
   bool wait_for_peers = false;
-  bool console = false;  ///< GET /console is served
+  bool console = false;              ///< GET /console is served
+  std::size_t most_event = 1 << 20;  ///< limits.body
   PublishRates publish_rates;
   std::vector<LoopHandle> loops;
   AddressSet original_nodes;  ///< from where `been_to` counts

@@ -28,18 +28,33 @@ nlohmann::json secondsAgo(const channel::Entry& entry) {
   return static_cast<double>(milliseconds) / 1000;
 }
 
+nlohmann::json growthJson(const channel::Run& run) {
+  nlohmann::json writer;
+  if (run.state != channel::Run::Writer::None) {
+    // A node that has missed the writer's first mark does not know who it is.
+    const auto about = nlohmann::json::parse(run.about, nullptr, false);
+    for (const char* name : {"node", "address", "identity"}) {
+      writer[name] = about.is_object() && about.contains(name) ? about[name] : "";
+    }
+    writer["connected"] = run.state == channel::Run::Writer::Here;
+  }
+  return {{"state", nameOf(run.ending)}, {"bytes", run.body.bytes}, {"events", run.body.events}, {"writer", writer}};
+}
+
 nlohmann::json channelJson(const channel::Listed& listed) {
   const auto id = [](const channel::EntryRef& entry) {
     return entry ? nlohmann::json(stream::shownId(*entry)) : nlohmann::json(nullptr);
   };
   const auto& newest = listed.extent.newest;
-  return {{"channel", ChannelPattern::shown(listed.name)},
-          {"subscribers", listed.subscribers},
-          {"events", listed.extent.events},
-          {"bytes", listed.extent.bytes},
-          {"oldest_id", id(listed.extent.oldest)},
-          {"newest_id", id(newest)},
-          {"newest_seconds_ago", newest ? secondsAgo(*newest) : nlohmann::json(nullptr)}};
+  nlohmann::json row{{"channel", ChannelPattern::shown(listed.name)},
+                     {"subscribers", listed.subscribers},
+                     {"events", listed.extent.events},
+                     {"bytes", listed.extent.bytes},
+                     {"oldest_id", id(listed.extent.oldest)},
+                     {"newest_id", id(newest)},
+                     {"newest_seconds_ago", newest ? secondsAgo(*newest) : nlohmann::json(nullptr)}};
+  if (listed.run.begun()) row["growth"] = growthJson(listed.run);
+  return row;
 }
 
 /// The events that every subscriber of the channel may see.

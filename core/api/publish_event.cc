@@ -30,14 +30,6 @@ Result<void> checkId(std::string_view id) {
   return {};
 }
 
-Result<void> checkEvent(std::string_view event) {
-  if (event.size() > kMaxEvent || base::hasControl(event)) {
-    return invalid("event: expected at most 256 bytes without control characters");
-  }
-  if (event == "gap" || event == "token-expiring") return invalid("event: gap and token-expiring are reserved");
-  return {};
-}
-
 /// Turns the body of an original node into that of any publisher. Its encoder writes null both for data that is null
 /// and for no data; beside a retry it means no data.
 void normalise(http::PublishBody& body) {
@@ -141,6 +133,14 @@ Result<PublishEvent> parseUtf8(http::MediaType type, std::string_view text, Send
 }
 
 }  // namespace
+
+Result<void> checkEvent(std::string_view event) {
+  if (event.size() > kMaxEvent || base::hasControl(event)) {
+    return invalid("event: expected at most 256 bytes without control characters");
+  }
+  if (event == "gap" || event == "token-expiring") return invalid("event: gap and token-expiring are reserved");
+  return {};
+}
 
 bool beginsObject(std::string_view text) {
   const auto first = text.find_first_not_of(" \t\r\n");

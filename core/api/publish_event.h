@@ -46,6 +46,9 @@ enum class Sender : std::uint8_t { Client, OriginalNode };
 Result<PublishEvent> parsePublish(http::MediaType type, std::string_view body, Sender sender = Sender::Client,
                                   std::string_view charset = {});
 
+/// Whether a publisher may give an event this name. [any]
+Result<void> checkEvent(std::string_view event);
+
 /// Whether `text` begins like a JSON object, white space aside. [any]
 bool beginsObject(std::string_view text);
 

@@ -167,7 +167,8 @@ Result<bool> wantsSubscribers(const Request& request) {
   return invalid("subscribers: can be had only for an event to one channel");
 }
 
-/// The key by which the journal knows a repeated publish of `content`; empty: the request has no Idempotency-Key.
+}  // namespace
+
 std::string idempotencyOf(const Request& request, const Decision& publisher, std::string_view channel,
                           std::string_view client, std::string_view content) {
   const auto key = request.head.header("Idempotency-Key");
@@ -176,8 +177,6 @@ std::string idempotencyOf(const Request& request, const Decision& publisher, std
   scope.append(1, '\0').append(client);
   return channel::idempotencyKey(scope, publisher.identity, key, content);
 }
-
-}  // namespace
 
 bool PublishHandler::mayBegin(const Request& request) const {
   if (parts_.errors.forbidForeign(request)) return false;

@@ -55,6 +55,10 @@ class Batch {
   std::string own_;
 };
 
+/// The key by which the journal knows a repeated publish of `content`; empty: the request has no Idempotency-Key. [any]
+std::string idempotencyOf(const Request& request, const Decision& publisher, std::string_view channel,
+                          std::string_view client, std::string_view content);
+
 /// The routes that publish: one event to a channel, to one client of it or to everybody, or a batch of events. Checks
 /// each publish and gives its events to the publisher, which answers at the end of the turn. Owned by the loop's Api,
 /// lives on its loop.

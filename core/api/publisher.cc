@@ -91,11 +91,27 @@ void Publisher::flush() {
 
 void Publisher::appendToLog() {
   auto waiters = std::make_shared<std::vector<Waiter>>(std::exchange(waiters_, {}));
+  parts_.journal.review(submissions_);
   parts_.log->append(std::exchange(submissions_, {}), [this, waiters](std::vector<channel::Submission> submissions) {
-    parts_.loop.post([this, waiters, submissions = std::move(submissions)] {
+    parts_.loop.post([this, waiters, submissions = std::move(submissions)]() mutable {
+      parts_.journal.review(submissions);
       for (std::size_t i = 0; i < submissions.size(); ++i) answer(submissions[i], (*waiters)[i]);
     });
   });
+}
+
+void Publisher::answerWhenSafe(server::Exchange& connection, const Identity& event,
+                               std::function<void(server::Exchange&)> respond) {
+  if (!waitsForPeers()) {
+    respond(connection);
+    return connection.answered();
+  }
+  const bool ours = event.origin == parts_.info.tag;
+  const std::uint64_t position = ours ? event.number : 0;
+  Deferred what{position, position, position, "", {}, std::make_shared<BatchReply>(), {}};
+  what.batch->respond = [respond = std::move(respond)](server::Exchange& to, const BatchReply&) { respond(to); };
+  if (!ours) what.others.push_back(event);
+  defer(connection, std::move(what), false);
 }
 
 void Publisher::count(const channel::Submission& submission) const {

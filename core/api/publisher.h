@@ -74,6 +74,10 @@ class Publisher {
   void addControl(channel::EntryRef entry, server::Exchange& connection);
   /// Line `line` of a batch. [loop]
   void add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch, std::size_t line);
+  /// Answers a held request by `respond`, as a publish of `event` would be answered: at once, or when the peers have
+  /// it. [loop]
+  void answerWhenSafe(server::Exchange& connection, const Identity& event,
+                      std::function<void(server::Exchange&)> respond);
   /// Appends what was added and answers. [loop]
   void flush();
   /// All connected peers have this node's events up to `position`: answers the publishes that waited for that. [loop]

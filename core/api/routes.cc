@@ -15,6 +15,8 @@ constexpr std::array kRoutes = {
     row(http::Method::Get, "/subscribe", Verb::SubscribeMany),
     row(http::Method::Get, "/channel/{channel}/client/{client}", Verb::SubscribeClient),
     row(http::Method::Post, "/publish/{channel}*", Verb::Publish),
+    row(http::Method::Put, "/publish/{channel}*", Verb::Grow),
+    row(http::Method::Head, "/publish/{channel}*", Verb::Grown),
     row(http::Method::Post, "/channel/{channel}", Verb::Publish),
     row(http::Method::Post, "/channel/{channel}/client/{client}", Verb::PublishClient),
     row(http::Method::Post, "/channel", Verb::PublishAll),

@@ -13,6 +13,8 @@ enum class Verb : int {
   PublishClient,
   PublishAll,
   PublishBatch,
+  Grow,
+  Grown,
   Renew,
   EventsModule,
   Protocol,  ///< of a plugin

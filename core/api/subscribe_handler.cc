@@ -145,6 +145,7 @@ StartFinder::Answer StartFinder::find(const stream::Joined& joined, std::string_
   if (const auto* question = std::get_if<resume::AskPeers>(&plan)) return *question;
   if (const auto* question = std::get_if<resume::AskLog>(&plan)) return *question;
   auto& start = std::get<resume::Start>(plan);
+  if (start.nothing) return Nothing();
   if (wish.resumes()) counters_.resumed.add();
   if (start.basis == resume::Start::Basis::OtherNode) counters_.resumed_elsewhere.add();
   return startOf(std::move(start), joined);
@@ -160,6 +161,10 @@ void StartFinder::ask(const Question& question, const std::vector<std::string>& 
     return others_.ask(peers->position, [go_on, wish = std::move(wish)] { go_on(wish); });
   }
   const auto& asked = std::get<resume::AskLog>(question);
+  if (asked.recall) {
+    wish.recalled = true;
+    return log_->recall(channels.front(), true, [go_on, wish = std::move(wish)](bool /*told*/) { go_on(wish); });
+  }
   if (asked.position > 0) {
     return log_->reaches(asked.position, [go_on, wish = std::move(wish)](bool reaches) mutable {
       wish.log_reaches = reaches;
@@ -241,7 +246,10 @@ void SubscribeHandler::subscribe(const Request& request) {
     const auto told = [this](const std::string& channel) { return parts_.presence.isTold(channel); };
     if (std::ranges::none_of(*channels, told)) return request.connection.problem(404, kNoPresence);
   }
-  authorize(request, {std::move(*channels), wishOf(request.head), {}, {}, presence->has_value()});
+  const auto growing = http::param(request.head.query, "growing");
+  auto wish = wishOf(request.head);
+  wish.growing = growing && *growing == "true";
+  authorize(request, {std::move(*channels), std::move(wish), {}, {}, presence->has_value()});
 }
 
 Result<std::vector<std::string>> SubscribeHandler::channelsOf(const Request& request) const {
@@ -308,6 +316,10 @@ void SubscribeHandler::open(const Request& request, Wanted&& wanted, const Decis
   if (const auto* question = std::get_if<StartFinder::Question>(&found)) {
     parts_.streamer.abandon(joined);
     return ask(request, wanted, decision, *question);
+  }
+  if (std::holds_alternative<StartFinder::Nothing>(found)) {
+    parts_.streamer.abandon(joined);
+    return request.connection.respond(204, "", "", server::kStreamLines);
   }
   if (!parts_.admission.enter(request, joined, decision, wanted.start.resumes())) {
     return parts_.streamer.abandon(joined);

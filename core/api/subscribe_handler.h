@@ -76,7 +76,9 @@ class StartFinder {
 
   /// Something that others have to tell first.
   using Question = std::variant<resume::AskPeers, resume::AskLog>;
-  using Answer = std::variant<stream::Start, Question>;
+  /// There is no stream, now or later.
+  struct Nothing {};
+  using Answer = std::variant<stream::Start, Question, Nothing>;
   /// `joined`: the channels of the stream. `client`: the client id that was chosen; empty: none. `rights`: as
   /// stream::Opening has them. If the answer is
   /// a question, abandon the channels and call `ask`. When that has answered, join them anew and call this with the

@@ -1,5 +1,6 @@
 #include "channel/arrivals.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace sse::channel {
@@ -33,17 +34,79 @@ void Arrivals::sort(std::span<const Item> items, bool serving, std::int64_t now_
 
 Arrivals::Taken Arrivals::take(std::span<const Loss> losses, std::span<const EventView> events, bool serving,
                                std::int64_t now_us) {
-  Taken taken;
-  sort(losses, serving, now_us, [&](auto news) { taken.gaps += journal_.appendLosses(news, !serving, now_us); });
-  sort(events, serving, now_us, [&](auto news) { taken.repeated += journal_.appendForeign(news, now_us); });
+  Turn turn{serving, now_us};
+  sort(losses, serving, now_us, [&](auto news) { turn.taken.gaps += journal_.appendLosses(news, !serving, now_us); });
+  lineUp(events, turn);
+  passLines(turn);
   if (held_bytes_ > 0 && held_bytes_ > journal_.budget() / 4) release(now_us);
-  return taken;
+  return turn.taken;
+}
+
+Arrivals::Taken Arrivals::tick(bool serving, std::int64_t now_us) { return take({}, {}, serving, now_us); }
+
+void Arrivals::pass(std::span<const EventView> events, Turn& turn) {
+  sort(events, turn.serving, turn.now_us,
+       [&](auto news) { turn.taken.repeated += journal_.appendForeign(news, turn.now_us); });
+}
+
+bool Arrivals::hasCome(const Identity& event) const {
+  return held_epochs_.knows(event.origin) || journal_.history().hasHad(event);
+}
+
+/// Passes on the events, except for those that have to wait.
+void Arrivals::lineUp(std::span<const EventView> events, Turn& turn) {
+  std::size_t begin = 0;
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    const auto& event = events[i];
+    auto line = lines_.find(event.id.origin);
+    const auto after = stepOf(event.idempotency) == Step::None ? Identity() : markOf(event.idempotency).after;
+    if (line == lines_.end() && (after.number == 0 || after.origin == event.id.origin)) continue;
+    pass(events.subspan(begin, i - begin), turn);
+    begin = i;
+    if (line == lines_.end() && hasCome(after)) continue;
+    if (line == lines_.end()) line = lines_.emplace(event.id.origin, Line{after, turn.now_us + kLongestWaitUs}).first;
+    line->second.bytes += line->second.entries.emplace_back(Entry::make(event))->footprint();
+    ++begin;
+  }
+  pass(events.subspan(begin), turn);
+}
+
+void Arrivals::passLines(Turn& turn) {
+  const auto is_due = [&](const auto& each) {
+    const Line& line = each.second;
+    return line.until_us <= turn.now_us || line.bytes > journal_.budget() / 4 || hasCome(line.awaited);
+  };
+  for (auto due = std::ranges::find_if(lines_, is_due); due != lines_.end();
+       due = std::ranges::find_if(lines_, is_due)) {
+    const Tag epoch = due->first;
+    const Line line = std::move(lines_.extract(due).mapped());
+    const Loss loss{std::string(line.entries.front()->channel()), line.awaited};
+    if (!hasCome(line.awaited)) turn.taken.gaps += journal_.appendLosses({&loss, 1}, !turn.serving, turn.now_us);
+    std::vector<EventView> events;
+    events.reserve(line.entries.size());
+    for (const auto& entry : line.entries) events.push_back(entry->view());
+    pass(std::span(events).first(1), turn);
+    lineUp(std::span(events).subspan(1), turn);
+    if (line.reached != 0) caught({{epoch, line.reached}}, turn.now_us);
+  }
+}
+
+std::size_t Arrivals::waiting() const {
+  std::size_t count = 0;
+  for (const auto& [epoch, line] : lines_) count += line.entries.size();
+  return count;
 }
 
 void Arrivals::caught(const std::vector<Identity>& reached, std::int64_t now_us) {
   release(now_us);
-  journal_.reach(reached);
-  for (const auto& id : reached) followed_.note(id.origin);
+  std::vector<Identity> now;
+  for (const auto& id : reached) {
+    const auto line = lines_.find(id.origin);
+    if (line != lines_.end()) line->second.reached = std::max(line->second.reached, id.number);
+    if (line == lines_.end()) now.push_back(id);
+  }
+  journal_.reach(now);
+  for (const auto& id : now) followed_.note(id.origin);
 }
 
 void Arrivals::release(std::int64_t now_us) {

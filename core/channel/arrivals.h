@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <span>
 #include <vector>
 
@@ -23,6 +24,10 @@ namespace sse::channel {
 /// - It is added when a peer has sent all, or news of the same epoch comes, or what is held fills a quarter of
 /// history.budget.
 ///
+/// It also keeps the pieces of a writer in order that has moved from node a to node b. Its first mark at b names the
+/// newest event that b had of the channel (Mark::after). If that has not come here yet, the mark waits for it, and so
+/// do all later events of b. After kLongestWaitUs the channel's readers are told a `gap` instead.
+///
 /// Owned by the node's replica; lives on the control thread.
 class Arrivals {
  public:
@@ -37,8 +42,31 @@ class Arrivals {
   Taken take(std::span<const Loss> losses, std::span<const EventView> events, bool serving, std::int64_t now_us);
   /// A peer has sent everything up to `reached`. Adds what is held back.
   void caught(const std::vector<Identity>& reached, std::int64_t now_us);
+  /// Adds the events that have waited too long. Call it several times a second.
+  Taken tick(bool serving, std::int64_t now_us);
+  /// Events that wait for an earlier one.
+  [[nodiscard]] std::size_t waiting() const;
+
+  static constexpr std::int64_t kLongestWaitUs = 5'000'000;
 
  private:
+  /// Events of one epoch, of which the first has a mark whose event has not come.
+  struct Line {
+    Identity awaited;
+    std::int64_t until_us = 0;
+    std::vector<EntryRef> entries = {};
+    std::size_t bytes = 0;
+    std::uint64_t reached = 0;  ///< a peer has sent all up to this number meanwhile
+  };
+  struct Turn {
+    bool serving = false;
+    std::int64_t now_us = 0;
+    Taken taken = {};
+  };
+  void lineUp(std::span<const EventView> events, Turn& turn);
+  void pass(std::span<const EventView> events, Turn& turn);
+  void passLines(Turn& turn);
+  [[nodiscard]] bool hasCome(const Identity& event) const;
   /// Gives each run of news among `items` to `add`, and holds the others.
   template <typename Item, typename Add>
   void sort(std::span<const Item> items, bool serving, std::int64_t now_us, const Add& add);
@@ -50,6 +78,7 @@ class Arrivals {
   std::vector<EntryRef> held_;
   VersionVector held_epochs_;
   std::size_t held_bytes_ = 0;
+  std::map<Tag, Line> lines_;
 };
 
 }  // namespace sse::channel

@@ -73,6 +73,15 @@ bool hasData(std::string_view body) {
   return body.starts_with(kData);
 }
 
+std::string dataOf(std::string_view body) {
+  std::string data;
+  forEachLine(body, [&data](std::string_view line) {
+    if (line.starts_with(kData)) data.append(line.substr(kData.size())).append(1, '\n');
+  });
+  if (!data.empty()) data.pop_back();
+  return data;
+}
+
 char* writeChunkHeaderBackwards(char* end, std::size_t size) {
   *--end = '\n';
   *--end = '\r';

@@ -21,6 +21,9 @@ char* writeBody(char* out, std::string_view event, const std::optional<std::stri
 /// Whether lines that `writeBody` wrote have data: a publisher may send a `retry` alone. [any]
 bool hasData(std::string_view body);
 
+/// The data of such lines, joined by LF. [any]
+std::string dataOf(std::string_view body);
+
 /// `payload` as one HTTP/1.1 chunk at the end of `out`. RFC 9112 7.1. [any]
 void appendChunk(std::string& out, std::string_view payload);
 

@@ -39,6 +39,18 @@ class History {
   [[nodiscard]] std::optional<Checkpoint> checkpointAt(std::uint64_t position) const;
   /// As Intake::pastUntil.
   [[nodiscard]] std::uint64_t pastUntil(std::uint64_t position) const;
+  /// True if the event is here, or was, or is known to be lost.
+  [[nodiscard]] bool hasHad(const Identity& event) const;
+
+  /// What the channel is for a writer.
+  [[nodiscard]] Grown grown(std::string_view channel) const;
+  /// The digest of the newest body of `channel` up to byte `to`. None if no piece that is kept ends there.
+  [[nodiscard]] std::optional<std::uint64_t> digestAt(std::string_view channel, std::uint64_t to) const;
+  /// Up to which position a log may know of a run of `log` that this node does not know; 0: it does not. Unless
+  /// `surely`, a node that has never seen a mark takes it that there is none.
+  [[nodiscard]] std::uint64_t unknownUpto(const Log* log, bool surely) const;
+  /// Whether the query's client is shown an entry that was read from a log.
+  [[nodiscard]] bool showsOlder(const Entry& entry, const Query& query) const;
 
  private:
   const Parts& parts_;
@@ -46,5 +58,8 @@ class History {
 
 /// Whether the query's client may see `entry`. [any]
 bool visible(const Entry& entry, const Query& query);
+
+/// Whether the mark of `entry` does not count. The caller holds the journal's lock.
+bool isLeftOut(const Entry& entry, const Store& store);
 
 }  // namespace sse::channel

@@ -3,15 +3,31 @@
 #include <algorithm>
 #include <map>
 
+#include "channel/frame.h"
+
 namespace sse::channel {
 namespace {
 
 constexpr std::size_t kMostStretches = 64;  // of more, the oldest is forgotten: its readers are told the gap
 
+void refuseAsEnded(Submission& submission) {
+  submission.outcome = Submission::Outcome::Refused;
+  submission.problem = std::make_shared<const Error>(Error{Code::AlreadyExists, "channel: it has ended"});
+}
+
+/// A piece of text without the bytes before `have`. Null if its data is not the bytes of the body, as behind a CRLF.
+EntryRef trimmed(const Entry& piece, Mark mark, std::uint64_t have) {
+  const auto data = dataOf(piece.body());
+  if (data.size() != mark.to - mark.from) return {};
+  const auto rest = std::string_view(data).substr(have - mark.from);
+  mark.from = have;
+  return entryOf(piece.channel(), mark, {}, rest);
+}
+
 }  // namespace
 
 void Intake::publish(Submission& submission, std::int64_t now_us) {
-  const auto key = submission.entry->idempotency();
+  const auto key = submission.entry->step() == Step::None ? submission.entry->idempotency() : std::string_view();
   if (!key.empty()) {
     if (const auto known = idempotency_.find(key, now_us)) {
       submission.outcome = known->same_content ? Submission::Outcome::Repeated : Submission::Outcome::Conflict;
@@ -20,7 +36,10 @@ void Intake::publish(Submission& submission, std::int64_t now_us) {
     }
   }
   const Identity identity{own_, store_.head() + 1};
-  if (!link(*submission.entry, {identity, now_us})) {
+  const bool ended = retention_.runs.ended != 0 && isBehindEnd(*submission.entry, identity.number);
+  const auto linked = ended ? Linked::LeftOut : admit(submission.entry, {identity, now_us});
+  if (linked == Linked::LeftOut) return refuseAsEnded(submission);
+  if (linked == Linked::NoRoom) {
     submission.outcome = Submission::Outcome::Refused;
     return;
   }
@@ -28,6 +47,93 @@ void Intake::publish(Submission& submission, std::int64_t now_us) {
   submission.outcome = Submission::Outcome::Appended;
   submission.identity = identity;
   if (!key.empty()) idempotency_.remember(key, identity, now_us);
+}
+
+/// Only of ordinary events: marks are judged by their channel's Growth.
+bool Intake::isBehindEnd(const Entry& entry, std::uint64_t position) const {
+  if (!entry.deliverable() || entry.step() != Step::None) return false;
+  bool behind = false;
+  const auto look = [&](std::string_view channel) {
+    const StoredLog* log = store_.find(channel);
+    const Run* run = log != nullptr ? log->run() : nullptr;
+    behind = behind || (run != nullptr && run->ended() && run->last < position);
+  };
+  look(entry.channel());
+  forEachName(entry.moreChannels(), look);
+  return behind;
+}
+
+void Intake::review(Submission& submission) const {
+  const Entry& entry = *submission.entry;
+  const bool stored = submission.outcome == Submission::Outcome::Appended;
+  const auto position = stored ? names_.positionOf(submission.identity).value_or(UINT64_MAX) : UINT64_MAX;
+  const bool offered = submission.outcome != Submission::Outcome::Refused || submission.problem;
+  if (offered && !stored) return;
+  if (retention_.runs.ended != 0 && isBehindEnd(entry, position)) return refuseAsEnded(submission);
+  if (!stored || entry.step() == Step::None) return;
+  const StoredLog* log = store_.find(entry.channel());
+  if (position > store_.head()) {
+    submission.outcome = Submission::Outcome::Refused;
+    submission.problem = std::make_shared<const Error>(Error{Code::Unavailable, "log: this node is behind it"});
+  } else if (log == nullptr || !log->growth || log->growth->isLeftOut(position)) {
+    refuseAsEnded(submission);
+  }
+}
+
+void Intake::recall(std::string_view channel, const Growth& growth, bool plain, std::uint64_t until,
+                    std::int64_t now_us) {
+  const bool found = plain || growth.run().begun();
+  StoredLog* log = found ? retention_.findOrMake(channel, now_us) : store_.find(channel);
+  if (log == nullptr || log->deletion() > until) return;
+  log->plain = log->plain || plain;
+  if (!log->growth && !growth.run().begun()) return;
+  if (log->growth) {
+    log->growth->complete(growth);
+  } else {
+    log->growth = std::make_unique<Growth>(growth);
+    log->growth->at_us = now_us;
+  }
+  log->growth->recalled = has_marks = true;
+  log->marked.store(true, std::memory_order_relaxed);
+  retention_.noteGrowth(*log);
+}
+
+Intake::Linked Intake::admit(const EntryRef& entry, const Arrival& arrival) {
+  if (entry->step() != Step::None) return admitMarked(entry, arrival);
+  return link(*entry, arrival) ? Linked::Yes : Linked::NoRoom;
+}
+
+Intake::Linked Intake::admitMarked(EntryRef entry, const Arrival& arrival) {
+  using Verdict = Growth::Verdict;
+  StoredLog* log = retention_.findOrMake(entry->channel(), arrival.now_us);
+  if (log == nullptr) return Linked::NoRoom;
+  if (!log->growth) log->growth = std::make_unique<Growth>();
+  log->marked.store(has_marks = true, std::memory_order_relaxed);
+  Growth& growth = *log->growth;
+  const Run& run = growth.run();
+  const auto in_log = names_.base() > 0 ? names_.positionOf(arrival.identity) : std::nullopt;
+  const bool own = arrival.identity.origin == own_;
+  const EntryRef whole = entry;
+  const Mark mark = markOf(whole->idempotency());
+  const auto verdict = growth.judge(mark, {own || in_log, !own && std::max(gap_at, growth.gap_at) >= run.last});
+  if (verdict == Verdict::Leave) {
+    ++retention_.runs.left_out;
+    if (in_log) growth.leaveOut(*in_log), store_.skipTo(*in_log + 1);
+    return Linked::LeftOut;
+  }
+  const auto rest = verdict == Verdict::Trim ? trimmed(*entry, mark, run.body.bytes) : EntryRef();
+  if (rest) entry = rest;
+  if (verdict != Verdict::Take && !rest && !own && !in_log) {
+    const Identity before{arrival.identity.origin, arrival.identity.number - 1};
+    link(*Entry::make(Loss{log->name(), before}), {before, arrival.now_us});
+  }
+  const bool usual = mark.step == Step::Piece && run.state == Run::Writer::Here && mark.writer == run.writer;
+  growth.take(mark, entry, in_log.value_or(store_.head() + 1), arrival.identity);
+  link(*entry, arrival);
+  growth.at_us = mark.step == Step::End ? entry->publishedAt() : arrival.now_us;
+  if (mark.step == Step::End) ++retention_.runs.ends.at(static_cast<std::size_t>(mark.ending));
+  if (!usual) retention_.noteGrowth(*log);
+  return Linked::Yes;
 }
 
 bool Intake::addForeign(const EntryRef& entry, std::int64_t now_us) {
@@ -39,7 +145,7 @@ bool Intake::addEvent(const EntryRef& entry, const Arrival& arrival) {
   const bool first = arrived.numberOf(epoch) == 0;
   if (epoch == own_ || !arrived.raise(arrival.identity)) return false;
   if (first && !retention_.never_came.knows(epoch)) firsts.raise(arrival.identity);
-  if (!link(*entry, arrival)) {
+  if (admit(entry, arrival) == Linked::NoRoom) {
     dropUnkept(*entry, arrival.now_us);
   } else if (const auto key = entry->idempotency(); key.size() == IdempotencyIndex::kSize) {
     idempotency_.remember(key, arrival.identity, arrival.now_us);
@@ -85,7 +191,9 @@ void Intake::addGap(const Identity& upto, std::int64_t now_us) { link(*Entry::ma
 /// False if readers miss nothing by it. A late deletion must not take the events that this node has had since, so it
 /// counts as a loss of those before it. A late order to close streams finds none of them.
 bool Intake::addOneLate(const EntryRef& entry, std::int64_t now_us) {
-  if (entry->deliverable()) return addEvent(entry, {entry->identity(), now_us, true}) && entry->history();
+  if (entry->deliverable() || entry->step() != Step::None) {
+    return addEvent(entry, {entry->identity(), now_us, true}) && entry->history();
+  }
   const bool lost = entry->kind() != EventKind::CloseClient && noteLoss(*entry, now_us) != nullptr;
   if (entry->kind() != EventKind::Hole && entry->identity().origin != own_) arrived.raise(entry->identity());
   return lost;
@@ -98,7 +206,8 @@ void Intake::addLate(std::span<const EntryRef> entries, std::int64_t now_us) {
     if (!addOneLate(entry, now_us)) continue;
     const auto note = [&](std::string_view channel) {
       auto& age = channels[channel];
-      if (!entry->hasAge()) age = kUnknownAge;
+      // A live stream needs the beginning of a channel that grows, so it is told as well.
+      if (!entry->hasAge() || entry->step() != Step::None) age = kUnknownAge;
     };
     note(entry->channel());
     forEachName(entry->moreChannels(), note);
@@ -136,9 +245,14 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
   if (log == nullptr) return false;
   retention_.advance(arrival.now_us);
   if (entry.kind() == EventKind::DeleteChannel) retention_.clear(*log, arrival.identity);
-  if (isForViews(entry.kind()) || (is_loss && !to_all)) addViews(*log, more);
+  if ((isForViews(entry.kind()) && entry.deliverable()) || (is_loss && !to_all)) addViews(*log, more);
   store_.append(entry, *log, arrival, retention_.limits().backlog_bytes);
-  for (StoredLog* each : more) store_.addTo(entry, *each, retention_.limits().backlog_bytes);
+  if (is_loss && to_all) gap_at = entry.position();
+  if (isForViews(entry.kind()) && entry.step() == Step::None) log->plain = true;
+  for (StoredLog* each : more) {
+    store_.addTo(entry, *each, retention_.limits().backlog_bytes);
+    each->plain = true;
+  }
   tell(*log, entry, arrival.now_us);
   for (StoredLog* each : more) tell(*each, entry, arrival.now_us);
   return true;

@@ -8,6 +8,7 @@
 #include "channel/merge.h"
 #include "match/pattern.h"
 #include "sse/channel_pattern.h"
+#include "sse/presence.h"
 
 namespace sse::channel {
 namespace {
@@ -61,9 +62,52 @@ void noteLost(Answer& answer, const StoredLog& log, const Query& query, const Re
   answer.deletion = std::max(answer.deletion, log.deletion());
 }
 
+/// How the channels of a reader end. Those that tell who is there do not count.
+struct Ends {
+  std::size_t channels = 0;   ///< 0 unless all have begun to grow
+  const Run* last = nullptr;  ///< the run that has ended last, if all have
+};
+
+Ends endsOf(const Query& query) {
+  Ends ends;
+  bool growing = false;
+  for (const Log* log : query.logs) {
+    const Run* run = stored(*log).run();
+    if (run == nullptr && isPresenceChannel(log->name())) continue;
+    if (run == nullptr) return {};
+    ++ends.channels;
+    growing = growing || run->growing();
+    if (ends.last == nullptr || run->last > ends.last->last) ends.last = run;
+  }
+  if (growing) ends.last = nullptr;
+  return ends;
+}
+
+/// Opens the logs of the query where it begins to read them, and notes in `answer` what is lost there.
+Merge openLogs(const Query& query, const Parts& parts, Answer& answer) SSE_REQUIRES(parts.mutex) {
+  Merge merged(Merge::Towards::Newer);
+  for (std::size_t i = 0; i <= query.logs.size(); ++i) {
+    const bool named = i < query.logs.size();
+    const StoredLog& log = named ? stored(*query.logs[i]) : parts.store.broadcasts();
+    const auto told = !named ? query.told_broadcasts : i < query.told.size() ? query.told[i] : 0;
+    const auto after = std::max(query.after, query.since.empty() ? 0 : query.since[i]);
+    const auto floor = query.past_until > query.after ? log.fullFloor() : log.floor();
+    if (floor > std::max(after, told)) noteLost(answer, log, query, parts.retention);
+    if (!query.chosen && log.silentFloor() > std::max(after, query.opened)) {
+      answer.lost = true;
+      answer.skips = false;
+    }
+    const std::uint32_t next = log.after(after);
+    if (next < log.size()) merged.add(log, next);
+  }
+  return merged;
+}
+
 // A new view.
 
-bool isGathered(const Entry& entry) { return isForViews(entry.kind()) || entry.kind() == EventKind::Hole; }
+bool isGathered(const Entry& entry) {
+  return (isForViews(entry.kind()) && entry.deliverable()) || entry.kind() == EventKind::Hole;
+}
 
 struct Gathered {
   std::vector<Entry*> entries = {};
@@ -237,6 +281,19 @@ void Journal::append(std::span<Submission> submissions, std::int64_t now_us) {
   if (callbacks_.own_appended) callbacks_.own_appended(head);
 }
 
+void Journal::review(std::span<Submission> submissions) const {
+  const base::Lock lock(parts_.mutex);
+  if (!parts_.intake.has_marks) return;
+  for (auto& submission : submissions) parts_.intake.review(submission);
+}
+
+void Journal::recall(std::string_view channel, const Recalled& recalled, std::int64_t now_us) {
+  const Change change(parts_, callbacks_);
+  if (recalled.until < parts_.names.base()) return;
+  parts_.log_lost = std::max(parts_.log_lost, recalled.lost);
+  parts_.intake.recall(channel, recalled.growth, recalled.plain, recalled.until, now_us);
+}
+
 std::size_t Journal::appendForeign(std::span<const EventView> events, std::int64_t now_us) {
   std::vector<EntryRef> entries;
   entries.reserve(events.size());
@@ -262,6 +319,7 @@ void Journal::appendHole(const Identity& lost, bool quiet, std::int64_t now_us) 
   const Change change(parts_, callbacks_);
   parts_.intake.arrived.raise(lost);
   parts_.retention.noteLoss(parts_.store.broadcasts(), *entry, now_us);
+  parts_.intake.gap_at = parts_.store.head();
   if (!quiet) parts_.intake.addGap(lost, now_us);
 }
 
@@ -293,6 +351,11 @@ void Journal::follow(const Tag& log, std::uint64_t after, std::int64_t now_us) {
 bool Journal::sweep(std::int64_t now_us, std::size_t max_entries) {
   const Change change(parts_, callbacks_);
   return parts_.retention.sweep(now_us, max_entries);
+}
+
+std::vector<EntryRef> Journal::takeOverdue() {
+  const base::Lock lock(parts_.mutex);
+  return std::exchange(parts_.retention.overdue, {});
 }
 
 Joined Journal::join(std::string_view channel, unsigned loop, std::int64_t now_us) {
@@ -344,31 +407,19 @@ std::uint64_t Journal::takeNews(unsigned loop, std::vector<Fresh>& fresh, std::v
 
 Answer Journal::read(const Query& query, std::vector<EntryRef>& out) const {
   const base::Lock lock(parts_.mutex);
-  Merge merged(Merge::Towards::Newer);
   Answer answer;
-  const auto open = [&, retention = &parts_.retention](const StoredLog& log, std::uint64_t told) {
-    const auto floor = query.past_until > query.after ? log.fullFloor() : log.floor();
-    if (floor > std::max(query.after, told)) noteLost(answer, log, query, *retention);
-    if (!query.chosen && log.silentFloor() > std::max(query.after, query.opened)) {
-      answer.lost = true;
-      answer.skips = false;
-    }
-    const std::uint32_t next = log.after(query.after);
-    if (next < log.size()) merged.add(log, next);
-  };
-  for (std::size_t i = 0; i < query.logs.size(); ++i) {
-    open(stored(*query.logs[i]), i < query.told.size() ? query.told[i] : 0);
-  }
-  open(parts_.store.broadcasts(), query.told_broadcasts);
-
+  Merge merged = openLogs(query, parts_, answer);
+  const Ends ends = endsOf(query);
+  bool has_end = false;
   std::size_t events = 0;
   std::size_t bytes = 0;
   std::size_t passed = 0;
   answer.upto = query.after;
   while (Entry* entry = merged.next()) {
     if (entry->position() == answer.upto) continue;  // it came from another of its logs
-    const bool seen =
-        visible(*entry, query) && !(query.slow && isOutdated(*entry, query, parts_.store, parts_.retention));
+    const bool is_end = entry->step() == Step::End;
+    const bool seen = visible(*entry, query) && !(is_end && isLeftOut(*entry, parts_.store)) &&
+                      !(query.slow && isOutdated(*entry, query, parts_.store, parts_.retention));
     const bool full = events >= query.max_events || (events > 0 && bytes + entry->footprint() > query.max_bytes);
     if (seen ? full : ++passed > kMostPassed) {
       answer.more = true;
@@ -379,8 +430,14 @@ Answer Journal::read(const Query& query, std::vector<EntryRef>& out) const {
     out.emplace_back(entry);
     ++events;
     bytes += entry->footprint();
+    has_end = has_end || (ends.last != nullptr && entry->position() == ends.last->last);
+    // Also the End of a run before: the reader is to begin the next one with a stream of its own.
+    answer.over = is_end && ends.channels == 1;
+    if (answer.over) return answer;
   }
   answer.upto = std::max(parts_.store.head(), query.after);
+  answer.over = ends.last != nullptr;
+  if (answer.over && !has_end && ends.last->last > query.after) out.push_back(ends.last->end);
   return answer;
 }
 
@@ -432,7 +489,8 @@ JournalRead Journal::feed(const Lacking& peer, bool with_losses, std::size_t max
     auto& event = result.batch.events.emplace_back(entry->view());
     event.age_ms = ageOf(entry->publishedAt(), now_us);
     // The peer would remember the key for as long again, and take new events for repeats.
-    if (entry->publishedAt() + IdempotencyIndex::kLifeUs <= now_us) event.idempotency = {};
+    const bool spent = entry->publishedAt() + IdempotencyIndex::kLifeUs <= now_us;
+    if (spent && event.idempotency.size() <= IdempotencyIndex::kSize) event.idempotency = {};
   }
   result.batch.storage = std::move(kept);
   return result;

@@ -40,6 +40,17 @@ class Journal final : public sse::Journal {
 
   /// Appends events that were published on this node, in order, in one step. [any]
   void append(std::span<Submission> submissions, std::int64_t now_us);
+  /// With a log: see Intake::review. Call it before the log gets the submissions, and when it has answered. [any]
+  void review(std::span<Submission> submissions) const;
+  /// What a log has of one channel.
+  struct Recalled {
+    Growth growth;
+    bool plain = false;       ///< ordinary events
+    std::uint64_t until = 0;  ///< it was read up to this position
+    std::uint64_t lost = 0;   ///< it has nothing up to this one
+  };
+  /// Takes that, unless the journal knows better. [any]
+  void recall(std::string_view channel, const Recalled& recalled, std::int64_t now_us);
   /// Appends events of peers. Returns the number of those that were here already. [any]
   std::size_t appendForeign(std::span<const EventView> events, std::int64_t now_us);
   /// Appends lost ranges that a peer has told. Readers of their channels get a `gap`. With `quiet` only clients that
@@ -59,6 +70,8 @@ class Journal final : public sse::Journal {
   void follow(const Tag& log, std::uint64_t after, std::int64_t now_us);
   /// Removes what is too old, at most `max_entries` entries and channels. True if there is more to do. [any]
   bool sweep(std::int64_t now_us, std::size_t max_entries);
+  /// The Ends of channels whose writers `sweep` has found lost. The caller appends them. [any]
+  [[nodiscard]] std::vector<EntryRef> takeOverdue();
   void setLimits(const Limits& limits);
 
   // Reading by loops.

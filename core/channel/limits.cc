@@ -13,6 +13,9 @@ Limits Limits::from(const Settings& settings) {
   out.backlog_events = static_cast<std::size_t>(settings.integer("stream.backlog_events"));
   out.backlog_bytes = settings.size("stream.backlog_bytes");
   out.channels = static_cast<std::size_t>(settings.integer("limits.channels"));
+  out.growing_bytes = settings.size("grow.max_bytes");
+  out.ended_ms = settings.duration("grow.remember").count();
+  out.ended_names = static_cast<std::size_t>(settings.integer("grow.max_ended"));
   return out;
 }
 

@@ -42,8 +42,8 @@ std::vector<Listed> Listing::page(std::string_view after, std::size_t max) const
   std::priority_queue<std::string> least;  // the greatest on top
   each([&least] { least = {}; },
        [&](const StoredLog& log) {
-         const bool used = (log.loops.readers != 0 || log.size() > 0) && !ChannelPattern::isName(log.name()) &&
-                           !isPresenceChannel(log.name());
+         const bool used = (log.loops.readers != 0 || log.size() > 0 || log.run() != nullptr) &&
+                           !ChannelPattern::isName(log.name()) && !isPresenceChannel(log.name());
          if (!used || log.name() <= after || (least.size() == max && log.name() >= least.top())) return;
          least.emplace(log.name());
          if (least.size() > max) least.pop();
@@ -60,7 +60,8 @@ std::optional<Listed> Listing::find(std::string_view channel) const {
   const base::Lock lock(parts_.mutex);
   const StoredLog* log = parts_.store.find(channel);
   if (log == nullptr) return std::nullopt;
-  return Listed{log->name(), log->extent(), log->subscribers.load(std::memory_order_relaxed)};
+  return Listed{log->name(), log->extent(), log->subscribers.load(std::memory_order_relaxed),
+                log->run() != nullptr ? *log->run() : Run()};
 }
 
 std::vector<EntryRef> Listing::newest(std::string_view channel, std::uint32_t max) const {
@@ -68,7 +69,9 @@ std::vector<EntryRef> Listing::newest(std::string_view channel, std::uint32_t ma
   const base::Lock lock(parts_.mutex);
   const StoredLog* log = parts_.store.find(channel);
   const std::uint32_t size = log == nullptr ? 0 : log->size();
-  for (std::uint32_t i = size - std::min(size, max); i < size; ++i) entries.emplace_back(log->at(i));
+  for (std::uint32_t i = size - std::min(size, max); i < size; ++i) {
+    if (log->at(i)->step() < Step::Begin) entries.emplace_back(log->at(i));
+  }
   return entries;
 }
 
@@ -76,7 +79,8 @@ Totals Listing::totals() const {
   const base::Lock lock(parts_.mutex);
   const auto& store = parts_.store;
   const auto& retention = parts_.retention;
-  return {store.channels().size(), store.events(), store.bytes(), retention.limits().budget, retention.losses()};
+  return {store.channels().size(),   store.events(),     store.bytes(),
+          retention.limits().budget, retention.losses(), retention.runs};
 }
 
 }  // namespace sse::channel

@@ -33,7 +33,8 @@ struct Parts {
   Retention retention SSE_GUARDED_BY(mutex);
   WakeList wakes SSE_GUARDED_BY(mutex);
   Intake intake SSE_GUARDED_BY(mutex);
-  bool joined SSE_GUARDED_BY(mutex) = false;  ///< somebody has read here
+  bool joined SSE_GUARDED_BY(mutex) = false;         ///< somebody has read here
+  std::uint64_t log_lost SSE_GUARDED_BY(mutex) = 0;  ///< a log has said that it has nothing up to this position
 };
 
 }  // namespace sse::channel

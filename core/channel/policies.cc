@@ -20,6 +20,7 @@ std::size_t groupOf(std::string_view name, const match::PatternList& groups) {
 void Policies::take(const Limits& limits) {
   ++changes_;
   common_ = {limits.history_events, limits.history_bytes, limits.history_age_ms, Slow::Close};
+  growing_ = {SIZE_MAX, limits.growing_bytes, limits.history_age_ms, Slow::Close};
   groups_ = limits.groups;
   policies_ = limits.policies;
   policies_.push_back(common_);

@@ -16,7 +16,9 @@ class Policies {
   explicit Policies(const Limits& limits) { take(limits); }
 
   void take(const Limits& limits);
-  [[nodiscard]] const Policy& of(const StoredLog& log) const { return groups_.size() == 0 ? common_ : find(log); }
+  /// A channel that has begun to grow is kept as a whole, whatever its group says.
+  [[nodiscard]] const Policy& of(const StoredLog& log) const { return log.run() != nullptr ? growing_ : ofName(log); }
+  [[nodiscard]] const Policy& ofName(const StoredLog& log) const { return groups_.size() == 0 ? common_ : find(log); }
   /// The policy of channels in no group.
   [[nodiscard]] const Policy& common() const { return common_; }
   /// Whether some channels may keep events longer than others.
@@ -30,6 +32,7 @@ class Policies {
   match::PatternList groups_;
   std::vector<Policy> policies_;  ///< of each group, and then `common_`
   Policy common_;
+  Policy growing_;
   std::uint32_t changes_ = 0;
   bool ages_differ_ = false;
   std::int64_t longest_age_ms_ = 0;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "channel/entry.h"
+#include "channel/growth.h"
 #include "sse/channel_set.h"
 
 /// The questions that readers ask the journal, and its answers. All are plain values.
@@ -42,6 +44,8 @@ struct Query {
   /// For each log: the reader has had a gap for what is gone up to this position. It is not told again.
   std::span<const std::uint64_t> told;
   std::uint64_t told_broadcasts = 0;
+  /// For each log, and behind them for the broadcasts: entries up to this position are passed over. May be empty.
+  std::span<const std::uint64_t> since;
   bool live = false;                   ///< the reader had everything once
   bool slow = false;                   ///< its socket was full, and it has not had everything since
   const ChannelSet* rights = nullptr;  ///< channels whose restricted events the reader may see; null: none
@@ -57,6 +61,7 @@ struct Answer {
   /// With `lost`: the position of the deletion that has taken the events. 0: a limit has.
   std::uint64_t deletion = 0;
   bool skips = false;  ///< with `lost`: a live reader gets a gap and goes on, and is not closed
+  bool over = false;   ///< the reader's channels have ended: nothing follows these entries
 };
 
 /// A channel that a loop reads from now on.
@@ -84,6 +89,8 @@ struct Losses {
   std::uint64_t by_age = 0;        ///< entries: history.max_age
   std::uint64_t by_budget = 0;     ///< entries: history.budget
   std::uint64_t channels = 0;      ///< forgotten for others to have room: limits.channels
+  std::uint64_t by_growth = 0;     ///< entries: grow.max_bytes
+  std::uint64_t names = 0;         ///< ended channels forgotten because of grow.max_ended
   std::uint64_t unread_after = 0;  ///< own events after this position…
   std::uint64_t unread_upto = 0;   ///< …and up to this one may have gone before every peer had read them
   std::int64_t unread_at_us = 0;   ///< when the last of them did
@@ -120,6 +127,15 @@ struct Listed {
   std::string name;
   Extent extent;
   std::uint32_t subscribers = 0;
+  Run run = {};
+};
+
+/// Channels that have begun to grow.
+struct Runs {
+  std::size_t growing = 0;
+  std::size_t ended = 0;
+  std::array<std::uint64_t, 4> ends{};  ///< since the start, by Ending
+  std::uint64_t left_out = 0;           ///< marks that did not count, since the start
 };
 
 /// What the whole journal holds.
@@ -127,6 +143,7 @@ struct Totals {
   std::size_t channels = 0, events = 0, bytes = 0;
   std::size_t budget = 0;  ///< most bytes, as the limits say now
   Losses lost;
+  Runs runs = {};
 };
 
 }  // namespace sse::channel

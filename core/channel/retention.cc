@@ -9,6 +9,18 @@ namespace {
 
 /// A channel without readers keeps its floor at least this long, whatever the history.
 constexpr std::int64_t kLeastIdleUs = 60'000'000;
+/// An ended channel is kept at least this long, unless its writer has named a time.
+constexpr std::int64_t kLeastTtlMs = 600'000;
+/// A writer that is silent has a mark three times in its timeout. This is for that mark's way to other nodes.
+constexpr std::int64_t kMarkWayMs = 500;
+constexpr std::int64_t kTellAgainUs = 1'000'000;
+
+/// It counts only if no mark has come since.
+EntryRef lostEnd(const StoredLog& log) {
+  const Run& run = *log.run();
+  const Mark mark{Step::End, Ending::Lost, run.id, run.writer, run.count, run.body.key};
+  return entryOf(log.name(), mark);
+}
 
 }  // namespace
 
@@ -60,7 +72,7 @@ std::size_t Retention::enforce(StoredLog& log, std::size_t most) {
       break;
     }
     evictOldest(log);
-    ++losses_.by_channel;
+    ++(log.run() != nullptr ? losses_.by_growth : losses_.by_channel);
   }
   return done;
 }
@@ -101,6 +113,8 @@ void Retention::clear(StoredLog& log, const Identity& deletion) {
     dropOldest(log);
   }
   for (Entry* entry : kept) log.push(entry, limits_.backlog_bytes);
+  log.plain = false;
+  if (log.growth) log.growth->erase(), noteGrowth(log);
   log.raiseFloor(store_.head() + 1);
   log.lost.raise(deletion);
   loss_order.touch(log, latest_us_);
@@ -108,8 +122,11 @@ void Retention::clear(StoredLog& log, const Identity& deletion) {
 
 void Retention::startAnew(std::uint64_t position) {
   while (store_.oldest() != nullptr) dropOldest(Store::logOf(*store_.oldest()));
-  any_lost_ = forgotten_floor_ = position;
-  for (const auto& [name, log] : store_.channels()) log->raiseFloor(position);
+  any_lost_ = forgotten_floor_ = unknown_upto = position;
+  for (const auto& [name, log] : store_.channels()) {
+    log->raiseFloor(position);
+    forgetRun(*log);
+  }
   store_.broadcasts().raiseFloor(position);
 }
 
@@ -128,6 +145,7 @@ void Retention::noteUnkept(const Identity& event) {
 
 bool Retention::noteLoss(StoredLog& log, const Entry& loss, std::int64_t now_us) {
   never_came.raise(loss.identity());
+  if (log.growth) log.growth->gap_at = store_.head();
   if (!log.lost.raise(loss.identity())) return false;
   // The entry is not appended yet, so its time counts from 0.
   loss_order.touch(log, now_us + loss.publishedAt());
@@ -149,6 +167,7 @@ bool Retention::awaited(const Entry& entry, const StoredLog& log) const {
 }
 
 void Retention::forgetForRoom() {
+  if (const Run* run = store_.idle.oldest()->run()) unknown_upto = std::max(unknown_upto, run->last);
   forget(*store_.idle.oldest());
   ++losses_.channels;
 }
@@ -160,13 +179,14 @@ void Retention::forget(StoredLog& log) {
   if (log.loss.stamp != 0) loss_order.touch(store_.broadcasts(), log.loss.published_at);
   loss_order.remove(log);
   swollen_.erase(&log);
+  forgetRun(log);
   ages_.remove(log);
   store_.erase(log);
 }
 
 /// A channel that was only read leaves nothing: made anew, it would be the same.
 bool Retention::blank(const StoredLog& log) const {
-  return log.size() == 0 && log.lost.empty() && log.fullFloor() == forgotten_floor_;
+  return log.size() == 0 && log.lost.empty() && log.fullFloor() == forgotten_floor_ && !log.growth;
 }
 
 bool Retention::sweep(std::int64_t now_us, std::size_t max) {
@@ -203,10 +223,19 @@ std::size_t Retention::sweepEphemeral(std::size_t max) {
 std::size_t Retention::sweepOld(std::int64_t now_us, std::size_t max) {
   const std::int64_t age = policies_.longestAgeMs() * 1000;
   std::size_t done = 0;
+  const Entry* passed = nullptr;
   for (; done < max; ++done) {
-    const Entry* oldest = store_.oldest();
+    const Entry* oldest = passed != nullptr && Store::has(*passed) ? Store::next(*passed) : store_.firstAfter(aged_);
     if (oldest == nullptr || oldest->appendedAt() + age > now_us) break;
     StoredLog& log = Store::logOf(*oldest);
+    if (log.run() != nullptr) {
+      aged_ = (passed = oldest)->position();
+      for (StoredLog* view : store_.views.of(log)) {
+        if (view->size() > 0 && view->at(0) == oldest) evictOldest(*view);
+      }
+      continue;
+    }
+    if (passed == nullptr && aged_ != 0) passed = Store::previous(*oldest);
     const bool needed = log.loops.readers != 0 || unread(oldest);
     if (needed && oldest->appendedAt() + kLeastIdleUs > now_us) break;
     evictOldest(log);
@@ -227,6 +256,10 @@ std::size_t Retention::sweepByPolicy(std::int64_t now_us, std::size_t max) {
   while (done < max) {
     StoredLog* log = ages_.takeDue(now_us);
     if (log == nullptr) break;
+    if (log->run() != nullptr) {
+      done += sweepRun(*log, max - done);
+      continue;
+    }
     for (++done; done < max && log->size() > 0 && dueAt(*log) <= now_us; ++done) {
       evictOldest(*log);
       ++losses_.by_age;
@@ -238,6 +271,7 @@ std::size_t Retention::sweepByPolicy(std::int64_t now_us, std::size_t max) {
 
 /// Whether the channel still has events when others of its age are forgotten.
 bool Retention::outlives(const StoredLog& log, std::int64_t now_us) const {
+  if (log.run() != nullptr) return true;
   return policies_.agesDiffer() && log.size() > 0 &&
          log.newest()->appendedAt() + policies_.of(log).age_ms * 1000 > now_us;
 }
@@ -259,6 +293,77 @@ std::size_t Retention::sweepIdle(std::int64_t now_us, std::size_t max) {
     } else {
       break;
     }
+  }
+  return done;
+}
+
+// Channels that have begun to grow.
+
+void Retention::noteGrowth(StoredLog& log) {
+  auto& counted = log.growth->counted;
+  runs.growing -= counted == 1 ? 1 : 0;
+  ended_.erase(counted);
+  const Run* run = log.run();
+  counted = run == nullptr ? 0 : run->growing() ? 1 : std::max<std::uint64_t>(run->last, 1) + 1;
+  runs.growing += counted == 1 ? 1 : 0;
+  if (counted > 1) ended_.emplace(counted, &log);
+  ages_.remove(log);
+  if (run != nullptr) ages_.add(log, runDueAt(log));
+  if (counted > 1 && ended_.size() > limits_.ended_names && ended_.begin()->second != &log) {
+    StoredLog& oldest = *ended_.begin()->second;
+    unknown_upto = std::max(unknown_upto, oldest.run()->last);
+    ++losses_.names;
+    forgetRun(oldest);
+  }
+  runs.ended = ended_.size();
+}
+
+/// The channel is an ordinary one again, without events.
+void Retention::forgetRun(StoredLog& log) {
+  log.plain = false;
+  if (!log.growth) return;
+  while (log.size() > 0) evictOldest(log);
+  log.growth->erase();
+  noteGrowth(log);
+  log.growth.reset();
+}
+
+std::int64_t Retention::ttlOf(const StoredLog& log) const {
+  const std::int64_t named = log.run()->ttl_ms;
+  return 1000 * (named != 0 ? named : std::max(policies_.ofName(log).age_ms, kLeastTtlMs));
+}
+
+/// When the writer is lost, or the events of an ended channel go, or its name does. Before that, the run before goes:
+/// readers and peers that keep up get its last events first.
+std::int64_t Retention::runDueAt(const StoredLog& log) const {
+  const Run& run = *log.run();
+  const std::int64_t timeout = run.timeout_ms;
+  std::int64_t wait = ttlOf(log);
+  if (run.state == Run::Writer::Here) wait = (timeout + timeout / 3 + kMarkWayMs) * 1000;
+  if (run.state == Run::Writer::Away) wait = timeout * 1000;
+  const bool has_events = log.size() > 0 && log.at(0)->position() < run.last;
+  if (run.ended() && !has_events) wait = std::max(wait, limits_.ended_ms * 1000);
+  const bool has_dropped = log.size() > 0 && log.at(0)->position() <= run.dropped;
+  const auto begun = has_dropped ? log.at(std::min(log.after(run.dropped), log.size() - 1))->appendedAt() : 0;
+  return std::min(log.growth->at_us + wait, has_dropped ? begun + limits_.burst_us : INT64_MAX);
+}
+
+/// The End stays as long as the name, so that a node that starts later learns of it.
+std::size_t Retention::sweepRun(StoredLog& log, std::size_t max) {
+  const Run& run = *log.run();
+  const bool spent = run.ended() && log.growth->at_us + ttlOf(log) <= latest_us_;
+  const std::uint64_t upto = spent ? run.last - 1 : runDueAt(log) <= latest_us_ ? run.dropped : 0;
+  std::size_t done = 1;
+  const auto goes = [&] { return log.size() > 0 && log.at(0)->position() <= upto; };
+  for (; done < max && goes(); ++done, ++losses_.by_age) evictOldest(log);
+  const auto due = runDueAt(log);
+  if (due > latest_us_ || goes()) {
+    ages_.add(log, due);
+  } else if (run.ended()) {
+    forgetRun(log);
+  } else {
+    overdue.push_back(lostEnd(log));
+    ages_.add(log, latest_us_ + kTellAgainUs);
   }
   return done;
 }

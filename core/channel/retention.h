@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "channel/limits.h"
 #include "channel/policies.h"
@@ -15,8 +16,9 @@
 
 namespace sse::channel {
 
-/// When to look at which channel, because its oldest event gets too old then. Needed only if channels keep events for
-/// different times: else the oldest event of all is the first to go. Owned by Retention, under the journal's lock.
+/// When to look at which channel, because its oldest event gets too old then. Needed only for channels that grow,
+/// and if channels keep events for different times: else the oldest event of all is the first to go. Owned by
+/// Retention, under the journal's lock.
 class AgeOrder {
  public:
   /// Nothing happens if `log` is to be looked at already.
@@ -101,6 +103,8 @@ class Retention {
   void noteUnkept(const Identity& event);
   /// Notes a lost range that a peer has told, in `log` and in the views of that. False if it was noted before.
   bool noteLoss(StoredLog& log, const Entry& loss, std::int64_t now_us);
+  /// Call it after the Growth of `log` has changed, other than by a piece: counts it and sets its deadline.
+  void noteGrowth(StoredLog& log);
   /// Removes what is too old, at most `max` entries and channels. True if there is more to do.
   bool sweep(std::int64_t now_us, std::size_t max);
 
@@ -114,11 +118,18 @@ class Retention {
   VersionVector never_came;
   /// The log of broadcasts stands for `lost_anywhere`, too.
   LossOrder loss_order;
+  Runs runs;
+  /// The Ends of channels whose writers are lost. `sweep` adds them each second until they have ended.
+  std::vector<EntryRef> overdue;
+  /// Channels may have grown up to this position, and this node does not know it. 0: they have not.
+  std::uint64_t unknown_upto = 0;
 
   /// Position of the newest of this node's own events that fell away, other than by a deletion.
   [[nodiscard]] std::uint64_t ownLost() const { return own_lost_; }
   /// The same of every event.
   [[nodiscard]] std::uint64_t anyLost() const { return any_lost_; }
+  /// Channels that are not known any more may have had events up to this position.
+  [[nodiscard]] std::uint64_t forgottenFloor() const { return forgotten_floor_; }
   /// What limits have taken since the start.
   [[nodiscard]] const Losses& losses() const { return losses_; }
 
@@ -140,6 +151,10 @@ class Retention {
   [[nodiscard]] std::int64_t dueAt(const StoredLog& log) const;
   [[nodiscard]] bool outlives(const StoredLog& log, std::int64_t now_us) const;
   std::size_t sweepIdle(std::int64_t now_us, std::size_t max);
+  std::size_t sweepRun(StoredLog& log, std::size_t max);
+  [[nodiscard]] std::int64_t runDueAt(const StoredLog& log) const;
+  [[nodiscard]] std::int64_t ttlOf(const StoredLog& log) const;
+  void forgetRun(StoredLog& log);
 
   const Tag own_;
   Store& store_;
@@ -152,6 +167,8 @@ class Retention {
   std::uint64_t forgotten_floor_ = 0;  ///< of channels that are not known any more
   std::set<StoredLog*> swollen_;       ///< channels that keep more than their history until readers and peers have it
   Losses losses_;
+  std::uint64_t aged_ = 0;                     ///< entries up to this position are too old, or in channels that grow
+  std::map<std::uint64_t, StoredLog*> ended_;  ///< by Growth::counted
 };
 
 }  // namespace sse::channel

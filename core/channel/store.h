@@ -160,6 +160,8 @@ class Store {
   [[nodiscard]] const Entry* newest() const { return newest_; }
   [[nodiscard]] static const Entry* next(const Entry& entry) { return entry.newer_; }
   [[nodiscard]] static const Entry* previous(const Entry& entry) { return entry.older_; }
+  /// False if it was removed.
+  [[nodiscard]] static bool has(const Entry& entry) { return entry.log_ != nullptr; }
   /// The entry's log, or one of them.
   [[nodiscard]] static StoredLog& logOf(const Entry& entry) { return *entry.log_; }
   [[nodiscard]] bool isInSeveralLogs(const Entry& entry) const {

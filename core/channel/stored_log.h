@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "channel/entry.h"
+#include "channel/growth.h"
 #include "channel/log.h"
 #include "channel/reading.h"
 #include "channel/version_vector.h"
@@ -98,7 +99,12 @@ class StoredLog final : public Log {
   IdleLink idle;
   KnownViews views;
   mutable KnownGroup group;
-  std::int64_t due = 0;  ///< when AgeOrder looks at it; 0: it is not there
+  std::int64_t due = 0;            ///< when AgeOrder looks at it; 0: it is not there
+  std::unique_ptr<Growth> growth;  ///< null: it has had no mark
+  bool plain = false;              ///< it has had an ordinary event since it was made or deleted
+
+  /// The run that it has begun; null: it is an ordinary channel.
+  [[nodiscard]] const Run* run() const { return growth && growth->run().begun() ? &growth->run() : nullptr; }
 
  private:
   void uncount(const Entry& entry, std::uint32_t index);

@@ -15,12 +15,13 @@ struct Submission {
     Appended,
     Repeated,  ///< its idempotency key is known: `identity` is the first one's
     Conflict,  ///< its idempotency key is known from an event with another content
-    Refused,   ///< there is no room for another channel, or a log outside of this node does not take it: see `problem`
+    Refused,   ///< see `problem`; without one, there is no room for another channel
   };
   EntryRef entry;
   Outcome outcome = Outcome::Refused;
   Identity identity{};
-  std::shared_ptr<const Error> problem = {};  ///< why the log outside refused it
+  /// Why a log outside refused it. Code::AlreadyExists: its channel has ended, or its mark does not count.
+  std::shared_ptr<const Error> problem = {};
 };
 
 }  // namespace sse::channel

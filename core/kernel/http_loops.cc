@@ -66,7 +66,10 @@ void HttpLoops::setStreams(const config::Values& values) {
 void HttpLoops::drain(const std::function<void(std::uint64_t position)>& ending, std::function<void()> done) {
   onEach([ending, drained = whenAll(std::move(done))](NodeLoop& each) {
     each.server.shutdownNotice();
-    each.streamer.drain(ending, [&each, drained] { each.server.drain(drained); });
+    each.streamer.drain(ending, [&each, drained] {
+      each.api.drain();
+      each.server.drain(drained);
+    });
   });
 }
 

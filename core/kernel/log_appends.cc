@@ -29,8 +29,11 @@ void LogAppends::append(std::vector<channel::Submission> submissions, Done done)
   auto batch = std::make_shared<Batch>();
   batch->submissions = std::move(submissions);
   batch->done = std::move(done);
-  batch->open = batch->submissions.size();
-  for (const auto& submission : batch->submissions) batch->bytes += submission.entry->footprint();
+  for (const auto& submission : batch->submissions) {
+    batch->open += submission.problem ? 0 : 1;
+    batch->bytes += submission.entry->footprint();
+  }
+  if (batch->open == 0) return batch->done(std::move(batch->submissions));
   control_.post([this, batch] { offer(batch); });
 }
 
@@ -47,6 +50,7 @@ void LogAppends::offer(const std::shared_ptr<Batch>& batch) {
   message.first = last_ticket_ + 1;
   message.batch.storage = batch;
   for (std::size_t i = 0; i < batch->submissions.size(); ++i) {
+    if (batch->submissions[i].problem) continue;
     open_.emplace_hint(open_.end(), ++last_ticket_, Place{batch, i});
     message.batch.events.push_back(batch->submissions[i].entry->view());
   }

@@ -72,6 +72,45 @@ void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)>
        .unfiltered = true});
 }
 
+struct LogPages::Recall {
+  std::string channel;
+  Duration patience;
+  std::function<void(const Recalled*)> done;
+  Recalled found;
+  bool excused = false;  ///< the log has lost something since the last mark
+
+  void take(const channel::EntryRef& entry) {
+    excused = excused || entry->kind() == EventKind::Hole;
+    if (entry->channel().empty()) return;
+    if (entry->step() != channel::Step::None) return found.growth.replay(entry, std::exchange(excused, false));
+    if (entry->kind() == EventKind::DeleteChannel) found.growth.erase();
+    found.plain = entry->kind() != EventKind::DeleteChannel && (found.plain || channel::isForViews(entry->kind()));
+  }
+};
+
+void LogPages::recall(std::string channel, std::uint64_t head, bool hurried,
+                      std::function<void(const Recalled*)> done) {
+  const auto recall = std::make_shared<Recall>(
+      Recall{std::move(channel), hurried ? kShortPatience : kPatience, std::move(done), {{}, false, head}});
+  recallAfter(recall, names_.base());
+}
+
+/// A channel whose first page has only ordinary events cannot have begun later.
+void LogPages::recallAfter(const std::shared_ptr<Recall>& recall, std::uint64_t after) {
+  auto take = [this, recall](const Page& page) {
+    if (page.failed) return recall->done(nullptr);
+    auto& found = recall->found;
+    found.lost = std::max(found.lost, page.lost);
+    for (const auto& entry : page.entries) recall->take(entry);
+    const bool ordinary = found.plain && !found.growth.run().begun();
+    if (page.upto >= found.until || ordinary) return recall->done(&found);
+    recallAfter(recall, page.upto);
+  };
+  add({.wanted = {{recall->channel}, after, recall->found.until},
+       .done = {std::move(take)},
+       .patience = recall->patience});
+}
+
 void LogPages::add(Question question) {
   const auto kept = std::make_shared<Question>(std::move(question));
   control_.post([this, kept] {

@@ -6,10 +6,12 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "channel/journal.h"
 #include "channel/position_names.h"
 #include "sse/bus.h"
 #include "sse/loop.h"
@@ -43,8 +45,14 @@ class LogPages final : public stream::OlderEvents {
                   std::function<void(std::uint64_t position)> done);
   /// As EventLog::reaches. [any]
   void reaches(std::uint64_t position, std::function<void(bool reaches)> done);
+  /// Reads all that the log has of `channel` up to the position `head`. Calls `done` once, on the control thread; null:
+  /// the log cannot be read now. `hurried`: as for EventLog::recall. [any]
+  using Recalled = channel::Journal::Recalled;
+  void recall(std::string channel, std::uint64_t head, bool hurried, std::function<void(const Recalled*)> done);
 
  private:
+  struct Recall;
+  void recallAfter(const std::shared_ptr<Recall>& recall, std::uint64_t after);
   using Done = std::function<void(const Page&)>;
   struct Question {
     Wanted wanted;  ///< as the stream asked; if it has patterns, the transport is asked for all channels

@@ -61,6 +61,12 @@ class OrderedLog final : public api::EventLog {
   void reaches(std::uint64_t position, std::function<void(bool reaches)> done) override {
     pages_.reaches(position, std::move(done));
   }
+  void recall(std::string channel, bool hurried, std::function<void(bool told)> done) override {
+    pages_.recall(channel, parts_.journal.head(), hurried, [this, channel, done](const LogPages::Recalled* found) {
+      if (found != nullptr) parts_.journal.recall(channel, *found, base::microseconds(parts_.control.now()));
+      done(found != nullptr);
+    });
+  }
 
   [[nodiscard]] LogAppends& appends() { return appends_; }
   [[nodiscard]] stream::OlderEvents& pages() { return pages_; }
@@ -470,6 +476,7 @@ void Node::warnIfOpen() {
 void Node::tick() {
   ticker_ = control_.loop().after(kTick, [this] { tick(); });
   replica_.sweep();
+  replica_.endLost(ordered_log_.get());
   ports_.countConnections();
   api_.shared().refusals.tell(api_.log(), control_.loop().now());
   readiness_.run();

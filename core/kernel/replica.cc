@@ -32,17 +32,36 @@ JournalMetrics::JournalMetrics(Metrics& metrics)
       by_channel_(evicted(metrics, "channel")),
       by_age_(evicted(metrics, "age")),
       by_budget_(evicted(metrics, "budget")),
-      forgotten_(metrics.counter("sse_channel_forgotten_total", "channels forgotten because of limits.channels")) {}
+      forgotten_(metrics.counter("sse_channel_forgotten_total", "channels forgotten because of limits.channels")),
+      by_growth_(evicted(metrics, "growth")),
+      growing_(metrics.gauge("sse_channel_growing", "channels that have begun to grow and have not ended")),
+      ended_(metrics.gauge("sse_channel_ended", "channels that have ended and are remembered")),
+      names_(
+          metrics.counter("sse_channel_ended_forgotten_total", "ended channels forgotten because of grow.max_ended")),
+      left_out_(metrics.counter("sse_channel_left_out_total", "pieces and other marks of writers that did not count")) {
+  for (const auto ending : {channel::Ending::Done, channel::Ending::Lost, channel::Ending::Stopped}) {
+    ends_.at(static_cast<std::size_t>(ending)) =
+        &metrics.counter("sse_channel_ends_total", "ends of channels that this node has seen",
+                         {{"reason", std::string(nameOf(ending))}});
+  }
+}
 
 void JournalMetrics::update(const channel::Totals& totals) {
   channels_.set(static_cast<std::int64_t>(totals.channels));
   events_.set(static_cast<std::int64_t>(totals.events));
   bytes_.set(static_cast<std::int64_t>(totals.bytes));
   budget_.set(static_cast<std::int64_t>(totals.budget));
-  advance(by_channel_, counted_.by_channel, totals.lost.by_channel);
-  advance(by_age_, counted_.by_age, totals.lost.by_age);
-  advance(by_budget_, counted_.by_budget, totals.lost.by_budget);
-  advance(forgotten_, counted_.channels, totals.lost.channels);
+  advance(by_channel_, counted_.lost.by_channel, totals.lost.by_channel);
+  advance(by_age_, counted_.lost.by_age, totals.lost.by_age);
+  advance(by_budget_, counted_.lost.by_budget, totals.lost.by_budget);
+  advance(forgotten_, counted_.lost.channels, totals.lost.channels);
+  advance(by_growth_, counted_.lost.by_growth, totals.lost.by_growth);
+  advance(names_, counted_.lost.names, totals.lost.names);
+  advance(left_out_, counted_.runs.left_out, totals.runs.left_out);
+  for (std::size_t i = 1; i < ends_.size(); ++i)
+    advance(*ends_.at(i), counted_.runs.ends.at(i), totals.runs.ends.at(i));
+  growing_.set(static_cast<std::int64_t>(totals.runs.growing));
+  ended_.set(static_cast<std::int64_t>(totals.runs.ended));
 }
 
 namespace {
@@ -52,6 +71,11 @@ namespace {
 constexpr Duration kLeastCheckpointAge{600'000};
 constexpr std::size_t kSweepEntries = 4096;
 constexpr int kSweeps = 16;
+/// A node that has not swept for so long was stopped, and has not read what writers have sent meanwhile.
+constexpr std::int64_t kStoodStillUs = 1'000'000;
+constexpr std::int64_t kCatchUpUs = 2'000'000;
+/// After a log was away, writers get this long to come back.
+constexpr std::int64_t kComeBackUs = 10'000'000;
 
 /// `started`: the configuration at the start, whose groups of channels stay.
 channel::Limits limitsOf(const config::Values& values, const config::Values& started) {
@@ -78,6 +102,8 @@ Replica::Replica(Parts parts)
       events_(parts_.metrics.counter("sse_cluster_events_total", "events of peers that were appended here")),
       duplicates_(parts_.metrics.counter("sse_cluster_duplicates_total", "events of peers that were here already")),
       losses_(parts_.metrics.counter("sse_cluster_holes_total", "lost ranges of peers that subscribers were told")),
+      waiting_(parts_.metrics.gauge("sse_cluster_waiting_events",
+                                    "events of peers that wait for earlier pieces of a writer")),
       on_events_(parts_.bus.subscribe<PeerEvents>([this](const PeerEvents& message) { take(message); })),
       on_caught_(parts_.bus.subscribe<PeerCaught>([this](const PeerCaught& message) { caught(message); })),
       cluster_(parts_.bus, parts_.control, *log_, parts_.metrics, clusterSettings(),
@@ -144,9 +170,26 @@ std::int64_t Replica::nowUs() const { return base::microseconds(parts_.control.n
 void Replica::setLimits(const config::Values& values) { journal_.setLimits(limitsOf(values, parts_.values)); }
 
 void Replica::sweep() {
+  losses_.add(arrivals_.tick(!parts_.starting(), nowUs()).gaps);
+  waiting_.set(static_cast<std::int64_t>(arrivals_.waiting()));
   for (int i = 0; i < kSweeps && journal_.sweep(nowUs(), kSweepEntries); ++i) {
   }
   metrics_.update(journal_.listing().totals());
+}
+
+void Replica::endLost(api::EventLog* log) {
+  const auto now = nowUs();
+  const bool stood_still = now - std::exchange(swept_us_, now) > kStoodStillUs;
+  if (stood_still || parts_.starting()) unsure_until_us_ = std::max(unsure_until_us_, now + kCatchUpUs);
+  std::vector<channel::Submission> ends;
+  for (auto& end : journal_.takeOverdue()) ends.push_back({std::move(end)});
+  if (ends.empty() || now < unsure_until_us_ || arrivals_.waiting() > 0) return;
+  if (log == nullptr) return journal_.append(ends, now);
+  unsure_until_us_ = INT64_MAX;
+  log->append(std::move(ends), [this](const std::vector<channel::Submission>& outcomes) {
+    const bool failed = std::ranges::any_of(outcomes, [](const auto& each) { return each.problem != nullptr; });
+    unsure_until_us_ = failed ? nowUs() + kComeBackUs : 0;
+  });
 }
 
 void Replica::announceEnding(std::uint64_t position) {

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <set>
 
+#include "api/event_log.h"
 #include "channel/arrivals.h"
 #include "channel/journal.h"
 #include "cluster/cluster.h"
@@ -36,7 +38,13 @@ class JournalMetrics {
   Counter& by_age_;
   Counter& by_budget_;
   Counter& forgotten_;
-  channel::Losses counted_;  ///< as of the last update
+  Counter& by_growth_;
+  Gauge& growing_;
+  Gauge& ended_;
+  Counter& names_;
+  Counter& left_out_;
+  std::array<Counter*, 4> ends_{};  ///< by channel::Ending
+  channel::Totals counted_;         ///< as of the last update
 };
 
 /// This node's replica of the events of the cluster: its journal, and the parts that keep it in step with the journals
@@ -66,6 +74,8 @@ class Replica {
   void setLimits(const config::Values& values);
   /// Removes events and channels that are over a limit, and updates the metrics. [control]
   void sweep();
+  /// Ends the channels whose writers `sweep` has found lost. `log` numbers the events; null: this node does. [control]
+  void endLost(api::EventLog* log);
   /// Tells peers about a `position` at which streams of this node are about to end, so that the clients can resume
   /// there on other nodes. [any]
   void announceEnding(std::uint64_t position);
@@ -90,8 +100,11 @@ class Replica {
   Counter& events_;
   Counter& duplicates_;
   Counter& losses_;
-  std::set<Tag> doubtful_;  // epochs of which the bus may have dropped events, until the next one comes
-  bool spoiled_ = false;    // the bus has dropped a part of the sync that is running
+  Gauge& waiting_;
+  std::int64_t swept_us_ = 0;
+  std::int64_t unsure_until_us_ = 0;  // marks of writers may be on their way until then
+  std::set<Tag> doubtful_;            // epochs of which the bus may have dropped events, until the next one comes
+  bool spoiled_ = false;              // the bus has dropped a part of the sync that is running
   // Before the other parts subscribe: they find the events in the journal.
   const Registration on_events_;
   const Registration on_caught_;

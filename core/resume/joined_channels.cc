@@ -5,6 +5,7 @@
 #include "channel/client_id.h"
 #include "channel/history.h"
 #include "sse/channel_pattern.h"
+#include "sse/presence.h"
 
 namespace sse::resume {
 
@@ -45,5 +46,18 @@ channel::Newest JoinedChannels::newest(std::size_t count) const { return journal
 std::optional<std::uint64_t> JoinedChannels::oldestWith(std::string_view publisher_id) const {
   return journal_.history().beforePublisherId(query_, publisher_id);
 }
+
+std::optional<channel::Run> JoinedChannels::run(std::size_t channel) const {
+  const auto& log = *query_.logs[channel];
+  if (!log.marked.load(std::memory_order_relaxed)) return std::nullopt;
+  auto run = journal_.history().grown(log.name()).run;
+  return run.begun() ? std::optional(std::move(run)) : std::nullopt;
+}
+
+std::uint64_t JoinedChannels::unknownUpto(bool surely) const {
+  return size() == 1 ? journal_.history().unknownUpto(query_.logs[0], surely) : 0;
+}
+
+bool JoinedChannels::isPresence(std::size_t channel) const { return isPresenceChannel(query_.logs[channel]->name()); }
 
 }  // namespace sse::resume

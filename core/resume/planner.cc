@@ -135,9 +135,7 @@ const std::string& newestOf(const std::vector<std::string>& ids, const Channels&
   return *newest;
 }
 
-}  // namespace
-
-Plan plan(const Wish& wish, const Channels& channels, const Checkpoints& checkpoints) {
+Plan planStart(const Wish& wish, const Channels& channels, const Checkpoints& checkpoints) {
   if (!wish.resumes()) return startWithoutId(wish, channels);
   const auto& id = newestOf(wish.last_event_ids, channels, checkpoints);
   const auto position = channel::parsePosition(id);
@@ -146,6 +144,63 @@ Plan plan(const Wish& wish, const Channels& channels, const Checkpoints& checkpo
     return startOnThisNode(*here, *position, id, wish, channels);
   }
   return startFromOtherNode(*position, id, wish, channels, checkpoints);
+}
+
+// Channels that have begun to grow.
+
+/// Whether a client that resumes has the event with this position and id.
+bool hasEvent(const Start& start, std::uint64_t position, const Identity& id) {
+  if (start.after.value_or(0) >= position) return true;
+  const auto named = channel::parsePosition(start.last_event_id);
+  return (named && named->identity == id) || highestOf(start.had, id.origin) >= id.number;
+}
+
+/// The client gets the run from its Begin, or from where it stands, and nothing of the run before.
+void enterRun(Start& start, std::size_t i, const channel::Run& run, const Wish& wish, const Channels& channels) {
+  start.since[i] = wish.resumes() ? run.dropped : run.start - 1;
+  auto extent = channels.extent(i);
+  const bool from_begin = !wish.resumes() && start.basis != Start::Basis::Last;
+  const bool cut = from_begin && (!run.whole || (!channels.hasLog() && extent.floor >= run.start));
+  const bool dropped = wish.resumes() && run.dropped != 0 && !hasEvent(start, run.dropped, run.dropped_id);
+  if (cut && !channels.hasLog()) start.told[i] = extent.floor;
+  start.told[i] = std::max(start.told[i], start.since[i]);
+  const bool told = std::ranges::find(start.gaps, i, &Gap::channel) != start.gaps.end();
+  if ((cut || dropped) && !told) start.gaps.insert(start.gaps.begin(), {i, "history", std::move(extent)});
+}
+
+void followRuns(Start& start, const Wish& wish, const Channels& channels) {
+  const bool live = !start.after;
+  bool growing = false;
+  bool over = true;
+  for (std::size_t i = 0; i < channels.size(); ++i) {
+    const auto run = channels.run(i);
+    if (!run) {
+      over = over && channels.isPresence(i);
+      continue;
+    }
+    if (start.since.empty()) start.since.assign(channels.size() + 1, live ? channels.head() : 0);
+    start.told.resize(channels.size(), start.since.back());
+    growing = growing || run->growing();
+    over = over && run->ended() && hasEvent(start, run->last, run->last_id);
+    enterRun(start, i, *run, wish, channels);
+  }
+  start.nothing = (over && !start.since.empty()) || (wish.growing && !wish.resumes() && !growing);
+  if (!live || start.since.empty()) return;
+  start.after = std::ranges::min(start.since);
+  start.told_broadcasts = channels.head();
+  start.as_kept = false;
+}
+
+}  // namespace
+
+Plan plan(const Wish& wish, const Channels& channels, const Checkpoints& checkpoints) {
+  auto planned = planStart(wish, channels, checkpoints);
+  auto* start = std::get_if<Start>(&planned);
+  if (start == nullptr) return planned;
+  const auto unknown = wish.recalled || !channels.hasLog() ? 0 : channels.unknownUpto(wish.growing);
+  if (unknown != 0 && start->after.value_or(0) <= unknown) return AskLog{.recall = true};
+  followRuns(*start, wish, channels);
+  return planned;
 }
 
 std::vector<Gap> lossesAfter(std::uint64_t after, const Channels& channels, Baseline& client) {

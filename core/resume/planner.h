@@ -23,6 +23,7 @@ inline constexpr std::size_t kMaxLastEventId = 256;
 struct Baseline {
   std::vector<std::uint64_t> told;    ///< for each channel: the client knows what is gone up to this position
   std::uint64_t told_broadcasts = 0;  ///< the same for events to all channels
+  std::vector<std::uint64_t> since;   ///< as channel::Query::since
   std::vector<Identity> had;          ///< for each epoch, events up to this number are skipped…
   std::uint64_t had_until = 0;        ///< …if they stand at or before this position of the journal
   std::uint64_t past_until = 0;       ///< late history (channel::Arrivals) is sent up to here
@@ -81,6 +82,12 @@ class Channels {
   [[nodiscard]] virtual channel::Newest newest(std::size_t count) const = 0;
   /// The position of the oldest event kept that has this id of its publisher.
   [[nodiscard]] virtual std::optional<std::uint64_t> oldestWith(std::string_view publisher_id) const = 0;
+  /// The run that a channel has begun; none: it is an ordinary channel.
+  [[nodiscard]] virtual std::optional<channel::Run> run(std::size_t /*channel*/) const { return std::nullopt; }
+  /// As channel::History::unknownUpto, for a stream of one channel.
+  [[nodiscard]] virtual std::uint64_t unknownUpto(bool /*surely*/) const { return 0; }
+  /// True for a channel that tells who reads another one.
+  [[nodiscard]] virtual bool isPresence(std::size_t /*channel*/) const { return false; }
 };
 
 /// What a client says when it opens a stream.
@@ -90,6 +97,8 @@ struct Wish {
   bool peers_asked = false;                 ///< the peers have answered already, or not in time
   std::optional<std::uint64_t> log_says;    ///< to AskLog::last: the position before the first of the events
   std::optional<bool> log_reaches;          ///< to AskLog::position
+  bool recalled = false;                    ///< AskLog::recall is done, or has failed
+  bool growing = false;                     ///< `?growing=true`: counts only without an id
 
   /// True if the client had a stream before.
   [[nodiscard]] bool resumes() const { return !last_event_ids.empty() && last_event_ids.front() != "earliest"; }
@@ -112,6 +121,7 @@ struct Start : Baseline {
   std::optional<std::uint64_t> after;  ///< the stream begins with what follows this position; none: with new events
   std::string last_event_id;           ///< the one that counted
   std::vector<Gap> gaps;               ///< by position
+  bool nothing = false;                ///< there is no stream: the client has the End, or wants what grows now
 };
 
 /// Ask the peers about this position, then plan again with `Wish::peers_asked`.
@@ -123,6 +133,7 @@ struct AskPeers {
 struct AskLog {
   std::size_t last = 0;        ///< where its last events begin, as there are fewer in memory
   std::uint64_t position = 0;  ///< above 0: whether it has events from there on, as this node has none yet
+  bool recall = false;         ///< whether the channel has begun to grow before this node knew it
 };
 
 using Plan = std::variant<Start, AskPeers, AskLog>;

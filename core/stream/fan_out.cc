@@ -140,7 +140,8 @@ void FanOut::add(Walk& walk, channel::EntryRef entry) {
   walk.last = entry->position();
   walk.held += entry->footprint();
   held_ += entry->footprint();
-  if (entry->kind() == EventKind::Channel || entry->kind() == EventKind::Several) {
+  const bool to_all = entry->kind() == EventKind::Channel || entry->kind() == EventKind::Several;
+  if (to_all && entry->step() <= channel::Step::Piece) {
     walk.frames.add(*entry);
     walk.alike = walk.alike && !entry->hasPlainBlock();
   } else {

@@ -64,6 +64,7 @@ void Pump::collectEntries(Session& session) {
     query.past_until = extra->past_until;
     query.told = extra->told;
     query.told_broadcasts = extra->told_broadcasts;
+    query.since = extra->since;
     query.rights = extra->rights.get();
   } else {
     query.opened = 0;
@@ -143,7 +144,7 @@ void Pump::readPage(Session& session, const channel::Query& query) {
   const auto before = std::max(told, session.cursor());
   const bool lost = older_->lost > before;
   for (const auto& entry : older_->entries) {
-    if (entry->position() <= session.cursor() || !channel::visible(*entry, query)) continue;
+    if (entry->position() <= session.cursor() || !owner_.journal_.history().showsOlder(*entry, query)) continue;
     entries_.push_back(entry);
     if (entry->kind() != EventKind::DeleteChannel || entry->position() <= before) continue;
     if (!lost) tellGone(session, entry->channel(), entry->position());
@@ -353,6 +354,7 @@ void Pump::account(const Session& session, std::size_t delivered, const channel:
 void Pump::finish(Session& session) {
   session.moveTo(answer_.upto);
   if (end_) return owner_.close(session, CloseReason::Node);
+  if (answer_.over) return owner_.close(session, CloseReason::Ended);
   session.reach(answer_.upto, answer_.more);
   const bool waits = session.extra() != nullptr && session.extra()->awaits_older;
   if (answer_.more && !waits) owner_.pumpSoon(session);

@@ -77,7 +77,7 @@ struct SessionExtra : Replay {
 };
 class Streamer;
 
-enum class CloseReason : std::uint8_t { Client, Slow, Node, Expired };
+enum class CloseReason : std::uint8_t { Client, Slow, Node, Expired, Ended };
 
 /// Where a stream stands between the journal and its socket.
 enum class Progress : std::uint8_t {

@@ -258,6 +258,8 @@ void Streamer::dropReaders(Readers* readers) {
 void Streamer::close(Session& session, CloseReason reason) {
   if (session.closed()) return;
   if (reason == CloseReason::Node || reason == CloseReason::Expired) farewell(session, jittered(settings_.retry_ms));
+  // The id of the End has to be the last one: by it the client is told not to come back.
+  if (reason == CloseReason::Ended) session.sayGoodbye({});
   end(session, reason);
 }
 

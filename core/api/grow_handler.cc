@@ -1,0 +1,213 @@
+#include "api/grow_handler.h"
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <utility>
+
+#include "api/forwarded.h"
+#include "api/http_status.h"
+#include "api/json_text.h"
+#include "api/writer.h"
+#include "channel/idempotency.h"
+#include "channel/position.h"
+#include "http/uri.h"
+#include "sse/units.h"
+
+namespace sse::api {
+namespace {
+
+constexpr Duration kWriterTick{100};
+constexpr std::size_t kLongestShownName = 128;  ///< the relay carries marks of 1,024 bytes
+constexpr const char* kNotBegun = "channel: it has not begun to grow, so it cannot end; a PUT begins it";
+
+/// As Mark::key.
+std::uint64_t keyOf(const Request& request, const Decision& publisher) {
+  const auto key = request.head.header("Idempotency-Key");
+  if (key.empty()) return 0;
+  std::uint64_t number = 0;
+  std::memcpy(&number, channel::idempotencyKey(request.channel, publisher.identity, key, {}).data(), sizeof number);
+  return number | 1U;
+}
+
+/// Reads the parameter `name` into `ms`, if the query has it.
+Result<void> readTime(std::string_view query, const std::string& name, const char* most, std::uint32_t& ms) {
+  const auto given = http::param(query, name);
+  if (!given) return given.error();
+  const auto& text = *given;
+  if (!text) return {};
+  const auto time = parseDuration(*text).value_or(0);
+  if (time < 1000 || time > parseDuration(most)) return invalid(name + ": expected a time from 1s to " + most);
+  ms = static_cast<std::uint32_t>(time);
+  return {};
+}
+
+/// What the request says by itself.
+Result<Writer::Terms> termsOf(const Request& request, const Decision& publisher) {
+  Writer::Terms terms;
+  terms.channel = request.channel;
+  terms.key = keyOf(request, publisher);
+  terms.expires = publisher.expires;
+  terms.credential = publisher.credential;
+  const auto kind = BodyCutter::kindOf(request.head.header("Content-Type"));
+  if (!kind) return kind.error();
+  terms.kind = *kind;
+  const auto query = request.head.query;
+  const auto renews = http::flag(query, "new");
+  if (!renews) return renews.error();
+  terms.renews = *renews;
+  const auto ends = http::param(query, "end");
+  const auto end = ends ? ends->value_or("true") : "";
+  if (end != "true" && end != "false") return invalid("end: expected true or false");
+  terms.ends = end == "true";
+  if (auto good = readTime(query, "writer_timeout", "1h", terms.timeout_ms); !good) return good.error();
+  if (auto good = readTime(query, "ttl", "1d", terms.ttl_ms); !good) return good.error();
+  const auto offset = request.head.header("Upload-Offset");
+  const auto from = offset.empty() ? 0 : parseNumber<std::uint64_t>(offset);
+  if (!from || (*from > 0 && terms.key == 0)) {
+    return invalid("Upload-Offset: expected a number of bytes, and an Idempotency-Key beside it");
+  }
+  terms.from = *from;
+  return terms;
+}
+
+/// Whether a POST has an event. An empty one is sent as text/plain.
+bool hasEvent(const Request& request) {
+  return !request.body.empty() || http::mediaType(request.head.header("Content-Type")) == http::MediaType::Text;
+}
+
+/// The answer to the last event and the End: that of the first one that was refused.
+void answerEnd(server::Exchange& connection, const BatchReply& batch) {
+  const auto refused = std::ranges::find_if(batch.lines, [](const auto& line) { return line.status != 0; });
+  if (refused == batch.lines.end()) return connection.respondId(batch.lines.back().id);
+  if (refused->status == 503) return connection.retryLater(503, refused->detail);
+  connection.problem(refused->status, refused->detail);
+}
+
+}  // namespace
+
+void GrowHandler::grow(const Request& request) {
+  if (!parts_.publishes.mayBegin(request)) return;
+  if (parts_.node.transport.log && !parts_.node.transport.marks) {
+    return parts_.errors.problem(request, 501, "method: this node's transport carries no channels that grow; use POST");
+  }
+  parts_.authorizer.authorize(request, {Action::Publish, {&request.channel, 1}},
+                              [this](const Request& asked, const Decision& publisher) { start(asked, publisher); });
+}
+
+void GrowHandler::start(const Request& request, const Decision& publisher) {
+  auto& node = parts_.node;
+  if (node.state.load(std::memory_order_acquire) >= NodeState::Closing) {
+    return parts_.errors.retryLater(request, 503, "node: draining; write at another one", "1");
+  }
+  auto terms = termsOf(request, publisher);
+  if (!terms) return parts_.errors.problem(request, httpStatus(terms.error().code), terms.error().text);
+  const auto address = clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
+  terms->rate_name = publisher.identity.empty() ? RateLimit::address(address) : RateLimit::identity(publisher.identity);
+  terms->about = jsonText({{"node", node.info->name.substr(0, kLongestShownName)},
+                           {"address", address.substr(0, kLongestShownName / 2)},
+                           {"identity", publisher.identity.substr(0, kLongestShownName)}});
+  if (terms->about.size() > 4 * kLongestShownName) terms->about.clear();
+  const auto writer = std::make_shared<Writer>(Writer::Parts{node, parts_.publisher, *server_, parts_.loop},
+                                               *std::move(terms), request.connection.hold());
+  writers_.push_back(writer);
+  node.counters->writers.add(1);
+  if (writers_.size() == 1) ticker_ = parts_.loop.after(kWriterTick, [this] { tick(); });
+  writer->begin();
+}
+
+void GrowHandler::tick() {
+  for (const auto& writer : writers_) writer->tick();
+  const auto over = std::erase_if(writers_, [](const auto& writer) { return writer->isOver(); });
+  parts_.node.counters->writers.add(-static_cast<std::int64_t>(over));
+  if (!writers_.empty()) ticker_ = parts_.loop.after(kWriterTick, [this] { tick(); });
+}
+
+void GrowHandler::revoke(std::span<const std::uint64_t> credentials) {
+  for (const auto& writer : writers_) {
+    if (writer->credential() == 0 || std::ranges::find(credentials, writer->credential()) == credentials.end())
+      continue;
+    writer->refuse(401, "credentials: revoked; go on with fresh ones and the same Idempotency-Key");
+  }
+}
+
+void GrowHandler::drain() {
+  for (const auto& writer : writers_)
+    writer->refuse(503, "node: draining; go on at another one with the same Idempotency-Key");
+}
+
+void GrowHandler::tell(const Request& request) {
+  if (!parts_.publishes.mayBegin(request)) return;
+  const auto look = [this](const Request& asked, const Decision& publisher) {
+    const auto key = keyOf(asked, publisher);
+    if (!parts_.node.journal->history().grown(asked.channel).unknown) return tellOffset(asked, key);
+    parts_.node.log_outside->recall(
+        std::string(asked.channel), false, [this, key, ticket = parts_.waiting.keep(asked)](bool told) {
+          parts_.loop.post([this, key, ticket, told] {
+            parts_.waiting.goOn(ticket, [&](const Request& kept) {
+              told ? tellOffset(kept, key) : parts_.errors.retryLater(kept, 503, "log: cannot be asked now");
+            });
+          });
+        });
+  };
+  parts_.authorizer.authorize(request, {Action::Publish, {&request.channel, 1}}, look);
+}
+
+void GrowHandler::tellOffset(const Request& request, std::uint64_t key) const {
+  const auto run = parts_.node.journal->history().grown(request.channel).run;
+  if (!run.begun()) return parts_.errors.problem(request, 404, "channel: it has not begun to grow");
+  const auto* body = run.find(key);
+  const auto offset = std::to_string(body != nullptr ? body->bytes : 0);
+  const std::array<http::Header, 4> lines{{{"Upload-Offset", offset},
+                                           {"Upload-Complete", body != nullptr && body->complete ? "?1" : "?0"},
+                                           {"Access-Control-Expose-Headers", "Upload-Offset, Upload-Complete"},
+                                           {"Cache-Control", "no-store"}}};
+  request.connection.respond(204, "", "", lines);
+}
+
+bool GrowHandler::end(const Request& request) {
+  const auto given = http::param(request.head.query, "end");
+  const auto end = given ? given->value_or("false") : "false";
+  if (end == "false") return false;
+  if (hasEvent(request) && !parts_.node.journal->history().grown(request.channel).run.begun()) return false;
+  parts_.publisher.flush();
+  if (!parts_.publishes.mayBegin(request)) return true;
+  const auto ending = end == "true" || end == "done" ? channel::Ending::Done
+                      : end == "stopped"             ? channel::Ending::Stopped
+                                                     : channel::Ending::None;
+  const auto action = request.body.empty() ? Action::End : Action::Publish;
+  parts_.authorizer.authorize(
+      request, {action, {&request.channel, 1}},
+      [this, ending](const Request& asked, const Decision& publisher) { appendEnd(asked, publisher, ending); });
+  return true;
+}
+
+void GrowHandler::appendEnd(const Request& request, const Decision& publisher, channel::Ending ending) const {
+  if (!parts_.publishes.mayBegin(request)) return;
+  const auto grown = parts_.node.journal->history().grown(request.channel);
+  const auto& run = grown.run;
+  const auto key = keyOf(request, publisher);
+  if (!run.begun()) return parts_.errors.problem(request, 409, kNotBegun);
+  if (ending == channel::Ending::None) return parts_.errors.problem(request, 400, "end: expected true or stopped");
+  if (run.ended()) {
+    const bool same = request.body.empty() || (key != 0 && channel::markOf(run.end->idempotency()).key == key);
+    if (same && ending == run.ending) return request.connection.respondId(channel::identityText(run.last_id));
+    return parts_.errors.problem(request, 409, "channel: it has ended");
+  }
+  std::vector<channel::EntryRef> entries;
+  if (!request.body.empty()) {
+    const auto type = request.head.header("Content-Type");
+    auto event = parsePublish(http::mediaType(type), request.body, Sender::Client, http::charsetOf(type));
+    if (!event) return parts_.errors.problem(request, httpStatus(event.error().code), event.error().text);
+    const auto idempotency = idempotencyOf(request, publisher, request.channel, {}, request.body);
+    event->more_channels.clear();
+    entries.push_back(makeEntry(*event, EventKind::Channel, request.channel, {}, idempotency));
+  }
+  entries.push_back(endOf(request.channel, grown, ending, key));
+  const auto reply = std::make_shared<BatchReply>();
+  reply->lines.resize(reply->open = entries.size());
+  reply->respond = answerEnd;
+  for (std::size_t i = 0; i < entries.size(); ++i) parts_.publisher.add(entries[i], request.connection, reply, i);
+}
+
+}  // namespace sse::api

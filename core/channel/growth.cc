@@ -1,0 +1,151 @@
+#include "channel/growth.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/tag.h"
+
+namespace sse::channel {
+namespace {
+
+// Behind what counts, the numbers of runs and writers have random bits: of two that were made at the same time on
+// different nodes, all nodes take the same for the later one.
+constexpr unsigned kRunBits = 20;
+constexpr unsigned kWriterBits = 32;
+
+std::uint64_t withRandomBits(std::uint64_t number, unsigned bits) {
+  return number << bits | base::randomNumber() >> (64 - bits);
+}
+
+/// Whether the mark tells how long its body is.
+bool hasPlace(const Mark& mark) {
+  return mark.step == Step::Piece || mark.step == Step::Close || (mark.ending == Ending::Done && mark.writer != 0);
+}
+
+}  // namespace
+
+const Body* Run::find(std::uint64_t key) const {
+  if (key == 0 || !begun()) return nullptr;
+  if (body.key == key) return &body;
+  const auto found = std::ranges::find(earlier, key, &Body::key);
+  return found == earlier.end() ? nullptr : &*found;
+}
+
+std::uint64_t Run::nextRun(std::int64_t now_ms) const {
+  return withRandomBits(std::max(static_cast<std::uint64_t>(now_ms), (id >> kRunBits) + 1), kRunBits);
+}
+
+std::uint64_t Run::nextWriter() const { return withRandomBits((writer >> kWriterBits) + 1, kWriterBits); }
+
+Growth::Verdict Growth::judge(const Mark& mark, const Setting& setting) const {
+  if (mark.step == Step::Begin) return judgeBegin(mark, setting);
+  if (mark.run != run_.id || run_.deleted) return mark.run > run_.id ? Verdict::Take : Verdict::Leave;
+  const auto place = std::pair(mark.writer, mark.count) <=> std::pair(run_.writer, run_.count);
+  // A node that was cut off has taken the writer for lost. The others have not, so the run goes on here, too.
+  const bool revives = run_.ending == Ending::Lost && mark.ending != Ending::Lost && !(setting.ordered && run_.whole);
+  if (run_.ended() && !(revives && place > 0)) return Verdict::Leave;
+  if (mark.step == Step::End && !hasPlace(mark)) return mark.writer == 0 || place >= 0 ? Verdict::Take : Verdict::Leave;
+  if (place <= 0) return Verdict::Leave;
+  if (mark.step != Step::Open) return hasPlace(mark) ? judgePlace(mark, setting) : Verdict::Take;
+  const bool second = setting.ordered && mark.writer >> kWriterBits == run_.writer >> kWriterBits;
+  const Body* known = run_.find(mark.key);
+  return second || (known != nullptr && known->complete) ? Verdict::Leave : Verdict::Take;
+}
+
+Growth::Verdict Growth::judgeBegin(const Mark& mark, const Setting& setting) const {
+  // With the relay, a writer may move to a node that has not heard of its run yet.
+  if (const Body* known = run_.find(mark.key)) {
+    const bool moved = !setting.ordered && known == &run_.body && run_.growing() && mark.run > run_.id;
+    return moved ? Verdict::Take : Verdict::Leave;
+  }
+  if (setting.ordered) return run_.growing() && !setting.excused ? Verdict::Leave : Verdict::Take;
+  if (mark.run <= run_.id) return Verdict::Leave;
+  return run_.growing() && !setting.excused ? Verdict::Gap : Verdict::Take;
+}
+
+/// A log may refuse one piece and take the next. That one is left out, and the writer sends both again.
+Growth::Verdict Growth::judgePlace(const Mark& mark, const Setting& setting) const {
+  const bool same = mark.writer == run_.writer || run_.find(mark.key) == &run_.body;
+  const std::uint64_t have = same ? run_.body.bytes : 0;
+  if (mark.from > have) return setting.excused ? Verdict::Take : setting.ordered ? Verdict::Leave : Verdict::Gap;
+  if (mark.from == have || mark.step != Step::Piece) return Verdict::Take;
+  return mark.to <= have ? Verdict::Leave : Verdict::Trim;
+}
+
+void Growth::take(const Mark& mark, const EntryRef& entry, std::uint64_t position, const Identity& id) {
+  const bool moved = run_.growing() && run_.find(mark.key) == &run_.body;
+  const bool begins = (mark.run != run_.id || run_.deleted) && !moved;
+  if (begins) begin(mark, position);
+  if (run_.end) leaveOut(std::exchange(run_.end, {})->position());
+  if (begins || mark.run != run_.id || (mark.writer != 0 && mark.writer != run_.writer)) open(mark);
+  run_.id = mark.run;
+  run_.last = position;
+  run_.last_id = id;
+  if (mark.writer != 0) run_.count = mark.count;
+  if (hasPlace(mark)) {
+    const bool piece = mark.step == Step::Piece;
+    run_.body = {mark.key, mark.to, mark.digest, run_.body.events + (piece ? 1 : 0), !piece};
+  }
+  const bool leaves = mark.step == Step::Close || mark.step == Step::End;
+  run_.state = leaves ? Run::Writer::None : mark.step == Step::Away ? Run::Writer::Away : Run::Writer::Here;
+  run_.ending = mark.step == Step::End ? mark.ending : Ending::None;
+  if (mark.step == Step::End) run_.end = entry;
+  turn->store(run_.growing() ? run_.writer : 0, std::memory_order_relaxed);
+}
+
+void Growth::begin(const Mark& mark, std::uint64_t position) {
+  Run next;
+  if (run_.begun()) {
+    next.body = run_.body;
+    next.earlier = std::move(run_.earlier);
+    next.dropped = run_.last;
+    next.dropped_id = run_.last_id;
+  }
+  next.start = position;
+  next.whole = mark.step == Step::Begin;
+  run_ = std::move(next);
+}
+
+void Growth::open(const Mark& mark) {
+  run_.writer = mark.writer;
+  run_.timeout_ms = mark.timeout_ms;
+  run_.ttl_ms = mark.ttl_ms;
+  run_.about = mark.about;
+  if (mark.key != 0 && mark.key == run_.body.key) return;
+  if (run_.body.key != 0) run_.earlier.push_back(run_.body);
+  if (run_.earlier.size() > kMostBodies) run_.earlier.erase(run_.earlier.begin());
+  run_.body = {mark.key};
+}
+
+void Growth::replay(const EntryRef& entry, bool excused) {
+  const Mark mark = markOf(entry->idempotency());
+  if (judge(mark, {true, excused}) == Verdict::Leave) return leaveOut(entry->position());
+  take(mark, entry, entry->position(), entry->identity());
+}
+
+void Growth::erase() {
+  const auto id = run_.id;
+  run_ = {};
+  run_.id = id;
+  run_.deleted = true;
+  turn->store(0, std::memory_order_relaxed);
+}
+
+void Growth::complete(const Growth& older) {
+  if (older.run_.id != run_.id || run_.whole) return;
+  run_.start = older.run_.start;
+  run_.whole = older.run_.whole;
+  run_.dropped = older.run_.dropped;
+  run_.dropped_id = older.run_.dropped_id;
+  if (older.run_.last >= run_.last) run_ = older.run_;
+  for (const auto position : older.left_out_) leaveOut(position);
+}
+
+void Growth::leaveOut(std::uint64_t position) {
+  left_out_.insert(std::ranges::upper_bound(left_out_, position), position);
+  if (left_out_.size() > kMostLeftOut) left_out_.erase(left_out_.begin());
+}
+
+bool Growth::isLeftOut(std::uint64_t position) const { return std::ranges::binary_search(left_out_, position); }
+
+}  // namespace sse::channel

@@ -1,0 +1,81 @@
+// A writer in the lab: faults befall its nodes and their engine, and it moves on with its key. Each reader gets the text
+// once and in order.
+import assert from 'node:assert/strict';
+import { cut, freeze, kill, node, server } from './support/faults.mjs';
+import { Follower, Put, key, shown } from './support/growth.mjs';
+import { Lab } from './support/lab.mjs';
+import { missing as noNats } from './support/nats.mjs';
+import { missing } from './support/net.mjs';
+import { scenario } from './support/stage.mjs';
+import { pause, within } from './support/wait.mjs';
+
+/** Writes words until `stop()`. After a refusal, or by `move()`, it sends all of them again to the next node. */
+class MovingWriter {
+  text = '';
+  requests = 0;
+  #stopped = false;
+
+  constructor(stage, nodes) {
+    stage.defer(() => (this.#stopped = this.over = true));
+    this.done = this.#run(stage, nodes);
+  }
+
+  async #run(stage, nodes) {
+    while (!this.over) {
+      this.at = this.requests++ % nodes.length;
+      const put = (this.put = new Put(stage, nodes[this.at], '/publish/run?writer_timeout=1m', key()).write(this.text));
+      this.moving = false;
+      while (!put.answered && !this.#stopped && !this.moving) {
+        const word = `wörd${this.text.length} `;
+        this.text += word;
+        put.write(word);
+        await pause(5); // between two words
+      }
+      if (this.#stopped && !put.answered) await put.end();
+      if (put.answered?.status === 200) return;
+      assert.ok([undefined, 0, 503].includes(put.answered?.status), JSON.stringify(put.answered));
+      await pause(20); // before it tries again
+    }
+  }
+
+  /** Its request stays open, as it does when a network fails. */
+  move() {
+    this.moving = true;
+  }
+
+  stop() {
+    this.#stopped = true;
+    return within('the last answer', this.done, 60_000);
+  }
+}
+
+const itsNode = (lab) => lab.nodes[lab.writer.at];
+const nextNode = (lab) => lab.nodes[(lab.writer.at + 2) % 3];
+/** The writer moves in the middle of `fault`. */
+const moving = (fault) => (lab) => Promise.all([fault(lab), pause(500).then(() => lab.writer.move())]);
+const ofNodes = [kill(itsNode, 300), moving(cut(itsNode, 1500)), moving(freeze(itsNode, 1200)), moving(cut(nextNode, 1500))];
+
+for (const [engine, faults] of Object.entries({
+  disk: [kill(node(0), 300), moving(freeze(node(0), 1200)), kill(node(0), 300)],
+  relay: ofNodes,
+  nats: [...ofNodes, kill(server(0), 300)],
+  redis: [...ofNodes, kill(server(0), 300)],
+})) {
+  scenario(`${engine}: a writer moves through kills, stops and cuts`, async (stage) => {
+    const lab = new Lab(stage, { engine });
+    await lab.start();
+    const follow = (at) => new Follower(stage, '/subscribe/run', () => at);
+    const staying = lab.nodes.map(follow);
+    lab.writer = new MovingWriter(stage, lab.nodes);
+    for (const fault of faults) {
+      await pause(500); // while the writer writes
+      await fault(lab);
+    }
+    await lab.writer.stop();
+    assert.ok(lab.writer.requests > faults.length / 2, 'the faults were felt');
+    for (const [i, reader] of [...staying, ...lab.nodes.map(follow)].entries()) {
+      await within(`reader ${i} has the end`, reader.done, 60_000);
+      assert.equal(shown(reader).join(''), `${lab.writer.text}[done]`, `reader ${i}`);
+    }
+  }, { seconds: 180, skip: missing() ?? (engine === 'nats' && noNats) });
+}
