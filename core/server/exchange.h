@@ -119,7 +119,8 @@ class Exchange {
   void reopen() { held_ = false; }
 
   /// Begins to read a body that Handler::readsBody asked for, or goes on. The first call sends 100 if the client
-  /// expects it. A response before the body's end closes a connection of HTTP/1, and a stream of HTTP/2. [loop] [held]
+  /// expects it. A response before the body's end closes a connection of HTTP/1, and a stream of HTTP/2.
+  /// Keep that for refusals: with HTTP/2, curl 7.88 hangs if it gets 2xx while it has more to send. [loop] [held]
   virtual void readBody(BodyReader& reader) = 0;
   /// No pieces until `readBody`, and no time limit. TCP or the stream's window holds the client back. [loop]
   virtual void pauseBody() = 0;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <doctest/doctest.h>
 #include <functional>
 #include <future>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "core/server/client.h"
+#include "core/server/upload.h"
 #include "net/socket.h"
 #include "server/http_server.h"
 #include "sse/conformance/fake_logger.h"
@@ -28,6 +30,11 @@ class Answers final : public server::Handler {
     connection.setHeaders(head.path == "/lines" ? "X-Lines: /lines\r\n" : "");
     if (head.path == "/hold") {
       held = connection.hold();
+    } else if (head.path == "/pieces/refuse") {
+      connection.respond(409, "text/plain", "refused");
+    } else if (readsBody(head)) {
+      uploads.emplace_back(*server, connection.hold());
+      if (head.path != "/pieces/wait") uploads.back().read();
     } else if (head.path == "/big") {
       connection.respond(200, "text/plain", std::string(300'000, 'b') + text);
     } else if (head.path == "/detach") {
@@ -37,6 +44,8 @@ class Answers final : public server::Handler {
       connection.respond(200, "text/plain", text);
     }
   }
+  bool readsBody(const http::Head& head) override { return head.path.starts_with("/pieces"); }
+  bool needsNoBody(const http::Head& head) override { return head.path == "/end"; }
   void settle() override {
     for (auto& due : std::exchange(due_, {})) {
       const auto present = due.connection->framing();
@@ -46,6 +55,8 @@ class Answers final : public server::Handler {
     }
   }
 
+  server::HttpServer* server = nullptr;
+  std::deque<Upload> uploads;
   std::vector<std::string> seen;
   server::ConnectionId held;
   std::function<void()> release;  ///< called by who asks for /release
@@ -66,6 +77,7 @@ class Answers final : public server::Handler {
 struct ServerWorld {
   explicit ServerWorld(const server::ServerSettings& settings = {}, const net::Admission::Limits& limits = {})
       : admission(limits), server(loop, answers, settings, metrics, log) {
+    answers.server = &server;
     server.listen(listener(port), admission, false);
     loop.atTurnEnd([this] {
       answers.settle();
