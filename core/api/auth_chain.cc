@@ -48,7 +48,10 @@ void offer(std::string& offered, std::string_view challenges) {
 Decision decisionOf(Auth& plugin, const AuthRequest& request, const AuthChain::Answer& answer,
                     Decision (Auth::*method)(const AuthRequest&, AuthChain::Answer) = &Auth::check) {
   try {
-    return (plugin.*method)(request, answer);
+    if (request.action != Action::End || plugin.judgesEnding()) return (plugin.*method)(request, answer);
+    AuthRequest publishing = request;
+    publishing.action = Action::Publish;
+    return (plugin.*method)(publishing, answer);
   } catch (...) {
     return {.verdict = Verdict::Deny, .reason = "an auth plugin failed"};
   }

@@ -19,6 +19,8 @@ namespace sse::api {
 /// One plugin, `everybody`, may say what is open to all clients. It is asked apart from the order. Example: everybody
 /// may read `news`, and a token gives the right to read `room`. Then a client with that token may read `news` and
 /// `room` on one stream, and a client with a bad token is refused for `news` as well.
+///
+/// A plugin that does not judge ending is asked with Action::Publish in place of Action::End.
 class AuthChain {
  public:
   /// `everybody` is one of `plugins`, or nullptr. It answers at once.

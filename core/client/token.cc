@@ -74,6 +74,7 @@ Result<TokenCommand> parseToken(const std::vector<std::string>& positional,
   command.publish = listOf(flags, "publish");
   command.subscribe = listOf(flags, "subscribe");
   command.admin = listOf(flags, "admin");
+  command.end = listOf(flags, "end");
   const auto expires = flags.find("expires");
   if (expires == flags.end() || expires->second.empty()) return command;
   command.expires = timeIn(expires->second) ? expires->second : timeAfter(expires->second, now);
@@ -94,6 +95,8 @@ int runToken(const TokenCommand& command, std::ostream& out) {
                              {"publish", command.publish},
                              {"subscribe", command.subscribe},
                              {"admin", command.admin}};
+  // Older nodes refuse a file with this member.
+  if (!command.end.empty()) row["end"] = command.end;
   if (!command.expires.empty()) row["expires"] = command.expires;
   out << "token: " << token << "\nrow:   " << row.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)
       << std::endl;

@@ -18,6 +18,11 @@ struct TokenCommand {
   std::vector<std::string> subscribe;
   std::vector<std::string> admin;
   std::string expires;  ///< in UTC, as 2027-01-31T12:00:00Z; empty: not given
+  std::vector<std::string> end = {};
+
+  [[nodiscard]] bool givesRights() const {
+    return !(publish.empty() && subscribe.empty() && admin.empty() && end.empty());
+  }
 };
 
 /// Reads `new` or `jwt` and the flags; `--expires` is a time or a duration from `now` on. Code::InvalidArgument names

@@ -41,16 +41,17 @@ json claimsOf(const TokenCommand& command, const WebTokenTerms& terms, std::time
   if (!terms.issuer.empty()) claims["iss"] = terms.issuer;
   if (!terms.audience.empty()) claims["aud"] = terms.audience;
   if (!command.name.empty()) place(claims, terms.identity_claim, command.name);
-  place(claims, terms.claim,
-        {{"publish", command.publish}, {"subscribe", command.subscribe}, {"admin", command.admin}});
+  json rights{{"publish", command.publish}, {"subscribe", command.subscribe}, {"admin", command.admin}};
+  if (!command.end.empty()) rights["end"] = command.end;
+  place(claims, terms.claim, std::move(rights));
   return claims;
 }
 
 }  // namespace
 
 Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenTerms& terms, std::time_t now) {
-  if (command.publish.empty() && command.subscribe.empty() && command.admin.empty()) {
-    return wrongClaim("expected --subscribe, --publish or --admin: a token without rights allows nothing");
+  if (!command.givesRights()) {
+    return wrongClaim("expected --subscribe, --publish, --end or --admin: a token without rights allows nothing");
   }
   if (terms.secret.empty()) {
     return wrongClaim("expected the node's jwt.secret, by -c FILE, the variable JWT_SECRET or --jwt.secret");

@@ -148,7 +148,7 @@ Result<std::string> secretFor(const client::TokenCommand& command, const config:
   auto publisher = values.string("jwt.publisher_secret");
   auto subscriber = values.string("jwt.subscriber_secret");
   if (publisher == subscriber) return publisher;
-  const bool publishes = !command.publish.empty();
+  const bool publishes = !command.publish.empty() || !command.end.empty();
   const bool subscribes = !command.subscribe.empty();
   if (publishes != subscribes && command.admin.empty()) return publishes ? publisher : subscriber;
   return Error{Code::InvalidArgument,
@@ -188,7 +188,7 @@ int webToken(const config::CommandLine& line, const client::TokenCommand& comman
 int token(const config::CommandLine& line) {
   const auto command = client::parseToken(line.positional, line.command_flags, std::time(nullptr));
   if (!command) return complain({command.error().text});
-  if (command->publish.empty() && command->subscribe.empty() && command->admin.empty()) {
+  if (!command->givesRights()) {
     std::cerr << "token: it gives no right; for one that may read the channel news add --subscribe news" << std::endl;
   }
   if (command->web) return webToken(line, *command);

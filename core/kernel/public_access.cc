@@ -7,7 +7,7 @@ namespace sse::kernel {
 namespace {
 
 constexpr const char* kOpen = "open";
-constexpr std::array kLists = {"open.subscribe", "open.publish", "open.admin"};
+constexpr std::array kLists = {"open.subscribe", "open.publish", "open.end", "open.admin"};
 
 /// Empty also if the plugin `open` is not ours and has no such option.
 std::vector<std::string> listOf(const config::Values& values, const char* key) {
@@ -35,8 +35,10 @@ PublicAccess PublicAccess::of(const config::Values& values) {
   PublicAccess access;
   const auto auth = values.list("auth");
   access.open = std::ranges::find(auth, kOpen) != auth.end();
-  Rights rights{listOf(values, "open.publish"), listOf(values, "open.subscribe"), listOf(values, "open.admin")};
-  const bool limited = !rights.publish.empty() || !rights.subscribe.empty() || !rights.admin.empty();
+  Rights rights{listOf(values, "open.publish"), listOf(values, "open.subscribe"), listOf(values, "open.admin"),
+                listOf(values, "open.end")};
+  const bool limited =
+      !rights.publish.empty() || !rights.subscribe.empty() || !rights.admin.empty() || !rights.end.empty();
   if (limited) access.rights = std::move(rights);
   return access;
 }

@@ -152,6 +152,9 @@ TEST_CASE("an auth plugin that answers badly is found") {
   const std::string garbage = "auth: credentials that are garbage";
   expectFound("auth", "allows-garbage", garbage, "expected garbage never to be allowed, found Allow for ");
   expectFound("auth", "throws-check", garbage, "expected no exception from check, found \"growl\"; refuse what");
+  const std::string ending = "auth: who may publish may end";
+  expectFound("auth", "forgets-ending", ending, "expected Allow to end for who may publish, found Deny");
+  expectFound("auth", "lets-garbage-end", ending, "expected garbage never to be allowed to end, found Allow for ");
   expectFound("auth", "changes-mind", "auth: the same question",
               "expected the same answer to the same question, found ");
 }

@@ -29,7 +29,7 @@
 {{- $open := default dict .Values.config.open -}}
 {{- $reads := (include "sse.list" (default "" $open.subscribe) | fromJson).list -}}
 {{- $publishes := (include "sse.list" (default "" $open.publish) | fromJson).list -}}
-{{- if or (not (or $reads $publishes $open.admin)) (and (has "*" $reads) (has "*" $publishes)) }}yes{{ end -}}
+{{- if or (not (or $reads $publishes $open.end $open.admin)) (and (has "*" $reads) (has "*" $publishes)) }}yes{{ end -}}
 {{- end -}}
 {{- end -}}
 

@@ -219,7 +219,7 @@ Decision Jwt::decide(const Grant& grant, Action action, std::span<const std::str
     counters_->time.add();
     return unauthorized(*refusal);
   }
-  if (grant.only_for && *grant.only_for != action) {
+  if (grant.only_for && *grant.only_for != (action == Action::End ? Action::Publish : action)) {
     counters_->key.add();
     return unauthorized(*grant.only_for == Action::Publish ? "the token is signed by jwt.publisher_secret"
                                                            : "the token is signed by jwt.subscriber_secret");

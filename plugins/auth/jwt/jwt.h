@@ -133,6 +133,7 @@ class Jwt final : public Auth {
   [[nodiscard]] Readiness ready() const override;
   Result<void> reload(std::string_view settings_json) override;
   [[nodiscard]] bool judgesPatterns() const override { return true; }
+  [[nodiscard]] bool judgesEnding() const override { return true; }
   Decision check(const AuthRequest& request, std::function<void(Decision)> answer) override {
     return decide(request, false, std::move(answer));
   }

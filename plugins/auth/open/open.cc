@@ -28,7 +28,7 @@ Result<void> Open::configure(Host& host, std::string_view settings_json) {
   const Settings settings(settings_json);
   Rights rights;
   const std::array lists = {std::pair{"open.subscribe", &rights.subscribe}, std::pair{"open.publish", &rights.publish},
-                            std::pair{"open.admin", &rights.admin}};
+                            std::pair{"open.end", &rights.end}, std::pair{"open.admin", &rights.admin}};
   rights_.reset();
   bool any = false;
   for (const auto& [key, patterns] : lists) {

@@ -11,7 +11,7 @@
 
 namespace sse::auth::open {
 
-/// Lets everybody in, whoever asks: to everything, or to what its three lists say. Immutable once it is configured.
+/// Lets everybody in, whoever asks: to everything, or to what its lists say. Immutable once it is configured.
 class Open final : public Auth {
  public:
   /// The error names the list, the pattern and what is wrong with it.
@@ -22,6 +22,7 @@ class Open final : public Auth {
   /// Allow, to nobody in particular; Abstain for what the lists leave out, so that another plugin decides.
   Decision check(const AuthRequest& request, std::function<void(Decision)> answer) override;
   [[nodiscard]] bool judgesPatterns() const override { return true; }
+  [[nodiscard]] bool judgesEnding() const override { return true; }
 
  private:
   Host* host_ = nullptr;

@@ -9,12 +9,16 @@ constexpr std::array kOptions = {
     sse::Option{.key = "open.subscribe",
                 .type = sse::OptionType::List,
                 .default_text = nullptr,
-                .help = "patterns of the channels that everybody may read; where one of the three lists is set, "
+                .help = "patterns of the channels that everybody may read; where one of the four lists is set, "
                         "everybody may do only what they say, else everything"},
     sse::Option{.key = "open.publish",
                 .type = sse::OptionType::List,
                 .default_text = nullptr,
                 .help = "patterns of the channels to which everybody may publish"},
+    sse::Option{.key = "open.end",
+                .type = sse::OptionType::List,
+                .default_text = nullptr,
+                .help = "patterns of the channels that everybody may end, besides those of open.publish"},
     sse::Option{.key = "open.admin",
                 .type = sse::OptionType::List,
                 .default_text = nullptr,

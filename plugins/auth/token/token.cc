@@ -41,7 +41,8 @@ std::string textOf(const json& row, const char* member) {
 }
 
 Result<void> checkMembers(const json& row) {
-  static const std::set<std::string> known{"name", "hash", "certificate", "publish", "subscribe", "admin", "expires"};
+  static const std::set<std::string> known{"name",      "hash",  "certificate", "publish",
+                                           "subscribe", "admin", "end",         "expires"};
   if (!row.is_object()) return invalid("expected an object");
   for (const auto& [name, value] : row.items()) {
     if (!known.contains(name)) return invalid('"' + name + "\" is no member of a token");
@@ -69,6 +70,7 @@ Result<Key> readKey(const json& row) {
   if (!isName(key.name)) return invalid("name: expected 1 to 256 bytes without control characters");
   auto rights = Rights::read(row);
   if (!rights) return rights.error();
+  if (row.contains("end") && !Rights::patternsFrom(row["end"])) return invalid("end: expected a list of patterns");
   key.rights = std::move(*rights);
   const auto expires = row.find("expires");
   if (expires != row.end() && !expires->is_null()) {

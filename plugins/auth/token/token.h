@@ -82,6 +82,7 @@ class Token final : public Auth {
   Result<void> reload(std::string_view settings_json) override;
   Decision check(const AuthRequest& request, std::function<void(Decision)> answer) override;
   [[nodiscard]] bool judgesPatterns() const override { return true; }
+  [[nodiscard]] bool judgesEnding() const override { return true; }
 
  private:
   struct Counters {

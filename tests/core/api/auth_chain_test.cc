@@ -24,14 +24,18 @@ class Voter final : public Auth {
   Result<void> configure(Host&, std::string_view) override { return {}; }
   Result<void> start() override { return {}; }
   void stop() override {}
-  Decision check(const AuthRequest&, std::function<void(Decision)> answer) override {
+  [[nodiscard]] bool judgesEnding() const override { return judges_ending; }
+  Decision check(const AuthRequest& request, std::function<void(Decision)> answer) override {
     ++asked;
+    action = request.action;
     if (decision_.verdict == Verdict::Later) answer(Voter(Verdict::Allow, "late").decision_);
     if (throws) throw 42;
     return decision_;
   }
   int asked = 0;
+  std::optional<Action> action;
   bool throws = false;
+  bool judges_ending = false;
 
  private:
   Decision decision_;
@@ -263,6 +267,18 @@ TEST_CASE("what everybody may do is allowed wherever the plugin that says so sta
       CHECK(askFor(chain, "alice", {"news"}, Action::Publish).verdict == Verdict::Deny);
     }
   }
+}
+
+TEST_CASE("a plugin is asked about ending only if it judges that, and else about publishing") {
+  Voter everybody(Verdict::Abstain);
+  Voter older(Verdict::Abstain);
+  Voter newer(Verdict::Allow, "alice");
+  newer.judges_ending = true;
+  const AuthChain chain({&older, &newer, &everybody}, &everybody);
+  CHECK(askFor(chain, "alice", {"run"}, Action::End).identity == "alice");
+  CHECK(everybody.action == Action::Publish);
+  CHECK(older.action == Action::Publish);
+  CHECK(newer.action == Action::End);
 }
 
 TEST_CASE("credentials add to what everybody may do") {

@@ -1,6 +1,7 @@
 #include "client/token.h"
 
 #include <doctest/doctest.h>
+#include <sstream>
 
 #include "client/base64_url.h"
 #include "client/web_token.h"
@@ -42,6 +43,18 @@ TEST_CASE("a token is new or jwt") {
   CHECK(parseToken({"jwt"}, {}, kNow)->web);
   CHECK(!parseToken({"new"}, {}, kNow)->web);
   CHECK(parseToken({"old"}, {}, kNow).error().text == "token: expected `token new` or `token jwt`");
+}
+
+TEST_CASE("the right to end is enough for a token, and is written only if it is given") {
+  const auto stopper = parseToken({"jwt"}, {{"end", "a,b"}}, kNow).value();
+  const auto claims = base64Url(
+      R"({"exp":1800003600,"iat":1800000000,"sse":{"admin":[],"end":["a","b"],"publish":[],"subscribe":[]}})");
+  CHECK(makeWebToken(stopper, {.secret = std::string(64, 's')}, kNow).value().find(claims) != std::string::npos);
+  std::ostringstream with;
+  std::ostringstream without;
+  CHECK(runToken(stopper, with) + runToken(reader(), without) == 0);
+  CHECK(with.str().find(R"("end":["a","b"])") != std::string::npos);
+  CHECK(without.str().find(R"("end")") == std::string::npos);
 }
 
 TEST_CASE("Base64 for URLs has no padding") {

@@ -131,7 +131,7 @@ TEST_CASE("one plugin is described by its name, with or without its kind") {
 
 TEST_CASE("the open plugin runs from its library") {
   test::Node node;
-  node.settings["auth/open"] = R"({"open.subscribe":null,"open.publish":null,"open.admin":null})";
+  node.settings["auth/open"] = R"({"open.subscribe":null,"open.publish":null,"open.end":null,"open.admin":null})";
   REQUIRE(node.run(PluginCatalogue({kBuilt}, {}), {.discovery = {}, .transport = {}, .auth = {"open"}}).empty());
   REQUIRE(node.plugins.auths().size() == 1);
   CHECK(node.plugins.auths()[0]->check({}, nullptr).verdict == Decision::Verdict::Allow);

@@ -90,6 +90,29 @@ void checkGarbage(Check& check, const Subject& subject) {
   }
 }
 
+/// The suite has no good credentials, so it sees the right to end only where everybody may publish.
+void checkEnding(Check& check, const Subject& subject) {
+  Instance instance(check, subject);
+  if (!instance.run()) return;
+  if (!instance.as<Auth>().judgesEnding()) return check.skip("judgesEnding() is false, so it is asked for publishing");
+  auto questions = garbageQuestions();
+  std::erase_if(questions, [](const Question& question) { return question.action != Action::Publish; });
+  questions.push_back({.action = Action::Publish});
+  const auto publishing = ask(instance, questions);
+  for (auto& question : questions) question.action = Action::End;
+  const auto ending = ask(instance, questions);
+  expectKnown(check, ending);
+  const bool everybody = ending.back().verdict == Verdict::Allow;
+  for (std::size_t i = 0; i < questions.size(); ++i) {
+    const bool allowed = ending[i].verdict == Verdict::Allow;
+    check.expect(allowed || publishing[i].verdict != Verdict::Allow, "Allow to end for who may publish",
+                 nameOf(ending[i].verdict), "count the right to publish for Action::End, too");
+    check.expect(!allowed || everybody, "garbage never to be allowed to end",
+                 "Allow for " + quoted(questions[i].authorization + questions[i].cookie + questions[i].access_token),
+                 "allow only after the credentials have been found good");
+  }
+}
+
 void checkThreads(Check& check, const Subject& subject) {
   Instance instance(check, subject);
   if (!instance.run()) return;
@@ -128,6 +151,7 @@ void checkAuth(Report& report, const Subject& subject) {
   if (!run("auth: each question is answered, at once or exactly once later", checkAnswers)) return;
   run("auth: the same question gets the same answer", checkSame);
   run("auth: credentials that are garbage are survived and never allowed", checkGarbage);
+  run("auth: who may publish may end, and garbage may not", checkEnding);
   run("auth: check may be called from many threads at once", checkThreads);
 }
 

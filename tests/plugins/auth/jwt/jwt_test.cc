@@ -26,6 +26,21 @@ TEST_CASE("a good token gives identity, rights and expiry") {
   CHECK(world.verdict(signer.token({{"sub", "7"}})) == Verdict::Deny);
 }
 
+TEST_CASE("a token of the publishers' secret may end, and one of the subscribers' secret may not") {
+  World world;
+  const Signer publisher(Algorithm::HS256, std::string(64, 'p'));
+  const Signer subscriber(Algorithm::HS256, std::string(64, 's'));
+  world.start({{"jwt.publisher_secret", publisher.secret()}, {"jwt.subscriber_secret", subscriber.secret()}});
+  CHECK(world.plugin.judgesEnding());
+  const Json claims = {{"sse", {{"publish", {"news"}}, {"end", {"run"}}}}};
+  const auto token = publisher.token(claims);
+  CHECK(world.verdict(token, Action::End, "news") == Verdict::Allow);
+  CHECK(world.verdict(token, Action::End, "run") == Verdict::Allow);
+  CHECK(world.verdict(token, Action::End, "other") == Verdict::Deny);
+  CHECK(world.verdict(token, Action::Publish, "run") == Verdict::Deny);
+  CHECK(world.verdict(subscriber.token(claims), Action::End, "run") == Verdict::Unauthorized);
+}
+
 TEST_CASE("what is no token of this kind is left to the next plugin, bad tokens are not") {
   World world;
   const Signer signer(Algorithm::HS256);

@@ -19,7 +19,8 @@ struct World {
 
   /// The error's text; empty: it runs.
   std::string start(const Json& lists) {
-    Json settings = {{"open.subscribe", nullptr}, {"open.publish", nullptr}, {"open.admin", nullptr}};
+    Json settings = {
+        {"open.subscribe", nullptr}, {"open.publish", nullptr}, {"open.end", nullptr}, {"open.admin", nullptr}};
     settings.update(lists);
     const auto configured = open.configure(host, settings.dump());
     if (!configured) return configured.error().text;
@@ -72,6 +73,19 @@ TEST_CASE("each list gives its own right") {
       CHECK(world.check(asked, {}).verdict == (asked == action ? Verdict::Allow : Verdict::Abstain));
     }
   }
+}
+
+TEST_CASE("everybody may end what open.end or open.publish names, and open.end alone gives nothing else") {
+  World world;
+  CHECK(world.open.judgesEnding());
+  CHECK(world.start({{"open.end", {"run/*"}}}).empty());
+  CHECK(world.check(Action::End, {"run/1"}).verdict == Verdict::Allow);
+  CHECK(world.check(Action::End, {"news"}).verdict == Verdict::Abstain);
+  for (const auto action : {Action::Publish, Action::Subscribe, Action::Admin}) {
+    CHECK(world.check(action, {"run/1"}).verdict == Verdict::Abstain);
+  }
+  CHECK(world.start({{"open.publish", {"news"}}}).empty());
+  CHECK(world.check(Action::End, {"news"}).verdict == Verdict::Allow);
 }
 
 TEST_CASE("a pattern of an identity is refused, as strangers have none") {

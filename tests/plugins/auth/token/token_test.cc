@@ -82,6 +82,17 @@ TEST_CASE("a file is taken whole, or the error names the row and the member") {
   CHECK(problemOf({{"tokens", {row("a", {{"expires", nullptr}})}}}).empty());
 }
 
+TEST_CASE("a key may end the channels of publish and of end, and publish only to the first") {
+  CHECK(problemOf({{"tokens", {row("a", {{"end", "x"}})}}}) == "tokens[0]: end: expected a list of patterns");
+  World world;
+  world.start({row("sse_a", {{"end", {"run-{sub}"}}}), row("sse_b")});
+  CHECK(world.plugin.judgesEnding());
+  CHECK(world.ask("sse_a", Action::End, "news").verdict == Verdict::Allow);
+  CHECK(world.ask("sse_a", Action::End, "run-alice").verdict == Verdict::Allow);
+  CHECK(world.ask("sse_a", Action::Publish, "run-alice").verdict == Verdict::Deny);
+  CHECK(world.ask("sse_b", Action::End, "run-alice").verdict == Verdict::Deny);
+}
+
 TEST_CASE("a key gives its rights and no others") {
   World world;
   world.start({row("sse_a", {{"expires", "2100-01-01T00:00:00Z"}}), row("old", {{"expires", "2020-01-01T00:00:00Z"}})});
