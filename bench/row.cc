@@ -29,6 +29,7 @@ const std::vector<Row>& rows() {
        "nobody subscribed, 64 publishers x 1, each answer after a sync of the disk",
        runPublishStored,
        {Mercure, Hub, Ours}},
+      {"pieces", "one reader, 64 B events as lines of one PUT or each by a POST, turn by turn", runPieces, {Ours}},
       {"patterns",
        "32 publishers x 1 with 10,000 streams that read by other patterns, or none, turn by turn",
        runPatterns,

@@ -47,6 +47,7 @@ RowResult runMany(Server& server, const Sizes& sizes);
 RowResult runPublishPipelined(Server& server, const Sizes& sizes);
 RowResult runPublishSingly(Server& server, const Sizes& sizes);
 RowResult runPublishJwt(Server& server, const Sizes& sizes);
+RowResult runPieces(Server& server, const Sizes& sizes);
 RowResult runPatterns(Server& server, const Sizes& sizes);
 RowResult runPresence(Server& server, const Sizes& sizes);
 RowResult runPublishStored(Server& server, const Sizes& sizes);
