@@ -162,6 +162,7 @@ void enterRun(Start& start, std::size_t i, const channel::Run& run, const Wish& 
   const bool from_begin = !wish.resumes() && start.basis != Start::Basis::Last;
   const bool cut = from_begin && (!run.whole || (!channels.hasLog() && extent.floor >= run.start));
   const bool dropped = wish.resumes() && run.dropped != 0 && !hasEvent(start, run.dropped, run.dropped_id);
+  if (!start.after) start.told[i] = 0;
   if (cut && !channels.hasLog()) start.told[i] = extent.floor;
   start.told[i] = std::max(start.told[i], start.since[i]);
   const bool told = std::ranges::find(start.gaps, i, &Gap::channel) != start.gaps.end();

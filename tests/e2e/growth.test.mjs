@@ -207,8 +207,8 @@ scenario('an ended name outlives its events, up to grow.remember and grow.max_en
 });
 
 scenario('a writer needs the right to publish for as long as it writes', async (stage) => {
-  const lasting = await newToken({ publish: 'run', identity: 'ann' });
-  const short = await newToken({ publish: 'run', identity: 'ann' });
+  const lasting = await newToken({ publish: 'run', name: 'ann' });
+  const short = await newToken({ publish: 'run', name: 'ann' });
   const admin = await newToken({ subscribe: '*' });
   short.row.expires = timeIn(4);
   const node = await stage.node({ auth: ['token'], token: { file: new TokenFile(stage, lasting, short, admin).path } });

@@ -1,6 +1,7 @@
 #include "resume/planner.h"
 
 #include <algorithm>
+#include <array>
 #include <doctest/doctest.h>
 #include <functional>
 #include <map>
@@ -35,6 +36,17 @@ struct NodeB final : Channels, Checkpoints {
   bool log = false;  ///< a transport's log numbers the events
   std::size_t in_memory = 9;
   std::set<Tag> strangers;
+  std::array<std::optional<channel::Run>, 2> runs;
+
+  channel::Run& begins(std::size_t channel, std::uint64_t position) {
+    auto& run = runs.at(channel).emplace();
+    run.id = 1;
+    run.start = run.last = position;
+    run.last_id = {kEpochB, position};
+    run.whole = true;
+    return run;
+  }
+  [[nodiscard]] std::optional<channel::Run> run(std::size_t channel) const override { return runs.at(channel); }
 
   void gone(std::size_t channel, std::uint64_t upto) { logs[channel].floor = logs[channel].live_floor = upto; }
 
@@ -97,9 +109,13 @@ std::string shown(const Plan& plan) {
                               : "ask the log for " + std::to_string(question->position);
   }
   const auto& start = std::get<Start>(plan);
+  if (start.nothing) return "nothing";
   std::string text = start.after ? "after " + std::to_string(*start.after) : "new events";
   if (start.after && start.past_until > *start.after) text += ", backfilled to " + std::to_string(start.past_until);
   for (const auto& had : start.had) text += ", not " + std::string(1, had.origin[0]) + ":" + std::to_string(had.number);
+  for (std::size_t i = 0; i < 2 && !start.since.empty(); ++i) {
+    text += ", since " + std::to_string(start.since[i]) + " told " + std::to_string(start.told[i]);
+  }
   for (const auto& gap : start.gaps) {
     text += std::string(", gap in ") + (gap.channel == 0 ? "news" : "orders") +
             (gap.position > 0 ? " at " + std::to_string(gap.position) : "") + ": " + std::string(gap.reason);
@@ -235,6 +251,23 @@ const Case kCases[] = {
      followsLog,
      "after 0, backfilled to 9, gap in news: unknown-position, gap in orders: unknown-position, gap in news at 4: "
      "history"},
+    {"a run", {}, [](NodeB& b) { b.begins(0, 4); }, "after 3, backfilled to 9, since 3 told 3, since 9 told 9"},
+    {"a run, its beginning is gone",
+     {},
+     [](NodeB& b) { b.begins(0, 4), b.gone(0, 5); },
+     "after 3, backfilled to 9, since 3 told 5, since 9 told 9, gap in news: history"},
+    {"a run, its beginning is in a log",
+     {},
+     [](NodeB& b) { b.log = true, b.begins(0, 4), b.gone(0, 5); },
+     "after 3, backfilled to 9, since 3 told 3, since 9 told 9"},
+    {"a run that was dropped",
+     {{"2-b"}},
+     [](NodeB& b) { b.begins(0, 4).dropped = 3, b.runs[0]->dropped_id = {kEpochB, 3}; },
+     "after 2, since 3 told 3, since 0 told 0, gap in news: history"},
+    {"runs that have ended",
+     {{"9-b"}},
+     [](NodeB& b) { b.begins(0, 4).ending = b.begins(1, 9).ending = channel::Ending::Done; },
+     "nothing"},
 };
 
 }  // namespace
