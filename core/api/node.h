@@ -129,8 +129,7 @@ struct Node {
   std::string auth_cookie;  ///< name of the cookie that may hold a token
   net::Networks trusted_proxies;
   bool wait_for_peers = false;
-  bool console = false;              ///< GET /console is served
-  std::size_t most_event = 1 << 20;  ///< limits.body
+  bool console = false;  ///< GET /console is served
   PublishRates publish_rates;
   std::vector<LoopHandle> loops;
   AddressSet original_nodes;  ///< from where `been_to` counts

@@ -41,7 +41,7 @@ Writer::Writer(const Parts& parts, Terms terms, const server::ConnectionId& conn
     : parts_(parts),
       terms_(std::move(terms)),
       connection_(connection),
-      cutter_(terms_.kind, parts.node.most_event),
+      cutter_(terms_.kind, parts.server.settings().body),
       at_(terms_.from),
       marked_at_(parts.loop.now()) {
   if (at_ == 0) digest_ = channel::kEmptyDigest;

@@ -84,6 +84,7 @@ void Growth::take(const Mark& mark, const EntryRef& entry, std::uint64_t positio
   if (mark.writer != 0) run_.count = mark.count;
   if (hasPlace(mark)) {
     const bool piece = mark.step == Step::Piece;
+    run_.placed = position;
     run_.body = {mark.key, mark.to, mark.digest, run_.body.events + (piece ? 1 : 0), !piece};
   }
   const bool leaves = mark.step == Step::Close || mark.step == Step::End;
@@ -101,7 +102,7 @@ void Growth::begin(const Mark& mark, std::uint64_t position) {
     next.dropped = run_.last;
     next.dropped_id = run_.last_id;
   }
-  next.start = position;
+  next.start = next.placed = position;
   next.whole = mark.step == Step::Begin;
   run_ = std::move(next);
 }

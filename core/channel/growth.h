@@ -42,6 +42,7 @@ struct Run {
   bool whole = false;         ///< that is the Begin
   std::uint64_t last = 0;     ///< position of the newest mark
   Identity last_id;           ///< its event id
+  std::uint64_t placed = 0;   ///< position of the newest piece, or `start`
   std::uint64_t dropped = 0;  ///< position of the newest mark of the run before; 0: there was none
   Identity dropped_id;
 
@@ -74,7 +75,7 @@ class Growth {
   };
   struct Setting {
     bool ordered = false;  ///< all nodes have the same marks before this one, or this node is the first to have it
-    bool excused = false;  ///< readers were told a gap since the newest mark
+    bool excused = false;  ///< readers were told a gap since Run::placed
   };
   static constexpr std::size_t kMostBodies = 16;
   static constexpr std::size_t kMostLeftOut = 4096;

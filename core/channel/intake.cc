@@ -115,7 +115,7 @@ Intake::Linked Intake::admitMarked(EntryRef entry, const Arrival& arrival) {
   const bool own = arrival.identity.origin == own_;
   const EntryRef whole = entry;
   const Mark mark = markOf(whole->idempotency());
-  const auto verdict = growth.judge(mark, {own || in_log, !own && std::max(gap_at, growth.gap_at) >= run.last});
+  const auto verdict = growth.judge(mark, {own || in_log, !own && std::max(gap_at, growth.gap_at) >= run.placed});
   if (verdict == Verdict::Leave) {
     ++retention_.runs.left_out;
     if (in_log) growth.leaveOut(*in_log), store_.skipTo(*in_log + 1);

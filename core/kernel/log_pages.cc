@@ -77,12 +77,16 @@ struct LogPages::Recall {
   Duration patience;
   std::function<void(const Recalled*)> done;
   Recalled found;
-  bool excused = false;  ///< the log has lost something since the last mark
+  bool excused = false;  ///< the log has lost something since the last piece
 
   void take(const channel::EntryRef& entry) {
     excused = excused || entry->kind() == EventKind::Hole;
     if (entry->channel().empty()) return;
-    if (entry->step() != channel::Step::None) return found.growth.replay(entry, std::exchange(excused, false));
+    if (entry->step() != channel::Step::None) {
+      found.growth.replay(entry, excused);
+      excused = excused && found.growth.run().placed != entry->position();
+      return;
+    }
     if (entry->kind() == EventKind::DeleteChannel) found.growth.erase();
     found.plain = entry->kind() != EventKind::DeleteChannel && (found.plain || channel::isForViews(entry->kind()));
   }

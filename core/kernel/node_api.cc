@@ -31,7 +31,6 @@ void NodeApi::fill() {
   shared_.console = values.boolean("console.enabled");
   shared_.trusted_proxies = net::Networks::parse(values.list("http.trusted_proxies")).value();
   shared_.wait_for_peers = values.string("publish.wait") == "peers";
-  shared_.most_event = static_cast<std::size_t>(values.size("limits.body"));
   const ChannelGroups groups(values);
   shared_.publish_rates.of_channel.set(groups.patterns(), groups.rates());
   shared_.offload = parts_.offload;

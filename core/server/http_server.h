@@ -59,6 +59,7 @@ class HttpServer {
   /// Idle connections of the port by which `origin` came. [loop]
   [[nodiscard]] IdleList& idle(const Origin& origin) { return *idle_[origin.admin ? 1 : 0]; }
   [[nodiscard]] std::size_t size() const { return open_; }
+  [[nodiscard]] const ServerSettings& settings() const { return settings_; }
   [[nodiscard]] net::EventLoop& loop() { return loop_; }
   /// So often a connection reads in one turn of the loop; then the others get theirs.
   static constexpr int kReadsPerTurn = 16;

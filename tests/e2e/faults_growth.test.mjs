@@ -1,5 +1,5 @@
-// A writer in the lab: faults befall its nodes and their engine, and it moves on with its key. Each reader gets the text
-// once and in order.
+// A writer in the lab: faults befall its nodes and their engine, and it moves on with its key. Each reader gets the
+// text once and in order.
 import assert from 'node:assert/strict';
 import { cut, freeze, kill, node, server } from './support/faults.mjs';
 import { Follower, Put, key, shown } from './support/growth.mjs';
@@ -53,7 +53,7 @@ const itsNode = (lab) => lab.nodes[lab.writer.at];
 const nextNode = (lab) => lab.nodes[(lab.writer.at + 2) % 3];
 /** The writer moves in the middle of `fault`. */
 const moving = (fault) => (lab) => Promise.all([fault(lab), pause(500).then(() => lab.writer.move())]);
-const ofNodes = [kill(itsNode, 300), moving(cut(itsNode, 1500)), moving(freeze(itsNode, 1200)), moving(cut(nextNode, 1500))];
+const ofNodes = [kill(itsNode, 300), ...[cut(itsNode, 1500), freeze(itsNode, 1200), cut(nextNode, 1500)].map(moving)];
 
 for (const [engine, faults] of Object.entries({
   disk: [kill(node(0), 300), moving(freeze(node(0), 1200)), kill(node(0), 300)],

@@ -107,7 +107,7 @@ scenario('several bodies and POSTs make one run, which a POST ends with a last e
   assert.equal(batch.json().results[0].status, 409);
 });
 
-scenario('?growing=true is a stream only while the channel grows, or for a client that has a part of it', async (stage) => {
+scenario('?growing=true is a stream while the channel grows, or for a client that has a part of it', async (stage) => {
   const node = await stage.node();
   const path = '/subscribe/run?growing=true';
   assert.equal(await statusOf(stage, node, path), 204);

@@ -194,7 +194,7 @@ scenario('relay: a node that stood still takes no writer for lost', async (stage
   await assertEach([reader], ['one ', 'two', '[done]']);
 });
 
-scenario('relay: a node that is cut off tells its readers `lost`, and does not end the run for others', async (stage) => {
+scenario('relay: a node that is cut off tells its readers `lost`, and ends the run for no others', async (stage) => {
   const { nodes: [a, b], ways } = await relayNodes(stage, 2);
   const readers = await readersAt(stage, [a, b]);
   const writer = new Put(stage, a, '/publish/run?writer_timeout=1s').write('one ');
