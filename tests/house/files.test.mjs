@@ -9,6 +9,7 @@ const most = 800;
 const installed = /^core\/sdk\/sse\/|^plugins\/example/;
 /** Headers that stay though they have one user, and why. */
 const apart = {
+  'core/api/writer.h': 'the life of one request is another job than the routes that make channels grow and end',
   'core/kernel/static_plugins.h': 'a source that cmake/StaticPlugins.cmake generates includes it, too',
   'core/server/http2_exchange.h': 'in one file with the connection and the server, an event costs 2 to 3 % more',
   'plugins/transport/relay/progress.h': 'who waits for whom is another job than keeping links',
