@@ -8,7 +8,7 @@ import { until } from './support/wait.mjs';
 
 const skip = missingOf('traefik');
 
-proxyCases('traefik', { skip, reloads: false, idles: false });
+proxyCases('traefik', { skip, reloads: false, idles: false, connection: 'close' });
 
 scenario(
   'Traefik with writeTimeout ends streams, whatever comes on them',
@@ -17,8 +17,7 @@ scenario(
     const behind = async (changes) => {
       return stage.subscribe(await documented(stage, 'traefik', [node], changes), '/subscribe/c');
     };
-    const limit = '":443"\n    transport: {respondingTimeouts: {writeTimeout: 2s}}';
-    const [lasting, limited] = [await behind([]), await behind([['":443"', limit]])];
+    const [lasting, limited] = [await behind([]), await behind([['readTimeout: 1h', 'writeTimeout: 2s']])];
     await limited.end();
     const had = lasting.blocks.length;
     await until('three heartbeats more', () => lasting.blocks.length >= had + 3);

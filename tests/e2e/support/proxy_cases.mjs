@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { LoadPublisher, lostOf } from './checker.mjs';
 import { documented } from './documented.mjs';
 import { missing } from './fronts.mjs';
+import { Put, has, stop } from './growth.mjs';
 import { call, ndjson, publish, requestTo, text } from './http.mjs';
 import { connect, request, subscribe } from './http2.mjs';
 import { Returning } from './returning.mjs';
@@ -23,8 +24,11 @@ function dial(where) {
   });
 }
 
-/** `reloads`: the proxy takes a new configuration by a signal. `idles`: it has time-outs of 90 s for idle streams. */
-export function proxyCases(name, { skip = missing, reloads = true, idles = true } = {}) {
+/**
+ * `reloads`: the proxy takes a new configuration by a signal. `idles`: it has time-outs of 90 s for idle streams.
+ * `connection`: that header of a writer who is to hear an answer before its body ends.
+ */
+export function proxyCases(name, { skip = missing, reloads = true, idles = true, connection = 'keep-alive' } = {}) {
   const options = { skip };
   const reloaded = reloads ? 'it is reloaded, when ' : '';
   scenario(
@@ -38,6 +42,22 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true 
         await publish(front, '/publish/c', { data: n });
         await until(`event ${n}`, () => one.datas.length > n && two.data().length > n);
       }
+    },
+    options,
+  );
+
+  scenario(
+    `${name} passes a body on as it grows, beyond the size of an event, and tells its writer of a stop`,
+    async (stage) => {
+      const node = await stage.node();
+      const front = await documented(stage, name, [node]);
+      const writer = new Put(stage, front, '/publish/c', { connection }).write('one');
+      await has(node, 'c', 3);
+      writer.write('x'.repeat(2e6));
+      await has(node, 'c', 3 + 2e6);
+      await stop(front, 'c');
+      const answer = await until('the writer hears of it', () => writer.answered ?? void writer.write('more'));
+      assert.equal(answer.ended, 'stopped');
     },
     options,
   );
