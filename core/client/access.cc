@@ -21,12 +21,11 @@ Error wrong(const std::string& flag, const std::string& text) {
   return {Code::InvalidArgument, "--" + flag + ": " + text};
 }
 
-/// What a header can carry, and no blank.
+}  // namespace
+
 bool isToken(const std::string& text) {
   return std::ranges::all_of(text, [](char c) { return c > 0x20 && c < 0x7f; });
 }
-
-}  // namespace
 
 Result<Access> parseAccess(const Url& url, const std::map<std::string, std::string>& flags) {
   Access access;

@@ -22,6 +22,9 @@ struct Access {
   NameService names = DialTarget().names;
 };
 
+/// Whether `text` has only what a header can carry, and no blank. [any]
+bool isToken(const std::string& text);
+
 /// Reads the flags `token`, `ca-file`, `server-name`, `certificate`, `key`, `insecure`; `token` is else the variable
 /// SSE_CLUSTER_TOKEN. InvalidArgument names the flag: one of TLS beside an http URL, or one that another makes void.
 /// [any]

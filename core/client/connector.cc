@@ -127,14 +127,17 @@ Connector::Connector(Url url, Access access) : url_(std::move(url)), access_(std
   SSE_CHECK(!url_.tls || access_.tls != nullptr);
 }
 
+DialTarget Connector::target() const {
+  return {.host = url_.host,
+          .port = url_.port,
+          .tls = url_.tls ? access_.tls : nullptr,
+          .tls_name = access_.server_name,
+          .names = access_.names};
+}
+
 std::unique_ptr<net::HTTPClientSession> Connector::session(Patience patience) const {
   const Poco::Timespan limit(patience.connect.count());
-  DialTarget target{.host = url_.host,
-                    .port = url_.port,
-                    .tls = url_.tls ? access_.tls : nullptr,
-                    .tls_name = access_.server_name,
-                    .names = access_.names};
-  const net::StreamSocket socket(new DialedSocket(std::move(target), std::move(patience)));
+  const net::StreamSocket socket(new DialedSocket(target(), std::move(patience)));
   auto made = std::make_unique<net::HTTPClientSession>(socket);
   made->setHost("0.0.0.0");  // not used; Poco would look a name up by itself
   made->setTimeout(limit);

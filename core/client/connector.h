@@ -46,6 +46,7 @@ class Connector {
   Connector(Url url, Access access);
 
   [[nodiscard]] const Url& url() const { return url_; }
+  [[nodiscard]] DialTarget target() const;
   [[nodiscard]] std::unique_ptr<Poco::Net::HTTPClientSession> session(Patience patience) const;
   /// A request of HTTP/1.1, with the token if there is one.
   [[nodiscard]] Poco::Net::HTTPRequest request(const std::string& method, const std::string& target) const;

@@ -8,6 +8,7 @@ namespace sse::client {
 namespace {
 
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+constexpr std::string_view kEndComment = ": ended ";
 
 std::optional<std::uint32_t> parseRetry(std::string_view text) {
   std::uint32_t value = 0;
@@ -24,6 +25,7 @@ Result<void> EventParser::feed(std::string_view bytes, const Sink& sink) {
       bytes.remove_prefix(1);
       continue;
     }
+    behind_end_ = false;
     const auto end = std::min(bytes.find_first_of("\r\n"), bytes.size());
     if (line_.size() + data_.size() + end > kMaxBytes) {
       return Error{Code::TooLarge, "stream: expected events of at most " + std::to_string(kMaxBytes) + " bytes"};
@@ -43,6 +45,8 @@ void EventParser::restart() {
   after_return_ = false;
   data_.clear();
   event_.clear();
+  ended_.clear();
+  behind_end_ = false;
   // The letter of the standard empties the id here, which would make the next reconnect start at the head.
   id_ = last_event_id_;
 }
@@ -52,6 +56,8 @@ void EventParser::endLine(const Sink& sink) {
   if (std::exchange(first_line_, false) && line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
   if (line.empty()) {
     dispatch(sink);
+  } else if (line.starts_with(kEndComment)) {
+    ended_ = line.substr(kEndComment.size());
   } else if (const auto colon = line.find(':'); colon == std::string_view::npos) {
     field(line, "");
   } else {
@@ -79,9 +85,11 @@ void EventParser::dispatch(const Sink& sink) {
   last_event_id_ = id_;
   auto event = std::exchange(event_, {});
   auto data = std::exchange(data_, {});
+  auto ended = std::exchange(ended_, {});
   if (data.empty()) return;
+  behind_end_ = !ended.empty();
   data.pop_back();
-  sink({id_, event.empty() ? "message" : std::move(event), std::move(data)});
+  sink({id_, event.empty() ? "message" : std::move(event), std::move(data), std::move(ended)});
 }
 
 }  // namespace sse::client

@@ -16,6 +16,8 @@ struct Event {
   std::string id;     ///< the last one told up to here; may be empty
   std::string event;  ///< "message" where the stream names none
   std::string data;   ///< lines joined by LF
+  /// "done", "lost" or "stopped" if the event ends its channel. The node says so by the comment `: ended done`.
+  std::string ended{};
 };
 
 /// Takes a `text/event-stream` apart as WHATWG HTML section 9.2.6 has it, in pieces of any size. Owned by the one who
@@ -40,6 +42,9 @@ class EventParser {
   /// What to ask with when reconnecting; also told by blocks without data. Empty: nothing.
   [[nodiscard]] const std::string& lastEventId() const { return last_event_id_; }
 
+  /// Whether the last bytes of this stream were an event that ends its channel.
+  [[nodiscard]] bool behindEnd() const { return behind_end_; }
+
   /// The reconnection time in milliseconds that the stream last told.
   [[nodiscard]] std::optional<std::uint32_t> retryMs() const { return retry_ms_; }
 
@@ -53,6 +58,8 @@ class EventParser {
   bool after_return_ = false;  // a LF that comes next belongs to the CR before
   std::string data_;           // every line of it with a LF behind
   std::string event_;
+  std::string ended_;
+  bool behind_end_ = false;
   std::string id_;  // becomes last_event_id_ at the end of the block
   std::string last_event_id_;
   std::optional<std::uint32_t> retry_ms_;

@@ -33,6 +33,7 @@ void print(std::ostream& out, const Event& event, bool json) {
     base::appendJsonString(text += "{\"id\":", event.id);
     base::appendJsonString(text += ",\"event\":", event.event);
     base::appendJsonString(text += ",\"data\":", event.data);
+    if (!event.ended.empty()) base::appendJsonString(text += ",\"ended\":", event.ended);
     text += "}\n";
   } else {
     if (!event.id.empty()) text += "id: " + event.id + "\n";
@@ -51,10 +52,10 @@ bool isCount(const std::string& text) {
   return !text.empty() && text.size() <= kLongest && std::ranges::all_of(text, digit);
 }
 
-/// `url` with one parameter more.
-std::string withQuery(const std::string& url, const std::string& parameter) {
-  const auto plain = url.substr(0, url.find('#'));
-  return plain + (plain.find('?') == std::string::npos ? "?" : "&") + parameter;
+/// Whether the stream at `target` ends with the first channel that ends.
+bool isOneChannel(const std::string& target) {
+  const bool in_path = !target.substr(0, target.find('?')).ends_with("/subscribe");
+  return countParameter(target, "match") == 0 && countParameter(target, "channel") == (in_path ? 0U : 1U);
 }
 
 /// One run of the command: connects, reads, prints, waits. Lives as long as runSubscribe.
@@ -64,6 +65,7 @@ class Subscriber {
              const std::function<bool()>& stopped)
       : connector_(std::move(url), command.access),
         json_(command.json),
+        separator_(command.separator),
         out_(out),
         err_(err),
         parser_(command.last_event_id),
@@ -78,7 +80,9 @@ class Subscriber {
       } catch (const Poco::Exception& problem) {
         lost(problem.displayText());
       }
-      pause();
+      if (over_) return flaw_.empty() ? 0 : fail(flaw_);
+      // Of several channels one has ended. If it was the last, the next answer is 204.
+      if (!parser_.behindEnd()) pause();
     }
     return 0;
   }
@@ -86,6 +90,7 @@ class Subscriber {
  private:
   /// Reads one stream to its end. Answers the reason not to come back, if there is one.
   std::optional<std::string> readStream() {
+    parser_.restart();
     const auto session = connector_.session({.connect = kConnect, .stopped = stopped_});
     auto request = connector_.request(net::HTTPRequest::HTTP_GET, connector_.url().target);
     request.set("Accept", "text/event-stream");
@@ -94,7 +99,11 @@ class Subscriber {
     session->sendRequest(request);
     net::HTTPResponse response;
     auto& body = session->receiveResponse(response);
-    if (response.getStatus() == net::HTTPResponse::HTTP_NO_CONTENT) return "204: the server has no more events";
+    if (response.getStatus() == net::HTTPResponse::HTTP_NO_CONTENT) {
+      if (!had_end_) tell("204: the server has no more events");
+      over_ = true;
+      return std::nullopt;
+    }
     if (response.getStatus() != net::HTTPResponse::HTTP_OK) return problemText(response, readBody(body));
     if (!net::MediaType(response.getContentType()).matches("text", "event-stream")) {
       return "expected text/event-stream, got " + response.getContentType();
@@ -104,23 +113,32 @@ class Subscriber {
   }
 
   std::optional<std::string> readEvents(std::streambuf& bytes) {
-    parser_.restart();
     std::string piece;
     while (bytes.sgetc() != std::streambuf::traits_type::eof()) {
       piece.resize(static_cast<std::size_t>(bytes.in_avail()));
       bytes.sgetn(piece.data(), static_cast<std::streamsize>(piece.size()));
-      const auto fed = parser_.feed(piece, [this](const Event& event) { print(out_, event, json_); });
+      const auto fed = parser_.feed(piece, [this](const Event& event) { take(event); });
       if (!fed) return fed.error().text;
       if (!out_) return "the output is closed";
     }
+    over_ = parser_.behindEnd() && isOneChannel(connector_.url().target);
     return std::nullopt;
+  }
+
+  void take(const Event& event) {
+    had_end_ = had_end_ || !event.ended.empty();
+    if (!event.ended.empty() && event.ended != "done") flaw_ = "the channel has ended: " + event.ended;
+    if (!separator_) return print(out_, event, json_);
+    if (event.event == "message") out_ << event.data << *separator_ << std::flush;
+    if (event.event != "gap") return;
+    tell("a gap: " + event.data);
+    if (flaw_.empty()) flaw_ = "the output is not complete";
   }
 
   void lost(const std::string& why) {
     if (has_stopped_) return;
     ++failures_;
-    err_ << "subscribe: " << connector_.url().shown() << ": " << why << "; next try in " << waitTime().count() << " ms"
-         << std::endl;
+    tell(why + "; next try in " + std::to_string(waitTime().count()) + " ms");
   }
 
   [[nodiscard]] milliseconds waitTime() const {
@@ -138,19 +156,25 @@ class Subscriber {
     }
   }
 
+  void tell(const std::string& text) { err_ << "subscribe: " << connector_.url().shown() << ": " << text << std::endl; }
+
   int fail(const std::string& why) {
-    err_ << "subscribe: " << connector_.url().shown() << ": " << why << std::endl;
+    tell(why);
     return 1;
   }
 
   const Connector connector_;
   const bool json_;
+  const std::optional<std::string> separator_;
   std::ostream& out_;
   std::ostream& err_;
   EventParser parser_;
   bool has_stopped_ = false;  // what the user's function answered once stays true
   const std::function<bool()> stopped_;
   int failures_ = 0;  // since the last stream
+  bool had_end_ = false;
+  bool over_ = false;  // all channels have ended
+  std::string flaw_;   // why the status is 1 then
 };
 
 }  // namespace
@@ -169,6 +193,14 @@ Result<SubscribeCommand> parseSubscribe(const std::vector<std::string>& position
       return subscribeError("--last: expected a number of events, got \"" + last->second + '"');
     if (!command.last_event_id.empty()) return subscribeError("--last: expected no --last-event-id beside it");
     command.url = withQuery(command.url, "last=" + last->second);
+  }
+  if (const auto format = flags.find("format"); format != flags.end()) {
+    if (command.json) return subscribeError("--format: expected no --json beside it");
+    if (format->second == "text" || format->second == "lines") {
+      command.separator = format->second == "lines" ? "\n" : "";
+    } else if (format->second != "events") {
+      return subscribeError("--format: expected text, lines or events, got \"" + format->second + '"');
+    }
   }
   const bool control = std::ranges::any_of(command.last_event_id, [](unsigned char c) { return c < 0x20; });
   if (control) return subscribeError("--last-event-id: expected no control characters");

@@ -62,6 +62,19 @@ bool meansUrl(std::string_view text) {
          std::ranges::any_of(kInside, [text](auto piece) { return text.find(piece) != std::string_view::npos; });
 }
 
+std::string withQuery(const std::string& url, const std::string& parameter) {
+  const auto plain = url.substr(0, url.find('#'));
+  return plain + (plain.find('?') == std::string::npos ? "?" : "&") + parameter;
+}
+
+std::size_t countParameter(const std::string& target, const std::string& name) {
+  std::size_t count = 0;
+  for (auto at = target.find('?'); at != std::string::npos; at = target.find('&', at + 1)) {
+    if (std::string_view(target).substr(at + 1).starts_with(name + "=")) ++count;
+  }
+  return count;
+}
+
 std::string channelUrl(const std::string& node, const std::string& route, const std::string& channel) {
   std::string name;
   Poco::URI::encode(channel, "/?#&;=+%", name);

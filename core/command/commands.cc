@@ -4,11 +4,13 @@
 #include <cstdio>
 #include <ctime>
 #include <iostream>
+#include <unistd.h>
 
 #include "client/probe.h"
 #include "client/publish.h"
 #include "client/subscribe.h"
 #include "client/web_token.h"
+#include "client/write_stream.h"
 #include "command/own_node.h"
 #include "kernel/setup.h"
 #include "net/tls_connector.h"
@@ -22,7 +24,15 @@ int complain(const std::vector<std::string>& problems) {
 
 namespace {
 
-volatile std::sig_atomic_t interrupted = 0;
+volatile std::sig_atomic_t interrupted = 0;  ///< the signal
+
+/// The first SIGINT or SIGTERM sets `interrupted`. The same signal again ends the process.
+void noteInterrupts() {
+  struct sigaction action{};
+  action.sa_handler = [](int signal) { interrupted = signal; };
+  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
+  for (const int signal : {SIGINT, SIGTERM}) ::sigaction(signal, &action, nullptr);
+}
 
 /// Makes the client of TLS that the flags describe, where `url` needs one.
 Result<void> secure(const client::Url& url, client::Access& access) {
@@ -60,7 +70,9 @@ Result<Target> targetOf(const config::CommandLine& line) {
   const auto node = ownAddress(line, Port::Http);
   if (!node) return node.error();
   place = client::channelUrl(*node, by_pattern ? "subscribe?match=" : line.command + "/", place);
-  const bool checks = target.flags.contains("ca-file") || target.flags.contains("server-name");
+  // The nodes of --fallback are on other hosts, and share the client of TLS.
+  const bool checks =
+      target.flags.contains("ca-file") || target.flags.contains("server-name") || target.flags.contains("fallback");
   if (node->starts_with("https:") && !checks) target.flags.emplace("insecure", "true");
   return target;
 }
@@ -108,9 +120,21 @@ Result<client::ProbeCommand> probed(const config::CommandLine& line) {
   return command;
 }
 
+int publishStream(const config::CommandLine& line) {
+  const auto command = parsed(line, client::parseStream);
+  if (!command) return complain({command.error().text});
+  noteInterrupts();
+  std::signal(SIGPIPE, SIG_IGN);  // a closed standard error must not end the stream
+  const int status = client::runStream(*command, STDIN_FILENO, std::cout, std::cerr, [] { return interrupted != 0; });
+  // A shell ends its script only if the command dies of the signal.
+  if (status != kOk && interrupted != 0) std::raise(interrupted);
+  return status;
+}
+
 }  // namespace
 
 int publish(const config::CommandLine& line) {
+  if (client::meansStream(line.command_flags)) return publishStream(line);
   const auto command = parsed(line, client::parsePublish);
   if (!command) return complain({command.error().text});
   return client::runPublish(*command, std::cin, std::cout, std::cerr);

@@ -19,7 +19,7 @@ int complain(const std::vector<std::string>& problems);
 /// `sse-cluster publish`. [main]
 int publish(const config::CommandLine& line);
 
-/// `sse-cluster subscribe`, until SIGINT or SIGTERM. [main]
+/// `sse-cluster subscribe`, until its channels end, or SIGINT or SIGTERM. [main]
 int subscribe(const config::CommandLine& line);
 
 /// `sse-cluster probe`. [main]

@@ -24,6 +24,20 @@ const std::vector<CommandFlag> kAccess{
     {"insecure", nullptr, "for https: take any certificate; who sits between can read and change all"},
 };
 
+const std::vector<CommandFlag> kOfPublish{
+    {"event", "NAME", "type of the event"},
+    {"id", "ID", "id of the event"},
+    {"retry", "MS", "reconnection time that the event tells clients"},
+    {"stream", nullptr, "send standard input as it comes, resume after failures, end the channel with it"},
+    {"format", "FORMAT", "for --stream: what the input is: text (default), lines, or events (an event stream)"},
+    {"new", nullptr, "for --stream: drop what the channel has, and begin again"},
+    {"no-end", nullptr, "for --stream: leave the channel open for more"},
+    {"writer-timeout", "TIME", "for --stream: how long readers wait for a writer that is gone; else 10s"},
+    {"ttl", "TIME", "for --stream: how long the stream is kept after its end"},
+    {"idempotency-key", "KEY", "for --stream: lets another run with the same input go on; else a random one"},
+    {"fallback", "URLS", "for --stream: other nodes to resume at: http://b:8080,http://c:8080"},
+};
+
 std::vector<CommandFlag> withAccess(std::vector<CommandFlag> flags) {
   flags.insert(flags.end(), kAccess.begin(), kAccess.end());
   return flags;
@@ -68,19 +82,18 @@ const std::vector<Command>& commands() {
        1,
        Takes::Options,
        {{"format", "FORMAT", "text (default), json, markdown, schema or man"}}},
-      {"publish", "CHANNEL|URL [--event E] [--id I] [--retry MS] [--token T] [--ca-file F] [DATA|-]",
+      {"publish", "CHANNEL|URL [--event E] [--id I] [--retry MS] [--stream] [--token T] [--ca-file F] [DATA|-]",
        "send one event, or one per line of standard input, to a channel of this host's node or to a URL", 1, 2,
-       Takes::File,
-       withAccess({{"event", "NAME", "type of the event"},
-                   {"id", "ID", "id of the event"},
-                   {"retry", "MS", "reconnection time that the event tells clients"}})},
+       Takes::File, withAccess(kOfPublish)},
       {"subscribe", "CHANNEL|URL [--match] [--last N] [--last-event-id ID] [--json] [--token T] [--ca-file F]",
        "print events as they come, of a channel of this host's node or from a URL, reconnecting as EventSource does", 1,
        1, Takes::File,
-       withAccess({{"match", nullptr, "CHANNEL is a pattern: 'news/*' stands for news/eu and news/us"},
-                   {"last", "N", "start with the last N events that are kept"},
-                   {"last-event-id", "ID", "start behind this event"},
-                   {"json", nullptr, "one JSON object per event"}})},
+       withAccess(
+           {{"match", nullptr, "CHANNEL is a pattern: 'news/*' stands for news/eu and news/us"},
+            {"last", "N", "start with the last N events that are kept"},
+            {"last-event-id", "ID", "start behind this event"},
+            {"json", nullptr, "one JSON object per event"},
+            {"format", "FORMAT", "events (default), or the data of messages alone: joined as text, or as lines"}})},
       {"token",
        "new|jwt [--name N] [--publish P,...] [--subscribe P,...] [--end P,...] [--admin P,...] [--expires TIME]",
        "make an API key for auth token (new), or a JSON Web Token to try auth jwt with (jwt)",

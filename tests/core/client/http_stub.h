@@ -99,6 +99,7 @@ class HttpStub {
   static bool complete(const std::string& bytes) {
     const auto head = bytes.find("\r\n\r\n");
     if (head == std::string::npos) return false;
+    if (bytes.find("Transfer-Encoding: chunked") < head) return bytes.ends_with("\r\n0\r\n\r\n");
     const auto length = bytes.find("Content-Length: ");
     return length > head || bytes.size() >= head + 4 + std::stoul(bytes.substr(length + 16));
   }

@@ -134,15 +134,54 @@ TEST_CASE("any status but 200 ends it with the reason") {
   CHECK(has(refusal("503 Service Unavailable", ""), "503 Service Unavailable\n"));
 }
 
-TEST_CASE("204 and another content type end it too") {
+TEST_CASE("204 ends it well, and another content type does not") {
   HttpStub none([](const std::string&) { return test::Answer{"HTTP/1.1 204 No Content\r\n\r\n", false}; });
   Run run;
-  CHECK(run.until({none.url("/"), "", false}, [] { return false; }) == 1);
+  CHECK(run.until({none.url("/"), "", false}, [] { return false; }) == 0);
   CHECK(has(run.err.str(), "204"));
   HttpStub html([](const std::string&) { return respond("200 OK", "text/html", "data: x\n\n"); });
   CHECK(run.until({html.url("/"), "", false}, [] { return false; }) == 1);
   CHECK(has(run.err.str(), "expected text/event-stream, got text/html"));
   CHECK(run.out.str().empty());
+}
+
+TEST_CASE("the comment of the node ends it, and the name of an event does not") {
+  for (const std::string reason : {"done", "lost", "stopped"}) {
+    HttpStub server([&](const std::string& request) {
+      if (!has(request, "Last-Event-ID")) return stream("retry: 1\nid: 1\nevent: end\ndata: [DONE]\n\n", true);
+      return stream("data: a\ndata: b\n\ndata: c\n\nevent: end\ndata: x\n: ended " + reason + "\n\n", true);
+    });
+    Run run;
+    const int status = run.until({.url = server.url("/subscribe/c"), .separator = ""}, [] { return false; });
+    CHECK(status == (reason == "done" ? 0 : 1));
+    CHECK(run.out.str() == "a\nbc");
+    CHECK(has(run.err.str(), "has ended: " + reason) == (reason != "done"));
+    CHECK(server.connections() == 2);
+  }
+}
+
+TEST_CASE("a stream of several channels that breaks behind the end of one goes on until 204") {
+  for (const auto* target : {"/subscribe?channel=a&channel=b", "/subscribe?match=*"}) {
+    HttpStub server([](const std::string& request) {
+      if (has(request, "Last-Event-ID: 2")) return test::Answer{"HTTP/1.1 204 No Content\r\n\r\n"};
+      if (has(request, "Last-Event-ID: 1")) return stream("id: 2\nevent: end\ndata: x\n: ended done\n\n", true);
+      return stream("retry: 100000\nid: 1\nevent: end\ndata: x\n: ended lost\n\n", true);
+    });
+    Run run;
+    CHECK(run.until({server.url(target), "", true}, [] { return false; }) == 1);
+    CHECK(has(run.out.str(), R"({"id":"2","event":"end","data":"x","ended":"done"})"));
+    CHECK(server.connections() == 3);
+  }
+}
+
+TEST_CASE("bare data with a gap in it is told to be incomplete") {
+  HttpStub server([](const std::string&) {
+    return stream("event: gap\ndata: {}\n\ndata: a\n\nevent: end\ndata: x\n: ended done\n\n", true);
+  });
+  Run run;
+  CHECK(run.until({.url = server.url("/subscribe/c"), .separator = "\n"}, [] { return false; }) == 1);
+  CHECK(run.out.str() == "a\n");
+  CHECK(has(run.err.str(), "a gap"));
 }
 
 TEST_CASE("stopping ends a quiet stream, a quiet head and a wait within moments") {
@@ -178,6 +217,9 @@ TEST_CASE("a subscribe command is made of the words of the command line") {
   CHECK(all.value().last_event_id == "1");
   CHECK(all.value().json);
   CHECK_FALSE(parseSubscribe({"http://h"}, {}).value().json);
+  CHECK(parseSubscribe({"http://h"}, {{"format", "lines"}})->separator == "\n");
+  CHECK_FALSE(parseSubscribe({"http://h"}, {{"format", "xml"}}).ok());
+  CHECK_FALSE(parseSubscribe({"http://h"}, {{"format", "text"}, {"json", "true"}}).ok());
   CHECK_FALSE(parseSubscribe({}, {}).ok());
   CHECK_FALSE(parseSubscribe({"ftp://h"}, {}).ok());
   CHECK_FALSE(parseSubscribe({"http://h"}, {{"last-event-id", "1\r\nX: y"}}).ok());
