@@ -71,10 +71,11 @@ function answer(pieces) {
 }
 
 /** Follows `answers`, functions that make one each, until there are no more: {datas, told, asked}. */
-async function followed(answers) {
+async function followed(answers, single) {
   const stop = new AbortController();
   const seen = { datas: [], told: [], asked: [] };
-  await follow({
+  seen.over = await follow({
+    single,
     parser: new EventParser(),
     signal: stop.signal,
     ask: async (id) => {
@@ -109,6 +110,16 @@ test('a stream is opened again from the last id, also after a refusal for now', 
   assert.deepEqual(seen.asked, ['', '1', '1', '1']);
   const states = ['open', 'ended', 'no answer', 'no answer', 'open', 'ended'];
   assert.deepEqual(seen.told.filter((state) => state !== 'connecting'), states);
+});
+
+test("only the node's comment ends a stream, and one of several channels ends with 204", async () => {
+  const own = () => answer([Buffer.from('retry: 1\nid: 1\nevent: end\ndata: mine\n\n')]);
+  const real = () => answer([Buffer.from('id: 2\nevent: end\ndata: [DONE]\n: ended done\n\n')]);
+  const none = () => new Response(null, { status: 204 });
+  const one = await followed([own, real, none], true);
+  assert.deepEqual([one.over, one.asked], [true, ['', '1']]);
+  const several = await followed([own, real, none], false);
+  assert.deepEqual([several.over, several.asked], [true, ['', '1', '2']]);
 });
 
 test('a refusal for good ends it, with what the node says', async () => {

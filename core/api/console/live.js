@@ -5,6 +5,7 @@ const kShownClients = 20;
 const kHidden = 'hidden';
 const kUnknown = [{}];
 const kPause = 1000;
+const kGrowthKinds = { growing: 'good', done: 'none', stopped: 'warn', lost: 'bad' };
 
 /** The live view: the last kShown events of one channel, or of all that fit a pattern. While the page is hidden it has
  *  no stream, as a browser has few connections to a host for all its tabs; what was missed comes when the page is seen
@@ -20,11 +21,12 @@ const live = {
   seen: [], // ids of the last kShown events
   past: [], // of the events that are still to come, those that came to the node before: their ids and times
   heard: 0, // when something has last come
+  ended: '', // why the channel has ended
 
   start() {
     live.stop?.abort();
     live.clear();
-    [live.channel, live.from, live.seen] = [$('live-channel').value, $('live-from').value, []];
+    [live.channel, live.from, live.seen, live.ended] = [$('live-channel').value, $('live-from').value, [], ''];
     live.pattern = live.channel.includes('*') && live.channel !== live.exact;
     say($('here'), live.remark());
     const query = [`${live.pattern ? 'match' : 'channel'}=${encodeURIComponent(live.channel)}`, live.from];
@@ -53,8 +55,10 @@ const live = {
     [$('live-start').textContent, $('live-stop').disabled] = ['Restart', false];
     try {
       const each = (event) => live.stop === stop && live.take(event);
-      await follow({ parser: live.parser, signal, ask, tell: (...how) => tell(...live.words(...how)), each });
-      tell(signal.reason === kHidden ? 'paused' : 'stopped', 'none');
+      const how = { parser: live.parser, signal, single: !live.pattern, ask, each };
+      const over = await follow({ ...how, tell: (...state) => tell(...live.words(...state)) });
+      if (over) tell(live.ended ? `ended: ${live.ended}` : 'ended', kGrowthKinds[live.ended] ?? 'none');
+      else tell(signal.reason === kHidden ? 'paused' : 'stopped', 'none');
     } catch (error) {
       tell(`refused: ${error.message}`, 'bad');
     }
@@ -100,6 +104,7 @@ const live = {
   /** Frames of the screen gather what arrives, and drop what would not stay to be seen. */
   take(event) {
     live.total += 1;
+    live.ended = event.reason ?? live.ended;
     if (live.waiting.push({ ...event, at: live.timeOf(event) }) > kShown) live.waiting.shift();
     if (live.seen.push(event.id) > kShown) live.seen.shift();
     if (live.waiting.length === 1) requestAnimationFrame(live.draw);
@@ -118,10 +123,10 @@ const live = {
     say($('live-count'), live.total ? `${count(live.total)} ${live.total === 1 ? 'event' : 'events'}${more}` : '');
   },
 
-  row({ id, type, data, cut, at }) {
-    const special = { gap: 'gap', 'token-expiring': 'notice' }[type];
+  row({ id, type, data, cut, at, reason }) {
+    const special = reason ? 'notice' : { gap: 'gap', 'token-expiring': 'notice' }[type];
     const shown = cut || data.length > kShownText ? `${data.slice(0, kShownText)}… (longer)` : data;
-    const name = type === 'gap' ? 'gap: events are missing here' : type;
+    const name = type === 'gap' ? 'gap: events are missing here' : `${type}${reason ? `: ${reason}` : ''}`;
     const head = make('div', null, make('b', null, name), make('span', null, id || 'no id'));
     if (at) head.append(make('time', { datetime: at.toISOString(), title: 'came to this node at' }, clock(at)));
     return make('li', special ? { class: special } : null, head, make('pre', null, shown));

@@ -138,6 +138,16 @@ function showStatus(status) {
   showRefused(status.refused ?? []);
 }
 
+/** "growing · written by ann from 10.0.0.7 at n1", or "ended: lost". */
+function growthText({ state: now, writer }) {
+  if (now !== 'growing') return `ended: ${now}`;
+  if (!writer) return now;
+  const { connected, identity, address, node } = writer;
+  const who = [identity && `by ${identity}`, address && `from ${address}`, node && `at ${node}`].filter(Boolean);
+  const parts = [now, who.length && `written ${who.join(' ')}`, !connected && 'the writer is away'];
+  return parts.filter(Boolean).join(' · ');
+}
+
 const kPage = 25;
 
 /** The table of channels: one page of the list, which is sorted by the bytes of the names. */
@@ -177,11 +187,12 @@ const channels = {
     const open = make('button', { type: 'button', class: 'plain', title: 'Show in the live view' }, channel);
     open.addEventListener('click', () => choose(channel));
     const numbers = [1, 2, 3, 4].map(() => make('td', { class: 'number' }));
-    return rowOf($('channels'), make('td', null, open), ...numbers);
+    return rowOf($('channels'), make('td', null, open, make('small', { class: 'growth' })), ...numbers);
   },
 
-  update(row, { cluster_subscribers: subscribers, events, bytes, newest_seconds_ago: newest }) {
+  update(row, { cluster_subscribers: subscribers, events, bytes, newest_seconds_ago: newest, growth }) {
     row.querySelector('button').disabled = $('client').hidden;
+    say(row.querySelector('.growth'), growth ? growthText(growth) : '', kGrowthKinds[growth?.state] ?? 'none');
     const last = poll.timeOf(newest) ? ago(newest) : '–';
     const texts = [count(subscribers), last, count(events), size(bytes)];
     texts.forEach((text, i) => say(row.children[i + 1], text));

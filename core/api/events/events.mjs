@@ -6,7 +6,7 @@
  *   news.onmessage = (event) => console.log(event.data);
  *   news.ongap = (event) => console.warn('events were missed:', event.data);
  */
-import { EventParser, follow } from './reader.mjs';
+import { EventParser, follow, pause, readAll, streamOf } from './reader.mjs';
 
 const kKeptEvents = 1000;
 const kKeptText = 1_000_000;
@@ -14,8 +14,10 @@ const kPatience = 5000;
 
 /** Subscribes to a channel, or to a list of them. What it returns reads like an EventSource: `readyState`, `close()`,
  *  `addEventListener`, and for each event a callback called `on` and its name, as `onopen`, `onmessage`, `ongap` and
- *  `ontick`. `onerror` is told why in `event.message`. A page that is loaded anew goes on where it was. Options:
+ *  `ontick`. `onerror` is told why in `event.message`. `onend` is told `event.reason` when a channel ends: done, lost
+ *  or stopped. A publisher's own event `end` has no reason. A page that is loaded anew goes on where it was. Options:
  *
+ *  resume           false: a page that is loaded anew starts as a new tab does, so a growing channel at its beginning
  *  token            sent as `Authorization: Bearer`. A function that returns a token, or a promise of one, is called
  *                   for each connection, and again at `token-expiring`: the stream goes on by the new one
  *  user             whose tab it is, where one browser has several users: each user has a stream
@@ -45,16 +47,19 @@ class Subscription extends EventTarget {
   #renewed = 0;
   #log = [];
   #size = 0;
+  #hadEnd = false;
+  #alone = null; // while a new tab reads by itself: how to stop that, and the newest id of the reading tab
 
-  constructor(channels, { client, node = '.', ...options } = {}) {
+  constructor(channels, { node = '.', resume = true, ...options } = {}) {
     super();
+    const { client } = options;
     const names = channels.map(encodeURIComponent);
     const own = client && `channel/${names}/client/${encodeURIComponent(client)}`;
     const path = own || `subscribe?channel=${names.join('&channel=')}`;
     [this.#channels, this.#options, this.#node] = [channels, options, new URL(node, import.meta.url)];
     this.#url = new URL(path, this.#node);
     this.#name = `sse-cluster ${options.user ?? ''} ${this.#url}`;
-    this.lastEventId = stored((ids) => ids.getItem(this.#name)) ?? '';
+    this.lastEventId = (resume && stored((ids) => ids.getItem(this.#name))) || '';
     this.#join();
   }
 
@@ -67,6 +72,7 @@ class Subscription extends EventTarget {
     this.readyState = 2;
     this.#over.abort();
     this.#turn.abort();
+    this.#alone?.stop.abort();
     this.#bus?.close();
     clearTimeout(this.#asked);
   }
@@ -99,6 +105,8 @@ class Subscription extends EventTarget {
   }
 
   async #lead(signal) {
+    await this.#alone?.answered;
+    this.#alone?.stop.abort();
     this.#leads = true;
     clearTimeout(this.#asked);
     const pass = (event) => {
@@ -113,9 +121,10 @@ class Subscription extends EventTarget {
       this.#bus?.postMessage(told);
       this.#become(told);
     };
-    await follow({
+    const over = await follow({
       parser: new EventParser({ lastId: this.lastEventId }),
       signal,
+      single: this.#channels.length === 1,
       ask: (id) => this.#request(id, signal),
       tell,
       each: (event) => (event.type === 'token-expiring' ? this.#renew(event) : pass(event)),
@@ -124,11 +133,40 @@ class Subscription extends EventTarget {
       this.#end();
       this.#fire('error', { message: error.message });
     });
+    if (!over || signal.aborted) return;
+    this.close();
+    if (!this.#hadEnd) this.#fire('end', { id: this.lastEventId, reason: 'unknown' });
   }
 
-  async #request(id, signal) {
+  /** A new tab starts at `id`, where the reading tab is. But a channel that grows is read from its beginning: by a
+   *  stream of this tab's own, until that has come as far as the shared one. */
+  async #catchUp(id) {
+    const stop = new AbortController();
+    const { signal } = stop;
+    const answered = streamOf(this.#request('', signal, true)).catch(() => null);
+    const alone = (this.#alone = { stop, id, answered });
+    signal.addEventListener('abort', () => (this.#alone = null));
+    const patience = setTimeout(() => stop.abort(), kPatience);
+    const body = await answered;
+    clearTimeout(patience);
+    const parser = new EventParser();
+    const take = (event) => {
+      if (signal.aborted || event.type === 'token-expiring') return;
+      this.#take({ after: this.lastEventId, ...event });
+      if (event.id === alone.id) stop.abort();
+    };
+    if (body) await readAll(body, (text) => parser.feed(text, take));
+    else this.lastEventId = id;
+    // A node that is full ends the stream at once.
+    if (!this.lastEventId && !signal.aborted) await pause(parser.retry ?? kPatience, signal);
+    stop.abort();
+    if (this.readyState !== 2) this.#ask();
+  }
+
+  async #request(id, signal, growing = false) {
     const url = new URL(this.#url);
     if (id) url.searchParams.set('last_event_id', id);
+    if (growing) url.searchParams.set('growing', 'true');
     return this.#fetch(url, { signal, cache: 'no-store' }, { Accept: 'text/event-stream' });
   }
 
@@ -153,7 +191,7 @@ class Subscription extends EventTarget {
   /** Asks the reading tab for what came after the last id. A tab that is frozen, as phones do it, does not answer: then
    *  one that can be seen takes over. */
   #ask() {
-    if (this.#leads || !this.#bus) return;
+    if (this.#leads || this.#alone || !this.#bus) return;
     clearTimeout(this.#asked);
     this.#asked = setTimeout(() => {
       this.#asked = 0;
@@ -186,9 +224,16 @@ class Subscription extends EventTarget {
     if (from) return this.#answer(from, after);
     if (this.#leads || (to && to !== this.#me)) return;
     if (state !== undefined) this.#become({ state, message });
+    if (this.#alone) {
+      this.#alone.id = entries.at(-1)?.id ?? this.#alone.id;
+      if (this.#alone.id === this.lastEventId) this.#alone.stop.abort();
+      return;
+    }
     if (to) {
       clearTimeout(this.#asked);
       this.#asked = 0;
+      // A second stream with the same client id would replace the shared one.
+      if (id && !this.lastEventId && !this.#options.client) return this.#catchUp(id);
       this.lastEventId ||= id;
     } else if (state && this.#asked) {
       return this.#ask(); // there was no reading tab to answer
@@ -206,6 +251,8 @@ class Subscription extends EventTarget {
     while (this.#log.length > kKeptEvents || this.#size > kKeptText) this.#size -= this.#log.shift().data?.length ?? 0;
     this.lastEventId = entry.id;
     stored((ids) => ids.setItem(this.#name, entry.id));
+    this.#hadEnd ||= Boolean(entry.reason);
+    if (entry.reason && this.#channels.length === 1) this.close();
     if (entry.type) this.#fire(entry.type, entry);
   }
 
@@ -215,9 +262,10 @@ class Subscription extends EventTarget {
     if (opened || state === 0) this.#fire(opened ? 'open' : 'error', { message });
   }
 
-  #fire(type, { id, data, message }) {
+  #fire(type, { id, data, message, reason }) {
     const event = new MessageEvent(type, { data, lastEventId: id, origin: this.#url.origin });
     if (message) event.message = message;
+    if (reason) event.reason = reason;
     this.addEventListener(type, this[`on${type.replaceAll('-', '')}`], { once: true });
     this.dispatchEvent(event);
   }

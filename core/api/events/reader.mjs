@@ -3,6 +3,7 @@
 export class EventParser {
   lastId = '';
   retry = null;
+  behindEnd = false; // the last line was that of an event that ends its channel
   #most;
   #rest = '';
   #afterCr = false;
@@ -10,12 +11,14 @@ export class EventParser {
   #type = '';
   #data = null;
   #cut = false;
+  #reason;
 
   constructor({ most = Infinity, lastId = '' } = {}) {
     [this.#most, this.#id, this.lastId] = [most, lastId, lastId];
   }
 
-  /** Calls each({id, type, data, cut}) for the events that end in `piece`. */
+  /** Calls each({id, type, data, cut, reason}) for the events that end in `piece`. Only the end of a channel has a
+   *  `reason`, from the comment `: ended done`, which no publisher can write. */
   feed(piece, each) {
     const text = this.#afterCr && piece.startsWith('\n') ? piece.slice(1) : piece;
     if (piece) this.#afterCr = piece.endsWith('\r');
@@ -32,18 +35,21 @@ export class EventParser {
   }
 
   #take(line, each) {
+    this.behindEnd = line === '' && this.#reason !== undefined;
     if (line === '') return this.#dispatch(each);
     const [, field, value = ''] = line.match(/^([^:]*)(?:: ?([^]*))?$/);
     if (field === 'data') this.#data = this.#bounded(this.#data === null ? value : `${this.#data}\n${value}`);
     else if (field === 'event') this.#type = value;
     else if (field === 'id' && !value.includes('\0')) this.#id = value;
     else if (field === 'retry' && /^\d+$/.test(value)) this.retry = Number(value);
+    else if (field === '' && value.startsWith('ended ')) this.#reason = value.slice('ended '.length);
   }
 
   #dispatch(each) {
-    const event = { id: this.#id, type: this.#type || 'message', data: this.#data, cut: this.#cut };
+    const type = this.#type || 'message';
+    const event = { id: this.#id, type, data: this.#data, cut: this.#cut, reason: this.#reason };
     this.lastId = this.#id;
-    [this.#type, this.#data, this.#cut] = ['', null, false];
+    [this.#type, this.#data, this.#cut, this.#reason] = ['', null, false, undefined];
     // The node's own word for positions is no event.
     if (event.data !== null && event.type !== 'sse-cluster-position') each(event);
   }
@@ -51,7 +57,7 @@ export class EventParser {
   /** The stream broke: what was begun is forgotten, what was learned stays. */
   broken() {
     [this.#rest, this.#type, this.#data, this.#cut, this.#afterCr] = ['', '', null, false, false];
-    this.#id = this.lastId;
+    [this.#id, this.#reason, this.behindEnd] = [this.lastId, undefined, false];
   }
 }
 
@@ -79,9 +85,10 @@ const kForNow = [429, 502, 503, 504];
 const kFirstRetry = 2000;
 const kMostRetry = 30_000;
 
-/** What `asked` brings, if it is a stream. */
-async function streamOf(asked) {
+/** What `asked` brings, if it is a stream; null for 204. */
+export async function streamOf(asked) {
   const answer = await asked;
+  if (answer.status === 204) return null;
   if (answer.status !== 200) throw await refusal(answer);
   if (/^text\/event-stream\b/.test(answer.headers.get('Content-Type') ?? '')) return answer.body;
   throw new Refusal(200, 'the answer is no event stream');
@@ -90,8 +97,9 @@ async function streamOf(asked) {
 /** Follows a stream as EventSource does: opens it, and again after `retry` from the last id, until `signal` aborts or
  *  the node refuses for good, which is thrown. `ask(lastId)` makes the request. `tell` hears "connecting", "open", and
  *  before each wait "ended" or "no answer", with the milliseconds and what went wrong; `each` hears the events, and
- *  `moved` the newest id whenever something has come. */
-export async function follow({ parser, signal, ask, tell, each, moved = () => {} }) {
+ *  `moved` the newest id whenever something has come. Returns true when all channels have ended. Unless the stream is
+ *  of a `single` channel, only a 204 says so: it may have broken behind the end of one of them. */
+export async function follow({ parser, signal, ask, tell, each, single = false, moved = () => {} }) {
   for (let failures = 0; !signal.aborted;) {
     tell('connecting');
     let problem;
@@ -99,11 +107,15 @@ export async function follow({ parser, signal, ask, tell, each, moved = () => {}
       if (error instanceof Refusal && !kForNow.includes(error.status)) throw error;
       problem = error;
     });
+    if (body === null) return !signal.aborted;
     failures = body ? 0 : failures + 1;
     if (body) {
       tell('open');
       await readAll(body, (text) => (parser.feed(text, each), moved(parser.lastId)));
+      const { behindEnd } = parser;
       parser.broken();
+      if (behindEnd && single) return true;
+      if (behindEnd) continue;
     }
     if (signal.aborted) return;
     const wait = Math.min(kMostRetry, (parser.retry ?? kFirstRetry) * 2 ** Math.max(0, failures - 1));
@@ -112,7 +124,7 @@ export async function follow({ parser, signal, ask, tell, each, moved = () => {}
   }
 }
 
-async function readAll(body, take) {
+export async function readAll(body, take) {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   for (;;) {
     // Broken or stopped: what follows is the same as after an orderly end.
@@ -122,7 +134,7 @@ async function readAll(body, take) {
   }
 }
 
-function pause(ms, signal) {
+export function pause(ms, signal) {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ms);
     signal.addEventListener('abort', () => (clearTimeout(timer), resolve()), { once: true });

@@ -7,13 +7,14 @@ const slow = 20000;
 /** What the pages note, in `seen`; `options` is text of a script, as it may hold functions. */
 const page = (module, channels, options) => `<!doctype html><title>tab</title><script type="module">
   import { subscribe } from '${module}';
-  const seen = (globalThis.seen = { opens: 0, errors: [], events: [] });
+  const seen = (globalThis.seen = { opens: 0, errors: [], events: [], ends: [] });
   const source = (globalThis.source = subscribe(${JSON.stringify(channels)}, ${options}));
   source.onopen = () => (seen.opens += 1);
   source.onerror = ({ message }) => seen.errors.push(message);
   const note = ({ type, data, lastEventId }) => seen.events.push({ type, data, id: lastEventId });
   source.onmessage = source.ongap = source.ontokenexpiring = note;
   source.addEventListener('tick', note);
+  source.onend = ({ reason = 'no reason' }) => seen.ends.push(reason);
 </script>`;
 
 export class Site {
