@@ -1,0 +1,38 @@
+// The code of docs/streams.md, as it stands there but for the node's port.
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { folder } from './jwks.mjs';
+import { Program, binary, root } from './process.mjs';
+
+const page = readFileSync(join(root, 'docs/streams.md'), 'utf8');
+const blocks = [...page.matchAll(/^```\w+\n([^]*?)^```$/gm)].map(([, text]) => text);
+const lines = [...page.matchAll(/(?<!`)`([^`\n]+)`/g)].map(([, text]) => text);
+
+/** The first block of the page that has `words`, or else the first code in a sentence. */
+export function code(words, { port } = { port: 8080 }) {
+  const found = [...blocks, ...lines].find((text) => text.includes(words));
+  assert.ok(found, `docs/streams.md has ${words}`);
+  return found.replaceAll('127.0.0.1:8080', `127.0.0.1:${port}`);
+}
+
+/** A user's folder on the host of `node`, with `files` by their names. They and the command are in the PATH. */
+export class Desk {
+  constructor(stage, node, files = {}) {
+    Object.assign(this, { stage, path: folder(stage) });
+    this.env = { PATH: `${this.path}:${dirname(binary)}:${process.env.PATH}`, HTTP_PORT: String(node.port) };
+    for (const [name, text] of Object.entries(files)) this.save(name, text);
+  }
+
+  save(name, text = '') {
+    writeFileSync(join(this.path, name), text, { mode: 0o755 });
+  }
+
+  /** Starts `script` in bash. `crash()` of the result kills it with all that it has started. */
+  type(script) {
+    const shell = new Program(['bash', '-c', script], { program: 'setsid', cwd: this.path, env: this.env });
+    shell.crash = () => shell.ended || process.kill(-shell.child.pid, 'SIGKILL');
+    this.stage.defer(shell.crash);
+    return shell;
+  }
+}
