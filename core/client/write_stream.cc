@@ -37,7 +37,7 @@ constexpr Duration kTick = 100ms;
 constexpr Duration kShortestRound = 250ms;
 
 /// Whether trying again may help after this status.
-bool passes(int status) { return status == 408 || status == 429 || (status >= 502 && status <= 504); }
+bool passes(int status) { return status == 408 || status == 429 || status == 499 || (status >= 502 && status <= 504); }
 
 std::optional<std::uint64_t> offsetOf(const HttpAnswer& answer) {
   return parseNumber<std::uint64_t>(answer.header("Upload-Offset"));
@@ -144,6 +144,7 @@ class StreamWriter {
     auto head = request(net::HTTPRequest::HTTP_PUT, command_.query);
     head.setContentType(command_.content_type);
     head.setChunkedTransferEncoding(true);
+    head.setKeepAlive(false);  // else proxies written in Go keep an early answer until the body ends
     if (from_ > 0) head.set("Upload-Offset", std::to_string(from_));
     put_->ask(head);
     return {};
