@@ -9,6 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "api/change_handler.h"
 #include "api/client_kind.h"
 #include "api/documents.h"
 #include "api/http_status.h"
@@ -310,12 +311,6 @@ Caller callerOf(const Decision& decision, bool by_cookie) {
   return {kind, decision.claims, decision.token_type, decision.reason, by_cookie, decision.has_rights};
 }
 
-void respond(server::Exchange& connection, const Reply& reply) {
-  std::vector<http::Header> headers;
-  for (const auto& [name, value] : reply.headers) headers.push_back({name, value});
-  connection.respond(reply.status, reply.type, reply.body, headers);
-}
-
 }  // namespace
 
 /// Answers the paths of protocol plugins: finds out who asks, lets the plugin say what the request means, and does
@@ -332,11 +327,14 @@ class ProtocolHandler {
     const net::Networks& trusted_proxies;
     Logger& log;
   };
-  explicit ProtocolHandler(const Parts& parts) : parts_(parts) {}
+  ProtocolHandler(const Parts& parts, const ChangeHandler::Parts& changes) : parts_(parts), changes_(changes) {}
 
   /// `protocol` has claimed the request's path. [loop]
   void handle(const Request& request, const Protocols::Entry& protocol) {
-    const bool publishes = request.head.method == http::Method::Post;
+    const bool edits = protocol.plugin->withChannels() != nullptr;
+    const bool reads = request.head.method == http::Method::Get || request.head.method == http::Method::Head;
+    const bool publishes = edits ? !reads : request.head.method == http::Method::Post;
+    if (edits) request.connection.addHeaders("X-Content-Type-Options: nosniff\r\n");
     if (publishes && !parts_.publishes.mayBegin(request)) return;
     auto token = readToken(request, protocol.claim);
     if (!token) return ask(request, protocol, {Caller::Kind::Refused, {}, {}, token.error().text}, {});
@@ -354,6 +352,8 @@ class ProtocolHandler {
     const auto base = baseOf(request);
     const ProtocolRequest question{head.method_text, head.path, head.query, request.body,
                                    head.headers(),   base,      caller,     parts_.cors.foreign(head)};
+    if (auto* plugin = protocol.plugin->withChannels())
+      return changes_.answer(request, [&] { return plugin->answer(question); });
     std::variant<Reply, Publication, Subscription> answer;
     try {
       answer = protocol.plugin->handle(question);
@@ -404,6 +404,7 @@ class ProtocolHandler {
   }
 
   const Parts parts_;
+  ChangeHandler changes_;
 };
 
 namespace {
@@ -441,7 +442,8 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
       pages_({authorizer_, page_maker_, node.journal->listing(), node.loops, node.render_metrics, node.status_parts,
               *node.peer_counts, *node.presence, node.refusals}),
       handlers_(std::make_unique<Handlers>(Handlers{
-          ProtocolHandler({errors_, authorizer_, publishes_, subscribes_, node.cors, node.trusted_proxies, *node.log}),
+          ProtocolHandler({errors_, authorizer_, publishes_, subscribes_, node.cors, node.trusted_proxies, *node.log},
+                          {node, authorizer_, errors_, publishes_, subscribes_, waiting_, streamer, loop}),
           RenewHandler({errors_, authorizer_, waiting_, *node.info, node.loops, loop}),
           AdminHandler({errors_, authorizer_, *node.journal, publisher_, node.log_outside, node.state, loop}),
           ClientsHandler({authorizer_, *node.presence, *node.journal})})) {}
@@ -477,7 +479,9 @@ void Api::onRequest(server::Exchange& connection, const http::Head& head, std::s
   if (head.upgrade && upgrade(connection, head)) return;
   if (const auto* protocol = connection.admin() ? nullptr : node_.protocols.find(head.path)) {
     settle();
-    if (head.method == http::Method::Options) return answerOptions(connection, head, "GET, HEAD, POST, OPTIONS");
+    const auto* allow = protocol->plugin->withChannels() != nullptr ? "GET, HEAD, POST, PUT, DELETE, OPTIONS"
+                                                                    : "GET, HEAD, POST, OPTIONS";
+    if (head.method == http::Method::Options) return answerOptions(connection, head, allow);
     return handlers_->protocols.handle({connection, head, body, Verb::Protocol, {}, {}}, *protocol);
   }
   if (match.outcome == http::Match::Outcome::Options) return answerOptions(connection, head, match.allow);
@@ -500,6 +504,7 @@ bool Api::readsBody(const http::Head& head) {
 
 /// `curl -X POST URL?end=stopped` tells no length.
 bool Api::needsNoBody(const http::Head& head) {
+  if (const auto* protocol = node_.protocols.find(head.path)) return protocol->plugin->withChannels() != nullptr;
   const auto end = http::param(head.query, "end");
   return head.path.starts_with("/publish/") && end && end.value().has_value();
 }
@@ -522,6 +527,7 @@ void Api::dispatch(const Request& request) {
     case Verb::PublishBatch: return publishes_.publishBatch(request);
     case Verb::Subscribe:
     case Verb::SubscribeMany:
+    case Verb::Poll:
     case Verb::SubscribeClient: return subscribes_.subscribe(request);
     case Verb::Renew: return handlers_->renewals.renew(request);
     case Verb::EventsModule:
@@ -566,7 +572,7 @@ bool Api::upgrade(server::Exchange& exchange, const http::Head& head) const {
   auto& connection = *exchange.wholeConnection();
   const auto protocol = head.header("Upgrade");
   if (head.method != http::Method::Get || head.path != kUpgradePath || head.minor == 0 || connection.admin() ||
-      !node_.claims(protocol))
+      !node_.upgrades.claims(protocol))
     return false;
   std::string received;
   const std::string address = connection.address();
@@ -577,7 +583,7 @@ bool Api::upgrade(server::Exchange& exchange, const http::Head& head) const {
   loop_.remove(connection.id().fd);
   auto socket = connection.detach(&received);
   const auto sent = socket.send(answer);
-  if (sent == static_cast<ssize_t>(answer.size())) node_.upgraded(name, address, received, std::move(socket));
+  if (sent == static_cast<ssize_t>(answer.size())) node_.upgrades.take(name, address, received, std::move(socket));
   return true;
 }
 

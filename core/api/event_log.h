@@ -33,6 +33,9 @@ class EventLog {
   /// Tells the journal what the log has of `channel`, as the channel may have begun to grow before this node knew it.
   /// `hurried`: the caller can do without. Calls `done` once, on any thread; false: the log cannot be read now. [any]
   virtual void recall(std::string channel, bool hurried, std::function<void(bool told)> done) = 0;
+
+  /// Waits until the journal has all that the log has now. Calls `done` as `recall` does. [any]
+  virtual void catchUp(std::function<void(bool told)> done) = 0;
 };
 
 }  // namespace sse::api

@@ -136,19 +136,21 @@ void GrowHandler::drain() {
     writer->refuse(503, "node: draining; go on at another one with the same Idempotency-Key");
 }
 
+void GrowHandler::whenKnown(const Request& request, const std::function<void(const Request&)>& next) {
+  if (!parts_.node.journal->history().grown(request.channel).unknown) return next(request);
+  const auto go_on = [this, next, ticket = parts_.waiting.keep(request)](bool told) {
+    parts_.waiting.goOn(ticket, [&](const Request& kept) {
+      told ? next(kept) : parts_.errors.retryLater(kept, 503, "log: cannot be asked now what the channel is");
+    });
+  };
+  parts_.node.log_outside->recall(std::string(request.channel), false,
+                                  [this, go_on](bool told) { parts_.loop.post([go_on, told] { go_on(told); }); });
+}
+
 void GrowHandler::tell(const Request& request) {
   if (!parts_.publishes.mayBegin(request)) return;
   const auto look = [this](const Request& asked, const Decision& publisher) {
-    const auto key = keyOf(asked, publisher);
-    if (!parts_.node.journal->history().grown(asked.channel).unknown) return tellOffset(asked, key);
-    parts_.node.log_outside->recall(
-        std::string(asked.channel), false, [this, key, ticket = parts_.waiting.keep(asked)](bool told) {
-          parts_.loop.post([this, key, ticket, told] {
-            parts_.waiting.goOn(ticket, [&](const Request& kept) {
-              told ? tellOffset(kept, key) : parts_.errors.retryLater(kept, 503, "log: cannot be asked now");
-            });
-          });
-        });
+    whenKnown(asked, [this, key = keyOf(asked, publisher)](const Request& kept) { tellOffset(kept, key); });
   };
   parts_.authorizer.authorize(request, {Action::Publish, {&request.channel, 1}}, look);
 }
@@ -169,7 +171,8 @@ bool GrowHandler::end(const Request& request) {
   const auto given = http::param(request.head.query, "end");
   const auto end = given ? given->value_or("false") : "false";
   if (end == "false") return false;
-  if (hasEvent(request) && !parts_.node.journal->history().grown(request.channel).run.begun()) return false;
+  const auto grown = parts_.node.journal->history().grown(request.channel);
+  if (hasEvent(request) && !grown.run.begun() && !grown.unknown) return false;
   parts_.publisher.flush();
   if (!parts_.publishes.mayBegin(request)) return true;
   const auto ending = end == "true" || end == "done" ? channel::Ending::Done
@@ -177,8 +180,9 @@ bool GrowHandler::end(const Request& request) {
                                                      : channel::Ending::None;
   const auto action = request.body.empty() ? Action::End : Action::Publish;
   parts_.authorizer.authorize(
-      request, {action, {&request.channel, 1}},
-      [this, ending](const Request& asked, const Decision& publisher) { appendEnd(asked, publisher, ending); });
+      request, {action, {&request.channel, 1}}, [this, ending](const Request& asked, const Decision& publisher) {
+        whenKnown(asked, [this, ending, publisher](const Request& kept) { appendEnd(kept, publisher, ending); });
+      });
   return true;
 }
 
@@ -187,12 +191,17 @@ void GrowHandler::appendEnd(const Request& request, const Decision& publisher, c
   const auto grown = parts_.node.journal->history().grown(request.channel);
   const auto& run = grown.run;
   const auto key = keyOf(request, publisher);
+  if (!run.begun() && hasEvent(request)) return parts_.publishes.publish(request);
   if (!run.begun()) return parts_.errors.problem(request, 409, kNotBegun);
+  if (run.edited)
+    return parts_.errors.problem(request, 409, "channel: a protocol plugin keeps it; end it by that protocol");
   if (ending == channel::Ending::None) return parts_.errors.problem(request, 400, "end: expected true or stopped");
   if (run.ended()) {
     const bool same = request.body.empty() || (key != 0 && channel::markOf(run.end->idempotency()).key == key);
     if (same && ending == run.ending) return request.connection.respondId(channel::identityText(run.last_id));
-    return parts_.errors.problem(request, 409, "channel: it has ended");
+    auto problem = nlohmann::json::parse(http::problemJson(409, "channel: it has ended"));
+    problem["ended"] = nameOf(run.ending);
+    return request.connection.respond(409, http::kProblemType, jsonText(problem));
   }
   std::vector<channel::EntryRef> entries;
   if (!request.body.empty()) {

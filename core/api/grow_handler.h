@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string_view>
@@ -25,7 +26,7 @@ class GrowHandler {
     Node& node;
     Authorizer& authorizer;
     const ErrorResponder& errors;
-    const PublishHandler& publishes;
+    PublishHandler& publishes;
     Publisher& publisher;
     WaitingRequests& waiting;
     net::EventLoop& loop;
@@ -48,6 +49,8 @@ class GrowHandler {
 
  private:
   void start(const Request& request, const Decision& publisher);
+  /// Calls `next` once the node knows what a log has of the request's channel.
+  void whenKnown(const Request& request, const std::function<void(const Request&)>& next);
   void tellOffset(const Request& request, std::uint64_t key) const;
   void appendEnd(const Request& request, const Decision& publisher, channel::Ending ending) const;
   void tick();

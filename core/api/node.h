@@ -100,6 +100,9 @@ struct ApiMetrics {
   Counter& limited_channels = limited("limits.channels");
   Counter& limited_clients = limited("limits.clients_per_channel");
   Counter& limited_identity = limited("limits.streams_per_identity");
+  Counter& limited_values = limited("values of a channel");
+  Counter& edits_again = metrics.counter("sse_api_edits_again_total",
+                                         "changes of protocol plugins that were decided again, as another came first");
   Counter& limited_stream = limited("stream.max_channels");
 
  private:
@@ -135,6 +138,7 @@ struct Node {
   AddressSet original_nodes;  ///< from where `been_to` counts
 
   std::atomic<NodeState> state{NodeState::Starting};
+  std::atomic<bool> alone{true};               ///< false: Edits need one order, and this node has a peer and no log
   std::atomic<std::uint64_t> acknowledged{0};  ///< all connected peers have this node's events up to here
 
   base::Places pages{64};        ///< for pages that are being made
@@ -157,10 +161,13 @@ struct Node {
     if (now == NodeState::Leaving) return awaited.empty() ? "draining" : awaited;
     return awaited.empty() ? "starting" : "starting: " + awaited;
   }
-  /// Whether a plugin takes connections that change to `protocol`. [any]
-  std::function<bool(std::string_view protocol)> claims;
-  /// Gives it such a connection, with what came behind the request. [any]
-  std::function<void(std::string protocol, std::string address, std::string received, net::Connected socket)> upgraded;
+  /// Connections that change to another protocol. [any]
+  struct {
+    /// Whether a plugin takes those of `protocol`.
+    std::function<bool(std::string_view protocol)> claims;
+    /// Gives it one, with what came behind the request.
+    std::function<void(std::string protocol, std::string address, std::string received, net::Connected socket)> take;
+  } upgrades;
 };
 
 }  // namespace sse::api

@@ -265,7 +265,7 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
   }
   if (event->names_nodes && event->been_to.empty()) parts_.counters.been_to_ignored.add();
   if (hasReturned(request, *event)) return;
-  if (event->been_to.empty() && !(underRate(request, publisher, 1) && channelTakes(request, request.channel))) return;
+  if (event->been_to.empty() && !takes(request, publisher, request.channel)) return;
   ignoreOthers(request, *event);
   const auto idempotency = idempotencyOf(request, publisher, request.channel, request.client, request.body);
   auto entry = makeEntry(*event, kindOf(request.verb), request.channel, request.client, idempotency);
@@ -297,8 +297,8 @@ void PublishHandler::publish(const Request& request, const Publication& event, c
   if (!parts_.transport.carries(kind, event.channels.size() > 1)) {
     return answer(request.connection, Error{Code::Unsupported, kNotCarried});
   }
-  const auto takes = [&](const std::string& channel) { return channelTakes(request, channel); };
-  if (!std::ranges::all_of(event.channels, takes)) return;
+  const auto has_room = [&](const std::string& channel) { return channelTakes(request, channel); };
+  if (!std::ranges::all_of(event.channels, has_room)) return;
   const auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(1);
   reply->open = 1;

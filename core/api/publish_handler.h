@@ -91,6 +91,10 @@ class PublishHandler {
   void publish(const Request& request, const Publication& event, const Decision& publisher, Published answer);
   /// Whether the node takes publishes, and one from this page; if not, the request has been answered. [loop]
   [[nodiscard]] bool mayBegin(const Request& request) const;
+  /// Whether the rates let one more event into `channel`; if not, the request has been answered. [loop]
+  [[nodiscard]] bool takes(const Request& request, const Decision& publisher, std::string_view channel) const {
+    return underRate(request, publisher, 1) && channelTakes(request, channel);
+  }
 
  private:
   // Checks that answer the request where they say false.

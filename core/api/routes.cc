@@ -14,6 +14,7 @@ constexpr std::array kRoutes = {
     row(http::Method::Get, "/channel/{channel}", Verb::Subscribe),
     row(http::Method::Get, "/subscribe", Verb::SubscribeMany),
     row(http::Method::Get, "/channel/{channel}/client/{client}", Verb::SubscribeClient),
+    row(http::Method::Get, "/events", Verb::Poll),
     row(http::Method::Post, "/publish/{channel}*", Verb::Publish),
     row(http::Method::Put, "/publish/{channel}*", Verb::Grow),
     row(http::Method::Head, "/publish/{channel}*", Verb::Grown),

@@ -9,6 +9,7 @@ enum class Verb : int {
   Subscribe,
   SubscribeMany,
   SubscribeClient,
+  Poll,
   Publish,
   PublishClient,
   PublishAll,

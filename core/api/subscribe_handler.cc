@@ -13,6 +13,7 @@
 #include "channel/selection.h"
 #include "http/uri.h"
 #include "resume/joined_channels.h"
+#include "sse/units.h"
 #include "stream/gap.h"
 
 namespace sse::api {
@@ -163,7 +164,12 @@ void StartFinder::ask(const Question& question, const std::vector<std::string>& 
   const auto& asked = std::get<resume::AskLog>(question);
   if (asked.recall) {
     wish.recalled = true;
-    return log_->recall(channels.front(), true, [go_on, wish = std::move(wish)](bool /*told*/) { go_on(wish); });
+    // Where no channel is known to grow, streams open without the log, as they do for clients that it has nothing for.
+    const bool needed = wish.growing || journal_.history().hasMarks();
+    return log_->recall(channels.front(), true, [go_on, needed, wish = std::move(wish)](bool told) mutable {
+      wish.undecided = needed && !told;
+      go_on(std::move(wish));
+    });
   }
   if (asked.position > 0) {
     return log_->reaches(asked.position, [go_on, wish = std::move(wish)](bool reaches) mutable {
@@ -212,6 +218,16 @@ stream::Opening openingOf(const Decision& decision, server::Upstream upstream, C
   return opening;
 }
 
+/// Events to all channels are passed over. So are gaps: the tap finds its losses by itself.
+stream::Start startSince(std::vector<std::uint64_t> since) {
+  stream::Start start;
+  start.after = std::ranges::min(since);
+  start.since = std::move(since);
+  start.since.push_back(UINT64_MAX);
+  start.as_kept = true;
+  return start;
+}
+
 /// Header lines that tell where the stream starts: some libraries hand their applications no id without an event.
 std::string headOf(const Subscription* protocol, const stream::Start& start) {
   std::string lines;
@@ -226,8 +242,8 @@ std::string headOf(const Subscription* protocol, const stream::Start& start) {
 }  // namespace
 
 void SubscribeHandler::subscribe(const Request& request, const std::shared_ptr<const Subscription>& stream,
-                                 const Decision& decision) {
-  Wanted wanted{stream->channels, {}, stream, stream->rights};
+                                 const Decision& decision, Tapped tapped) {
+  Wanted wanted{stream->channels, {}, stream, stream->rights, false, std::move(tapped)};
   if (!stream->last_event_id.empty()) wanted.start.last_event_ids.push_back(stream->last_event_id);
   if (!stream->judged) return authorize(request, std::move(wanted));
   check(request, std::move(wanted), decision);
@@ -246,14 +262,34 @@ void SubscribeHandler::subscribe(const Request& request) {
     const auto told = [this](const std::string& channel) { return parts_.presence.isTold(channel); };
     if (std::ranges::none_of(*channels, told)) return request.connection.problem(404, kNoPresence);
   }
-  const auto growing = http::param(request.head.query, "growing");
+  const auto growing = http::flag(request.head.query, "growing");
+  if (!growing) return request.connection.problem(400, growing.error().text);
   auto wish = wishOf(request.head);
-  wish.growing = growing && *growing == "true";
-  authorize(request, {std::move(*channels), std::move(wish), {}, {}, presence->has_value()});
+  wish.growing = *growing;
+  Wanted wanted{std::move(*channels), std::move(wish), {}, {}, presence->has_value()};
+  if (const auto made = request.verb == Verb::Poll ? makePoll(request, wanted) : Result<void>(); !made) {
+    return request.connection.problem(400, made.error().text);
+  }
+  authorize(request, std::move(wanted));
+}
+
+Result<void> SubscribeHandler::makePoll(const Request& request, Wanted& wanted) const {
+  constexpr std::int64_t kLongestWaitMs = 120'000;
+  const auto given = http::param(request.head.query, "wait");
+  const auto wait = given ? parseDuration(given->value_or("0")) : std::nullopt;
+  if (!wait || *wait > kLongestWaitMs) return invalid("wait: expected a time of at most 2m, such as 25s");
+  if (wanted.presence) return invalid("presence: can be had only on a stream, at /subscribe");
+  auto& wish = wanted.start;
+  if (*wait == 0 && wish.last_event_ids.empty() && !wish.last) wish.last = 0;
+  auto& tapped = wanted.tapped;
+  tapped.tap = tapped.poll = eventsPoll({parts_.waiting, parts_.streamer, parts_.loop}, Duration(*wait));
+  tapped.life = tapped.poll->life();
+  return {};
 }
 
 Result<std::vector<std::string>> SubscribeHandler::channelsOf(const Request& request) const {
-  if (request.verb != Verb::SubscribeMany) return std::vector{std::string(request.channel)};
+  if (request.verb != Verb::SubscribeMany && request.verb != Verb::Poll)
+    return std::vector{std::string(request.channel)};
   auto named = channelsIn(request.head.query);
   if (!named) return named.error();
   const std::size_t limit = parts_.streamer.settings().max_channels;
@@ -287,7 +323,8 @@ void SubscribeHandler::check(const Request& request, Wanted&& wanted, const Deci
   // Streams of a foreign page would take the places of its visitor's own streams.
   if (as_client && parts_.authorizer.isAmbient(request) && parts_.errors.forbidForeign(request)) return;
   if (!parts_.admission.isOpen(request)) return;
-  if (request.head.method == http::Method::Head) {
+  if (wanted.start.undecided) return parts_.admission.refuse(request, "log: cannot be asked now what the channel is");
+  if (request.head.method == http::Method::Head && !wanted.tapped.poll) {
     return request.connection.respond(200, server::kStreamType, "", server::kStreamLines);
   }
   if (!wanted.protocol) wanted.rights = rightsOf(decision, wanted.channels);
@@ -312,7 +349,9 @@ void SubscribeHandler::open(const Request& request, Wanted&& wanted, const Decis
   const auto joined = wanted.presence ? parts_.streamer.join(withPresence(parts_.presence, wanted.channels))
                                       : parts_.streamer.join(wanted.channels);
   if (!parts_.admission.hasRoom(request, joined)) return parts_.streamer.abandon(joined);
-  auto found = parts_.starts.find(joined, request.client, wanted.start, wanted.rights.get());
+  auto found = wanted.tapped.since.empty()
+                   ? parts_.starts.find(joined, request.client, wanted.start, wanted.rights.get())
+                   : startSince(wanted.tapped.since);
   if (const auto* question = std::get_if<StartFinder::Question>(&found)) {
     parts_.streamer.abandon(joined);
     return ask(request, wanted, decision, *question);
@@ -348,14 +387,21 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   const auto doubt = wanted.protocol ? std::string() : doubtOn(wanted.channels, parts_.channels);
   parts_.errors.log(request, 200, doubt);
   if (start.shown_id.empty()) start.shown_id = parts_.streamer.positionText(start.after.value_or(joined.head));
-  connection.addHeaders(headOf(wanted.protocol.get(), start));
+  const auto& [tap, poll, life, type, since] = wanted.tapped;
+  poll ? poll->keep(request) : connection.addHeaders(headOf(wanted.protocol.get(), start));
   // What is taken from the request comes before `beginStream`: its bytes are the connection's, which ends there.
-  const auto kind = wanted.protocol ? stream::ClientKind::EventsOnly : clientKind(request.head);
+  const auto kind = wanted.protocol ? stream::ClientKind::EventsOnly
+                    : poll          ? stream::ClientKind::KeepsId
+                                    : clientKind(request.head);
   std::string client(request.client);
-  auto opening = openingOf(decision, connection.beginStream(), parts_.loop.now());
+  auto upstream = poll ? server::Upstream{{}, poll.get(), false, {}}
+                       : connection.beginStream(type.empty() ? server::kStreamType : type);
+  auto opening = openingOf(decision, std::move(upstream), parts_.loop.now());
+  opening.tap = tap;
+  opening.life = life;
   opening.kind = kind;
   opening.client = std::move(client);
-  opening.present = presentIn(parts_.presence, wanted.channels);
+  if (!tap) opening.present = presentIn(parts_.presence, wanted.channels);
   if (wanted.protocol) {
     opening.present.insert(opening.present.end(), wanted.protocol->present.begin(), wanted.protocol->present.end());
   }

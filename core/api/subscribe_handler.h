@@ -12,6 +12,7 @@
 #include "api/authorizer.h"
 #include "api/event_log.h"
 #include "api/node.h"
+#include "api/poll.h"
 #include "api/request.h"
 #include "channel/journal.h"
 #include "net/event_loop.h"
@@ -116,14 +117,23 @@ class SubscribeHandler {
     const presence::Presence& presence;
     const channel::Listing& channels;
     ApiMetrics& counters;
-    const Loop& loop;
+    net::EventLoop& loop;
   };
   explicit SubscribeHandler(const Parts& parts) : parts_(parts) {}
 
   /// Opens a stream on the request's connection, which then belongs to the streamer. [loop]
   void subscribe(const Request& request);
+  /// What a stream has whose bytes, or whose end, are not the usual ones.
+  struct Tapped {
+    std::shared_ptr<stream::Tap> tap;
+    std::shared_ptr<Poll> poll;        ///< the same, if the request is answered once
+    Duration life;                     ///< as stream::Opening::life
+    std::string type;                  ///< of the answer; empty: the usual one
+    std::vector<std::uint64_t> since;  ///< for each channel, the position where it begins; empty: as the request says
+  };
   /// The same for a stream of a protocol plugin. `decision`: who asks, if the plugin has judged. [loop]
-  void subscribe(const Request& request, const std::shared_ptr<const Subscription>& stream, const Decision& decision);
+  void subscribe(const Request& request, const std::shared_ptr<const Subscription>& stream, const Decision& decision,
+                 Tapped tapped = {});
 
  private:
   /// What the request asks for. Owns its strings, as plugins and peers may take their time.
@@ -133,6 +143,7 @@ class SubscribeHandler {
     std::shared_ptr<const Subscription> protocol = {};  ///< null: one of our own routes was asked
     std::shared_ptr<const ChannelSet> rights = {};      ///< as stream::Opening has it
     bool presence = false;                              ///< the client wants to know who else is there
+    Tapped tapped = {};
   };
 
   // The steps, in their order. Each refuses the request or takes the next one, maybe in a later turn.
@@ -145,6 +156,7 @@ class SubscribeHandler {
   void begin(const Request& request, Wanted&& wanted, const Decision& decision, const stream::Joined& joined,
              stream::Start&& start);
 
+  [[nodiscard]] Result<void> makePoll(const Request& request, Wanted& wanted) const;
   [[nodiscard]] Result<std::vector<std::string>> channelsOf(const Request& request) const;
   [[nodiscard]] std::shared_ptr<const ChannelSet> rightsOf(const Decision& decision,
                                                            const std::vector<std::string>& channels) const;

@@ -31,10 +31,6 @@ bool isLeftOut(const channel::Submission& submission) {
   return submission.problem && submission.problem->code == Code::AlreadyExists;
 }
 
-std::int64_t unixMs() {
-  return std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch()).count();
-}
-
 }  // namespace
 
 Writer::Writer(const Parts& parts, Terms terms, const server::ConnectionId& connection)
@@ -95,6 +91,7 @@ void Writer::decide() {
   const auto* body = run.find(terms_.key);
   stored_ = body != nullptr ? *body : channel::Body();
   last_id_ = run.last_id;
+  if (run.edited) return refuse(409, "channel: a protocol plugin keeps it; write by that protocol");
   if (body != nullptr && !body->complete && (run.ended() || body != &run.body)) return refuseAsGone();
   if (body == nullptr && run.ended() && !terms_.renews) return refuse(409, kHasEnded);
   if (at_ > stored_.bytes) return refuse(409, "Upload-Offset: expected at most " + std::to_string(stored_.bytes));
@@ -104,7 +101,9 @@ void Writer::decide() {
   }
   if (!run.growing() || terms_.renews) return open(grown, Step::Begin);
   if (run.state == channel::Run::Writer::None) return open(grown, Step::Open);
-  refuse(409, "channel: it has another writer; to go on with its body, send the same Idempotency-Key");
+  refuse(
+      409,
+      "channel: it has another writer; send its Idempotency-Key to go on with its body, or ?new=true to begin again");
 }
 
 void Writer::resume(const channel::Grown& grown, const channel::Body& body) {
@@ -121,7 +120,7 @@ void Writer::open(const channel::Grown& grown, Step step) {
   const auto& run = grown.run;
   Submissions marks;
   if (step == Step::Begin && run.growing()) marks.push_back({endOf(terms_.channel, grown, Ending::Stopped, 0)});
-  mark_ = {.run = step == Step::Begin ? run.nextRun(unixMs()) : run.id,
+  mark_ = {.run = step == Step::Begin ? run.nextRun(base::unixMilliseconds()) : run.id,
            .writer = run.nextWriter(),
            .key = terms_.key,
            .timeout_ms = terms_.timeout_ms,
@@ -141,6 +140,7 @@ void Writer::opened(const channel::Submission& submission) {
   const auto grown = look();
   if (grown.run.writer != mark_.writer || !grown.run.growing()) return refuseAsGone();
   turn_ = grown.turn;
+  opened_run_ = mark_.run;
   stored_ = grown.run.body;
   last_id_ = submission.identity;
   mark_.to = stored_.bytes;
@@ -276,6 +276,10 @@ void Writer::tick() {
 // The way out.
 
 void Writer::close() {
+  // What a model's server says when it refuses, passed on by a pipe.
+  if (terms_.kind == BodyCutter::Kind::Blocks && stored_.events == 0 && at_ > 0) {
+    return refuse(400, "body: expected text/event-stream, got no block with data");
+  }
   state_ = State::Closing;
   append({next(terms_.ends ? Step::End : Step::Close, look().newest)}, [this](const Submissions& outcomes) {
     if (!counts(outcomes.front())) return refuseAsRefused(outcomes.front());
@@ -336,7 +340,10 @@ void Writer::answer(int status, const std::string& detail) {
   problem["bytes"] = stored_.bytes;
   problem["events"] = stored_.events;
   if (last_id_.number != 0) problem["id"] = channel::identityText(last_id_);
-  if (const auto run = look().run; run.ended() && status == 409) problem["ended"] = channel::nameOf(run.ending);
+  const auto run = look().run;
+  if (status == 409 && run.ended()) problem["ended"] = nameOf(run.ending);
+  if (status == 409 && run.begun() && opened_run_ != 0 && run.id != opened_run_)
+    problem["ended"] = nameOf(Ending::Stopped);
   const auto offset = std::to_string(stored_.bytes);
   std::vector<http::Header> headers{{"Upload-Offset", offset}};
   if (status == 503) headers.push_back({"Retry-After", "1"});

@@ -114,6 +114,7 @@ class Writer final : public server::BodyReader, public std::enable_shared_from_t
   Identity last_id_;                     ///< of its newest event
   channel::Mark mark_;                   ///< the newest one that this writer has made
   std::shared_ptr<const std::atomic<std::uint64_t>> turn_;  ///< null: it has not been the channel's writer
+  std::uint64_t opened_run_ = 0;                            ///< the run that it has written into
   Clock::time_point marked_at_;
   std::size_t on_way_ = 0;
   int tries_ = 0;

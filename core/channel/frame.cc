@@ -4,12 +4,17 @@
 #include <charconv>
 #include <cstring>
 
+#include "base/utf8.h"
+#include "sse/base64.h"
+
 namespace sse::channel {
 namespace {
 
 constexpr std::string_view kEvent = "event: ";
 constexpr std::string_view kData = "data: ";
 constexpr std::string_view kRetry = "retry: ";
+constexpr std::string_view kBreaks = ": breaks ";
+constexpr std::string_view kBinary = "event: base64\n";
 
 /// Calls `line(text)` for each line of `data`: at least one. Data without CR, nearly all of it, is searched by memchr.
 template <typename Line>
@@ -80,6 +85,37 @@ std::string dataOf(std::string_view body) {
   });
   if (!data.empty()) data.pop_back();
   return data;
+}
+
+std::string bodyOfBytes(std::string_view bytes) {
+  if (!base::validUtf8(bytes)) return std::string(kBinary).append(kData).append(base64::encode(bytes)).append(1, '\n');
+  std::string body;
+  std::string breaks;
+  forEachLine(bytes, [&](std::string_view line) {
+    body.append(kData).append(line).append(1, '\n');
+    const auto behind = bytes.substr(static_cast<std::size_t>(line.data() - bytes.data()) + line.size());
+    if (!behind.empty()) breaks += behind.starts_with("\r\n") ? 'b' : behind.front() == '\r' ? 'r' : 'n';
+  });
+  if (bytes.find('\r') != std::string_view::npos) body.append(kBreaks).append(breaks).append(1, '\n');
+  return body;
+}
+
+std::string bytesOf(std::string_view body) {
+  body = body.substr(0, body.find("\n\n"));
+  if (body.ends_with('\n')) body.remove_suffix(1);
+  auto data = dataOf(body);
+  if (body.starts_with(kBinary)) return base64::decode(data);
+  auto breaks = body.substr(body.rfind('\n') + 1);
+  if (!breaks.starts_with(kBreaks)) return data;
+  breaks.remove_prefix(kBreaks.size());
+  std::string bytes;
+  for (const char c : data) {
+    const char kind = c == '\n' && !breaks.empty() ? breaks.front() : 'n';
+    if (c == '\n' && !breaks.empty()) breaks.remove_prefix(1);
+    if (kind != 'n') bytes += '\r';
+    if (kind != 'r') bytes += c;
+  }
+  return bytes;
 }
 
 char* writeChunkHeaderBackwards(char* end, std::size_t size) {

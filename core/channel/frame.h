@@ -24,6 +24,13 @@ bool hasData(std::string_view body);
 /// The data of such lines, joined by LF. [any]
 std::string dataOf(std::string_view body);
 
+/// Lines for any bytes, from which `bytesOf` gets the same bytes back. Text is the data. If it has a CR, a comment
+/// has a letter for each line break: `n` for LF, `r` for CR, `b` for both. Other bytes are an event named `base64`.
+/// [any]
+std::string bodyOfBytes(std::string_view bytes);
+/// Reads up to the first empty line. [any]
+std::string bytesOf(std::string_view body);
+
 /// `payload` as one HTTP/1.1 chunk at the end of `out`. RFC 9112 7.1. [any]
 void appendChunk(std::string& out, std::string_view payload);
 

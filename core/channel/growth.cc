@@ -38,11 +38,16 @@ std::uint64_t Run::nextRun(std::int64_t now_ms) const {
 std::uint64_t Run::nextWriter() const { return withRandomBits((writer >> kWriterBits) + 1, kWriterBits); }
 
 Growth::Verdict Growth::judge(const Mark& mark, const Setting& setting) const {
+  if (mark.edits != Edits::No) {
+    const bool first = mark.after.number >= std::max(run_.edits.changed, run_.last_id.number);
+    return first || !setting.ordered ? Verdict::Take : Verdict::Leave;
+  }
+  if (run_.edited) return Verdict::Leave;
   if (mark.step == Step::Begin) return judgeBegin(mark, setting);
   if (mark.run != run_.id || run_.deleted) return mark.run > run_.id ? Verdict::Take : Verdict::Leave;
   const auto place = std::pair(mark.writer, mark.count) <=> std::pair(run_.writer, run_.count);
   // A node that was cut off has taken the writer for lost. The others have not, so the run goes on here, too.
-  const bool revives = run_.ending == Ending::Lost && mark.ending != Ending::Lost && !(setting.ordered && run_.whole);
+  const bool revives = run_.ending == Ending::Lost && mark.ending != Ending::Lost && !setting.ordered;
   if (run_.ended() && !(revives && place > 0)) return Verdict::Leave;
   if (mark.step == Step::End && !hasPlace(mark)) return mark.writer == 0 || place >= 0 ? Verdict::Take : Verdict::Leave;
   if (place <= 0) return Verdict::Leave;
@@ -67,12 +72,14 @@ Growth::Verdict Growth::judgeBegin(const Mark& mark, const Setting& setting) con
 Growth::Verdict Growth::judgePlace(const Mark& mark, const Setting& setting) const {
   const bool same = mark.writer == run_.writer || run_.find(mark.key) == &run_.body;
   const std::uint64_t have = same ? run_.body.bytes : 0;
-  if (mark.from > have) return setting.excused ? Verdict::Take : setting.ordered ? Verdict::Leave : Verdict::Gap;
+  const bool excused = setting.excused || !run_.measured;
+  if (mark.from > have) return excused ? Verdict::Take : setting.ordered ? Verdict::Leave : Verdict::Gap;
   if (mark.from == have || mark.step != Step::Piece) return Verdict::Take;
   return mark.to <= have ? Verdict::Leave : Verdict::Trim;
 }
 
 void Growth::take(const Mark& mark, const EntryRef& entry, std::uint64_t position, const Identity& id) {
+  if (mark.edits != Edits::No) return edit(mark, entry, position, id);
   const bool moved = run_.growing() && run_.find(mark.key) == &run_.body;
   const bool begins = (mark.run != run_.id || run_.deleted) && !moved;
   if (begins) begin(mark, position);
@@ -85,6 +92,7 @@ void Growth::take(const Mark& mark, const EntryRef& entry, std::uint64_t positio
   if (hasPlace(mark)) {
     const bool piece = mark.step == Step::Piece;
     run_.placed = position;
+    run_.measured = true;
     run_.body = {mark.key, mark.to, mark.digest, run_.body.events + (piece ? 1 : 0), !piece};
   }
   const bool leaves = mark.step == Step::Close || mark.step == Step::End;
@@ -92,6 +100,36 @@ void Growth::take(const Mark& mark, const EntryRef& entry, std::uint64_t positio
   run_.ending = mark.step == Step::End ? mark.ending : Ending::None;
   if (mark.step == Step::End) run_.end = entry;
   turn->store(run_.growing() ? run_.writer : 0, std::memory_order_relaxed);
+}
+
+/// Edits behind the End repeat its ending, for a node that has not read the End.
+void Growth::edit(const Mark& mark, const EntryRef& entry, std::uint64_t position, const Identity& id) {
+  if (mark.run != run_.id || run_.deleted) {
+    begin(mark, position);
+    values_.clear();
+    value_bytes_ = 0;
+    turn->store(0, std::memory_order_relaxed);
+    run_.whole = mark.count == 1;
+  }
+  if (run_.ending == Ending::None) {
+    run_.last = run_.placed = position;
+    run_.last_id = id;
+    run_.ending = mark.ending;
+    if (mark.step == Step::End) run_.end = entry;
+  }
+  run_.id = mark.run;
+  run_.edited = true;
+  run_.count = mark.count;
+  run_.ttl_ms = mark.ttl_ms;
+  run_.edits = {mark.count == 1 ? id.number : mark.to, mark.edits == Edits::Event ? id.number : mark.from, id.number};
+  for (const auto& [name, value] : valuesIn(mark.about)) set(name, value);
+}
+
+void Growth::set(const std::string& name, const std::string& value) {
+  constexpr std::size_t kEach = 100;
+  const auto [place, added] = values_.try_emplace(name);
+  value_bytes_ += (added ? kEach + name.size() : 0) + value.size() - place->second.size();
+  place->second = value;
 }
 
 void Growth::begin(const Mark& mark, std::uint64_t position) {
@@ -103,7 +141,7 @@ void Growth::begin(const Mark& mark, std::uint64_t position) {
     next.dropped_id = run_.last_id;
   }
   next.start = next.placed = position;
-  next.whole = mark.step == Step::Begin;
+  next.whole = next.measured = mark.step == Step::Begin;
   run_ = std::move(next);
 }
 
@@ -124,21 +162,34 @@ void Growth::replay(const EntryRef& entry, bool excused) {
   take(mark, entry, entry->position(), entry->identity());
 }
 
-void Growth::erase() {
-  const auto id = run_.id;
+void Growth::erase(std::uint64_t number) {
+  // The runs of Edits have random numbers, which say nothing of their order.
+  const auto id = run_.edited ? 0 : run_.id;
+  values_.clear();
+  value_bytes_ = 0;
   run_ = {};
+  run_.edits.changed = number;
   run_.id = id;
   run_.deleted = true;
   turn->store(0, std::memory_order_relaxed);
 }
 
-void Growth::complete(const Growth& older) {
+void Growth::complete(const Growth& older, std::uint64_t until) {
   if (older.run_.id != run_.id || run_.whole) return;
   run_.start = older.run_.start;
   run_.whole = older.run_.whole;
   run_.dropped = older.run_.dropped;
   run_.dropped_id = older.run_.dropped_id;
-  if (older.run_.last >= run_.last) run_ = older.run_;
+  if (!run_.edited && until >= run_.last) run_ = older.run_;
+  if (!run_.measured && run_.body.key == older.run_.body.key) run_.body = older.run_.body;
+  if (run_.edited && older.run_.ended()) {
+    run_.end = older.run_.end;
+    run_.last = older.run_.last;
+    run_.last_id = older.run_.last_id;
+  }
+  for (const auto& [name, value] : older.values_) {
+    if (!values_.contains(name)) set(name, value);
+  }
   for (const auto position : older.left_out_) leaveOut(position);
 }
 

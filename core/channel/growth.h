@@ -35,6 +35,7 @@ struct Run {
   std::uint32_t timeout_ms = 0;
   std::uint32_t ttl_ms = 0;
   std::string about;
+  bool measured = false;      ///< this node has seen the Begin or a piece, and so knows how long `body` is
   Body body;                  ///< the newest
   std::vector<Body> earlier;  ///< the last ones with a key, also of runs before
 
@@ -45,6 +46,13 @@ struct Run {
   std::uint64_t placed = 0;   ///< position of the newest piece, or `start`
   std::uint64_t dropped = 0;  ///< position of the newest mark of the run before; 0: there was none
   Identity dropped_id;
+
+  bool edited = false;  ///< it is made of Edits, and has no writers
+  struct {
+    std::uint64_t first = 0;    ///< number of the first Edit
+    std::uint64_t newest = 0;   ///< of the newest one with an event
+    std::uint64_t changed = 0;  ///< of the newest one, or of the channel's deletion
+  } edits;
 
   [[nodiscard]] bool begun() const { return id != 0 && !deleted; }
   [[nodiscard]] bool growing() const { return begun() && ending == Ending::None; }
@@ -86,10 +94,13 @@ class Growth {
   void take(const Mark& mark, const EntryRef& entry, std::uint64_t position, const Identity& id);
   /// Judges an entry that was read from a log, and adds it or notes that it is left out.
   void replay(const EntryRef& entry, bool excused);
-  /// The channel was deleted.
-  void erase();
-  /// Adds what the log says of the time before this node knew the run.
-  void complete(const Growth& older);
+  /// The channel was deleted, by the event with this number.
+  void erase(std::uint64_t number = 0);
+  /// What Edits have set, and about how much memory that takes.
+  [[nodiscard]] const Values& values() const { return values_; }
+  [[nodiscard]] std::size_t valueBytes() const { return value_bytes_; }
+  /// Adds what the log says of the time before this node knew the run. It was read up to the position `until`.
+  void complete(const Growth& older, std::uint64_t until);
 
   /// Notes a position whose event does not count, but may be read: from the log, or because it was taken at first.
   void leaveOut(std::uint64_t position);
@@ -100,16 +111,19 @@ class Growth {
   std::int64_t at_us = 0;     ///< when the newest mark came
   std::uint64_t gap_at = 0;   ///< position at which the channel was last told a lost range
   std::uint64_t counted = 0;  ///< how Retention has counted it: 0 not, 1 as growing, else as ended, in this order
-  bool recalled = false;      ///< the log was asked for the time before
 
  private:
   [[nodiscard]] Verdict judgeBegin(const Mark& mark, const Setting& setting) const;
   [[nodiscard]] Verdict judgePlace(const Mark& mark, const Setting& setting) const;
   void begin(const Mark& mark, std::uint64_t position);
   void open(const Mark& mark);
+  void edit(const Mark& mark, const EntryRef& entry, std::uint64_t position, const Identity& id);
+  void set(const std::string& name, const std::string& value);
 
   Run run_;
   std::vector<std::uint64_t> left_out_;  ///< sorted
+  Values values_;
+  std::size_t value_bytes_ = 0;
 };
 
 /// A channel as writers find it.
@@ -119,6 +133,11 @@ struct Grown {
   bool unknown = false;                                    ///< a log may know more of it than this node
   Identity newest;                                         ///< of its events; number 0: none is kept
   std::shared_ptr<const std::atomic<std::uint64_t>> turn;  ///< as Growth::turn
+  Identity head;                                           ///< what the journal's newest position is called
+  std::size_t value_bytes = 0;
+
+  /// Whether no Edit of this node may change it. Without a log, the Edits of another node have numbers of their own.
+  [[nodiscard]] bool isTaken() const { return run.begun() ? !run.edited || run.last_id.origin != head.origin : plain; }
 };
 
 }  // namespace sse::channel

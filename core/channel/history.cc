@@ -33,8 +33,8 @@ bool isSince(const Entry& entry, const Query& query) {
 /// False if this node has seen the channel's run from its Begin on, or has asked the log for it.
 bool isUnknown(const StoredLog* log) {
   if (log == nullptr) return true;
-  if (!log->growth) return !log->plain && log->deletion() == 0;
-  return log->run() != nullptr && !log->run()->whole && !log->growth->recalled;
+  if (log->recalled) return false;
+  return log->growth ? log->run() != nullptr && !log->run()->whole : log->deletion() == 0;
 }
 
 }  // namespace
@@ -164,14 +164,24 @@ Grown History::grown(std::string_view channel) const {
   const StoredLog* log = parts_.store.find(channel);
   const auto floor = log != nullptr ? log->floor() : parts_.retention.forgottenFloor();
   Grown grown;
-  grown.unknown = parts_.names.base() > 0 && floor > parts_.names.base() && isUnknown(log);
+  grown.head = parts_.names.nameOf(parts_.store.head());
+  grown.unknown = parts_.names.base() > 0 && floor > std::max(parts_.names.base(), parts_.log_lost) && isUnknown(log);
   if (log == nullptr) return grown;
   grown.plain = log->plain;
   if (log->size() > 0 && log->newest()->kind() != EventKind::Hole) grown.newest = log->newest()->identity();
   if (!log->growth) return grown;
   grown.run = log->growth->run();
   grown.turn = log->growth->turn;
+  grown.value_bytes = log->growth->valueBytes();
   return grown;
+}
+
+std::string History::value(std::string_view channel, std::string_view name) const {
+  const base::Lock lock(parts_.mutex);
+  const StoredLog* log = parts_.store.find(channel);
+  if (log == nullptr || !log->growth) return {};
+  const auto found = log->growth->values().find(std::string(name));
+  return found == log->growth->values().end() ? std::string() : found->second;
 }
 
 std::optional<std::uint64_t> History::digestAt(std::string_view channel, std::uint64_t to) const {
@@ -187,11 +197,16 @@ std::optional<std::uint64_t> History::digestAt(std::string_view channel, std::ui
   return std::nullopt;
 }
 
-std::uint64_t History::unknownUpto(const Log* log, bool surely) const {
+std::uint64_t History::unknownUpto(const Log* log) const {
   const base::Lock lock(parts_.mutex);
   const auto upto = parts_.retention.unknown_upto;
-  const bool may = (surely || parts_.intake.has_marks) && upto > std::max(parts_.names.base(), parts_.log_lost);
+  const bool may = upto > std::max(parts_.names.base(), parts_.log_lost);
   return may && !ChannelPattern::isName(log->name()) && isUnknown(&stored(*log)) ? upto : 0;
+}
+
+bool History::hasMarks() const {
+  const base::Lock lock(parts_.mutex);
+  return parts_.intake.has_marks;
 }
 
 bool History::showsOlder(const Entry& entry, const Query& query) const {

@@ -44,11 +44,14 @@ class History {
 
   /// What the channel is for a writer.
   [[nodiscard]] Grown grown(std::string_view channel) const;
+  /// What Edits have set in `channel` under this name; empty: nothing.
+  [[nodiscard]] std::string value(std::string_view channel, std::string_view name) const;
   /// The digest of the newest body of `channel` up to byte `to`. None if no piece that is kept ends there.
   [[nodiscard]] std::optional<std::uint64_t> digestAt(std::string_view channel, std::uint64_t to) const;
-  /// Up to which position a log may know of a run of `log` that this node does not know; 0: it does not. Unless
-  /// `surely`, a node that has never seen a mark takes it that there is none.
-  [[nodiscard]] std::uint64_t unknownUpto(const Log* log, bool surely) const;
+  /// Up to which position a log may know of a run of `log` that this node does not know; 0: it does not.
+  [[nodiscard]] std::uint64_t unknownUpto(const Log* log) const;
+  /// Whether this node has seen any channel begin to grow.
+  [[nodiscard]] bool hasMarks() const;
   /// Whether the query's client is shown an entry that was read from a log.
   [[nodiscard]] bool showsOlder(const Entry& entry, const Query& query) const;
 

@@ -12,7 +12,15 @@ constexpr std::size_t kMostStretches = 64;  // of more, the oldest is forgotten:
 
 void refuseAsEnded(Submission& submission) {
   submission.outcome = Submission::Outcome::Refused;
-  submission.problem = std::make_shared<const Error>(Error{Code::AlreadyExists, "channel: it has ended"});
+  submission.problem =
+      std::make_shared<const Error>(Error{Code::AlreadyExists, "channel: it has ended, or a protocol plugin keeps it"});
+}
+
+/// `log` has an ordinary event. That keeps a run alive that has no writer.
+void notePlain(StoredLog& log, std::int64_t now_us) {
+  log.plain = true;
+  const Run* run = log.run();
+  if (run != nullptr && run->growing() && run->state == Run::Writer::None) log.growth->at_us = now_us;
 }
 
 /// A piece of text without the bytes before `have`. Null if its data is not the bytes of the body, as behind a CRLF.
@@ -36,7 +44,7 @@ void Intake::publish(Submission& submission, std::int64_t now_us) {
     }
   }
   const Identity identity{own_, store_.head() + 1};
-  const bool ended = retention_.runs.ended != 0 && isBehindEnd(*submission.entry, identity.number);
+  const bool ended = has_marks && isBehindEnd(*submission.entry, identity.number);
   const auto linked = ended ? Linked::LeftOut : admit(submission.entry, {identity, now_us});
   if (linked == Linked::LeftOut) return refuseAsEnded(submission);
   if (linked == Linked::NoRoom) {
@@ -49,29 +57,39 @@ void Intake::publish(Submission& submission, std::int64_t now_us) {
   if (!key.empty()) idempotency_.remember(key, identity, now_us);
 }
 
-/// Only of ordinary events: marks are judged by their channel's Growth.
+/// Of ordinary events, and of an Edit that erases. Other marks are judged when they are added.
 bool Intake::isBehindEnd(const Entry& entry, std::uint64_t position) const {
+  if (entry.kind() == EventKind::DeleteChannel && stepOf(entry.idempotency()) != Step::None) {
+    const StoredLog* log = names_.base() == 0 ? store_.find(entry.channel()) : nullptr;
+    return log != nullptr && log->growth &&
+           log->growth->judge(markOf(entry.idempotency()), {true}) == Growth::Verdict::Leave;
+  }
   if (!entry.deliverable() || entry.step() != Step::None) return false;
   bool behind = false;
   const auto look = [&](std::string_view channel) {
     const StoredLog* log = store_.find(channel);
     const Run* run = log != nullptr ? log->run() : nullptr;
-    behind = behind || (run != nullptr && run->ended() && run->last < position);
+    behind = behind || (run != nullptr && (run->edited ? run->start < position : run->ended() && run->last < position));
   };
   look(entry.channel());
   forEachName(entry.moreChannels(), look);
   return behind;
 }
 
-void Intake::review(Submission& submission) const {
+void Intake::review(Submission& submission) {
   const Entry& entry = *submission.entry;
   const bool stored = submission.outcome == Submission::Outcome::Appended;
   const auto position = stored ? names_.positionOf(submission.identity).value_or(UINT64_MAX) : UINT64_MAX;
   const bool offered = submission.outcome != Submission::Outcome::Refused || submission.problem;
   if (offered && !stored) return;
-  if (retention_.runs.ended != 0 && isBehindEnd(entry, position)) return refuseAsEnded(submission);
+  const auto key = entry.idempotency().size() == IdempotencyIndex::kSize ? entry.idempotency() : std::string_view();
+  // The log answers a repeat with the event from before the End.
+  const bool repeats = !stored && !key.empty() && idempotency_.find(key, retention_.latest());
+  if (!repeats && isBehindEnd(entry, position)) return refuseAsEnded(submission);
+  const StoredLog* log = stored ? store_.find(entry.channel()) : nullptr;
+  if (log != nullptr && log->growth && !key.empty())
+    idempotency_.remember(key, submission.identity, retention_.latest());
   if (!stored || entry.step() == Step::None) return;
-  const StoredLog* log = store_.find(entry.channel());
   if (position > store_.head()) {
     submission.outcome = Submission::Outcome::Refused;
     submission.problem = std::make_shared<const Error>(Error{Code::Unavailable, "log: this node is behind it"});
@@ -86,14 +104,16 @@ void Intake::recall(std::string_view channel, const Growth& growth, bool plain, 
   StoredLog* log = found ? retention_.findOrMake(channel, now_us) : store_.find(channel);
   if (log == nullptr || log->deletion() > until) return;
   log->plain = log->plain || plain;
-  if (!log->growth && !growth.run().begun()) return;
+  log->recalled = true;
+  const auto age_us = growth.run().end ? ageUsOf(markOf(growth.run().end->idempotency())) : 0;
+  if (!growth.run().begun() || age_us >= retention_.limits().ended_ms * 1000) return;
   if (log->growth) {
-    log->growth->complete(growth);
+    log->growth->complete(growth, until);
   } else {
     log->growth = std::make_unique<Growth>(growth);
-    log->growth->at_us = now_us;
+    log->growth->at_us = now_us - age_us;
   }
-  log->growth->recalled = has_marks = true;
+  has_marks = true;
   log->marked.store(true, std::memory_order_relaxed);
   retention_.noteGrowth(*log);
 }
@@ -130,7 +150,7 @@ Intake::Linked Intake::admitMarked(EntryRef entry, const Arrival& arrival) {
   const bool usual = mark.step == Step::Piece && run.state == Run::Writer::Here && mark.writer == run.writer;
   growth.take(mark, entry, in_log.value_or(store_.head() + 1), arrival.identity);
   link(*entry, arrival);
-  growth.at_us = mark.step == Step::End ? entry->publishedAt() : arrival.now_us;
+  growth.at_us = mark.step == Step::End ? entry->publishedAt() - (in_log ? ageUsOf(mark) : 0) : arrival.now_us;
   if (mark.step == Step::End) ++retention_.runs.ends.at(static_cast<std::size_t>(mark.ending));
   if (!usual) retention_.noteGrowth(*log);
   return Linked::Yes;
@@ -248,10 +268,10 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
   if ((isForViews(entry.kind()) && entry.deliverable()) || (is_loss && !to_all)) addViews(*log, more);
   store_.append(entry, *log, arrival, retention_.limits().backlog_bytes);
   if (is_loss && to_all) gap_at = entry.position();
-  if (isForViews(entry.kind()) && entry.step() == Step::None) log->plain = true;
+  if (entry.step() == Step::None && entry.deliverable()) notePlain(*log, arrival.now_us);
   for (StoredLog* each : more) {
     store_.addTo(entry, *each, retention_.limits().backlog_bytes);
-    each->plain = true;
+    notePlain(*each, arrival.now_us);
   }
   tell(*log, entry, arrival.now_us);
   for (StoredLog* each : more) tell(*each, entry, arrival.now_us);

@@ -25,7 +25,7 @@ class Intake {
   void publish(Submission& submission, std::int64_t now_us);
   /// With a log: refuses a submission whose channel has ended. If the log has it already, it is refused if it stands
   /// behind the End, or if its mark was left out.
-  void review(Submission& submission) const;
+  void review(Submission& submission);
   /// Takes what a log has told of a channel up to the position `until`.
   void recall(std::string_view channel, const Growth& growth, bool plain, std::uint64_t until, std::int64_t now_us);
   /// Adds an event of a peer, unless it is here already: then false.

@@ -437,7 +437,7 @@ Answer Journal::read(const Query& query, std::vector<EntryRef>& out) const {
   }
   answer.upto = std::max(parts_.store.head(), query.after);
   answer.over = ends.last != nullptr;
-  if (answer.over && !has_end && ends.last->last > query.after) out.push_back(ends.last->end);
+  if (answer.over && !has_end && ends.last->end && ends.last->last > query.after) out.push_back(ends.last->end);
   return answer;
 }
 

@@ -1,11 +1,14 @@
 #include "channel/mark.h"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstring>
 
+#include "base/clock.h"
 #include "base/json_text.h"
 #include "channel/entry.h"
+#include "sse/units.h"
 
 namespace sse::channel {
 namespace {
@@ -17,13 +20,14 @@ constexpr std::size_t kMarkName = 16;
 /// Calls `each` with the fields of a mark in their order on the wire. Most marks end before `after`.
 template <typename SomeMark, typename Each>
 void eachField(SomeMark& mark, const Each& each) {
-  each(mark.step), each(mark.ending), each(mark.run), each(mark.writer), each(mark.count), each(mark.key);
+  each(mark.step), each(mark.ending), each(mark.edits), each(mark.run), each(mark.writer), each(mark.count),
+      each(mark.key);
   each(mark.from), each(mark.to), each(mark.digest), each(mark.timeout_ms), each(mark.ttl_ms);
   each(mark.after.origin), each(mark.after.number);
 }
 
 /// Logs take the first 16 bytes for the name of an Idempotency-Key. They differ for all marks, except for the Ends that
-/// several nodes make for one lost writer: a log stores one of these.
+/// several nodes make for one lost writer: a log stores one of these. So it does of two Edits behind the same one.
 std::string_view writeMark(const Mark& mark, std::string& out) {
   out.resize(kLeastMark + sizeof(Identity));
   char* at = out.data();
@@ -31,8 +35,9 @@ std::string_view writeMark(const Mark& mark, std::string& out) {
     std::memcpy(at, &field, sizeof field);
     at += sizeof field;
   };
-  put(mark.run * 0x9e3779b97f4a7c15 + mark.writer);
-  put(mark.count << 8U | static_cast<unsigned>(mark.step) << 2U | static_cast<unsigned>(mark.ending));
+  const auto kind = static_cast<unsigned>(mark.step) << 2U | static_cast<unsigned>(mark.ending);
+  put(mark.edits != Edits::No ? mark.key : mark.run * 0x9e3779b97f4a7c15 + mark.writer);
+  put(mark.edits != Edits::No ? 0 : mark.count << 8U | kind);
   eachField(mark, put);
   if (mark.after.number == 0 && mark.about.empty()) out.resize(kLeastMark);
   return out.append(mark.about);
@@ -70,13 +75,50 @@ Mark markOf(std::string_view idempotency) {
   return mark;
 }
 
+std::int64_t ageUsOf(const Mark& end) {
+  const auto now = base::unixMilliseconds();
+  return 1000 * (now - std::clamp<std::int64_t>(parseNumber<std::int64_t>(end.about).value_or(now), 0, now));
+}
+
 EntryRef entryOf(std::string_view channel, const Mark& mark, std::string_view event,
                  std::optional<std::string_view> data) {
+  if (mark.step == Step::End) {
+    const auto now = std::to_string(base::unixMilliseconds());
+    auto dated = mark;
+    dated.about = now;
+    return entryOf(channel, dated, EventKind::Channel, {});
+  }
   thread_local std::string room;
-  const auto bytes = writeMark(mark, room);
-  if (mark.step != Step::End) return Entry::make(Draft{EventKind::Channel, channel, {}, {}, bytes, event, data, {}});
-  const auto lines = endLines(channel, mark.ending);
-  return Entry::make(EventView{EventKind::Channel, {}, 0, channel, {}, {}, bytes, lines});
+  return Entry::make(Draft{EventKind::Channel, channel, {}, {}, writeMark(mark, room), event, data, {}});
+}
+
+EntryRef entryOf(std::string_view channel, const Mark& mark, EventKind kind, std::string body) {
+  if (mark.step == Step::End) body.append(body.empty() ? "" : "\n").append(endLines(channel, mark.ending));
+  std::string room;
+  return Entry::make(EventView{kind, {}, 0, channel, {}, {}, writeMark(mark, room), body});
+}
+
+std::string valuesText(const Values& values) {
+  std::string text;
+  for (const auto& [name, value] : values) {
+    for (const auto* part : {&name, &value}) text.append(std::to_string(part->size())).append(1, ':').append(*part);
+  }
+  return text;
+}
+
+Values valuesIn(std::string_view text) {
+  const auto take = [&text] {
+    const auto colon = std::min(text.find(':'), text.size() - 1);
+    const auto part = text.substr(colon + 1, parseNumber<std::size_t>(text.substr(0, colon)).value_or(text.size()));
+    text.remove_prefix(colon + 1 + part.size());
+    return std::string(part);
+  };
+  Values values;
+  while (!text.empty()) {
+    auto name = take();
+    values[std::move(name)] = text.empty() ? "" : take();
+  }
+  return values;
 }
 
 std::uint64_t digestOn(std::uint64_t digest, std::string_view bytes) {

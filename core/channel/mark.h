@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,6 +33,9 @@ enum class Ending : std::uint8_t { None, Done, Lost, Stopped };
 /// "done", "lost" or "stopped"; "growing" for Ending::None.
 [[nodiscard]] std::string_view nameOf(Ending ending);
 
+/// Whether a mark is an Edit of a protocol plugin. The numbers are stored.
+enum class Edits : std::uint8_t { No, Values, Event };
+
 struct Mark {
   Step step = Step::None;
   Ending ending = Ending::None;
@@ -45,11 +49,15 @@ struct Mark {
   std::uint32_t timeout_ms = 0;
   std::uint32_t ttl_ms = 0;     ///< 0: as long as the channel's history
   Identity after = {};          ///< the channel's newest event where the mark was made; number 0: it follows none
-  std::string_view about = {};  ///< the writer, for people: a JSON object
+  std::string_view about = {};  ///< the writer, for people: a JSON object. In an End: its time, in ms since 1970
+  /// An Edit has no writer. Its step is Piece, End or Alive, and `count` 1 makes the channel. `from` is the number of
+  /// the event before it, `to` that of the first Edit, `after` how far its node had read, and `about` has its values.
+  /// `key` stands for the Edit before it, and `digest` is random.
+  Edits edits = Edits::No;
 };
 
 /// The shortest mark. An Idempotency-Key has 24 bytes.
-inline constexpr std::size_t kLeastMark = 82;
+inline constexpr std::size_t kLeastMark = 83;
 
 /// What an event with this EventView::idempotency is. A step of a later version counts as none.
 [[nodiscard]] inline Step stepOf(std::string_view idempotency) {
@@ -61,9 +69,20 @@ inline constexpr std::size_t kLeastMark = 82;
 /// `idempotency` has a step. `about` points into it.
 [[nodiscard]] Mark markOf(std::string_view idempotency);
 
+/// How long ago an End was made, by the clocks of two nodes; 0 if it does not say. A log tells no ages.
+[[nodiscard]] std::int64_t ageUsOf(const Mark& end);
+
 /// The entry of `mark`. Only a Piece has `event` and `data`: an End gets its own.
 [[nodiscard]] EntryRef entryOf(std::string_view channel, const Mark& mark, std::string_view event = {},
                                std::optional<std::string_view> data = {});
+
+/// The entry of an Edit: with the lines `body` of its event, or a deletion. An End follows the event in the same entry.
+[[nodiscard]] EntryRef entryOf(std::string_view channel, const Mark& mark, EventKind kind, std::string body);
+
+/// The values of an Edit as Mark::about has them, and back: each name and each value behind its size and a colon.
+using Values = std::map<std::string, std::string>;
+[[nodiscard]] std::string valuesText(const Values& values);
+[[nodiscard]] Values valuesIn(std::string_view text);
 
 /// The digest of a body without bytes.
 inline constexpr std::uint64_t kEmptyDigest = 0xcbf29ce484222325;

@@ -114,7 +114,7 @@ void Retention::clear(StoredLog& log, const Identity& deletion) {
   }
   for (Entry* entry : kept) log.push(entry, limits_.backlog_bytes);
   log.plain = false;
-  if (log.growth) log.growth->erase(), noteGrowth(log);
+  if (log.growth) log.growth->erase(deletion.number), noteGrowth(log);
   log.raiseFloor(store_.head() + 1);
   log.lost.raise(deletion);
   loss_order.touch(log, latest_us_);
@@ -304,7 +304,7 @@ void Retention::noteGrowth(StoredLog& log) {
   runs.growing -= counted == 1 ? 1 : 0;
   ended_.erase(counted);
   const Run* run = log.run();
-  counted = run == nullptr ? 0 : run->growing() ? 1 : std::max<std::uint64_t>(run->last, 1) + 1;
+  counted = run == nullptr ? 0 : run->growing() ? 1 : run->edited ? 0 : std::max<std::uint64_t>(run->last, 1) + 1;
   runs.growing += counted == 1 ? 1 : 0;
   if (counted > 1) ended_.emplace(counted, &log);
   ages_.remove(log);
@@ -320,7 +320,7 @@ void Retention::noteGrowth(StoredLog& log) {
 
 /// The channel is an ordinary one again, without events.
 void Retention::forgetRun(StoredLog& log) {
-  log.plain = false;
+  log.plain = log.recalled = false;
   if (!log.growth) return;
   while (log.size() > 0) evictOldest(log);
   log.growth->erase();
@@ -342,7 +342,7 @@ std::int64_t Retention::runDueAt(const StoredLog& log) const {
   if (run.state == Run::Writer::Here) wait = (timeout + timeout / 3 + kMarkWayMs) * 1000;
   if (run.state == Run::Writer::Away) wait = timeout * 1000;
   const bool has_events = log.size() > 0 && log.at(0)->position() < run.last;
-  if (run.ended() && !has_events) wait = std::max(wait, limits_.ended_ms * 1000);
+  if (run.ended() && !has_events && !run.edited) wait = std::max(wait, limits_.ended_ms * 1000);
   const bool has_dropped = log.size() > 0 && log.at(0)->position() <= run.dropped;
   const auto begun = has_dropped ? log.at(std::min(log.after(run.dropped), log.size() - 1))->appendedAt() : 0;
   return std::min(log.growth->at_us + wait, has_dropped ? begun + limits_.burst_us : INT64_MAX);
@@ -351,7 +351,7 @@ std::int64_t Retention::runDueAt(const StoredLog& log) const {
 /// The End stays as long as the name, so that a node that starts later learns of it.
 std::size_t Retention::sweepRun(StoredLog& log, std::size_t max) {
   const Run& run = *log.run();
-  const bool spent = run.ended() && log.growth->at_us + ttlOf(log) <= latest_us_;
+  const bool spent = run.ended() && !run.edited && log.growth->at_us + ttlOf(log) <= latest_us_;
   const std::uint64_t upto = spent ? run.last - 1 : runDueAt(log) <= latest_us_ ? run.dropped : 0;
   std::size_t done = 1;
   const auto goes = [&] { return log.size() > 0 && log.at(0)->position() <= upto; };
@@ -359,7 +359,7 @@ std::size_t Retention::sweepRun(StoredLog& log, std::size_t max) {
   const auto due = runDueAt(log);
   if (due > latest_us_ || goes()) {
     ages_.add(log, due);
-  } else if (run.ended()) {
+  } else if (run.ended() || run.edited) {
     forgetRun(log);
   } else {
     overdue.push_back(lostEnd(log));

@@ -102,6 +102,7 @@ class StoredLog final : public Log {
   std::int64_t due = 0;            ///< when AgeOrder looks at it; 0: it is not there
   std::unique_ptr<Growth> growth;  ///< null: it has had no mark
   bool plain = false;              ///< it has had an ordinary event since it was made or deleted
+  bool recalled = false;           ///< a log has told what the channel was before this node knew it
 
   /// The run that it has begun; null: it is an ordinary channel.
   [[nodiscard]] const Run* run() const { return growth && growth->run().begun() ? &growth->run() : nullptr; }

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/joined.h"
+#include "config/units.h"
 #include "kernel/channel_groups.h"
 #include "kernel/exposure.h"
 #include "kernel/plugin_catalogue.h"
@@ -160,6 +161,35 @@ std::string whyNotAlone(const config::Values& values) {
   return "transport: " + values.string("transport") + " keeps the events of one node, and " + option +
          " names other nodes, which would not get them; for a cluster use transport nats or redis, else remove " +
          option;
+}
+
+std::string whyNoEdits(const config::Values& values, const Guarantees& guarantees) {
+  const char* option = namingPeers(values);
+  if (guarantees.log ? guarantees.marks : option == nullptr) return {};
+  const auto needs = "protocol: " + base::joined(values.list("protocol"), ", ") +
+                     " needs one order of all changes, and transport " + values.string("transport");
+  if (guarantees.log) return needs + " does not keep them; use disk, nats or redis";
+  return needs + " has that on one node only; for a cluster use transport nats or redis, else remove " + option;
+}
+
+Advice adviceOnKeeping(const config::Values& values, const Guarantees& guarantees) {
+  const auto transport = values.string("transport");
+  const auto size = [](std::uint64_t bytes) { return config::formatSize(static_cast<std::int64_t>(bytes)); };
+  if (!guarantees.log) {
+    return {Level::Warning, "protocol-keeps",
+            "the channels of protocol plugins are in memory alone: a restart loses them, and their oldest events go "
+            "beyond " +
+                size(values.size("grow.max_bytes")) + " of one (grow.max_bytes) or " +
+                size(values.size("history.budget")) +
+                " of all (history.budget); to keep them, use transport disk, nats or redis"};
+  }
+  const auto limits = guarantees.max_age == Duration()
+                          ? "by its own limits"
+                          : "after " + config::formatDuration(guarantees.max_age.count()) + ", or beyond " +
+                                size(guarantees.max_bytes) + " for all channels together";
+  return {Level::Warning, "protocol-keeps",
+          "transport " + transport + " drops the events of protocol plugins' channels " + limits + "; the options " +
+              transport + ".* change that"};
 }
 
 std::string askingForPresence(const config::Values& values, bool protocol) {

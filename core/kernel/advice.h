@@ -38,4 +38,9 @@ std::vector<Advice> adviceOnTransport(const config::Values& values, const Guaran
 /// Writes the advice of adviceOn to the log. [any]
 void tellAdvice(const config::Values& values, Logger& log, bool open_auth = false);
 
+/// For protocols that keep channels: why they cannot with this transport; empty: they can.
+std::string whyNoEdits(const config::Values& values, const Guarantees& guarantees);
+/// Which limits end the life of such channels.
+Advice adviceOnKeeping(const config::Values& values, const Guarantees& guarantees);
+
 }  // namespace sse::kernel

@@ -62,8 +62,14 @@ void LogPages::beforeLast(std::vector<std::string> channels, std::size_t count, 
   add({{std::move(channels), base, head}, {std::move(first)}, count});
 }
 
+void LogPages::readBeyond(std::uint64_t position, std::function<void(const Page&)> done) {
+  add({.wanted = {{std::string(kEveryChannel)}, position, kNever},
+       .done = {std::move(done)},
+       .patience = kCatchUpPatience,
+       .unfiltered = true});
+}
+
 void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {
-  constexpr std::uint64_t kNever = std::uint64_t{1} << 53;  // no log has so many, and Redis counts no further
   if (position >= kNever) return done(false);
   auto look = [done = std::move(done)](const Page& page) { done(page.failed || !page.entries.empty()); };
   add({.wanted = {{std::string(kEveryChannel)}, position - 1, kNever},
@@ -87,8 +93,8 @@ struct LogPages::Recall {
       excused = excused && found.growth.run().placed != entry->position();
       return;
     }
-    if (entry->kind() == EventKind::DeleteChannel) found.growth.erase();
-    found.plain = entry->kind() != EventKind::DeleteChannel && (found.plain || channel::isForViews(entry->kind()));
+    if (entry->kind() == EventKind::DeleteChannel) found.growth.erase(entry->identity().number);
+    found.plain = entry->kind() != EventKind::DeleteChannel && (found.plain || entry->deliverable());
   }
 };
 

@@ -31,6 +31,72 @@
 
 namespace sse::kernel {
 
+/// Lets requests wait until the journal has all that the log had when they came. All that come during one question to
+/// the log share the next one. Owned by OrderedLog. [control]
+class CatchUps {
+ public:
+  using Done = std::function<void(bool told)>;
+  CatchUps(const channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control)
+      : journal_(journal),
+        pages_(pages),
+        control_(control),
+        on_events_(bus.subscribe<PeerEvents>([this](const PeerEvents& /*message*/) { look(); })) {}
+
+  void add(Done done) {
+    next_.push_back(std::move(done));
+    if (round_.empty()) begin();
+  }
+
+ private:
+  /// Fewer events than any log puts on a page that has not all.
+  static constexpr std::size_t kFewEvents = 32;
+  static constexpr std::size_t kFewBytes = 128 << 10;
+
+  void begin() {
+    round_ = std::exchange(next_, {});
+    until_ = control_.now() + LogPages::kCatchUpPatience;
+    if (!round_.empty()) ask();
+  }
+
+  void ask() {
+    pages_.readBeyond(journal_.head(), [this](const LogPages::Page& page) {
+      if (page.failed || page.entries.empty()) return end(!page.failed);
+      std::size_t bytes = 0;
+      for (const auto& entry : page.entries) bytes += entry->footprint();
+      more_ = page.upto < LogPages::kNever && (page.entries.size() > kFewEvents || bytes > kFewBytes);
+      awaited_ = page.entries.back()->position();
+      timer_ = control_.after(std::chrono::ceil<Duration>(until_ - control_.now()), [this] { end(false); });
+      look();
+    });
+  }
+
+  void look() {
+    if (awaited_ == 0 || journal_.head() < awaited_) return;
+    if (!more_) return end(true);
+    awaited_ = 0;
+    timer_.cancel();
+    control_.now() < until_ ? ask() : end(false);
+  }
+
+  void end(bool told) {
+    awaited_ = 0;
+    timer_.cancel();
+    for (const auto& done : round_) done(told);
+    begin();
+  }
+
+  const channel::Journal& journal_;
+  LogPages& pages_;
+  Loop& control_;
+  std::vector<Done> round_;  ///< came before the question that is on its way
+  std::vector<Done> next_;
+  Clock::time_point until_;
+  std::uint64_t awaited_ = 0;  ///< a position; 0: none is
+  bool more_ = false;          ///< the log may have more behind it
+  Registration timer_;
+  const Registration on_events_;
+};
+
 /// The node's side of a transport that keeps one log for all nodes (Guarantees::log). Publishes go into that log, the
 /// journal follows it, and streams read from it what has left the journal. Owned by the node, which has one only with
 /// such a transport. What EventLog has may be called on any thread; the rest happens on the control thread.
@@ -49,6 +115,7 @@ class OrderedLog final : public api::EventLog {
       : parts_(std::move(parts)),
         appends_(parts_.bus, parts_.control, parts_.metrics),
         pages_(parts_.journal.names(), parts_.bus, parts_.control, parts_.metrics),
+        catch_ups_(parts_.journal, pages_, parts_.bus, parts_.control),
         subscription_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { take(message); })) {}
 
   void append(std::vector<channel::Submission> submissions, Done done) override {
@@ -66,6 +133,9 @@ class OrderedLog final : public api::EventLog {
       if (found != nullptr) parts_.journal.recall(channel, *found, base::microseconds(parts_.control.now()));
       done(found != nullptr);
     });
+  }
+  void catchUp(std::function<void(bool told)> done) override {
+    parts_.control.post([this, done = std::move(done)] { catch_ups_.add(done); });
   }
 
   [[nodiscard]] LogAppends& appends() { return appends_; }
@@ -86,6 +156,7 @@ class OrderedLog final : public api::EventLog {
   const Parts parts_;
   LogAppends appends_;
   LogPages pages_;
+  CatchUps catch_ups_;
   bool current_ = false;
   Registration subscription_;
 };
@@ -143,6 +214,10 @@ void publishMoves(const std::vector<presence::Move>& moves, const api::Node& nod
 
 // How a node is put together: what each part gets of the others. A callback may reach a part that is built later, as it
 // is called only once the node has been started.
+
+bool keepChannels(const std::vector<Protocol*>& protocols) {
+  return std::ranges::any_of(protocols, [](Protocol* each) { return each->withChannels() != nullptr; });
+}
 
 std::string hostName() {
   std::array<char, 256> name{};
@@ -432,6 +507,12 @@ PluginSet::Problems Node::configurePlugins() {
       !problem.empty()) {
     problems.push_back(std::move(problem));
   }
+  if (keepChannels(protocols)) {
+    if (auto problem = whyNoEdits(parts_.values, parts_.plugins.guarantees()); !problem.empty())
+      problems.push_back(std::move(problem));
+    const auto limit = adviceOnKeeping(parts_.values, parts_.plugins.guarantees());
+    log_->write(limit.level, limit.id, limit.text);
+  }
   if (!parts_.plugins.guarantees().one_node) return problems;
   if (auto problem = whyNotAlone(parts_.values); !problem.empty()) problems.push_back(std::move(problem));
   return problems;
@@ -477,10 +558,26 @@ void Node::tick() {
   ticker_ = control_.loop().after(kTick, [this] { tick(); });
   replica_.sweep();
   replica_.endLost(ordered_log_.get());
+  if (!ordered_log_ && keepChannels(parts_.plugins.protocols())) notePeers();
   ports_.countConnections();
   api_.shared().refusals.tell(api_.log(), control_.loop().now());
   readiness_.run();
   status_.setPlugins(parts_.plugins.status());
+}
+
+/// Without a log, two nodes would each take an Edit behind the same one.
+void Node::notePeers() {
+  const auto view = replica_.cluster().view();
+  const auto peer = std::ranges::find_if(view->nodes, [](const cluster::NodeView& node) {
+    return node.link != LinkChanged::State::Self && node.state != Member::State::Left &&
+           node.state != Member::State::Dead;
+  });
+  const bool alone = peer == view->nodes.end();
+  if (!api_.shared().alone.exchange(alone) || alone) return;
+  log_->write(Level::Error, "protocol-needs-order",
+              "another node has appeared, so the channels of protocol plugins take no changes; for a cluster use "
+              "transport nats or redis",
+              {{"peer", peer->name}, {"address", peer->address}});
 }
 
 void Node::becomeReady() {

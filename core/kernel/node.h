@@ -94,6 +94,7 @@ class Node {
   void useLog();
   void warnIfOpen();
   void tick();
+  void notePeers();
   void becomeReady();
   void apply(const config::Values& values, const std::shared_ptr<const net::TlsContext>& tls);
 

@@ -37,8 +37,9 @@ void NodeApi::fill() {
   shared_.render_metrics = [this] { return parts_.metrics.render(); };
   shared_.status_parts = parts_.status;
   shared_.not_ready_reason = parts_.not_ready;
-  shared_.claims = [this](std::string_view protocol) { return isUpgrade(protocol); };
-  shared_.upgraded = [this](std::string protocol, std::string address, std::string received, net::Connected socket) {
+  shared_.upgrades.claims = [this](std::string_view protocol) { return isUpgrade(protocol); };
+  shared_.upgrades.take = [this](std::string protocol, std::string address, std::string received,
+                                 net::Connected socket) {
     upgrade(std::move(protocol), std::move(address), std::move(received), std::move(socket));
   };
 }

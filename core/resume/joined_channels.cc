@@ -54,8 +54,8 @@ std::optional<channel::Run> JoinedChannels::run(std::size_t channel) const {
   return run.begun() ? std::optional(std::move(run)) : std::nullopt;
 }
 
-std::uint64_t JoinedChannels::unknownUpto(bool surely) const {
-  return size() == 1 ? journal_.history().unknownUpto(query_.logs[0], surely) : 0;
+std::uint64_t JoinedChannels::unknownUpto() const {
+  return size() == 1 ? journal_.history().unknownUpto(query_.logs[0]) : 0;
 }
 
 bool JoinedChannels::isPresence(std::size_t channel) const { return isPresenceChannel(query_.logs[channel]->name()); }

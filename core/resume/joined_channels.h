@@ -31,7 +31,7 @@ class JoinedChannels final : public Channels {
   [[nodiscard]] channel::Newest newest(std::size_t count) const override;
   [[nodiscard]] std::optional<std::uint64_t> oldestWith(std::string_view publisher_id) const override;
   [[nodiscard]] std::optional<channel::Run> run(std::size_t channel) const override;
-  [[nodiscard]] std::uint64_t unknownUpto(bool surely) const override;
+  [[nodiscard]] std::uint64_t unknownUpto() const override;
   [[nodiscard]] bool isPresence(std::size_t channel) const override;
 
  private:

@@ -198,7 +198,7 @@ Plan plan(const Wish& wish, const Channels& channels, const Checkpoints& checkpo
   auto planned = planStart(wish, channels, checkpoints);
   auto* start = std::get_if<Start>(&planned);
   if (start == nullptr) return planned;
-  const auto unknown = wish.recalled || !channels.hasLog() ? 0 : channels.unknownUpto(wish.growing);
+  const auto unknown = wish.recalled || !channels.hasLog() ? 0 : channels.unknownUpto();
   if (unknown != 0 && start->after.value_or(0) <= unknown) return AskLog{.recall = true};
   followRuns(*start, wish, channels);
   return planned;

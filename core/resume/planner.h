@@ -85,7 +85,7 @@ class Channels {
   /// The run that a channel has begun; none: it is an ordinary channel.
   [[nodiscard]] virtual std::optional<channel::Run> run(std::size_t /*channel*/) const { return std::nullopt; }
   /// As channel::History::unknownUpto, for a stream of one channel.
-  [[nodiscard]] virtual std::uint64_t unknownUpto(bool /*surely*/) const { return 0; }
+  [[nodiscard]] virtual std::uint64_t unknownUpto() const { return 0; }
   /// True for a channel that tells who reads another one.
   [[nodiscard]] virtual bool isPresence(std::size_t /*channel*/) const { return false; }
 };
@@ -98,6 +98,7 @@ struct Wish {
   std::optional<std::uint64_t> log_says;    ///< to AskLog::last: the position before the first of the events
   std::optional<bool> log_reaches;          ///< to AskLog::position
   bool recalled = false;                    ///< AskLog::recall is done, or has failed
+  bool undecided = false;                   ///< it has failed, and the stream cannot do without
   bool growing = false;                     ///< `?growing=true`: counts only without an id
 
   /// True if the client had a stream before.

@@ -18,10 +18,10 @@ constexpr std::size_t kKeepBuffer = 4 << 10;
 constexpr std::size_t kMostOpening = 1024;  ///< bytes of the head of most streams and of their first block
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
-/// The part of a stream's head that is always the same.
+/// The part of a stream's head behind its type, which is always the same.
 const std::string& streamHead() {
   static const std::string head = [] {
-    std::string lines = "HTTP/1.1 200 OK\r\nContent-Type: " + std::string(kStreamType) + "\r\n";
+    std::string lines = "\r\n";
     for (const auto& [name, value] : kStreamLines) lines.append(name).append(": ").append(value).append("\r\n");
     return lines;
   }();
@@ -360,12 +360,17 @@ void Connection::answered() {
   if (!closed_) server_.resumeSoon(*this);
 }
 
-Upstream Connection::beginStream() {
+Upstream Connection::beginStream(std::string_view type) {
   Upstream up;
   up.chunked = framing_.minor == 1;
   up.head = takeUnsent();
   up.head.reserve(up.head.size() + kMostOpening);
-  up.head.append(streamHead()).append("Date: ").append(server_.date()).append("\r\n");
+  up.head.append("HTTP/1.1 200 OK\r\nContent-Type: ")
+      .append(type)
+      .append(streamHead())
+      .append("Date: ")
+      .append(server_.date())
+      .append("\r\n");
   up.head += headers_;
   // The connection ends with the stream: a proxy that kept it would lose the next request on it.
   up.head += up.chunked ? "Connection: close\r\nTransfer-Encoding: chunked\r\n\r\n" : "Connection: close\r\n\r\n";

@@ -40,7 +40,7 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   void answered() override;
   void readBody(BodyReader& reader) override;
   void pauseBody() override;
-  Upstream beginStream() override;
+  Upstream beginStream(std::string_view type) override;
   Connection* wholeConnection() override { return this; }
   /// Gives the socket away together with what came behind the request. The connection is gone at the turn's end. [loop]
   net::Connected detach(std::string* received = nullptr);

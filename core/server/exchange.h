@@ -104,7 +104,7 @@ class Exchange {
   [[nodiscard]] const std::string& headers() const { return headers_; }
 
   /// Answers with the head of a stream of events and gives the way for what follows; the exchange is over. [loop]
-  virtual Upstream beginStream() = 0;
+  virtual Upstream beginStream(std::string_view type) = 0;
   /// The connection, where it is this request's alone; else none. [loop]
   virtual Connection* wholeConnection() { return nullptr; }
 

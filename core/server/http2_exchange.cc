@@ -44,10 +44,10 @@ void Http2Exchange::respondId(std::string_view id) {
   respond(200, "application/json", body);
 }
 
-Upstream Http2Exchange::beginStream() {
+Upstream Http2Exchange::beginStream(std::string_view type) {
   Upstream up;
   up.outlet = this;
-  std::vector<http::Header> lines{{"content-type", kStreamType}, {"date", connection_.server_.http_.date()}};
+  std::vector<http::Header> lines{{"content-type", type}, {"date", connection_.server_.http_.date()}};
   lines.insert(lines.end(), std::begin(kStreamLines), std::end(kStreamLines));
   const auto more = asHeaders(headers_);
   lines.insert(lines.end(), more.begin(), more.end());

@@ -169,6 +169,13 @@ void Pump::tellGone(Session& session, std::string_view channel, std::uint64_t de
 }
 
 void Pump::addEntries(Session& session, std::size_t first) {
+  Tap* tap = session.extra() != nullptr ? session.extra()->tap.get() : nullptr;
+  if (const auto text =
+          tap != nullptr ? tap->render(std::span(entries_).subspan(first), !answer_.more) : std::nullopt) {
+    session.extras().gaps.clear();
+    if (!text->empty()) add(framed(session, *text), {What::Rest, answer_.upto});
+    return;
+  }
   for (std::size_t i = first; i < entries_.size(); ++i) {
     const auto& entry = *entries_[i];
     const bool ends = closes(session, entry);
@@ -354,7 +361,9 @@ void Pump::account(const Session& session, std::size_t delivered, const channel:
 void Pump::finish(Session& session) {
   session.moveTo(answer_.upto);
   if (end_) return owner_.close(session, CloseReason::Node);
-  if (answer_.over) return owner_.close(session, CloseReason::Ended);
+  Tap* tap = session.extra() != nullptr ? session.extra()->tap.get() : nullptr;
+  const bool over = answer_.over || (tap != nullptr && tap->isOver(session.cursor(), !answer_.more));
+  if (over) return owner_.close(session, CloseReason::Ended);
   session.reach(answer_.upto, answer_.more);
   const bool waits = session.extra() != nullptr && session.extra()->awaits_older;
   if (answer_.more && !waits) owner_.pumpSoon(session);

@@ -68,6 +68,7 @@ Session::Session(Streamer& owner, Parts parts)
       kind_(parts.kind),
       framing_(parts.framing),
       resumed_(parts.resumed),
+      tapped_(parts.tap != nullptr),
       told_at_(static_cast<std::uint16_t>(parts.now_s)),
       outlet_(parts.outlet),
       owner_(owner),
@@ -76,6 +77,7 @@ Session::Session(Streamer& owner, Parts parts)
       opened_at_(parts.now_s) {
   static_cast<Replay&>(extras()) = std::move(parts.replay);
   extras().client = std::move(parts.client);
+  extras().tap = std::move(parts.tap);
   client_hash_ = channel::hashOfClient(client());
 }
 
@@ -190,7 +192,7 @@ bool Session::wary(std::uint32_t now_s) {
 void Session::slim() {
   if (!extra_ || blocked()) return;
   const auto& extra = *extra_;
-  const bool needed = wary_ || !extra.places.empty() || !extra.client.empty() || !extra.identity.empty() ||
+  const bool needed = wary_ || tapped_ || !extra.places.empty() || !extra.client.empty() || !extra.identity.empty() ||
                       extra.credential != 0 || extra.rights != nullptr || !extra.present.empty() ||
                       !extra.pending.empty() || !extra.gaps.empty() || extra.awaits_older ||
                       cursor_ < extra.opened_at_head ||

@@ -20,6 +20,7 @@
 #include "sse/channel_set.h"
 #include "sse/presence.h"
 #include "stream/client_kind.h"
+#include "stream/tap.h"
 
 namespace sse::stream {
 
@@ -71,6 +72,7 @@ struct SessionExtra : Replay {
   bool awaits_older = false;                 ///< a page of OlderEvents is on its way
   std::uint64_t told_older = 0;              ///< what is gone from the log up to here was told
   std::shared_ptr<const ChannelSet> rights;  ///< channels whose restricted events the client gets; null: none
+  std::shared_ptr<Tap> tap;                  ///< null: it has none
   /// Position of the journal when the stream was opened. "Close client bob" at 7 closes bob's stream that was opened at
   /// 5, and not the one that he opened at 8 and that reads 7 as history.
   std::uint64_t opened_at_head = 0;
@@ -121,7 +123,8 @@ class alignas(64) Session final : public net::Pollable {
     std::uint64_t cursor = 0;
     bool resumed = false;
     std::string client = {};  ///< id that the client chose; empty: generated
-    Replay replay = {};       ///< what lies between the start and being live
+    std::shared_ptr<Tap> tap = {};
+    Replay replay = {};  ///< what lies between the start and being live
   };
   Session(Streamer& owner, Parts parts);
 
@@ -139,7 +142,9 @@ class alignas(64) Session final : public net::Pollable {
   [[nodiscard]] bool closed() const { return progress_ == Progress::Closed; }
   [[nodiscard]] Pace pace() const { return pace_; }
   /// Whether a fan-out may write to it: live, with one channel, and chunked or data.
-  [[nodiscard]] bool simple() const { return live() && !wary_ && extra_places_ == 0 && framing_ != Framing::Plain; }
+  [[nodiscard]] bool simple() const {
+    return live() && !wary_ && !tapped_ && extra_places_ == 0 && framing_ != Framing::Plain;
+  }
   /// The entry that is half written.
   [[nodiscard]] Partial partial() const { return {partial_.get(), partial_sent_}; }
   [[nodiscard]] std::uint32_t openedAt() const { return opened_at_; }
@@ -224,6 +229,7 @@ class alignas(64) Session final : public net::Pollable {
   ClientKind kind_ : 2;
   Framing framing_ : 2;
   bool resumed_ : 1;
+  bool tapped_ : 1;
   std::uint16_t told_at_ = 0;  ///< the low bits of the second at which it last got an id together with data
   std::uint16_t ignored_ = 0;  ///< bytes of the subscriber's
   net::Outlet* const outlet_;  ///< of Data

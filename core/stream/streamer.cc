@@ -177,6 +177,7 @@ Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) 
                                       .cursor = start.after.value_or(joined.head),
                                       .resumed = start.after.has_value(),
                                       .client = opening.client,
+                                      .tap = opening.tap,
                                       .replay = std::move(start)});
   slots_[slot] = session;
   ++live_;
@@ -206,6 +207,11 @@ void Streamer::place(Session& session, Opening& opening, const Joined& joined) {
   if (!opening.client.empty()) {
     clients_.settle(opening.channels[0], opening.client,
                     {number_, session.slot(), session.generation(), opening.identity});
+  }
+  if (opening.tap && opening.life > Duration()) {
+    opening.tap->timer = loop_.after(opening.life, [this, slot = session.slot(), generation = session.generation()] {
+      closeAt(slot, generation, settings_.retry_ms);
+    });
   }
   if (opening.credential != 0) session.extras().credential = opening.credential;
   if (opening.rights) session.extras().rights = std::move(opening.rights);

@@ -85,6 +85,8 @@ struct Opening {
   std::shared_ptr<const ChannelSet> rights;  ///< channels whose restricted events it gets; null: none
   std::vector<PresentClient> present;        ///< as what the client is there; an empty `client` stands for its id
   std::string greeting;                      ///< comments and blocks before the first event
+  std::shared_ptr<Tap> tap;                  ///< null: it has none
+  Duration life{};                           ///< with a tap: the stream ends after so long; 0: it does not
 };
 
 /// The channels of an opening joined, before it is known where to start: what a resume is measured against.

@@ -71,6 +71,7 @@ scenario('a body that is refused half-way tells what was published', async (stag
   assert.deepEqual([long.events, long.bytes], [500, lines(500).length]);
   assertRefused(await put(node, '/publish/b', Buffer.from([0x61, 0xff])), 400, /UTF-8/);
   assertRefused(await put(node, '/publish/c', 'event: gap\ndata: x\n\n', blocks), 400, /reserved/);
+  assertRefused(await put(node, '/publish/e', '{"error":"no key"}', blocks), 400, /no block/);
   assertRefused(await put(node, '/publish/d', '{}', { 'content-type': 'application/json' }), 415, /POST/);
   for (const query of ['ttl=10', 'writer_timeout=2h', 'end=maybe', 'new=1']) {
     assertRefused(await put(node, `/publish/d?${query}`, 'x'), 400, new RegExp(`^${query.split('=')[0]}: expected`));
@@ -84,6 +85,8 @@ scenario('a typo closes no ordinary channel', async (stage) => {
   const reader = await stage.subscribe(node, '/subscribe/news');
   await publish(node, '/publish/news', { data: 1 });
   for (const query of ['', '?new=true']) assertRefused(await put(node, `/publish/news${query}`, 'x'), 409, /ordinary/);
+  await publish(node, '/channel/inbox/client/ann', { data: 1 });
+  assertRefused(await put(node, '/publish/inbox', 'x'), 409, /ordinary/);
   assert.equal((await stop(node, 'news')).status, 409);
   assert.equal((await stop(node, 'nothing')).status, 409);
   await publish(node, '/publish/news?end=true', { data: 2 });
@@ -101,10 +104,20 @@ scenario('several bodies and POSTs make one run, which a POST ends with a last e
   assert.equal((await put(node, '/publish/run?end=false', 'a', key('1'))).status, 200);
   const bye = () => call(node, 'POST', '/publish/run?end=true', { body: 'bye', headers: { ...text, ...key('3') } });
   assert.equal((await bye()).body, (await bye()).body);
-  assert.equal((await stop(node, 'run')).status, 409);
+  assert.equal((await stop(node, 'run')).json().ended, 'done');
   assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run')), ['a', '1', 'b', 'bye', '[done]']);
   const batch = await call(node, 'POST', '/publish', { body: '{"channels":["x","run"],"data":1}', headers: ndjson });
   assert.equal(batch.json().results[0].status, 409);
+});
+
+scenario('a run without a writer lives by its POSTs, and is lost after its ttl', async (stage) => {
+  const node = await stage.node();
+  await put(node, '/publish/run?end=false&ttl=2s', '');
+  for (let data = 0; data < 6; data += 1) {
+    await pause(500); // beyond the ttl in all
+    await publish(node, '/publish/run', { data });
+  }
+  assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run')).slice(-2), ['5', '[lost]']);
 });
 
 scenario('?growing=true is a stream while the channel grows, or for a client that has a part of it', async (stage) => {

@@ -62,7 +62,7 @@ withEach('a stop at any node ends the writer, and one channel serves a whole cha
   await Promise.all(nodes.map((node) => has(node, 'run', 6)));
   readers = await readersAt(stage, nodes);
   assert.equal((await put(c, '/publish/run?new=true', 'third', key('3'))).status, 200);
-  assert.equal((await second.answer()).status, 409);
+  assert.equal((await second.answer()).ended, 'stopped');
   await assertEach(readers, ['second', '[stopped]']);
   assert.equal((await put(a, '/publish/run?new=true', 'one', key('1'))).status, 409);
   const [inside, behind] = readers[0].events.map(({ id }) => ({ lastEventId: id }));
@@ -90,6 +90,13 @@ withEach('a writer goes on after kill -9 of its node, or is told as lost', async
   assert.equal((await put(a, '/publish/left', 'y')).status, 409);
 });
 
+withEach('a POST from before the end may be repeated after it', async (stage, [node]) => {
+  await put(node, '/publish/run?end=false', 'a');
+  const id = await publish(node, '/publish/run', { data: 1 }, key());
+  await stop(node, 'run');
+  assert.equal(await publish(node, '/publish/run', { data: 1 }, key()), id);
+});
+
 withEach('of writers that begin at the same time, all nodes show the same one', async (stage, nodes) => {
   const writers = nodes.map((node, i) => new Put(stage, node, '/publish/run').write(`w${i}`));
   await until('two are refused', () => writers.filter(({ answered }) => answered?.status === 409).length === 2);
@@ -110,11 +117,12 @@ scenario('disk: a node asks the log for channels that are older than what it rea
   const node = await diskNode(stage);
   const { id } = await put(node, '/publish/run', 'old');
   await put(node, '/publish/ended', 'old');
-  await put(node, '/publish/paused?end=false', 'a');
+  for (const name of ['paused', 'open', 'fed']) await put(node, `/publish/${name}?end=false`, 'a');
   await publish(node, '/publish/news', { data: 1 });
   const filler = new Put(stage, node, '/publish/filler', ndjson);
   filler.request.end('x\n'.repeat(200_100));
   assert.equal((await filler.answer(150_000)).status, 200);
+  await publish(node, '/publish/fed', { data: 1 });
   await node.stop();
   node.spawn();
   await until('the node is ready', async () => (await node.probe('/readyz')) === 200, 60_000);
@@ -124,9 +132,21 @@ scenario('disk: a node asks the log for channels that are older than what it rea
   assertRefused(await put(node, '/publish/ended', 'x'), 409, /ended/);
   assertRefused(await put(node, '/publish/news', 'x'), 409, /ordinary/);
   assert.equal((await (await stage.subscribe(node, '/subscribe/paused?growing=true')).next()).data, 'a');
+  assert.deepEqual(await (await stage.subscribe(node, '/subscribe/fed?growing=true')).take(2), ['a', '1']);
+  assert.equal((await stop(node, 'open')).status, 200);
   const reader = await stage.subscribe(node, '/subscribe/filler');
   assert.notEqual((await reader.next()).event, 'gap');
 }, { seconds: 240 });
+
+scenario('redis: a node that cannot ask the log for a channel lets its reader come back', async (stage) => {
+  const server = await redisServer(stage);
+  const [node] = await redisNodes(stage, 1, { redis: { servers: [server.address] }, grow: { max_ended: 1 } });
+  for (const name of ['run', 'next']) await put(node, `/publish/${name}`, 'x');
+  await server.cli('client', 'pause', '1500');
+  assert.equal((await call(node, 'GET', '/subscribe/run')).status, 503);
+  await server.cli('ping');
+  assert.deepEqual(await late(stage, node), ['x', '[done]']);
+});
 
 scenario('redis: a log that stands still holds the writer back', async (stage) => {
   const server = await redisServer(stage);

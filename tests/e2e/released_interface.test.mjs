@@ -96,7 +96,7 @@ const requests = [
   ['GET', '/metrics'],
   ['GET', '/console'],
   ['GET', '/unknown'],
-  ['PUT', '/publish/c', '{}', json],
+  ['PATCH', '/publish/c', '{}', json],
   ['DELETE', '/channel/c/client/me'],
   ['DELETE', '/channel/c'],
 ];

@@ -110,6 +110,8 @@ struct Subscription {
   std::function<HeaderLines(bool complete)> head = {};
 };
 
+class ChannelProtocol;
+
 /// Answers HTTP paths as another product does. A plugin sees one whole request and gives back one value. The node does
 /// the rest: it publishes, opens streams, keeps history and carries events between nodes.
 class SSE_PUBLIC Protocol : public Plugin {
@@ -124,6 +126,8 @@ class SSE_PUBLIC Protocol : public Plugin {
     (void)client, (void)here;
     return std::nullopt;
   }
+  /// Null, unless the plugin is one of those. [any]
+  virtual ChannelProtocol* withChannels() { return nullptr; }
 };
 
 }  // namespace sse

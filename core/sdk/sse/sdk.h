@@ -4,8 +4,10 @@
 
 #include "sse/addresses.h"
 #include "sse/auth.h"
+#include "sse/base64.h"
 #include "sse/bus.h"
 #include "sse/certificate.h"
+#include "sse/channel_protocol.h"
 #include "sse/channel_set.h"
 #include "sse/descriptor.h"
 #include "sse/discovery.h"

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -10,6 +11,7 @@
 
 #include "sse/certificate.h"
 #include "sse/event.h"
+#include "sse/loop.h"
 #include "sse/plugin.h"
 #include "sse/result.h"
 
@@ -56,6 +58,8 @@ struct Guarantees {
   /// For a transport with a log: an EventView::idempotency of more than 24 bytes comes back whole, in
   /// PeerEvents and in OlderEventsRead. Only then can channels grow. Transports without a log carry it anyway.
   bool marks = false;
+  Duration max_age = {};        ///< the log drops older events; 0: it does not say. Once configured
+  std::uint64_t max_bytes = 0;  ///< the same for its size
 
   /// Whether it carries such an event. [any]
   [[nodiscard]] bool carries(EventKind kind, bool to_more_channels) const {

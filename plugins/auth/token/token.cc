@@ -2,7 +2,6 @@
 
 #include <Poco/SHA2Engine.h>
 #include <algorithm>
-#include <ctime>
 #include <mutex>
 #include <set>
 
@@ -98,15 +97,8 @@ Hash hashOf(std::string_view token) {
 }
 
 std::optional<Time> parseTime(std::string_view text) {
-  std::tm parts{};
-  const std::string copy(text);
-  const char* end = ::strptime(copy.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts);
-  if (copy.size() != 20 || end == nullptr || *end != '\0') return std::nullopt;
-  const std::tm asked = parts;
-  const std::time_t seconds = ::timegm(&parts);
-  // The 31st of February is taken for a day of March.
-  if (seconds < 0 || parts.tm_mday != asked.tm_mday || parts.tm_mon != asked.tm_mon) return std::nullopt;
-  return fromUnixTime(static_cast<double>(seconds));
+  const auto time = text.size() == 20 ? timeFrom(text) : std::nullopt;
+  return time < Time() ? std::nullopt : time;
 }
 
 Result<KeyTable> KeyTable::parse(std::string_view text) {

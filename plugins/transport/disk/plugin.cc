@@ -100,7 +100,9 @@ class Disk final : public Transport {
             .one_node = true,
             .several = true,
             .restricted = true,
-            .marks = true};
+            .marks = true,
+            .max_age = terms_.max_age,
+            .max_bytes = terms_.max_bytes};
   }
 
   /// Ready from the first time that the events of the file are in the journal: an outage later must not take the node

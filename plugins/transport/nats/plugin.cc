@@ -224,7 +224,9 @@ class Nats final : public Transport {
             .several = true,
             .restricted = true,
             .presence = true,
-            .marks = true};
+            .marks = true,
+            .max_age = terms_.max_age,
+            .max_bytes = terms_.max_bytes};
   }
   /// Ready from the first time that the newest events are in the journal: an outage later must not take all nodes out
   /// of their balancer, as streams go on.

@@ -38,7 +38,9 @@ class Redis final : public Transport {
             .several = true,
             .restricted = true,
             .presence = true,
-            .marks = true};
+            .marks = true,
+            .max_age = terms_ ? terms_->max_age : Duration(),
+            .max_bytes = terms_ ? terms_->max_bytes : 0};
   }
   /// Ready from the first time that the newest events are here: an outage later must not take the node out of its
   /// balancer, as streams go on.

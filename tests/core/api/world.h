@@ -144,7 +144,7 @@ struct ApiWorld {
     node.log = &log;
     node.auth_cookie = "access_token";
     node.not_ready_reason = [] { return std::string(); };
-    node.claims = [](std::string_view) { return false; };
+    node.upgrades.claims = [](std::string_view) { return false; };
     return node;
   }
 

@@ -85,7 +85,7 @@ struct Listener {
 TEST_CASE("the bytes of a mark are those that nodes have stored") {
   const Mark mark{Step::Open, Ending::None, 1, 2, 3, 4, 5, 6, 7, 8, 9, {kPeer, 10}, "{}"};
   const auto entry = entryOf("run", mark);
-  std::string expected("\x04\0", 2);
+  std::string expected("\x04\0\0", 3);
   for (const char number : {1, 2, 3, 4, 5, 6, 7}) expected.append(1, number).append(7, '\0');
   expected.append("\x08\0\0\0\x09\0\0\0peer0000\x0a\0\0\0\0\0\0\0{}", 26);
   CHECK(entry->idempotency().substr(16) == expected);
@@ -118,6 +118,38 @@ TEST_CASE("a log that refuses a piece and takes the next shows neither, until th
   node.get(kFar, second.step(Step::End));
   CHECK(node.read() == "|abc.");  // the gap is that before the log's first event
   CHECK(node.book.journal.listing().totals().runs.left_out == 2);
+}
+
+TEST_CASE("a node that begins to read a log between two pieces takes the next one") {
+  Listener node;
+  node.book.journal.follow(kFar, 0, node.book.now);
+  Pen pen(1, "abc");
+  pen.piece(0, 1);
+  node.get(kFar, pen.step(Step::Alive));
+  node.get(kFar, pen.piece(1, 3));
+  node.get(kFar, pen.step(Step::End));
+  CHECK((node.read() == "|bc." && !node.run().whole));
+}
+
+TEST_CASE("with a log, no mark undoes a `lost`, whenever a node has begun to read") {
+  Listener node;
+  node.book.journal.follow(kFar, 0, node.book.now);
+  Pen pen(1, "a");
+  node.get(kFar, pen.step(Step::Alive));
+  node.wait(5 * kSecondUs);
+  node.get(kFar, node.book.journal.takeOverdue().at(0));
+  node.get(kFar, pen.piece(0, 1));
+  CHECK(node.run().ending == Ending::Lost);
+}
+
+TEST_CASE("an End that a log has had for longer than grow.remember closes its channel no more") {
+  Listener node;
+  node.book.journal.follow(kFar, 0, node.book.now);
+  node.get(kFar, entryOf("run", {.step = Step::End, .ending = Ending::Done, .run = 1, .about = "1000"},
+                         EventKind::Channel, {}));
+  CHECK(node.run().ended());
+  node.wait(0);
+  CHECK(!node.run().begun());
 }
 
 TEST_CASE("the text is whole and once, however the events of a writer's two nodes are mixed") {

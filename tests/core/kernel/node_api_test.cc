@@ -57,11 +57,11 @@ TEST_CASE_FIXTURE(SharedApi, "a connection goes to the transport that takes its 
   REQUIRE(
       run(kernel::PluginCatalogue({}, kCourierAlone), {.discovery = {}, .transport = {"courier"}, .auth = {}}).empty());
   api.usePlugins();
-  CHECK(api.shared().claims("courier/1"));
-  CHECK_FALSE(api.shared().claims("other/1"));
+  CHECK(api.shared().upgrades.claims("courier/1"));
+  CHECK_FALSE(api.shared().upgrades.claims("other/1"));
   net::Connected socket;
   socket.fd.reset(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  api.shared().upgraded("courier/1", "::1", "hello", std::move(socket));
+  api.shared().upgrades.take("courier/1", "::1", "hello", std::move(socket));
   CHECK(taken.empty());
   loop.run();
   CHECK(taken == "hello");

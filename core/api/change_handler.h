@@ -1,0 +1,66 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "api/authorizer.h"
+#include "api/error_responder.h"
+#include "api/node.h"
+#include "api/publish_handler.h"
+#include "api/subscribe_handler.h"
+#include "sse/channel_protocol.h"
+
+namespace sse::api {
+
+/// Takes the steps by which a ChannelProtocol answers a request. Owned by the loop's Api, lives on its loop.
+///
+/// An Edit is a mark that names how far its node had read. It counts if the channel has had no other Edit since. If
+/// not, its Change decides again. Of one loop, one Edit of a channel is on its way into a log at a time.
+class ChangeHandler {
+ public:
+  /// Its dependencies, which outlive it.
+  struct Parts {
+    Node& node;
+    Authorizer& authorizer;
+    const ErrorResponder& errors;
+    const PublishHandler& publishes;
+    SubscribeHandler& subscribes;
+    WaitingRequests& waiting;
+    stream::Streamer& streamer;
+    net::EventLoop& loop;
+  };
+  explicit ChangeHandler(const Parts& parts) : parts_(parts) {}
+
+  /// `first` asks the plugin. [loop]
+  void answer(const Request& request, const std::function<Next()>& first);
+
+  /// How long a request tries, while others edit its channel first.
+  static constexpr Duration kLongestTry{10'000};
+
+ private:
+  struct Task;
+  using Shared = std::shared_ptr<Task>;
+  using Step = std::optional<Next>;  ///< none: the request is answered, or waits
+
+  void run(const Request& request, const Shared& task, const std::function<Step()>& first);
+  Step look(const Request& request, const Shared& task, Change change);
+  Step decide(const Request& request, const Shared& task, Change change);
+  /// Keeps the request. What this returns goes on with `change`, from any thread; with false it refuses for now.
+  std::function<void(bool)> later(const Request& request, const Shared& task, Change change);
+  Step edit(const Request& request, const Shared& task, Change change, Edit edit, const channel::Grown& grown);
+  Step edited(const Shared& task, Change change, const Edit& edit, const channel::Submission& outcome) const;
+  void release(const std::string& channel);
+  void read(const Request& request, const Shared& task, Reading reading);
+
+  const Parts parts_;
+  /// Channels with an Edit on its way into the log, and the requests that wait for it.
+  std::map<std::string, std::deque<std::function<void()>>, std::less<>> busy_;
+};
+
+/// Writes the answer of a protocol plugin. [loop]
+void respond(server::Exchange& connection, const Reply& reply);
+
+}  // namespace sse::api

@@ -1,0 +1,85 @@
+#include "api/poll.h"
+
+#include <utility>
+
+#include "api/json_text.h"
+#include "api/pages_handler.h"
+#include "channel/frame.h"
+
+namespace sse::api {
+namespace {
+
+/// The value of the line of `block` that begins with `name`; none: it has no such line.
+std::optional<std::string_view> lineOf(std::string_view block, std::string_view name) {
+  for (std::size_t at = 0; at < block.size(); at = std::min(block.find('\n', at), block.size()) + 1) {
+    const auto rest = block.substr(at);
+    if (rest.starts_with(name)) return rest.substr(name.size(), rest.find('\n') - name.size());
+  }
+  return std::nullopt;
+}
+
+class EventsPoll final : public Poll {
+ public:
+  using Poll::Poll;
+
+ private:
+  void take(std::string_view bytes) override {
+    for (std::size_t end = 0; (end = bytes.find("\n\n")) != std::string_view::npos; bytes.remove_prefix(end + 2)) {
+      const auto block = bytes.substr(0, end + 1);
+      const auto id = lineOf(block, "id: ");
+      if (id) last_id_ = *id;
+      if (lineOf(block, "data: ")) add(block, id);
+    }
+  }
+
+  void add(std::string_view block, const std::optional<std::string_view>& id) {
+    const auto name = lineOf(block, "event: ").value_or("message");
+    if (name == "token-expiring") return;
+    auto& event = events_.emplace_back(nlohmann::json{{"event", name}, {"data", channel::dataOf(block)}});
+    if (id) event["id"] = *id;
+    const auto reason = lineOf(block, ": ended ");
+    if (reason) event["ended"] = *reason;
+    at_end_ = reason.has_value();
+    bytes_ += block.size();
+  }
+
+  /// A position is newer than the id of an event. But only the id of an End gets 204 on every node at once.
+  bool isOver(std::uint64_t cursor, bool current) override {
+    if (current && !at_end_) last_id_ = streamer().positionText(cursor);
+    return hasEnough(bytes_, current);
+  }
+
+  void answer(const Request& request) override {
+    const auto text = jsonText({{"events", std::move(events_)}, {"last_event_id", last_id_}});
+    request.connection.respond(200, "application/json", text, kPrivateLines);
+  }
+
+  nlohmann::json events_ = nlohmann::json::array();
+  std::string last_id_;
+  std::size_t bytes_ = 0;
+  bool at_end_ = false;
+};
+
+}  // namespace
+
+std::size_t Poll::send(std::span<const net::Piece> pieces, const net::Keeper& /*keeper*/) {
+  std::size_t size = 0;
+  for (const auto& piece : pieces) {
+    take(piece.bytes);
+    size += piece.bytes.size();
+  }
+  return size;
+}
+
+/// The streamer is in the middle of its work, and the answer may open another stream.
+void Poll::leave() {
+  parts_.loop.post([self = shared_from_this()] {
+    self->parts_.waiting.goOn(self->ticket_, [&self](const Request& request) { self->answer(request); });
+  });
+}
+
+std::shared_ptr<Poll> eventsPoll(const Poll::Parts& parts, Duration wait) {
+  return std::make_shared<EventsPoll>(parts, wait);
+}
+
+}  // namespace sse::api

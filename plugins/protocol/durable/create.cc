@@ -1,0 +1,252 @@
+// PUT and DELETE: streams and forks begin and go.
+#include <chrono>
+#include <memory>
+#include <tuple>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "protocol/durable/stream.h"
+#include "sse/unix_time.h"
+
+namespace sse::durable {
+namespace {
+
+constexpr std::size_t kLongestType = 256;
+/// Each of them is a channel that a reader of the fork reads.
+constexpr std::size_t kMostSources = 32;
+
+/// A PUT. What it leaves unsaid of a fork is filled in from the source.
+struct Creation {
+  std::string channel;
+  std::string location;
+  Limits limits;
+  Stream stream;
+  std::optional<Offset> offset;  ///< Stream-Fork-Offset
+  std::string body;
+  bool closes = false;
+  std::vector<Reading::Stretch> inherited;
+  std::string prefix;  ///< of the source's next event
+};
+using SharedCreation = std::shared_ptr<const Creation>;
+
+Result<void> readTimes(const ProtocolRequest& request, Stream& stream) {
+  stream.expires = request.header("Stream-Expires-At");
+  if (has(request, "Stream-Expires-At") && !timeFrom(stream.expires)) {
+    return invalid("Stream-Expires-At: expected a time such as 2030-01-31T12:00:00Z");
+  }
+  if (!has(request, "Stream-TTL")) return {};
+  const auto seconds = numberIn(request.header("Stream-TTL"));
+  if (!seconds) return invalid("Stream-TTL: expected a whole number of seconds");
+  if (!stream.expires.empty()) return invalid("Stream-TTL: expected it or Stream-Expires-At, got both");
+  stream.ttl_s = static_cast<std::int64_t>(*seconds);
+  return {};
+}
+
+Result<void> readFork(const ProtocolRequest& request, Creation& creation) {
+  const bool cut = has(request, "Stream-Fork-Sub-Offset");
+  if (!has(request, "Stream-Forked-From")) {
+    if (!cut && !has(request, "Stream-Fork-Offset")) return {};
+    return invalid("Stream-Forked-From: expected it beside the offset of a fork");
+  }
+  const auto source = channelOf(request.header("Stream-Forked-From"));
+  if (!source) return invalid("Stream-Forked-From: expected a path such as /v1/stream/NAME");
+  creation.stream.source = *source;
+  if (const auto offset = request.header("Stream-Fork-Offset"); !offset.empty()) {
+    creation.offset = offset == "-1" ? Offset() : Offset::parse(offset);
+    if (!creation.offset) return invalid("Stream-Fork-Offset: expected an offset of the source");
+  }
+  const auto sub = cut ? numberIn(request.header("Stream-Fork-Sub-Offset")) : 0;
+  if (!sub) return invalid("Stream-Fork-Sub-Offset: expected a whole number");
+  creation.stream.sub = *sub;
+  return {};
+}
+
+/// Whether the log keeps the stream for as long as the PUT says.
+Result<void> checkLife(const Stream& stream, Duration keeps) {
+  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(keeps).count();
+  const auto expires = timeFrom(stream.expires);
+  if (stream.ttl_s.value_or(0) <= seconds && (!expires || *expires - std::chrono::system_clock::now() <= keeps))
+    return {};
+  return invalid(
+      std::string(expires ? "Stream-Expires-At" : "Stream-TTL") + ": expected at most " + std::to_string(seconds) +
+      " s from now, as this node keeps nothing for longer: see max_age of its transport, or durable.max_age");
+}
+
+/// The stream's first event: a fork's part of the source's next one, and the body. Code::InvalidArgument: bad JSON.
+Result<std::optional<std::string>> firstEvent(const Creation& creation) {
+  const auto& [prefix, body] = std::tie(creation.prefix, creation.body);
+  if (!creation.stream.isJson()) return prefix.empty() && body.empty() ? std::nullopt : std::optional(prefix + body);
+  if (!body.empty() && !nlohmann::json::accept(body)) return invalid("body: expected JSON");
+  const std::string own(messagesOf(body));
+  if (prefix.empty()) return own.empty() ? std::nullopt : std::optional(body);
+  return std::optional("[" + prefix + (own.empty() ? "" : ",") + own + "]");
+}
+
+bool isSame(const Creation& creation, const Stream& stream, bool ended) {
+  const auto& wanted = creation.stream;
+  const bool fork = !wanted.source.empty();
+  const bool inherits_time = fork && !wanted.ttl_s && wanted.expires.empty();
+  const bool time =
+      inherits_time || (wanted.ttl_s == stream.ttl_s && timeFrom(wanted.expires) == timeFrom(stream.expires));
+  const bool place = wanted.sub == stream.sub && (!creation.offset || creation.offset->number == stream.at);
+  return time && place && wanted.source == stream.source && creation.closes == ended &&
+         ((fork && wanted.type.empty()) || stream.hasType(wanted.type));
+}
+
+/// A source learns of its fork last, so that it never waits for one that was not made.
+Next tellSource(const SharedCreation& creation, const Reply& answer) {
+  if (creation->stream.source.empty()) return answer;
+  return Change{creation->stream.source, {}, [creation, answer](const Tail& tail) -> Next {
+                  auto source = Stream::of(tail);
+                  const auto known = "has " + creation->channel;
+                  if (!source || !source->lives() || !tail.value(known).empty()) return answer;
+                  const auto name = "fork " + std::to_string(source->forks++);
+                  auto edit = source->edit(creation->limits.keeps(tail));
+                  edit.values.insert({{name, creation->channel}, {known, "1"}});
+                  edit.then = [answer](const auto& number) -> Next {
+                    return number ? answer : refusal(number.error());
+                  };
+                  return edit;
+                }};
+}
+
+Next created(const SharedCreation& creation, int status, const Stream& stream, HeaderLines headers) {
+  auto answer = reply(status, std::move(headers));
+  answer.type = stream.type;
+  if (status == 201) answer.headers.emplace_back("Location", creation->location);
+  return tellSource(creation, answer);
+}
+
+Next make(const SharedCreation& creation, const Tail& tail) {
+  const auto keeps = creation->limits.keeps(tail);
+  auto event = firstEvent(*creation);
+  if (!event) return refusal(event.error());
+  if (const auto life = checkLife(creation->stream, keeps); !life) return refusal(life.error());
+  auto edit = creation->stream.edit(keeps);
+  edit.makes = true;
+  edit.ends = creation->closes;
+  edit.data = *std::move(event);
+  if (!creation->inherited.empty()) edit.values["from"] = stretchesText(creation->inherited);
+  edit.then = [creation, log = tail.log, has_event = edit.data.has_value()](const auto& number) -> Next {
+    if (!number) return refusal(number.error());
+    const auto last = has_event ? *number : creation->stream.at;
+    return created(creation, 201, creation->stream, endHeaders(last, log, creation->closes));
+  };
+  return edit;
+}
+
+Next takeSource(const SharedCreation& creation);
+
+/// `ready`: all is known of a fork's source.
+Change createAs(const SharedCreation& creation, std::vector<Action> rights, bool ready) {
+  return {creation->channel, std::move(rights), [creation, ready](const Tail& tail) -> Next {
+            if (!tail.exists && !tail.taken) return ready ? make(creation, tail) : takeSource(creation);
+            const auto stream = Stream::of(tail);
+            if (!stream) return refusal(409, "stream: its name is that of a channel with other events");
+            if (!stream->lives()) {
+              return whenDead(creation->channel, tail, [creation, ready](int status) -> Next {
+                if (status == 410) return refusal(409, "stream: its name is in use for as long as it has forks");
+                return createAs(creation, {}, ready);
+              });
+            }
+            if (!isSame(*creation, *stream, tail.ended)) return refusal(409, "stream: it exists with other terms");
+            return created(creation, 200, *stream, endHeaders(stream->last(tail), tail.log, tail.ended));
+          }};
+}
+
+/// Gives the fork a copy of the first bytes or messages of the source's next event.
+Next takePrefix(Creation fork, const Found& found) {
+  if (found.lost) return refusal(410, "Stream-Fork-Offset: the source's events there are not kept any more");
+  const auto sub = fork.stream.sub;
+  const auto next = found.events.empty() ? std::string_view() : found.events.front().data;
+  const auto prefix = fork.stream.isJson() ? firstMessages(messagesOf(next), sub) : next.substr(0, sub);
+  if (next.empty() || !prefix || prefix->size() < sub) {
+    return refusal(400, "Stream-Fork-Sub-Offset: expected at most the size of the source's next append");
+  }
+  fork.prefix = *prefix;
+  return createAs(std::make_shared<const Creation>(std::move(fork)), {}, true);
+}
+
+Next inherit(Creation fork, const Stream& source, const Tail& tail) {
+  auto& stream = fork.stream;
+  if (!stream.type.empty() && !source.hasType(stream.type)) return refusal(409, "Content-Type: expected the source's");
+  if (stream.type.empty()) stream.type = source.type;
+  if (!stream.ttl_s && stream.expires.empty())
+    std::tie(stream.ttl_s, stream.expires) = std::tie(source.ttl_s, source.expires);
+  stream.at = fork.offset ? fork.offset->number : source.last(tail);
+  if (stream.at > source.last(tail) || (fork.offset && !fork.offset->isOf(tail.log))) {
+    return refusal(400, "Stream-Fork-Offset: expected an offset of the source");
+  }
+  const auto all = source.stretches(stream.source, tail, 0);
+  auto rest = source.stretches(stream.source, tail, stream.at);
+  if (!all || !rest) return refusal(410, "Stream-Forked-From: its beginning is not kept any more");
+  for (auto stretch : *all) {
+    stretch.last = std::min(stretch.last, stream.at);
+    if (stretch.after < stretch.last) fork.inherited.push_back(std::move(stretch));
+  }
+  if (fork.inherited.size() > kMostSources)
+    return refusal(400, "Stream-Forked-From: expected at most 32 forks of forks");
+  if (stream.sub == 0) return createAs(std::make_shared<const Creation>(std::move(fork)), {}, true);
+  return Reading{*std::move(rest), {}, [fork](const Found& found) { return takePrefix(fork, found); }};
+}
+
+Next takeSource(const SharedCreation& creation) {
+  return Change{creation->stream.source, {Action::Subscribe}, [creation](const Tail& tail) -> Next {
+                  const auto source = Stream::of(tail);
+                  if (source && source->lives()) return inherit(*creation, *source, tail);
+                  return whenDead(creation->stream.source, tail, [](int status) -> Next {
+                    return refusal(status == 410 ? 409 : 404, "Stream-Forked-From: there is no such stream");
+                  });
+                }};
+}
+
+/// Erases a stream that is dead and has no forks left, and then its source likewise.
+Next tidy(const std::string& channel) {
+  if (channel.empty()) return reply(204);
+  return Change{channel, {}, [channel](const Tail& tail) -> Next {
+                  const auto stream = Stream::of(tail);
+                  if (!stream || stream->lives()) return reply(204);
+                  return whenDead(channel, tail,
+                                  [source = stream->source](int status) { return tidy(status == 404 ? source : ""); });
+                }};
+}
+
+}  // namespace
+
+Next create(const ProtocolRequest& request, const std::string& channel, const Limits& limits) {
+  Creation creation{channel,
+                    std::string(request.base) + std::string(request.path),
+                    limits,
+                    {},
+                    {},
+                    std::string(request.body),
+                    closes(request),
+                    {},
+                    {}};
+  auto& stream = creation.stream;
+  if (const auto good = readTimes(request, stream); !good) return refusal(good.error());
+  if (const auto good = readFork(request, creation); !good) return refusal(good.error());
+  stream.type = request.header("Content-Type");
+  if (stream.type.size() > kLongestType) return refusal(400, "Content-Type: expected at most 256 bytes");
+  const bool fork = !stream.source.empty();
+  if (stream.type.empty() && !fork) stream.type = "application/octet-stream";
+  return createAs(std::make_shared<const Creation>(std::move(creation)), {Action::Publish}, !fork);
+}
+
+Next erase(const std::string& channel, const Limits& limits) {
+  return Change{channel, {Action::Admin}, [channel, limits](const Tail& tail) -> Next {
+                  auto stream = Stream::of(tail);
+                  if (!stream || !stream->lives()) return whenDead(channel, tail, absent);
+                  stream->deleted = true;
+                  auto edit = stream->edit(limits.keeps(tail));
+                  edit.ends = true;
+                  edit.erases = stream->forks == 0;
+                  edit.then = [next = edit.erases ? stream->source : channel](const auto& number) -> Next {
+                    return number ? tidy(next) : refusal(number.error());
+                  };
+                  return edit;
+                }};
+}
+
+}  // namespace sse::durable

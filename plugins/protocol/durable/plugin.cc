@@ -1,0 +1,61 @@
+#include <array>
+#include <string>
+#include <string_view>
+
+#include "protocol/durable/stream.h"
+#include "sse/config.h"
+#include "sse/sdk.h"
+
+namespace sse::durable {
+namespace {
+
+/// The protocol of Durable Streams. A stream is a channel of the same name, and all that is known of it is kept with
+/// that channel. So the plugin has no state, and every node answers alike.
+class Durable final : public ChannelProtocol {
+ public:
+  Result<void> configure(Host& /*host*/, std::string_view settings_json) override {
+    const Settings settings(settings_json);
+    limits_ = {settings.duration("durable.long_poll"), settings.duration("durable.max_age")};
+    return {};
+  }
+  Result<void> start() override { return {}; }
+  void stop() override {}
+
+  [[nodiscard]] Claim claim() const override { return {{std::string(kPath)}}; }
+
+  Next answer(const ProtocolRequest& request) override {
+    const auto channel = channelOf(request.path);
+    if (!channel) return refusal(404, "path: expected /v1/stream/NAME; subscriptions below __ds are not offered");
+    if (request.method == "GET") return read(request, *channel, limits_);
+    if (request.method == "POST") return append(request, *channel, limits_);
+    if (request.method == "PUT") return create(request, *channel, limits_);
+    if (request.method == "HEAD") return describe(*channel);
+    if (request.method == "DELETE") return erase(*channel, limits_);
+    return refusal(405, "method: expected GET, HEAD, POST, PUT or DELETE",
+                   {{"Allow", "GET, HEAD, POST, PUT, DELETE, OPTIONS"}});
+  }
+
+ private:
+  Limits limits_;
+};
+
+constexpr std::array kOptions = {
+    Option{.key = "durable.long_poll",
+           .type = OptionType::Duration,
+           .default_text = "25s",
+           .help = "how long a read with live=long-poll waits for an append",
+           .min = 1,
+           .max = 600'000},
+    Option{.key = "durable.max_age",
+           .type = OptionType::Duration,
+           .default_text = "7d",
+           .help = "without a log: how long a stream is kept after its last change, and the longest Stream-TTL",
+           .min = 1000,
+           .max = 30 * std::int64_t{86'400'000}},
+};
+
+}  // namespace
+}  // namespace sse::durable
+
+SSE_DEFINE_PLUGIN(sse::durable::Durable, sse::Kind::Protocol, "durable", "0.1.0", "is a server of Durable Streams",
+                  sse::durable::kOptions);

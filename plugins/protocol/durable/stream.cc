@@ -1,0 +1,251 @@
+#include "protocol/durable/stream.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+
+#include <nlohmann/json.hpp>
+
+#include "sse/base64.h"
+#include "sse/form.h"
+#include "sse/units.h"
+#include "sse/unix_time.h"
+
+namespace sse::durable {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kDigits = 16;
+constexpr std::string_view kBlanks = " \t\r\n";
+constexpr const char* kExposed =
+    "Stream-Next-Offset, Stream-Up-To-Date, Stream-Closed, Stream-Cursor, Stream-TTL, Stream-Expires-At, "
+    "Stream-SSE-Data-Encoding, Producer-Epoch, Producer-Seq, Producer-Expected-Seq, Producer-Received-Seq, ETag, "
+    "Location";
+
+std::int64_t millisecondsOf(std::chrono::system_clock::time_point time) {
+  return std::chrono::duration_cast<Duration>(time.time_since_epoch()).count();
+}
+
+std::int64_t nowMs() { return millisecondsOf(std::chrono::system_clock::now()); }
+
+/// The time in which one read of a stream with a TTL is noted.
+std::int64_t useMs(std::int64_t ttl_s) { return std::min<std::int64_t>(ttl_s * 1000 / 8, 60'000); }
+
+/// When the stream expires; none: never.
+std::optional<std::int64_t> endMs(const Stream& stream) {
+  if (stream.ttl_s) return stream.used_ms + *stream.ttl_s * 1000 + useMs(*stream.ttl_s);
+  const auto expires = timeFrom(stream.expires);
+  return expires ? std::optional(millisecondsOf(*expires)) : std::nullopt;
+}
+
+std::string_view trimmed(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
+  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
+}
+
+/// Header values need not be UTF-8, which JSON wants.
+std::string textOf(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
+
+/// The forks of a stream that are still to be looked at.
+struct Heirs {
+  std::string source;
+  std::vector<std::string> forks;
+  WithStatus then;
+};
+
+/// Goes on with 410 at the first fork that needs the source's events, and with 404 if there is none.
+Next findHeir(const std::shared_ptr<const Heirs>& heirs, std::size_t index) {
+  if (index == heirs->forks.size()) return heirs->then(404);
+  return Change{heirs->forks[index], {}, [heirs, index](const Tail& tail) {
+                  const auto fork = Stream::of(tail);
+                  if (!fork || fork->source != heirs->source) return findHeir(heirs, index + 1);
+                  if (fork->lives()) return heirs->then(410);
+                  return whenDead(heirs->forks[index], tail, [heirs, index](int status) {
+                    return status == 410 ? heirs->then(410) : findHeir(heirs, index + 1);
+                  });
+                }};
+}
+
+}  // namespace
+
+std::optional<Offset> Offset::parse(std::string_view text) {
+  if (text.size() != 2 * kDigits + 1 || text[kDigits] != '_') return std::nullopt;
+  const auto number = parseNumber<std::uint64_t>(text.substr(0, kDigits));
+  const auto log = parseNumber<std::uint64_t>(text.substr(kDigits + 1));
+  return number && log ? std::optional(Offset{*number, *log}) : std::nullopt;
+}
+
+Offset Offset::of(std::uint64_t number, const Tag& log) {
+  Offset offset{number};
+  for (const char c : log) offset.log = offset.log * 32 + static_cast<std::uint64_t>(c <= '9' ? c - '0' : c - 'a' + 10);
+  return number == 0 ? Offset() : offset;
+}
+
+std::string Offset::text() const {
+  const auto padded = [](const std::string& digits) {
+    return std::string(kDigits - std::min(kDigits, digits.size()), '0') + digits;
+  };
+  return padded(std::to_string(number)) + "_" + padded(std::to_string(log));
+}
+
+std::optional<Stream> Stream::of(const Tail& tail) {
+  const auto kept = json::parse(tail.exists ? tail.value("") : "", nullptr, false);
+  if (!kept.is_object() || !kept.contains("type")) return std::nullopt;
+  Stream stream;
+  stream.type = kept.value("type", "");
+  if (kept.contains("ttl")) stream.ttl_s = kept.value("ttl", std::int64_t{0});
+  stream.expires = kept.value("expires", "");
+  stream.source = kept.value("source", "");
+  stream.at = kept.value("at", std::uint64_t{0});
+  stream.sub = kept.value("sub", std::uint64_t{0});
+  stream.used_ms = kept.value("used", std::int64_t{0});
+  stream.seq = base64::decode(kept.value("seq", ""));
+  stream.closer = base64::decode(kept.value("closer", ""));
+  stream.forks = kept.value("forks", std::size_t{0});
+  stream.deleted = kept.value("deleted", false);
+  return stream;
+}
+
+Edit Stream::edit(Duration keeps) const {
+  auto used = *this;
+  used.used_ms = nowMs();
+  json kept{{"type", type}};
+  if (ttl_s) kept["ttl"] = *ttl_s, kept["used"] = used.used_ms;
+  if (!expires.empty()) kept["expires"] = expires;
+  if (!source.empty()) kept["source"] = source, kept["at"] = at, kept["sub"] = sub;
+  if (!seq.empty()) kept["seq"] = base64::encode(seq);
+  if (!closer.empty()) kept["closer"] = base64::encode(closer);
+  if (forks != 0) kept["forks"] = forks;
+  if (deleted) kept["deleted"] = true;
+  const auto end = forks == 0 ? endMs(used) : std::nullopt;
+  return {.values = {{"", textOf(kept)}}, .keep = end ? Duration(*end - used.used_ms) : keeps};
+}
+
+bool Stream::lives() const { return !deleted && endMs(*this).value_or(INT64_MAX) > nowMs(); }
+
+bool Stream::needsUse() const { return ttl_s && nowMs() > used_ms + useMs(*ttl_s); }
+
+bool Stream::isJson() const { return hasType("application/json"); }
+
+bool Stream::hasType(std::string_view other) const {
+  const auto name = [](std::string_view whole) { return trimmed(whole.substr(0, whole.find(';'))); };
+  return sameWithoutCase(name(type), name(other));
+}
+
+std::optional<std::vector<Reading::Stretch>> Stream::stretches(const std::string& channel, const Tail& tail,
+                                                               std::uint64_t after) const {
+  std::vector<Reading::Stretch> found;
+  if (after < at) {
+    const auto inherited = json::parse(tail.value("from"), nullptr, false);
+    if (!inherited.is_array()) return std::nullopt;
+    for (const auto& each : inherited) {
+      Reading::Stretch stretch{each.at(0), each.at(1), each.at(2)};
+      stretch.after = std::max(stretch.after, after);
+      if (stretch.after < stretch.last) found.push_back(std::move(stretch));
+    }
+  }
+  found.push_back({channel, std::max(after, tail.first - 1), tail.last});
+  return found;
+}
+
+std::string stretchesText(const std::vector<Reading::Stretch>& stretches) {
+  auto all = json::array();
+  for (const auto& [channel, after, last] : stretches) all.push_back(json::array({channel, after, last}));
+  return textOf(all);
+}
+
+/// A stream may hold HTML, which must not run as a page of this node.
+Reply reply(int status, HeaderLines headers) {
+  headers.insert(headers.end(), {{"Access-Control-Expose-Headers", kExposed},
+                                 {"Cross-Origin-Resource-Policy", "cross-origin"},
+                                 {"Content-Security-Policy", "sandbox"}});
+  return {status, {}, {}, std::move(headers)};
+}
+
+Reply refusal(int status, std::string_view why, HeaderLines headers) {
+  auto answer = reply(status, std::move(headers));
+  answer.type = "application/problem+json";
+  answer.body = textOf({{"status", status}, {"detail", why}});
+  return answer;
+}
+
+Reply refusal(const Error& error) {
+  if (error.code == Code::TooLarge) return refusal(413, error.text);
+  if (error.code == Code::LimitReached) return refusal(429, error.text);
+  if (error.code == Code::AlreadyExists) return refusal(409, error.text);
+  return error.code == Code::InvalidArgument ? refusal(400, error.text)
+                                             : refusal(503, error.text, {{"Retry-After", "1"}});
+}
+
+HeaderLines endHeaders(std::uint64_t last, const Tag& log, bool closed) {
+  HeaderLines headers{{"Stream-Next-Offset", Offset::of(last, log).text()}};
+  if (closed) headers.emplace_back("Stream-Closed", "true");
+  return headers;
+}
+
+Next absent(int status) {
+  return refusal(status,
+                 status == 404 ? "stream: there is none of that name" : "stream: it is gone, and kept for its forks");
+}
+
+/// No fork can be made of a dead stream, so what is found of its forks stays true.
+Next whenDead(const std::string& channel, const Tail& tail, const WithStatus& then) {
+  const auto stream = Stream::of(tail);
+  if (!stream) return then(404);
+  const auto erase_it = [channel, then, first = tail.first](int status) -> Next {
+    if (status == 410) return then(status);
+    return Change{channel, {}, [then, first](const Tail& now) -> Next {
+                    const auto same = Stream::of(now);
+                    if (!same || now.first != first || same->lives()) return then(404);
+                    return Edit{.erases = true, .then = [then](const auto& /*number*/) { return then(404); }};
+                  }};
+  };
+  Heirs heirs{channel, {}, erase_it};
+  for (std::size_t i = 0; i < stream->forks; ++i) {
+    if (auto fork = tail.value("fork " + std::to_string(i)); !fork.empty()) heirs.forks.push_back(std::move(fork));
+  }
+  return findHeir(std::make_shared<const Heirs>(std::move(heirs)), 0);
+}
+
+std::string_view messagesOf(std::string_view json) {
+  if (json.starts_with("\xEF\xBB\xBF")) json.remove_prefix(3);
+  json = trimmed(json);
+  return json.starts_with('[') ? trimmed(json.substr(1, json.size() - 2)) : json;
+}
+
+std::optional<std::string_view> firstMessages(std::string_view messages, std::uint64_t count) {
+  int depth = 0;
+  bool in_text = false;
+  for (std::size_t at = 0; at < messages.size(); ++at) {
+    const char c = messages[at];
+    if (in_text && c == '\\') ++at;
+    if (c == '"') in_text = !in_text;
+    if (in_text) continue;
+    depth += c == '[' || c == '{' ? 1 : c == ']' || c == '}' ? -1 : 0;
+    if (c == ',' && depth == 0 && --count == 0) return messages.substr(0, at);
+  }
+  return count == 1 ? std::optional(messages) : std::nullopt;
+}
+
+std::optional<std::string> channelOf(std::string_view path) {
+  std::string channel;
+  if (!path.starts_with(kPath) || path.size() <= kPath.size() + 1 || path[kPath.size()] != '/') return std::nullopt;
+  const bool decoded = percentDecode(path.substr(kPath.size() + 1), false, channel);
+  return decoded && !channel.starts_with("__ds/") ? std::optional(std::move(channel)) : std::nullopt;
+}
+
+std::optional<std::uint64_t> numberIn(std::string_view text) {
+  const auto number = parseNumber<std::uint64_t>(text);
+  const bool plain = number && *number < std::uint64_t{1} << 53U && std::to_string(*number) == text;
+  return plain ? number : std::nullopt;
+}
+
+bool has(const ProtocolRequest& request, std::string_view header) {
+  return std::ranges::any_of(request.headers,
+                             [header](const auto& line) { return sameWithoutCase(line.name, header); });
+}
+
+bool closes(const ProtocolRequest& request) { return sameWithoutCase(request.header("Stream-Closed"), "true"); }
+
+}  // namespace sse::durable
