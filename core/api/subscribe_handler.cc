@@ -11,6 +11,7 @@
 #include "api/present_clients.h"
 #include "api/wanted_channels.h"
 #include "channel/selection.h"
+#include "http/media_type.h"
 #include "http/uri.h"
 #include "resume/joined_channels.h"
 #include "sse/units.h"
@@ -239,6 +240,14 @@ std::string headOf(const Subscription* protocol, const stream::Start& start) {
   return lines;
 }
 
+/// True if the client takes it.
+bool offerGzip(const Request& request) {
+  const bool taken = http::acceptsGzip(request.head.header("Accept-Encoding"));
+  request.connection.addHeaders("Vary: Accept-Encoding\r\n");
+  if (taken) request.connection.addHeaders("Content-Encoding: gzip\r\n");
+  return taken;
+}
+
 }  // namespace
 
 void SubscribeHandler::subscribe(const Request& request, const std::shared_ptr<const Subscription>& stream,
@@ -389,6 +398,7 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   if (start.shown_id.empty()) start.shown_id = parts_.streamer.positionText(start.after.value_or(joined.head));
   const auto& [tap, poll, life, type, since] = wanted.tapped;
   poll ? poll->keep(request) : connection.addHeaders(headOf(wanted.protocol.get(), start));
+  const bool gzip = parts_.streamer.settings().gzip && !tap && offerGzip(request);
   // What is taken from the request comes before `beginStream`: its bytes are the connection's, which ends there.
   const auto kind = wanted.protocol ? stream::ClientKind::EventsOnly
                     : poll          ? stream::ClientKind::KeepsId
@@ -400,6 +410,7 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   opening.tap = tap;
   opening.life = life;
   opening.kind = kind;
+  opening.gzip = gzip;
   opening.client = std::move(client);
   if (!tap) opening.present = presentIn(parts_.presence, wanted.channels);
   if (wanted.protocol) {

@@ -99,6 +99,17 @@ EntryRef Entry::make(const EventView& event, std::uint64_t position) {
   return entry;
 }
 
+EntryRef Entry::makeFrame(std::string_view bytes, std::int64_t appended_at) {
+  // The last byte takes the place of the empty line behind a body.
+  auto entry = allocate({}, bytes.size() - 1);
+  char* const at = entry->text() + entry->body_at_;
+  std::ranges::copy(bytes, at);
+  entry->block_at_ = entry->body_at_;
+  entry->chunk_at_ = static_cast<std::uint32_t>(writeChunkHeaderBackwards(at, bytes.size()) - entry->text());
+  entry->appended_at_ = appended_at;
+  return entry;
+}
+
 void Entry::number(std::uint64_t position, const Identity& identity, const Identity& deliverer) {
   position_ = position;
   identity_ = identity;

@@ -50,6 +50,8 @@ class Entry {
   static class EntryRef make(const Loss& loss);
   /// Encodes an event of the log that this node follows, for readers of events that have left the journal. [any]
   static class EntryRef make(const EventView& event, std::uint64_t position);
+  /// Holds no event, but bytes to be sent in place of one: they are its `block()`. At least one byte. [any]
+  static class EntryRef makeFrame(std::string_view bytes, std::int64_t appended_at);
 
   Entry(const Entry&) = delete;
   Entry& operator=(const Entry&) = delete;

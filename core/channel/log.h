@@ -17,6 +17,8 @@ class Log {
   [[nodiscard]] const std::string& name() const { return name_; }
   /// Streams of all loops that read this channel, counted by the streams. [any]
   std::atomic<std::uint32_t> subscribers{0};
+  /// Those of them that are in gzip. [any]
+  std::atomic<std::uint32_t> gzipped{0};
   /// False if the channel has never begun to grow. [any]
   std::atomic<bool> marked{false};
 

@@ -72,4 +72,13 @@ std::string_view codingOf(std::string_view content_encoding) {
   return {};
 }
 
+bool acceptsGzip(std::string_view accept_encoding) {
+  while (!accept_encoding.empty()) {
+    auto weight = takePart(accept_encoding, ',');
+    if (!sameWithoutCase(takePart(weight, ';'), "gzip")) continue;
+    return weight.empty() || weight.find_first_of("123456789") != std::string_view::npos;
+  }
+  return false;
+}
+
 }  // namespace sse::http

@@ -25,4 +25,7 @@ enum class MediaType : std::uint8_t {
 /// coding at all, such as utf-8, is passed over.
 [[nodiscard]] std::string_view codingOf(std::string_view content_encoding);
 
+/// Whether an Accept-Encoding names gzip, and not with `q=0`.
+[[nodiscard]] bool acceptsGzip(std::string_view accept_encoding);
+
 }  // namespace sse::http

@@ -5,6 +5,7 @@
 #include "base/cpus.h"
 #include "server/options.h"
 #include "sse/config.h"
+#include "stream/gzip.h"
 #include "stream/settings.h"
 
 namespace sse::kernel {
@@ -15,16 +16,25 @@ unsigned threadCount(const config::Values& values) {
                                     : base::grantedCpus(server::kMostThreads);
 }
 
-stream::StreamSettings streamSettings(const config::Values& values) {
-  return stream::StreamSettings::from(Settings(values.settingsJson("stream")),
-                                      values.duration("history.max_age").count());
+stream::StreamSettings streamSettings(const config::Values& values, Tag tag, Metrics& metrics) {
+  auto settings =
+      stream::StreamSettings::from(Settings(values.settingsJson("stream")), values.duration("history.max_age").count());
+  // It was readable a moment ago, when the configuration was checked.
+  const auto examples = stream::readDictionary(values.string("stream.dictionary"));
+  const auto readers = static_cast<std::uint32_t>(values.integer("stream.compression_readers"));
+  settings.packer = std::make_shared<stream::Packer>(examples ? *examples : "", tag, readers, metrics);
+  return settings;
 }
 
 }  // namespace
 
 HttpLoops::HttpLoops(const Parts& parts)
-    : control_(parts.control), metrics_(parts.metrics), stream_metrics_(parts.metrics), server_metrics_(parts.metrics) {
-  const auto streams = streamSettings(parts.values);
+    : control_(parts.control),
+      tag_(parts.journal.tag()),
+      metrics_(parts.metrics),
+      stream_metrics_(parts.metrics),
+      server_metrics_(parts.metrics) {
+  const auto streams = streamSettings(parts.values, tag_, metrics_);
   const auto http = server::ServerSettings::from(Settings(parts.values.settingsJson("server")));
   const NodeLoop::Shared shared{parts.journal,   parts.clients, stream_metrics_, parts.api,
                                 server_metrics_, parts.log,     parts.after_turn};
@@ -60,7 +70,7 @@ void HttpLoops::setTls(const std::shared_ptr<const net::TlsContext>& tls) {
 }
 
 void HttpLoops::setStreams(const config::Values& values) {
-  onEach([streams = streamSettings(values)](NodeLoop& each) { each.streamer.setSettings(streams); });
+  onEach([streams = streamSettings(values, tag_, metrics_)](NodeLoop& each) { each.streamer.setSettings(streams); });
 }
 
 void HttpLoops::drain(const std::function<void(std::uint64_t position)>& ending, std::function<void()> done) {

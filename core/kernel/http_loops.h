@@ -108,6 +108,7 @@ class HttpLoops {
   std::function<void()> whenAll(std::function<void()> done);
 
   Loop& control_;
+  const Tag tag_;
   Metrics& metrics_;
   stream::StreamMetrics stream_metrics_;
   server::ServerMetrics server_metrics_;

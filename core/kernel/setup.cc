@@ -21,6 +21,7 @@
 #include "server/options.h"
 #include "sse/file.h"
 #include "sse/option.h"
+#include "stream/gzip.h"
 #include "stream/options.h"
 
 namespace sse::kernel {
@@ -139,6 +140,10 @@ Setup readSetup(const config::Input& input, const PluginCatalogue& catalogue) {
   if (const auto proxies = net::Networks::parse(loaded.values.list("http.trusted_proxies")); !proxies) {
     loaded.errors.push_back(std::string(loaded.values.source("http.trusted_proxies")) +
                             ": http.trusted_proxies: " + proxies.error().text);
+  }
+  if (const auto examples = stream::readDictionary(loaded.values.string("stream.dictionary")); !examples) {
+    loaded.errors.push_back(std::string(loaded.values.source("stream.dictionary")) +
+                            ": stream.dictionary: " + examples.error().text);
   }
   derive(loaded.values);
   return {std::move(loaded.values), std::move(loaded.errors), std::move(loaded.warnings)};

@@ -48,15 +48,15 @@ void Expiry::due(std::uint32_t slot) {
   if (!session.closed()) wheel_.add(slot, told ? end : now() + 1);
 }
 
-/// False where the socket takes nothing now: bytes in the middle of an event would spoil it.
+/// False where the socket takes nothing now.
 bool Expiry::warn(Session& session) {
   if (owner_.settings_.expiry_warning_ms == 0 || session.kind() == ClientKind::EventsOnly) return true;
-  if (session.blocked() || session.partial().entry != nullptr) return false;
+  if (!session.mayBeTold()) return false;
   const auto left = (timed_[session.slot()].end - now()) / (1'000'000 / kTickUs);
   std::string block = "event: token-expiring\ndata: {\"stream\":\"";
   block += owner_.generatedClient(session.slot(), session.generation());
   block += "\",\"expires_in\":" + std::to_string(left) + "}\n\n";
-  addFramed(session.extras().pending, session.framing(), block);
+  session.tell(block);
   owner_.metrics_.expiring.add();
   owner_.pump_->run(session);
   if (!session.closed()) session.slim();

@@ -119,6 +119,7 @@ void FanOut::letGo(Walk& walk) {
   walk.entries.clear();
   walk.frames.clear();
   walk.plain.clear();
+  walk.gzip.reset();
 }
 
 /// One that has not begun takes more, so that a loop which falls behind writes less often, not later and later.
@@ -209,9 +210,32 @@ void FanOut::deliver(Walk& walk, Session& session) {
   if (session.cursor() >= walk.last && !walk.cut) return;
   const bool in_step = session.simple() && session.cursor() < walk.first && session.cursor() >= last_broadcast_;
   if (!in_step || walk.cut) return owner_.pumpSoon(session);
-  if (walk.shared) return session.framing() == Framing::Data ? offer(walk, session) : write(walk, session);
-  if (concerns(walk, session)) return owner_.pumpSoon(session);
-  session.moveTo(walk.last);
+  if (!walk.shared) return concerns(walk, session) ? owner_.pumpSoon(session) : session.moveTo(walk.last);
+  if (session.gzipped()) return deliverPacked(walk, session);
+  Frames& frames = framesFor(walk, session);
+  session.framing() == Framing::Data ? offer(walk, frames, session) : write(walk, frames, session);
+}
+
+void FanOut::deliverPacked(Walk& walk, Session& session) {
+  const bool plain = takesPlainBlocks(session.kind());
+  if (!walk.gzip) walk.gzip = std::make_unique<std::array<Frames, 2>>();
+  Frames& frames = (*walk.gzip)[plain ? 1 : 0];
+  for (std::size_t i = frames.packed.size(); i < walk.entries.size(); ++i) {
+    const auto readers = walk.readers->log()->gzipped.load(std::memory_order_relaxed);
+    const auto& frame =
+        *frames.packed.emplace_back(owner_.settings_.packer->pack(walk.entries[i], plain, readers))->frame;
+    frames.add(frame);
+    frames.addPiece(frame, frame.block());
+  }
+  GzipState& state = session.gzip();
+  const auto same = [&](const auto& packed) { return packed->needs == frames.packed.front()->needs; };
+  // The pump puts the dictionary where it is needed.
+  if (!state.takes(*frames.packed.front()) || !std::ranges::all_of(frames.packed, same))
+    return owner_.pumpSoon(session);
+  session.framing() == Framing::Data ? offer(walk, frames, session) : write(walk, frames, session);
+  for (std::size_t i = 0; i < walk.entries.size() && walk.entries[i]->position() <= session.cursor(); ++i) {
+    state.add(*frames.packed[i]);
+  }
 }
 
 bool FanOut::concerns(const Walk& walk, const Session& session) {
@@ -230,8 +254,7 @@ Frames& FanOut::framesFor(Walk& walk, const Session& session) {
   return walk.plain;
 }
 
-void FanOut::write(Walk& walk, Session& session) {
-  const Frames& frames = framesFor(walk, session);
+void FanOut::write(Walk& walk, const Frames& frames, Session& session) {
   const ssize_t sent = session.send(frames.parts);
   ++walk.writes;
   walk.bytes += frames.bytes;
@@ -247,8 +270,7 @@ void FanOut::write(Walk& walk, Session& session) {
 }
 
 /// To an outlet, which shares the bytes.
-void FanOut::offer(Walk& walk, Session& session) {
-  Frames& frames = framesFor(walk, session);
+void FanOut::offer(Walk& walk, Frames& frames, Session& session) {
   if (frames.pieces.empty()) {
     const bool plain = &frames == &walk.plain;
     for (const auto& entry : walk.entries) frames.addPiece(*entry, plain ? entry->plainBlock() : entry->block());
@@ -271,9 +293,7 @@ void FanOut::cutShort(Walk& walk, const Frames& frames, Session& session, std::s
         session.framing() == Framing::Data ? frames.pieces[i].bytes.size() : frames.parts[i].iov_len;
     session.moveTo(walk.entries[i]->position());
     ++walk.delivered;
-    if (left < size) {
-      return session.stopIn(walk.entries[i], left);
-    }
+    if (left < size) return session.stopIn(session.gzipped() ? frames.packed[i]->frame : walk.entries[i], left);
     left -= size;
   }
 }

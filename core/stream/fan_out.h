@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -12,6 +13,7 @@
 #include "channel/entry.h"
 #include "channel/journal.h"
 #include "net/outlet.h"
+#include "stream/gzip.h"
 #include "stream/readers.h"
 
 namespace sse::stream {
@@ -23,7 +25,8 @@ struct Frames {
   std::size_t bytes = 0;
   std::vector<net::Piece> pieces;  ///< the same for outlets; made when there is one
   std::size_t piece_bytes = 0;
-  std::deque<std::string> texts;  ///< chunks that no entry holds
+  std::deque<std::string> texts;                      ///< chunks that no entry holds
+  std::vector<std::shared_ptr<const Packed>> packed;  ///< for streams in gzip: what `parts` and `pieces` point to
 
   void add(const channel::Entry& entry);
   /// The entry as clients of ClientKind::Plain get it.
@@ -53,6 +56,7 @@ class FanOut {
     std::vector<channel::EntryRef> entries;
     Frames frames;  ///< as `entries` hold them
     Frames plain;   ///< for ClientKind::Plain, where an entry has a block of its own for those; made when there is one
+    std::unique_ptr<std::array<Frames, 2>> gzip;  ///< those two for streams in gzip; made when there is one
     std::uint64_t first = 0;
     std::uint64_t last = 0;
     std::uint64_t floor = 0;
@@ -78,10 +82,11 @@ class FanOut {
   void walkBroadcast(const channel::Fresh& fresh);
   std::size_t step(Walk& walk, std::size_t quota);
   void deliver(Walk& walk, Session& session);
-  void write(Walk& walk, Session& session);
+  void deliverPacked(Walk& walk, Session& session);
+  void write(Walk& walk, const Frames& frames, Session& session);
   static Frames& framesFor(Walk& walk, const Session& session);
   void cutIfLagging(Session& session, std::uint64_t floor, std::uint64_t lag_floor);
-  void offer(Walk& walk, Session& session);
+  void offer(Walk& walk, Frames& frames, Session& session);
   static void cutShort(Walk& walk, const Frames& frames, Session& session, std::size_t left);
   void account(Walk& walk);
   void endFinished();

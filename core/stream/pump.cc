@@ -26,6 +26,8 @@ void Pump::run(Session& session, const OlderEvents::Page* older) {
   parts_.clear();
   entries_.clear();
   texts_.clear();
+  frames_.clear();
+  if (session.gzipped()) gzip_ = session.gzip();
   end_ = false;
   gaps_ = 0;
   answer_ = {};
@@ -189,7 +191,7 @@ void Pump::addEntries(Session& session, std::size_t first) {
     if (entry.kind() == EventKind::Hole) {
       addHole(session, entry, i > first ? entries_[i - 1]->position() : session.cursor());
     } else {
-      add(frameOf(session, entry), {What::Entry, entry.position(), &entry});
+      addEvent(session, entries_[i]);
     }
   }
   addGaps(session, answer_.upto);
@@ -207,7 +209,35 @@ std::string_view Pump::frameOf(const Session& session, const channel::Entry& ent
   return chunked ? framed(session, entry.plainBlock()) : entry.plainBlock();
 }
 
+void Pump::addEvent(const Session& session, const channel::EntryRef& entry) {
+  const Part part{What::Entry, entry->position(), entry.get()};
+  if (!session.gzipped()) return add(frameOf(session, *entry), part);
+  Packer& packer = *owner_.settings_.packer;
+  const auto packed = packer.pack(entry, takesPlainBlocks(session.kind()), gzipReaders(session, *entry));
+  if (!gzip_.takes(*packed)) addPacked(session, packer.dictionary(), {What::Dictionary});
+  addPacked(session, *packed, part);
+}
+
+void Pump::addPacked(const Session& session, const Packed& packed, Part part) {
+  part.entry = frames_.emplace_back(packed.frame).get();
+  gzip_.add(packed);
+  add(frameOf(session, *packed.frame), part);
+}
+
+/// About how many streams in gzip get the entry now. What a stream catches up with, it gets alone.
+std::uint32_t Pump::gzipReaders(const Session& session, const channel::Entry& entry) {
+  if (session.pace() == Pace::Catching || entry.kind() == EventKind::Client) return 1;
+  std::uint32_t most = 0;
+  for (const auto* log : session.logs()) {
+    const auto readers = log->gzipped.load(std::memory_order_relaxed);
+    if (log->name() == entry.channel()) return readers;
+    most = std::max(most, readers);
+  }
+  return most;
+}
+
 void Pump::add(std::string_view bytes, Part part) {
+  part.gzip = gzip_;
   iov_.push_back({const_cast<char*>(bytes.data()), bytes.size()});
   parts_.push_back(part);
 }
@@ -273,6 +303,8 @@ bool Pump::had(const Session& session, const channel::Entry& entry) const {
 }
 
 std::string_view Pump::framed(const Session& session, std::string_view block) {
+  const auto wrapped = session.gzipped() ? owner_.settings_.packer->wrap(block, gzip_) : std::string();
+  if (session.gzipped()) block = wrapped;
   texts_.push_back(std::make_unique<std::string>());
   if (session.framing() == Framing::Chunked) {
     channel::appendChunk(*texts_.back(), block);
@@ -326,6 +358,7 @@ std::size_t Pump::sentUpTo(Session& session, std::size_t sent) {
     const bool due = part.what == What::Rest || part.what == What::Partial;
     if (taken == 0 && !due) break;
     session.moveTo(part.position);
+    if (session.gzipped()) session.gzip() = part.gzip;
     gaps_out += part.what == What::Gap ? 1 : 0;
     if (part.what == What::Gap || part.what == What::Hole) owner_.metrics_.gaps.add();
     if (part.what == What::Entry) {

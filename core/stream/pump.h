@@ -26,11 +26,12 @@ class Pump {
   void run(Session& session, const OlderEvents::Page* older = nullptr);
 
  private:
-  enum class What : std::uint8_t { Rest, Entry, Partial, Gap, Hole };
+  enum class What : std::uint8_t { Rest, Entry, Partial, Gap, Hole, Dictionary };
   struct Part {
     What what = What::Rest;
     std::uint64_t position = 0;             ///< the cursor once its first byte is out; 0: where it is
-    const channel::Entry* entry = nullptr;  ///< of Entry and Partial
+    const channel::Entry* entry = nullptr;  ///< of Entry, Partial and Dictionary
+    GzipState gzip = {};                    ///< of a stream in gzip, behind it
   };
 
   void collect(Session& session);
@@ -41,6 +42,9 @@ class Pump {
   bool enterLog(Session& session, channel::Query& query) const;
   void tellGone(Session& session, std::string_view channel, std::uint64_t deleted) const;
   void addEntries(Session& session, std::size_t first);
+  void addEvent(const Session& session, const channel::EntryRef& entry);
+  void addPacked(const Session& session, const Packed& packed, Part part);
+  [[nodiscard]] static std::uint32_t gzipReaders(const Session& session, const channel::Entry& entry);
   void add(std::string_view bytes, Part part);
   bool addGaps(Session& session, std::uint64_t upto);
   [[nodiscard]] static bool closes(const Session& session, const channel::Entry& entry);
@@ -64,6 +68,8 @@ class Pump {
   std::vector<net::Piece> pieces_;
   std::vector<Part> parts_;
   std::vector<std::unique_ptr<std::string>> texts_;  ///< keeps text parts alive during the write
+  std::vector<channel::EntryRef> frames_;            ///< and packed ones
+  GzipState gzip_;                                   ///< of a stream in gzip, behind what was collected
   channel::Answer answer_;
   const OlderEvents::Page* older_ = nullptr;  ///< of this round
   std::size_t gaps_ = 0;                      ///< of the session's, how many were collected

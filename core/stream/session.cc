@@ -30,20 +30,6 @@ std::optional<CloseReason> discardInput(net::Connected& socket, std::uint16_t& c
 
 }  // namespace
 
-void addFramed(std::string& out, Framing framing, std::string_view block) {
-  if (framing != Framing::Chunked) {
-    out += block;
-  } else {
-    channel::appendChunk(out, block);
-  }
-}
-
-std::string framed(Framing framing, std::string_view block) {
-  std::string out;
-  addFramed(out, framing, block);
-  return out;
-}
-
 void Replay::tell(std::string lines) {
   gaps.insert(std::ranges::upper_bound(gaps, std::uint64_t{0}, {}, &Gap::position), {0, std::move(lines)});
 }
@@ -69,6 +55,7 @@ Session::Session(Streamer& owner, Parts parts)
       framing_(parts.framing),
       resumed_(parts.resumed),
       tapped_(parts.tap != nullptr),
+      gzipped_(parts.gzip),
       told_at_(static_cast<std::uint16_t>(parts.now_s)),
       outlet_(parts.outlet),
       owner_(owner),
@@ -165,9 +152,25 @@ bool Session::renewPosition(std::uint32_t now_s, std::uint32_t grew_at, std::int
   return old;
 }
 
+GzipState& Session::gzip() { return owner_.gzip_states_[slot_]; }
+
+void Session::addPending(std::string_view bytes) {
+  if (framing_ == Framing::Chunked) return channel::appendChunk(extras().pending, bytes);
+  extras().pending += bytes;
+}
+
+void Session::tell(std::string_view lines) {
+  if (!gzipped_) return addPending(lines);
+  if (gzip().size == 0 && last_write_ == 0) addPending(kGzipHeader);
+  addPending(owner_.settings_.packer->wrap(lines, gzip()));
+}
+
 /// Bytes in the middle of a frame would be worse than a bare close, and an id would pass gaps that are not out yet.
-void Session::sayGoodbye(std::string bytes) {
-  if (blocked() || partial_ || (extra_ && (!extra_->pending.empty() || !extra_->gaps.empty()))) return;
+void Session::sayGoodbye(std::string_view lines) {
+  if (!mayBeTold() || (extra_ && (!extra_->pending.empty() || !extra_->gaps.empty()))) return;
+  if (!lines.empty()) tell(lines);
+  if (gzipped_) addPending(gzip().trailer());
+  std::string bytes = std::exchange(extras().pending, {});
   if (outlet_ != nullptr) {
     const net::Piece piece{bytes};
     if (outlet_->send({&piece, 1}, kEntryKeeper) == bytes.size()) outlet_->finish();

@@ -20,6 +20,7 @@
 #include "sse/channel_set.h"
 #include "sse/presence.h"
 #include "stream/client_kind.h"
+#include "stream/gzip.h"
 #include "stream/tap.h"
 
 namespace sse::stream {
@@ -30,11 +31,6 @@ enum class Framing : std::uint8_t {
   Plain,    ///< HTTP/1.0: until close
   Data,     ///< HTTP/2: an outlet's bytes
 };
-
-/// Appends `block` as it goes on the wire. [any]
-void addFramed(std::string& out, Framing framing, std::string_view block);
-/// The same by itself. [any]
-std::string framed(Framing framing, std::string_view block);
 
 /// A gap to be told behind everything up to `position`; 0: before the next event.
 struct Gap {
@@ -117,6 +113,7 @@ class alignas(64) Session final : public net::Pollable {
     net::Outlet* outlet = nullptr;  ///< in place of a socket, with Framing::Data
     Framing framing = Framing::Chunked;
     ClientKind kind = ClientKind::KeepsId;
+    bool gzip = false;
     std::uint32_t slot = 0;
     std::uint32_t generation = 0;
     std::uint32_t now_s = 0;  ///< by the loop's clock
@@ -137,6 +134,7 @@ class alignas(64) Session final : public net::Pollable {
   [[nodiscard]] std::uint64_t cursor() const { return cursor_; }
   [[nodiscard]] Framing framing() const { return framing_; }
   [[nodiscard]] ClientKind kind() const { return kind_; }
+  [[nodiscard]] bool gzipped() const { return gzipped_; }
   [[nodiscard]] bool live() const { return progress_ == Progress::Live; }
   [[nodiscard]] bool blocked() const { return progress_ == Progress::Blocked; }
   [[nodiscard]] bool closed() const { return progress_ == Progress::Closed; }
@@ -169,6 +167,12 @@ class alignas(64) Session final : public net::Pollable {
 
   // Writing. `now_s` is the loop's clock in seconds.
 
+  /// Lines of the node's own, to be sent before anything else. Only where `mayBeTold`.
+  void tell(std::string_view lines);
+  /// False while something is half written: bytes in the middle of it would spoil it.
+  [[nodiscard]] bool mayBeTold() const { return !blocked() && !partial_; }
+  /// What a stream in gzip has begun to send, or has in `pending`.
+  [[nodiscard]] GzipState& gzip();
   /// As `Connected::send`, for a session without an outlet.
   ssize_t send(std::span<const iovec> parts) { return socket_.send(parts); }
   /// Everything up to `position` is out, or is not for this client.
@@ -200,8 +204,8 @@ class alignas(64) Session final : public net::Pollable {
   /// event, and counts as having got it. `grew_at`: when the journal last grew; `most`: seconds that a position may
   /// age.
   bool renewPosition(std::uint32_t now_s, std::uint32_t grew_at, std::int64_t most);
-  /// Writes the last bytes of a stream, if nothing is half written.
-  void sayGoodbye(std::string bytes);
+  /// Writes the last lines of a stream and its end, if nothing is half written.
+  void sayGoodbye(std::string_view lines);
   void close() { progress_ = Progress::Closed; }
 
   // What only some streams need.
@@ -216,6 +220,8 @@ class alignas(64) Session final : public net::Pollable {
   void slim();
 
  private:
+  void addPending(std::string_view bytes);
+
   // A fan-out touches the members up to `framing_` of every session: with the table pointer they are one cache line.
   net::Connected socket_;
   std::uint64_t cursor_ = 0;
@@ -230,6 +236,7 @@ class alignas(64) Session final : public net::Pollable {
   Framing framing_ : 2;
   bool resumed_ : 1;
   bool tapped_ : 1;
+  bool gzipped_ : 1;
   std::uint16_t told_at_ = 0;  ///< the low bits of the second at which it last got an id together with data
   std::uint16_t ignored_ = 0;  ///< bytes of the subscriber's
   net::Outlet* const outlet_;  ///< of Data

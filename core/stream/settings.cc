@@ -24,6 +24,7 @@ StreamSettings StreamSettings::from(const Settings& settings, std::int64_t histo
   out.max_channels = static_cast<std::size_t>(settings.integer("stream.max_channels"));
   out.expiry_warning_ms = milliseconds(settings, "auth.expiry_warning");
   out.position_s = static_cast<std::uint32_t>(std::clamp<std::int64_t>(history_age_ms / 2000, 30, 300));
+  out.gzip = settings.string("stream.compression") == "gzip";
   const char* streams = "limits.streams_per_identity";
   out.streams_per_identity = settings.has(streams) ? static_cast<std::uint64_t>(settings.integer(streams)) : 0;
   out.streams_per_client = static_cast<std::uint64_t>(settings.integer("limits.streams_per_client"));

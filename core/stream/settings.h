@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
 #include "sse/metrics.h"
 
@@ -9,6 +10,8 @@ class Settings;
 }
 
 namespace sse::stream {
+
+class Packer;
 
 /// The streaming core's settings; times in milliseconds, 0 where there is none.
 struct StreamSettings {
@@ -23,6 +26,8 @@ struct StreamSettings {
   std::uint64_t streams_per_client = 16;
   std::int64_t expiry_warning_ms = 30'000;
   std::uint32_t position_s = 300;  ///< seconds after which an EventSource on a quiet channel gets its position again
+  bool gzip = false;               ///< for new streams that accept it
+  std::shared_ptr<Packer> packer = {};  ///< for all streams in gzip
 
   /// `history_age_ms` is history.max_age: for so long positions are known.
   static StreamSettings from(const Settings& settings, std::int64_t history_age_ms);

@@ -171,6 +171,7 @@ Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) 
                                       .outlet = opening.outlet,
                                       .framing = opening.framing,
                                       .kind = opening.kind,
+                                      .gzip = opening.gzip,
                                       .slot = slot,
                                       .generation = ++generation_,
                                       .now_s = seconds_,
@@ -203,6 +204,7 @@ void Streamer::place(Session& session, Opening& opening, const Joined& joined) {
   for (auto* log : joined.logs) {
     session.join(readersOf(log));
     log->subscribers.fetch_add(1, std::memory_order_relaxed);
+    if (opening.gzip) log->gzipped.fetch_add(1, std::memory_order_relaxed);
   }
   if (!opening.client.empty()) {
     clients_.settle(opening.channels[0], opening.client,
@@ -220,10 +222,13 @@ void Streamer::place(Session& session, Opening& opening, const Joined& joined) {
 
 void Streamer::prepare(Session& session, Opening& opening, const std::string& shown_id) {
   const auto id = shown_id.empty() ? positionText(session.cursor()) : shown_id;
-  auto& pending = session.extras().pending;
-  pending = std::move(opening.head);
-  addFramed(pending, session.framing(), openingLines(session.kind(), jittered(settings_.retry_ms), id));
-  if (!opening.greeting.empty()) addFramed(pending, session.framing(), opening.greeting);
+  session.extras().pending = std::move(opening.head);
+  if (opening.gzip) {
+    gzip_states_.resize(slots_.size());
+    session.gzip() = {};
+  }
+  session.tell(openingLines(session.kind(), jittered(settings_.retry_ms), id));
+  if (!opening.greeting.empty()) session.tell(opening.greeting);
 }
 
 void Streamer::appear(Session& session, std::vector<PresentClient> present) {
@@ -249,9 +254,10 @@ Readers& Streamer::readersOf(channel::Log* log) {
   return *readers;
 }
 
-void Streamer::leave(Readers* readers, std::uint32_t place) {
+void Streamer::leave(Readers* readers, std::uint32_t place, bool gzipped) {
   readers->remove(place);
   readers->log()->subscribers.fetch_sub(1, std::memory_order_relaxed);
+  if (gzipped) readers->log()->gzipped.fetch_sub(1, std::memory_order_relaxed);
   if (readers->live() == 0 && !fan_out_->walking(readers)) dropReaders(readers);
 }
 
@@ -286,7 +292,7 @@ void Streamer::end(Session& session, CloseReason reason) {
     presence_->note(std::move(session.extras().present), false, session.hasOwnClient());
   }
   expiry_->drop(session);
-  session.leave([this](Readers* readers, std::uint32_t place) { leave(readers, place); });
+  session.leave([&](Readers* readers, std::uint32_t place) { leave(readers, place, session.gzipped()); });
   slots_[session.slot()] = nullptr;
   free_slots_.push_back(session.slot());
   --live_;
@@ -299,7 +305,7 @@ void Streamer::end(Session& session, CloseReason reason) {
 }
 
 void Streamer::farewell(Session& session, std::int64_t retry_ms) {
-  session.sayGoodbye(framed(session.framing(), closingLines(session.kind(), retry_ms, positionText(reached(session)))));
+  session.sayGoodbye(closingLines(session.kind(), retry_ms, positionText(reached(session))));
 }
 
 /// Up to where the session has everything.
@@ -386,7 +392,7 @@ void Streamer::heartbeat(Session& session) {
   // A little early, as looks are spread, but never much more often than asked for.
   const std::int64_t least_idle_ms = std::max(settings_.heartbeat_ms * 3 / 4 - 1000, settings_.heartbeat_ms / 2);
   const std::int64_t idle_ms = (std::int64_t{seconds_} - session.lastWrite()) * 1000;
-  if (session.blocked() || (!session.live() && !searches(session)) || idle_ms < least_idle_ms) return;
+  if (!session.mayBeTold() || (!session.live() && !searches(session)) || idle_ms < least_idle_ms) return;
   // Where its client comes back to, it is found out again whether that event will ever come.
   const bool waits = age_ms >= kLongestWaitMs && session.cursor() > settled_ && session.cursor() > journal_.head();
   if (waits) return close(session, CloseReason::Node);
@@ -397,7 +403,7 @@ void Streamer::heartbeat(Session& session) {
 bool Streamer::searches(const Session& session) { return session.extra() != nullptr && session.extra()->awaits_older; }
 
 void Streamer::sayPosition(Session& session) {
-  session.extras().pending = framed(session.framing(), heartbeatOf(session));
+  session.tell(heartbeatOf(session));
   metrics_.heartbeats.add();
   pump_->run(session);
   if (!session.closed()) session.slim();

@@ -76,7 +76,8 @@ struct Opening {
   net::Outlet* outlet = nullptr;  ///< with Framing::Data, in place of a socket
   Framing framing = Framing::Chunked;
   ClientKind kind = ClientKind::KeepsId;
-  std::string head;  ///< status line and headers, with their empty line; none where they are sent already
+  bool gzip = false;  ///< needs StreamSettings::packer
+  std::string head;   ///< status line and headers, with their empty line; none where they are sent already
   std::vector<std::string> channels;  ///< at least one, no two equal
   std::string client;                 ///< empty: generated
   std::string identity;
@@ -163,7 +164,7 @@ class Streamer {
   void askOlder(Session& session, std::uint64_t until);
   void takeOlder(Session& session, const OlderEvents::Page& page);
   Readers& readersOf(channel::Log* log);
-  void leave(Readers* readers, std::uint32_t place);
+  void leave(Readers* readers, std::uint32_t place, bool gzipped);
   void dropReaders(Readers* readers);
   void tick();
   void heartbeat(Session& session);
@@ -188,6 +189,7 @@ class Streamer {
   StreamMetrics& metrics_;
   std::vector<Session*> slots_;
   std::vector<std::uint32_t> free_slots_;
+  std::vector<GzipState> gzip_states_;  ///< by slot, up to the last one that a stream in gzip had
   std::uint32_t generation_ = 0;
   std::size_t live_ = 0;
   std::unordered_map<const channel::Log*, std::unique_ptr<Readers>> readers_;

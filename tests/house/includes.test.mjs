@@ -45,6 +45,7 @@ const fences = [
   [/^nats\//, /^plugins\/transport\/nats\//],
   [/^re2\//, /^core\/match\//],
   [/^hiredis\//, /^plugins\/transport\/redis\//],
+  [/^zlib\.h/, /^core\/stream\/gzip\.cc|^(tests|bench)\//],
   [/^doctest\//, /^tests\//],
 ];
 

@@ -69,6 +69,17 @@ TEST_CASE("a charset is found among parameters, and UTF-8 is none") {
   }
 }
 
+TEST_CASE("gzip is accepted where it is named with a weight above 0") {
+  for (const auto* line : {"gzip", "GZIP", "br, gzip, zstd", "deflate,gzip;q=0.001", "gzip ; q=1.0, identity;q=0"}) {
+    CAPTURE(line);
+    CHECK(acceptsGzip(line));
+  }
+  for (const auto* line : {"", "identity", "*", "gzipped", "gzip;q=0", "gzip; q=0.000, br;q=1"}) {
+    CAPTURE(line);
+    CHECK_FALSE(acceptsGzip(line));
+  }
+}
+
 TEST_CASE("a coding that changes bytes is found, what is none is passed over") {
   for (const auto* coding : {"gzip", "GZIP", "x-gzip", "deflate", "br", "zstd", "compress", "snappy"}) {
     CAPTURE(coding);

@@ -15,6 +15,7 @@
 #include <sys/socket.h>
 #include <thread>
 #include <vector>
+#include <zlib.h>
 
 #include "core/channel/book.h"
 #include "net/event_loop.h"
@@ -25,11 +26,39 @@
 
 namespace sse::test {
 
+/// Unpacks gzip as it comes.
+struct Inflater {
+  Inflater() { REQUIRE(inflateInit2(&z, 16 + MAX_WBITS) == Z_OK); }
+  ~Inflater() { inflateEnd(&z); }
+  Inflater(const Inflater&) = delete;
+  Inflater& operator=(const Inflater&) = delete;
+
+  std::string take(std::string bytes) {
+    std::string text;
+    std::array<char, 16384> part{};
+    z.next_in = reinterpret_cast<Bytef*>(bytes.data());
+    z.avail_in = static_cast<uInt>(bytes.size());
+    for (int result = Z_OK; result == Z_OK;) {
+      z.next_out = reinterpret_cast<Bytef*>(part.data());
+      z.avail_out = part.size();
+      result = inflate(&z, Z_SYNC_FLUSH);
+      REQUIRE_MESSAGE(result != Z_DATA_ERROR, std::string(z.msg));
+      complete = result == Z_STREAM_END;
+      text.append(part.data(), part.size() - z.avail_out);
+    }
+    return text;
+  }
+
+  z_stream z{};
+  bool complete = false;  ///< it has ended, with the right checksum and length
+};
+
 /// The other end of a stream: what it got, taken apart.
 struct Reader {
   base::Fd fd;
   stream::Session* session = nullptr;
   bool chunked = true;
+  std::unique_ptr<Inflater> gzip;
   std::string head;
   std::string raw;  ///< behind the head, not taken apart yet
   std::string text;
@@ -56,7 +85,8 @@ struct Reader {
       head = raw.substr(0, end + 4);
       raw.erase(0, end + 4);
     }
-    text += chunked ? takeChunks(raw, ended) : std::exchange(raw, {});
+    const auto body = chunked ? takeChunks(raw, ended) : std::exchange(raw, {});
+    text += gzip ? gzip->take(body) : body;
     for (auto& block : takeBlocks(text)) blocks.push_back(std::move(block));
   }
   /// The data of all events so far.
@@ -117,6 +147,7 @@ struct World {
     stream::Framing framing = stream::Framing::Chunked;
     stream::ClientKind kind = stream::ClientKind::KeepsId;
     int send_buffer = 0;
+    bool gzip = false;
     std::optional<Duration> expires;
     std::uint64_t credential = 0;
     stream::Start start;
@@ -145,6 +176,8 @@ struct World {
     opening.socket.fd.reset(ends[0]);
     opening.framing = wish.framing;
     opening.kind = wish.kind;
+    opening.gzip = wish.gzip;
+    if (wish.gzip) reader.gzip = std::make_unique<Inflater>();
     opening.head = "HTTP/1.1 200 OK\r\n\r\n";
     opening.channels = wish.channels;
     opening.client = wish.client;
