@@ -19,6 +19,10 @@ std::string paddedChannel(size_t channel) {
 
 bool speaksMercure(ServerKind kind) { return kind == ServerKind::Mercure || kind == ServerKind::Hub; }
 
+bool speaksDurable(ServerKind kind) {
+  return kind == ServerKind::Durable || kind == ServerKind::Reference || kind == ServerKind::Electric;
+}
+
 }  // namespace
 
 std::string_view nameOf(ServerKind kind) {
@@ -29,6 +33,9 @@ std::string_view nameOf(ServerKind kind) {
     case ServerKind::Hub: return "hub";
     case ServerKind::Mercure: return "mercure";
     case ServerKind::Centrifugo: return "centrifugo";
+    case ServerKind::Durable: return "durable";
+    case ServerKind::Reference: return "reference";
+    case ServerKind::Electric: return "electric";
   }
   return "?";
 }
@@ -46,10 +53,17 @@ std::string subscribeRequest(ServerKind kind, size_t channel) {
     target = "/.well-known/mercure?topic=" + paddedChannel(channel);
   } else if (kind == ServerKind::Centrifugo) {
     target = "/connection/uni_sse?cf_connect=%7B%22subs%22:%7B%22" + paddedChannel(channel) + "%22:%7B%7D%7D%7D";
+  } else if (speaksDurable(kind)) {
+    target = "/v1/stream/" + std::to_string(channel) + "?offset=now&live=sse";
   } else {
     return subscribeRequest(channel);
   }
   return "GET " + target + " HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n";
+}
+
+std::string createRequest(size_t channel) {
+  return "PUT /v1/stream/" + std::to_string(channel) +
+         " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 0\r\n\r\n";
 }
 
 PublishRequests::PublishRequests(ServerKind kind, size_t size, std::string_view headers)
@@ -58,6 +72,7 @@ PublishRequests::PublishRequests(ServerKind kind, size_t size, std::string_view 
     fillBody(kind, size);
     return;
   }
+  if (speaksDurable(kind)) head_ = "POST /v1/stream/";
   const size_t fixed = kMarkerDigits + 3;  // quotes and marker
   std::string body = '"' + std::string(std::max(size, fixed) - fixed, 'x') + kMarker;
   body.append(kMarkerDigits, '0').append("\"");

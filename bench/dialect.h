@@ -5,11 +5,13 @@
 
 namespace sse::bench {
 
-/// Hub is ours as well, asked as Mercure is.
-enum class ServerKind { Floor, Nchan, Ours, Hub, Mercure, Centrifugo };
+/// Hub is ours as well, asked as Mercure is. The last three speak Durable Streams: Durable is ours, Reference is the
+/// protocol's own server for Node.js, and Electric is that company's server in Rust.
+enum class ServerKind { Floor, Nchan, Ours, Hub, Mercure, Centrifugo, Durable, Reference, Electric };
 
-inline constexpr ServerKind kServerKinds[] = {ServerKind::Floor, ServerKind::Nchan,   ServerKind::Ours,
-                                              ServerKind::Hub,   ServerKind::Mercure, ServerKind::Centrifugo};
+inline constexpr ServerKind kServerKinds[] = {ServerKind::Floor,   ServerKind::Nchan,     ServerKind::Ours,
+                                              ServerKind::Hub,     ServerKind::Mercure,   ServerKind::Centrifugo,
+                                              ServerKind::Durable, ServerKind::Reference, ServerKind::Electric};
 
 std::string_view nameOf(ServerKind kind);
 
@@ -21,9 +23,12 @@ inline constexpr int kMarkerDigits = 10;
 std::string subscribeRequest(size_t channel, std::string_view last_event_id = {});
 /// The same for any server, live events only.
 std::string subscribeRequest(ServerKind kind, size_t channel);
+/// The request that creates a channel as a stream of JSON, which a server of Durable Streams needs before any other.
+std::string createRequest(size_t channel);
 
 /// Makes publish requests whose event is a JSON string of exactly `size` bytes that ends with its sequence number; for
-/// Mercure, which takes forms, a text of that size. Floor and Nchan take the body as the data, the others a field.
+/// Mercure, which takes forms, a text of that size. Floor, Nchan and Durable Streams take the body as the data, the
+/// others a field.
 class PublishRequests {
  public:
   /// `headers`: whole lines to add, each with its end.

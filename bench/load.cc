@@ -29,10 +29,10 @@ struct Options {
 
 constexpr const char* kUsage = R"(usage: sse-bench-load [OPTION VALUE ...]
   --row NAME           one row (may be repeated; default: all); --list tells them
-  --servers LIST       of floor,nchan,ours,mercure,centrifugo (default: those that are there)
+  --servers LIST       of floor,nchan,ours,mercure,centrifugo,durable,reference,electric (default: those that are there)
   --runs N             alternating runs (3)
   --seconds S          how long a row publishes (2)
-  --fanout N  --channels N  --idle N  --stuck N  --samples N    sizes of the rows
+  --fanout N  --channels N  --idle N  --stuck N  --samples N  --readers N    sizes of the rows
   --quick              small sizes, one run: a smoke test of the bench
   --ours PATH          sse-cluster (default: beside this program)
   --plugins PATH       folder of its plugins (default: ../plugins beside it)
@@ -40,6 +40,7 @@ constexpr const char* kUsage = R"(usage: sse-bench-load [OPTION VALUE ...]
   --redis HOST:PORT    ours and Centrifugo keep their events in this Redis
   --nginx PATH  --nchan-module PATH
   --mercure PATH  --centrifugo PATH    (default: SSE_MERCURE and SSE_CENTRIFUGO of the environment; else not measured)
+  --reference FOLDER  --electric PATH  (the same by SSE_DURABLE_REFERENCE and SSE_DURABLE_ELECTRIC)
   --json FILE          one line per run
   --markdown FILE      the table (default: standard output)
 )";
@@ -53,7 +54,7 @@ ServerKind kindNamed(const std::string& name) {
   for (const ServerKind kind : kServerKinds) {
     if (nameOf(kind) == name) return kind;
   }
-  usage("--servers: expected floor, nchan, ours, mercure or centrifugo, got " + name);
+  usage("--servers: expected floor, nchan, ours, mercure, centrifugo, durable, reference or electric, got " + name);
 }
 
 std::vector<ServerKind> kindsNamed(const std::string& list) {
@@ -95,6 +96,8 @@ void apply(Options& options, const std::string& name, const std::string& value) 
     options.sizes.stuck = count();
   else if (name == "--samples")
     options.sizes.samples = count();
+  else if (name == "--readers")
+    options.sizes.readers = count();
   else if (name == "--ours")
     options.programs.ours = value;
   else if (name == "--plugins")
@@ -111,6 +114,10 @@ void apply(Options& options, const std::string& name, const std::string& value) 
     options.programs.mercure = value;
   else if (name == "--centrifugo")
     options.programs.centrifugo = value;
+  else if (name == "--reference")
+    options.programs.reference = value;
+  else if (name == "--electric")
+    options.programs.electric = value;
   else if (name == "--json")
     options.json = value;
   else if (name == "--markdown")
@@ -133,6 +140,8 @@ Options parse(int argc, char** argv) {
   Options options;
   options.programs.mercure = variable("SSE_MERCURE");
   options.programs.centrifugo = variable("SSE_CENTRIFUGO");
+  options.programs.reference = variable("SSE_DURABLE_REFERENCE");
+  options.programs.electric = variable("SSE_DURABLE_ELECTRIC");
   const std::filesystem::path folder = std::filesystem::read_symlink("/proc/self/exe").parent_path();
   options.programs.floor = folder / "sse-bench-floor";
   options.programs.ours = folder / "sse-cluster";

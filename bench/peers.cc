@@ -1,5 +1,6 @@
 #include "bench/peers.h"
 
+#include <filesystem>
 #include <fstream>
 
 #include <nlohmann/json.hpp>
@@ -45,6 +46,31 @@ std::vector<std::string> centrifugoCommand(const std::string& program, const std
   if (!redis.empty()) config["engine"] = {{"type", "redis"}, {"redis", {{"address", "redis://" + redis}}}};
   std::ofstream(file) << config.dump(2);
   return withOneThread({program, "--config", file});
+}
+
+std::vector<std::string> referenceCommand(const std::string& installed, const std::string& folder, uint16_t port,
+                                          bool stored) {
+  const std::string file = folder + "/server.mjs";
+  nlohmann::json options = {{"host", "127.0.0.1"}, {"port", port}};
+  if (stored) options["dataDir"] = folder + "/streams";
+  std::filesystem::create_directory_symlink(std::filesystem::absolute(installed) / "node_modules",
+                                            folder + "/node_modules");
+  std::ofstream(file) << "import { DurableStreamTestServer } from '@durable-streams/server';\n"
+                      << "await new DurableStreamTestServer(" << options << ").start();\n";
+  return {"/usr/bin/env", "node", file};
+}
+
+std::vector<std::string> electricCommand(const std::string& program, const std::string& folder, uint16_t port,
+                                         bool stored) {
+  return {program,
+          "--host",
+          "127.0.0.1",
+          "--port",
+          std::to_string(port),
+          "--data-dir",
+          folder + "/streams",
+          "--durability",
+          stored ? "wal" : "memory"};
 }
 
 }  // namespace sse::bench

@@ -16,4 +16,13 @@ std::vector<std::string> mercureCommand(const std::string& program, const std::s
 std::vector<std::string> centrifugoCommand(const std::string& program, const std::string& folder, uint16_t port,
                                            const std::string& redis);
 
+/// The same for @durable-streams/server, which npm has installed in the folder `installed`. It keeps its streams in
+/// memory or, with `stored`, in files that it syncs before it answers.
+std::vector<std::string> referenceCommand(const std::string& installed, const std::string& folder, uint16_t port,
+                                          bool stored);
+
+/// The same for Electric's durable-streams-server. It always writes files, and syncs them only with `stored`.
+std::vector<std::string> electricCommand(const std::string& program, const std::string& folder, uint16_t port,
+                                         bool stored);
+
 }  // namespace sse::bench

@@ -14,8 +14,9 @@ namespace sse::bench {
 
 namespace {
 
-/// The value of Content-Length in a response head. Every server here sends one.
+/// The value of Content-Length in a response head. Every server here sends one, unless it answers 204.
 size_t bodyLength(std::string_view head) {
+  if (head.starts_with("HTTP/1.1 204")) return 0;
   constexpr std::string_view kName = "\r\ncontent-length:";
   for (size_t at = head.find("\r\n"); at != std::string_view::npos; at = head.find("\r\n", at + 2)) {
     if (head.size() - at < kName.size() || strncasecmp(head.data() + at, kName.data(), kName.size()) != 0) continue;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <sys/utsname.h>
 #include <unistd.h>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 
@@ -165,21 +166,19 @@ std::string line(const Target& target, const std::vector<Record>& records) {
          " | " + showRatio(to_nchan) + " | " + reach + " | " + mark + " |\n";
 }
 
-std::string tallyLine(const std::vector<Record>& records) {
-  std::map<ServerKind, Tally> sums;
+/// How many events of this server were lost, repeated or out of order; nothing if it did not run.
+std::optional<double> wrongOf(const std::vector<Record>& records, ServerKind server) {
+  std::optional<double> sum;
   for (const Record& record : records) {
-    Tally& sum = sums[record.server];
-    sum.received += record.result.tally.received;
-    sum.lost += record.result.tally.lost;
-    sum.repeated += record.result.tally.repeated;
-    sum.disordered += record.result.tally.disordered;
+    if (record.server == server) sum = sum.value_or(0) + static_cast<double>(record.result.tally.wrong());
   }
-  const auto cell = [&](ServerKind kind) {
-    const auto found = sums.find(kind);
-    return found == sums.end() ? "–" : show(static_cast<double>(found->second.wrong()));
-  };
-  const auto ours = sums.find(ServerKind::Ours);
-  const char* mark = ours == sums.end() ? "–" : ours->second.wrong() == 0 ? "pass" : "**miss**";
+  return sum;
+}
+
+std::string tallyLine(const std::vector<Record>& records) {
+  const auto cell = [&](ServerKind kind) { return show(wrongOf(records, kind)); };
+  const auto ours = wrongOf(records, ServerKind::Ours);
+  const char* mark = !ours ? "–" : *ours == 0 ? "pass" : "**miss**";
   return "| events lost, repeated or out of order, all rows | " + cell(ServerKind::Floor) + " | " +
          cell(ServerKind::Nchan) + " | " + cell(ServerKind::Ours) + " | – | – | – | 0 | " + mark + " |\n";
 }
@@ -220,6 +219,41 @@ std::string peerTable(const std::vector<Record>& records) {
   return text;
 }
 
+/// Metrics of the row `durable`, and their titles.
+constexpr std::pair<const char*, const char*> kDurableTable[] = {
+    {"one_acknowledged_per_s", "one stream, one append at a time: appends/s"},
+    {"one_cpu_us_per_publish", "the same: CPU per append, µs"},
+    {"many_acknowledged_per_s", "64 streams at once: appends/s"},
+    {"many_cpu_us_per_publish", "the same: CPU per append, µs"},
+    {"stored_acknowledged_per_s", "64 streams, each answer after a sync of the disk: appends/s"},
+    {"stored_cpu_us_per_publish", "the same: CPU per append, µs"},
+    {"live_events_per_s", "one stream with live readers: deliveries/s"},
+    {"live_cpu_us_per_event", "the same: CPU per delivery, µs"},
+    {"live_p50_us", "the same: from the append to a reader, p50, µs"},
+    {"live_p99_us", "the same: p99, µs"},
+};
+
+/// Empty where the row `durable` did not run.
+std::string durableTable(const std::vector<Record>& records, const Sizes& sizes) {
+  if (std::none_of(records.begin(), records.end(), [](const Record& record) { return record.row == "durable"; }))
+    return {};
+  std::string text =
+      "\n| Durable Streams, " + show(static_cast<double>(sizes.readers)) +
+      " live readers | ours | the server for Node.js | Electric's server |\n| --- | ---: | ---: | ---: |\n";
+  const auto add = [&text](const char* title, const auto& figure) {
+    using enum ServerKind;
+    text += std::string("| ") + title;
+    for (const auto kind : {Durable, Reference, Electric}) text += " | " + show(figure(kind));
+    text += " |\n";
+  };
+  for (const auto& [metric, title] : kDurableTable) {
+    const Target target{"durable", metric, title, Base::None, Bound::AtLeast, 0};
+    add(title, [&](ServerKind kind) { return medianOf(records, target, kind); });
+  }
+  add("deliveries lost, repeated or out of order", [&](ServerKind kind) { return wrongOf(records, kind); });
+  return text;
+}
+
 std::string processorName() {
   std::ifstream file("/proc/cpuinfo");
   std::string text;
@@ -257,7 +291,7 @@ std::string toMarkdown(const std::vector<Record>& records, const Sizes& sizes, s
         std::any_of(records.begin(), records.end(), [&](const Record& record) { return record.row == target.row; });
     if (measured) text += line(target, records);
   }
-  return text + tallyLine(records) + peerTable(records);
+  return text + tallyLine(records) + peerTable(records) + durableTable(records, sizes);
 }
 
 }  // namespace sse::bench

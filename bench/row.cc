@@ -9,7 +9,7 @@ namespace sse::bench {
 const std::vector<Row>& rows() {
   using enum ServerKind;
   static const std::vector<ServerKind> all = {Floor, Nchan, Ours};
-  static const std::vector<ServerKind> peers(std::begin(kServerKinds), std::end(kServerKinds));
+  static const std::vector<ServerKind> peers = {Floor, Nchan, Ours, Hub, Mercure, Centrifugo};
   static const std::vector<Row> table = {
       {"fanout-64", "1 channel, 10,000 subscribers, 64 B events, one outstanding", runFanout64, peers},
       {"fanout-1k", "the same with 1 KiB events", runFanout1k, peers},
@@ -59,6 +59,10 @@ const std::vector<Row>& rows() {
        runGossip,
        {Ours}},
       {"flood", "one subscriber, one publisher x 64 pipelined: events lost", runFlood, all},
+      {"durable",
+       "Durable Streams: appends to 1 stream and to 64, also on the disk; 1 stream with 1,000 live readers",
+       runDurable,
+       {Durable, Reference, Electric}},
   };
   return table;
 }

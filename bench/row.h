@@ -20,8 +20,9 @@ struct Sizes {
   size_t single = 2'000;  // connections of HTTP/2 with one stream
   size_t tls = 5'000;
   double seconds = 2.0;
+  size_t readers = 1'000;  // of one stream of Durable Streams
 
-  static Sizes quick() { return {500, 500, 1'000, 200, 200, 10, 100, 100, 0.2}; }
+  static Sizes quick() { return {500, 500, 1'000, 200, 200, 10, 100, 100, 0.2, 100}; }
 };
 
 struct RowResult {
@@ -63,6 +64,14 @@ RowResult runRelay(Server& server, const Sizes& sizes);
 RowResult runRelayTls(Server& server, const Sizes& sizes);
 RowResult runGossip(Server& server, const Sizes& sizes);
 RowResult runFlood(Server& server, const Sizes& sizes);
+RowResult runDurable(Server& server, const Sizes& sizes);
+
+/// Publishes `burst` events to channel 0 in one write, waits until every subscriber has them, and again, for the time
+/// given. `latencies` gets the microseconds from each write to each receipt.
+RowResult fanOut(Server& server, const Sizes& sizes, size_t event_size, size_t burst,
+                 std::vector<uint32_t>* latencies = nullptr);
+/// Publisher i keeps `window` requests for channel i in flight, which nobody reads.
+RowResult publishOnly(Server& server, const Sizes& sizes, size_t publishers, size_t window);
 
 /// Time and CPU from its making to `stop()`.
 class Stopwatch {

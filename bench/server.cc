@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <fstream>
 #include <stdexcept>
-#include <sys/socket.h>
 #include <system_error>
 #include <unistd.h>
 
@@ -86,16 +85,11 @@ void makeCertificate(const std::string& certificate, const std::string& key) {
   if (std::system(command.c_str()) != 0) throw std::runtime_error("tls: openssl made no certificate");
 }
 
-bool answers(uint16_t port) {
+bool answers(ServerKind kind, uint16_t port) {
+  const bool paths_are_streams = kind == ServerKind::Reference || kind == ServerKind::Electric;
   try {
-    const int fd = connectTo(port);
-    const timeval limit{1, 0};
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-    sendAll(fd, "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    std::string head(256, '\0');
-    const ssize_t got = recv(fd, head.data(), head.size(), 0);
-    closeHard(fd);
-    return got > 0 && head.starts_with("HTTP/1.1 200");
+    return askOnce(port, "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n", 1)
+        .starts_with(paths_are_streams ? "HTTP/1.1 404" : "HTTP/1.1 200");
   } catch (const std::system_error&) {
     return false;
   }
@@ -108,10 +102,13 @@ bool Programs::has(ServerKind kind) const {
   switch (kind) {
     case ServerKind::Floor: return executable(floor);
     case ServerKind::Nchan: return executable(nginx) && access(nchan_module.c_str(), R_OK) == 0;
-    case ServerKind::Ours: return executable(ours);
+    case ServerKind::Ours:
+    case ServerKind::Durable: return executable(ours);
     case ServerKind::Hub: return executable(ours) && executable(mercure);  // beside which it is measured
     case ServerKind::Mercure: return executable(mercure);
     case ServerKind::Centrifugo: return executable(centrifugo);
+    case ServerKind::Reference: return !reference.empty();
+    case ServerKind::Electric: return executable(electric);
   }
   return false;
 }
@@ -179,6 +176,7 @@ std::vector<std::string> Server::ourCommand() const {
     more = {"--auth", "jwt", "--jwt.secret", std::string(kJwtSecret)};
   }
   if (kind_ == ServerKind::Hub) more.insert(more.end(), {"--protocol", "mercure", "--mercure.anonymous", "true"});
+  if (kind_ == ServerKind::Durable) more = {"--protocol", "durable"};
   if (front_ == Front::Stored || programs_.transport == "disk") {
     command.insert(command.end(), {"--transport", "disk", "--disk.path", folder_});
   } else if (!programs_.engine.empty()) {
@@ -202,16 +200,19 @@ std::vector<std::string> Server::prepare() const {
       std::ofstream(path("nginx.conf")) << nginxConfig(folder_, port_, programs_.nchan_module);
       return {programs_.nginx, "-p", folder_, "-e", "stderr", "-c", path("nginx.conf")};
     case ServerKind::Ours:
+    case ServerKind::Durable:
     case ServerKind::Hub: return ourCommand();
     case ServerKind::Mercure: return mercureCommand(programs_.mercure, folder_, port_, front_ == Front::Stored);
     case ServerKind::Centrifugo: return centrifugoCommand(programs_.centrifugo, folder_, port_, programs_.engine);
+    case ServerKind::Reference: return referenceCommand(programs_.reference, folder_, port_, front_ == Front::Stored);
+    case ServerKind::Electric: return electricCommand(programs_.electric, folder_, port_, front_ == Front::Stored);
   }
   return {};
 }
 
 void Server::awaitAnswer() {
   const int64_t limit = nowNs() + int64_t{kStartSeconds} * 1'000'000'000;
-  while (!answers(health_port_)) {
+  while (!answers(kind_, health_port_)) {
     if (!process_->alive() || nowNs() > limit) {
       throw std::runtime_error(std::string(nameOf(kind_)) + ": does not answer; its output:\n" + output());
     }

@@ -17,6 +17,8 @@ struct Programs {
   std::string plugins;
   std::string mercure;              ///< empty: not measured
   std::string centrifugo;           ///< the same
+  std::string electric;             ///< the same
+  std::string reference;            ///< the same; a folder in which npm has installed @durable-streams/server
   std::string transport = "relay";  ///< of our nodes: relay, disk, nats or redis
   std::string engine;               ///< HOST:PORT of the server for nats or redis; Centrifugo uses that for redis too
 
@@ -57,7 +59,8 @@ class Server {
   std::unique_ptr<Server> twin() const;
   /// Another node of ours on the same CPU that asks for a token.
   std::unique_ptr<Server> guarded() const;
-  /// Another server of the same kind on the same CPU that keeps its events in a file: ours or Mercure.
+  /// Another server of the same kind on the same CPU that keeps its events in a file: ours, Mercure, or one of Durable
+  /// Streams.
   std::unique_ptr<Server> storing() const;
 
   /// Another node of ours on the same CPU that tells who reads a channel.

@@ -98,6 +98,18 @@ void sendAll(int fd, std::string_view bytes) {
   }
 }
 
+std::string askOnce(uint16_t port, std::string_view request, int seconds) {
+  const int fd = connectTo(port);
+  const timeval limit{seconds, 0};
+  setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+  sendAll(fd, request);
+  std::string head(256, '\0');
+  const ssize_t got = recv(fd, head.data(), head.size(), 0);
+  closeHard(fd);
+  head.resize(got > 0 ? static_cast<size_t>(got) : 0);
+  return head;
+}
+
 void closeHard(int fd) {
   const linger reset{1, 0};
   setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);

@@ -20,6 +20,10 @@ int connectTo(uint16_t port, size_t source = 0);
 /// Sends all of it, blocking. Throws std::system_error.
 void sendAll(int fd, std::string_view bytes);
 
+/// The first bytes of the answer to `request`, on a connection of its own; empty if none comes within `seconds`. Throws
+/// std::system_error.
+std::string askOnce(uint16_t port, std::string_view request, int seconds);
+
 /// Closes with a reset, so that no port lingers in TIME_WAIT.
 void closeHard(int fd);
 

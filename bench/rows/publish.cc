@@ -4,8 +4,6 @@
 
 namespace sse::bench {
 
-namespace {
-
 RowResult publishOnly(Server& server, const Sizes& sizes, size_t publishers, size_t window) {
   Poller poller;
   Crowd crowd(poller, server, publishers, publishers);
@@ -22,6 +20,8 @@ RowResult publishOnly(Server& server, const Sizes& sizes, size_t publishers, siz
   watch.report(result);
   return result;
 }
+
+namespace {
 
 /// Publishes with a window to channels of one subscriber each and waits for the last delivery.
 RowResult publishAndDeliver(Server& server, size_t channels, size_t publishers, size_t window, double seconds) {
