@@ -1,20 +1,23 @@
-// The code of docs/streams.md, as it stands there but for the node's port.
+// The code of docs/streams.md and of pages like it, as it stands there but for the node's port.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { folder } from './jwks.mjs';
 import { Program, binary, root } from './process.mjs';
 
-const page = readFileSync(join(root, 'docs/streams.md'), 'utf8');
-const blocks = [...page.matchAll(/^```\w+\n([^]*?)^```$/gm)].map(([, text]) => text);
-const lines = [...page.matchAll(/(?<!`)`([^`\n]+)`/g)].map(([, text]) => text);
-
-/** The first block of the page that has `words`, or else the first code in a sentence. */
-export function code(words, { port } = { port: 8080 }) {
-  const found = [...blocks, ...lines].find((text) => text.includes(words));
-  assert.ok(found, `docs/streams.md has ${words}`);
-  return found.replaceAll('127.0.0.1:8080', `127.0.0.1:${port}`);
+/** A function that finds the first block of the page at `path` with `words`, or else the first code in a sentence. */
+export function codeOf(path) {
+  const page = readFileSync(join(root, path), 'utf8');
+  const blocks = [...page.matchAll(/^```\w+\n([^]*?)^```$/gm)].map(([, text]) => text);
+  const lines = [...page.matchAll(/(?<!`)`([^`\n]+)`/g)].map(([, text]) => text);
+  return (words, { port } = { port: 8080 }) => {
+    const found = [...blocks, ...lines].find((text) => text.includes(words));
+    assert.ok(found, `${path} has ${words}`);
+    return found.replaceAll('127.0.0.1:8080', `127.0.0.1:${port}`);
+  };
 }
+
+export const code = codeOf('docs/streams.md');
 
 /** A user's folder on the host of `node`, with `files` by their names. They and the command are in the PATH. */
 export class Desk {
