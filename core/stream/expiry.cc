@@ -51,12 +51,12 @@ void Expiry::due(std::uint32_t slot) {
 /// False where the socket takes nothing now.
 bool Expiry::warn(Session& session) {
   if (owner_.settings_.expiry_warning_ms == 0 || session.kind() == ClientKind::EventsOnly) return true;
-  if (!session.mayBeTold()) return false;
+  if (!OwnLines::fit(session)) return false;
   const auto left = (timed_[session.slot()].end - now()) / (1'000'000 / kTickUs);
   std::string block = "event: token-expiring\ndata: {\"stream\":\"";
   block += owner_.generatedClient(session.slot(), session.generation());
   block += "\",\"expires_in\":" + std::to_string(left) + "}\n\n";
-  session.tell(block);
+  owner_.own_lines_.tell(session, block);
   owner_.metrics_.expiring.add();
   owner_.pump_->run(session);
   if (!session.closed()) session.slim();

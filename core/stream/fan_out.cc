@@ -227,7 +227,7 @@ void FanOut::deliverPacked(Walk& walk, Session& session) {
     frames.add(frame);
     frames.addPiece(frame, frame.block());
   }
-  GzipState& state = session.gzip();
+  GzipState& state = owner_.own_lines_.stateOf(session);
   const auto same = [&](const auto& packed) { return packed->needs == frames.packed.front()->needs; };
   // The pump puts the dictionary where it is needed.
   if (!state.takes(*frames.packed.front()) || !std::ranges::all_of(frames.packed, same))

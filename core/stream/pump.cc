@@ -4,7 +4,6 @@
 #include <cerrno>
 
 #include "base/clock.h"
-#include "channel/frame.h"
 #include "stream/gap.h"
 #include "stream/readers.h"
 #include "stream/streamer.h"
@@ -27,7 +26,7 @@ void Pump::run(Session& session, const OlderEvents::Page* older) {
   entries_.clear();
   texts_.clear();
   frames_.clear();
-  if (session.gzipped()) gzip_ = session.gzip();
+  gzip_ = owner_.own_lines_.stateOf(session);
   end_ = false;
   gaps_ = 0;
   answer_ = {};
@@ -57,7 +56,7 @@ void Pump::collectEntries(Session& session) {
   query.after = session.cursor();
   query.client = client;
   query.client_hash = session.clientHash();
-  query.chosen = session.hasOwnClient();
+  query.chosen = hasOwnClient(session);
   query.resumed = session.resumed();
   query.live = session.pace() != Pace::Catching;
   query.slow = session.pace() == Pace::Slow;
@@ -303,14 +302,8 @@ bool Pump::had(const Session& session, const channel::Entry& entry) const {
 }
 
 std::string_view Pump::framed(const Session& session, std::string_view block) {
-  const auto wrapped = session.gzipped() ? owner_.settings_.packer->wrap(block, gzip_) : std::string();
-  if (session.gzipped()) block = wrapped;
   texts_.push_back(std::make_unique<std::string>());
-  if (session.framing() == Framing::Chunked) {
-    channel::appendChunk(*texts_.back(), block);
-  } else {
-    texts_.back()->assign(block);
-  }
+  owner_.own_lines_.add(*texts_.back(), session, block, gzip_);
   return *texts_.back();
 }
 
@@ -358,7 +351,7 @@ std::size_t Pump::sentUpTo(Session& session, std::size_t sent) {
     const bool due = part.what == What::Rest || part.what == What::Partial;
     if (taken == 0 && !due) break;
     session.moveTo(part.position);
-    if (session.gzipped()) session.gzip() = part.gzip;
+    owner_.own_lines_.stateOf(session) = part.gzip;
     gaps_out += part.what == What::Gap ? 1 : 0;
     if (part.what == What::Gap || part.what == What::Hole) owner_.metrics_.gaps.add();
     if (part.what == What::Entry) {

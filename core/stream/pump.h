@@ -7,6 +7,7 @@
 #include <sys/uio.h>
 #include <vector>
 
+#include "stream/gzip.h"
 #include "stream/older_events.h"
 #include "stream/session.h"
 

@@ -6,7 +6,6 @@
 #include <sys/epoll.h>
 
 #include "channel/client_id.h"
-#include "channel/frame.h"
 #include "resume/joined_channels.h"
 #include "resume/planner.h"
 #include "stream/gap.h"
@@ -84,7 +83,7 @@ void Session::onReady(std::uint32_t ready) {
 
 /// Reads to the end of what there is, or to where it is too much; why the stream is to be closed.
 std::string Session::client() const {
-  if (hasOwnClient()) return extra_->client;
+  if (hasOwnClient(*this)) return extra_->client;
   return owner_.generatedClient(slot_, generation_);
 }
 
@@ -152,25 +151,7 @@ bool Session::renewPosition(std::uint32_t now_s, std::uint32_t grew_at, std::int
   return old;
 }
 
-GzipState& Session::gzip() { return owner_.gzip_states_[slot_]; }
-
-void Session::addPending(std::string_view bytes) {
-  if (framing_ == Framing::Chunked) return channel::appendChunk(extras().pending, bytes);
-  extras().pending += bytes;
-}
-
-void Session::tell(std::string_view lines) {
-  if (!gzipped_) return addPending(lines);
-  if (gzip().size == 0 && last_write_ == 0) addPending(kGzipHeader);
-  addPending(owner_.settings_.packer->wrap(lines, gzip()));
-}
-
-/// Bytes in the middle of a frame would be worse than a bare close, and an id would pass gaps that are not out yet.
-void Session::sayGoodbye(std::string_view lines) {
-  if (!mayBeTold() || (extra_ && (!extra_->pending.empty() || !extra_->gaps.empty()))) return;
-  if (!lines.empty()) tell(lines);
-  if (gzipped_) addPending(gzip().trailer());
-  std::string bytes = std::exchange(extras().pending, {});
+void Session::sayGoodbye(std::string bytes) {
   if (outlet_ != nullptr) {
     const net::Piece piece{bytes};
     if (outlet_->send({&piece, 1}, kEntryKeeper) == bytes.size()) outlet_->finish();

@@ -20,7 +20,6 @@
 #include "sse/channel_set.h"
 #include "sse/presence.h"
 #include "stream/client_kind.h"
-#include "stream/gzip.h"
 #include "stream/tap.h"
 
 namespace sse::stream {
@@ -149,7 +148,6 @@ class alignas(64) Session final : public net::Pollable {
   /// The second of the last write; 0: nothing was written.
   [[nodiscard]] std::uint32_t lastWrite() const { return last_write_; }
   [[nodiscard]] std::uint32_t clientHash() const { return client_hash_; }
-  [[nodiscard]] bool hasOwnClient() const { return extra_ && !extra_->client.empty(); }
   [[nodiscard]] const SessionExtra* extra() const { return extra_.get(); }
   /// As asked for, or made from place and generation.
   [[nodiscard]] std::string client() const;
@@ -167,12 +165,6 @@ class alignas(64) Session final : public net::Pollable {
 
   // Writing. `now_s` is the loop's clock in seconds.
 
-  /// Lines of the node's own, to be sent before anything else. Only where `mayBeTold`.
-  void tell(std::string_view lines);
-  /// False while something is half written: bytes in the middle of it would spoil it.
-  [[nodiscard]] bool mayBeTold() const { return !blocked() && !partial_; }
-  /// What a stream in gzip has begun to send, or has in `pending`.
-  [[nodiscard]] GzipState& gzip();
   /// As `Connected::send`, for a session without an outlet.
   ssize_t send(std::span<const iovec> parts) { return socket_.send(parts); }
   /// Everything up to `position` is out, or is not for this client.
@@ -204,8 +196,8 @@ class alignas(64) Session final : public net::Pollable {
   /// event, and counts as having got it. `grew_at`: when the journal last grew; `most`: seconds that a position may
   /// age.
   bool renewPosition(std::uint32_t now_s, std::uint32_t grew_at, std::int64_t most);
-  /// Writes the last lines of a stream and its end, if nothing is half written.
-  void sayGoodbye(std::string_view lines);
+  /// Writes the last bytes of a stream and its end, as far as the socket takes them.
+  void sayGoodbye(std::string bytes);
   void close() { progress_ = Progress::Closed; }
 
   // What only some streams need.
@@ -220,8 +212,6 @@ class alignas(64) Session final : public net::Pollable {
   void slim();
 
  private:
-  void addPending(std::string_view bytes);
-
   // A fan-out touches the members up to `framing_` of every session: with the table pointer they are one cache line.
   net::Connected socket_;
   std::uint64_t cursor_ = 0;
@@ -251,6 +241,11 @@ class alignas(64) Session final : public net::Pollable {
   channel::EntryRef partial_;
   std::unique_ptr<SessionExtra> extra_;
 };
+
+/// Whether the client chose its id.
+inline bool hasOwnClient(const Session& session) {
+  return session.extra() != nullptr && !session.extra()->client.empty();
+}
 
 static_assert(sizeof(Session) == 128, "a million streams: two cache lines each");
 

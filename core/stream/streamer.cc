@@ -222,13 +222,9 @@ void Streamer::place(Session& session, Opening& opening, const Joined& joined) {
 
 void Streamer::prepare(Session& session, Opening& opening, const std::string& shown_id) {
   const auto id = shown_id.empty() ? positionText(session.cursor()) : shown_id;
-  session.extras().pending = std::move(opening.head);
-  if (opening.gzip) {
-    gzip_states_.resize(slots_.size());
-    session.gzip() = {};
-  }
-  session.tell(openingLines(session.kind(), jittered(settings_.retry_ms), id));
-  if (!opening.greeting.empty()) session.tell(opening.greeting);
+  own_lines_.begin(session, std::move(opening.head));
+  own_lines_.tell(session, openingLines(session.kind(), jittered(settings_.retry_ms), id));
+  if (!opening.greeting.empty()) own_lines_.tell(session, opening.greeting);
 }
 
 void Streamer::appear(Session& session, std::vector<PresentClient> present) {
@@ -244,7 +240,7 @@ void Streamer::appear(Session& session, std::vector<PresentClient> present) {
       pump_->run(*waiting);
     });
   };
-  presence_->note(present, true, session.hasOwnClient(), known);
+  presence_->note(present, true, hasOwnClient(session), known);
   session.extras().present = std::move(present);
 }
 
@@ -271,7 +267,7 @@ void Streamer::close(Session& session, CloseReason reason) {
   if (session.closed()) return;
   if (reason == CloseReason::Node || reason == CloseReason::Expired) farewell(session, jittered(settings_.retry_ms));
   // The id of the End has to be the last one: by it the client is told not to come back.
-  if (reason == CloseReason::Ended) session.sayGoodbye({});
+  if (reason == CloseReason::Ended) own_lines_.end(session, {});
   end(session, reason);
 }
 
@@ -283,13 +279,13 @@ void Streamer::end(Session& session, CloseReason reason) {
                                     : metrics_.closed_by_us)
       .add();
   metrics_.subscribers.add(-1);
-  if (session.hasOwnClient()) {
+  if (hasOwnClient(session)) {
     clients_.release(session.logs()[0]->name(), session.extra()->client,
                      {number_, session.slot(), session.generation(), {}});
   }
   if (session.extra() != nullptr && !session.extra()->identity.empty()) clients_.leave(session.extra()->identity);
   if (session.extra() != nullptr && !session.extra()->present.empty()) {
-    presence_->note(std::move(session.extras().present), false, session.hasOwnClient());
+    presence_->note(std::move(session.extras().present), false, hasOwnClient(session));
   }
   expiry_->drop(session);
   session.leave([&](Readers* readers, std::uint32_t place) { leave(readers, place, session.gzipped()); });
@@ -305,7 +301,7 @@ void Streamer::end(Session& session, CloseReason reason) {
 }
 
 void Streamer::farewell(Session& session, std::int64_t retry_ms) {
-  session.sayGoodbye(closingLines(session.kind(), retry_ms, positionText(reached(session))));
+  own_lines_.end(session, closingLines(session.kind(), retry_ms, positionText(reached(session))));
 }
 
 /// Up to where the session has everything.
@@ -392,7 +388,7 @@ void Streamer::heartbeat(Session& session) {
   // A little early, as looks are spread, but never much more often than asked for.
   const std::int64_t least_idle_ms = std::max(settings_.heartbeat_ms * 3 / 4 - 1000, settings_.heartbeat_ms / 2);
   const std::int64_t idle_ms = (std::int64_t{seconds_} - session.lastWrite()) * 1000;
-  if (!session.mayBeTold() || (!session.live() && !searches(session)) || idle_ms < least_idle_ms) return;
+  if (!OwnLines::fit(session) || (!session.live() && !searches(session)) || idle_ms < least_idle_ms) return;
   // Where its client comes back to, it is found out again whether that event will ever come.
   const bool waits = age_ms >= kLongestWaitMs && session.cursor() > settled_ && session.cursor() > journal_.head();
   if (waits) return close(session, CloseReason::Node);
@@ -403,7 +399,7 @@ void Streamer::heartbeat(Session& session) {
 bool Streamer::searches(const Session& session) { return session.extra() != nullptr && session.extra()->awaits_older; }
 
 void Streamer::sayPosition(Session& session) {
-  session.tell(heartbeatOf(session));
+  own_lines_.tell(session, heartbeatOf(session));
   metrics_.heartbeats.add();
   pump_->run(session);
   if (!session.closed()) session.slim();
@@ -417,32 +413,29 @@ std::string Streamer::heartbeatOf(Session& session) {
 }
 
 void Streamer::drain(std::function<void(std::uint64_t)> ending, std::function<void()> done) {
-  ending_ = std::move(ending);
-  drained_ = std::move(done);
-  drain_began_ = live_;
-  drain_until_ = loop_.now() + Duration(settings_.drain_window_ms);
+  drain_ = {std::move(ending), std::move(done), live_, loop_.now() + Duration(settings_.drain_window_ms)};
   drainTick();
 }
 
 /// As many streams are left open as time is left in the window.
 void Streamer::drainTick() {
-  const auto left = std::chrono::duration_cast<Duration>(drain_until_ - loop_.now()).count();
+  const auto left = std::chrono::duration_cast<Duration>(drain_.until - loop_.now()).count();
   const auto window = std::max<std::int64_t>(settings_.drain_window_ms, 1);
-  const auto keep = left <= 0 ? 0 : drain_began_ * static_cast<std::size_t>(left) / static_cast<std::size_t>(window);
+  const auto keep = left <= 0 ? 0 : drain_.streams * static_cast<std::size_t>(left) / static_cast<std::size_t>(window);
   std::uint64_t told = 0;
   for (std::size_t slot = slots_.size(); slot > 0 && live_ > keep; --slot) {
     if (slots_[slot - 1] == nullptr) continue;
     const auto position = reached(*slots_[slot - 1]);
-    if (position != told) ending_(position);
+    if (position != told) drain_.ending(position);
     told = position;
     closeAt(static_cast<std::uint32_t>(slot - 1), slots_[slot - 1]->generation(),
             jittered(settings_.drain_retry_ms, 0.5));
   }
   if (live_ == 0) {
-    if (drained_) std::exchange(drained_, nullptr)();
+    if (drain_.done) std::exchange(drain_.done, nullptr)();
     return;
   }
-  drain_ticker_ = loop_.after(kDrainTick, [this] { drainTick(); });
+  drain_.ticker = loop_.after(kDrainTick, [this] { drainTick(); });
 }
 
 void Streamer::visit(std::size_t max, const std::function<void(const std::string&, const Session&)>& visit) const {

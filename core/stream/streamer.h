@@ -19,6 +19,7 @@
 #include "stream/clients.h"
 #include "stream/expiry.h"
 #include "stream/older_events.h"
+#include "stream/own_lines.h"
 #include "stream/readers.h"
 #include "stream/session.h"
 #include "stream/settings.h"
@@ -151,6 +152,13 @@ class Streamer {
     std::uint32_t slot;
     std::uint32_t generation;
   };
+  struct Drain {
+    std::function<void(std::uint64_t)> ending;
+    std::function<void()> done;
+    std::size_t streams = 0;  ///< when it began
+    Clock::time_point until;
+    Registration ticker = {};
+  };
 
   [[nodiscard]] std::uint32_t freeSlot();
   void place(Session& session, Opening& opening, const Joined& joined);
@@ -186,10 +194,10 @@ class Streamer {
   OlderEvents* older_ = nullptr;
   presence::Presence* const presence_;  ///< null: no stream has Opening::present
   StreamSettings settings_;
+  OwnLines own_lines_{settings_};
   StreamMetrics& metrics_;
   std::vector<Session*> slots_;
   std::vector<std::uint32_t> free_slots_;
-  std::vector<GzipState> gzip_states_;  ///< by slot, up to the last one that a stream in gzip had
   std::uint32_t generation_ = 0;
   std::size_t live_ = 0;
   std::unordered_map<const channel::Log*, std::unique_ptr<Readers>> readers_;
@@ -204,11 +212,7 @@ class Streamer {
   std::uint32_t grew_at_ = 0;  ///< the second in which that last moved
   std::size_t tick_at_ = 0;
   Registration ticker_;
-  std::function<void(std::uint64_t)> ending_;
-  std::function<void()> drained_;
-  Registration drain_ticker_;
-  std::size_t drain_began_ = 0;
-  Clock::time_point drain_until_;
+  Drain drain_;
 };
 
 }  // namespace sse::stream

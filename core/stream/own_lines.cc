@@ -1,0 +1,44 @@
+#include "stream/own_lines.h"
+
+#include <utility>
+
+#include "channel/frame.h"
+
+namespace sse::stream {
+namespace {
+
+void addFramed(std::string& out, const Session& session, std::string_view bytes) {
+  if (session.framing() == Framing::Chunked) return channel::appendChunk(out, bytes);
+  out += bytes;
+}
+
+}  // namespace
+
+void OwnLines::begin(Session& session, std::string head) {
+  auto& pending = session.extras().pending = std::move(head);
+  if (!session.gzipped()) return;
+  if (states_.size() <= session.slot()) states_.resize(session.slot() + 1);
+  stateOf(session) = {};
+  addFramed(pending, session, kGzipHeader);
+}
+
+void OwnLines::add(std::string& out, const Session& session, std::string_view lines, GzipState& state) const {
+  if (!session.gzipped()) return addFramed(out, session, lines);
+  addFramed(out, session, settings_.packer->wrap(lines, state));
+}
+
+void OwnLines::tell(Session& session, std::string_view lines) {
+  add(session.extras().pending, session, lines, stateOf(session));
+}
+
+/// Bytes in the middle of a frame would be worse than a bare close, and an id would pass gaps that are not out yet.
+void OwnLines::end(Session& session, std::string_view lines) {
+  const auto* extra = session.extra();
+  if (!fit(session) || (extra != nullptr && (!extra->pending.empty() || !extra->gaps.empty()))) return;
+  std::string bytes;
+  if (!lines.empty()) add(bytes, session, lines, stateOf(session));
+  if (session.gzipped()) addFramed(bytes, session, stateOf(session).trailer());
+  session.sayGoodbye(std::move(bytes));
+}
+
+}  // namespace sse::stream
