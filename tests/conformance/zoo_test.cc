@@ -177,6 +177,28 @@ TEST_CASE("a discovery plugin that tells nonsense is found") {
   expectFound("discovery", "tells-on", "discovery: nothing is published", "expected no MembershipChanged after stop");
 }
 
+TEST_CASE("a protocol whose steps break a rule is found") {
+  const auto sound = runTool(kZoo + "loaded/protocol-broken.so --set broken.defect=none --only protocol:");
+  CAPTURE(sound.text);
+  CHECK(sound.status == 0);
+  CHECK(!sound.says("skip"));
+  const std::string every = "protocol: every request";
+  expectFound("protocol", "edits-at-once", every, "PUT /box/a: expected an Edit from decide only");
+  expectFound("protocol", "edit-without-then", every, "expected an Edit with then");
+  expectFound("protocol", "decides-once", every, "expected the same kind of step for the same Tail");
+  expectFound("protocol", "reads-at-once", every, "GET /box/a: expected a last stretch of the Change's channel");
+  expectFound("protocol", "reads-backwards", every, "expected stretches in the order of their numbers");
+  expectFound("protocol", "reading-without-then", every, "expected a Reading with then or more");
+  expectFound("protocol", "splits-header", every, "expected headers of one line each");
+  expectFound("protocol", "blocks", every, "expected an answer within ");
+  const std::string cope = "protocol: steps cope";
+  expectFound("protocol", "hides-error", cope, "expected a refusal where the Edit fails, found 204");
+  expectFound("protocol", "tries-for-ever", cope, "expected an answer, found 1000 steps without one");
+  expectFound("protocol", "expects-event", cope, "GET /box/a: ");
+  expectFound("protocol", "keeps-view", "protocol: steps own", "expected the same answer when the request's bytes");
+  expectFound("protocol", "has-one-thread", "protocol: handle may", "expected the answers of one thread from all");
+}
+
 TEST_CASE("a transport that spoils events is found") {
   const std::string events = "transport: events of all kinds";
   expectFound("transport", "silent", events, "expected a LinkChanged with `filled` for each peer, found none, none");

@@ -1,11 +1,15 @@
 #include "sse/conformance/protocol.h"
 
 #include <algorithm>
+#include <array>
+#include <exception>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <thread>
 #include <vector>
 
+#include "sse/conformance/fake_channels.h"
 #include "sse/conformance/instance.h"
 #include "sse/conformance/stopwatch.h"
 #include "sse/protocol.h"
@@ -46,11 +50,21 @@ void expectChannels(Check& check, const std::vector<std::string>& channels) {
   check.expect(named, "channels of 1 to 256 bytes without line breaks", "others", "refuse such requests by a Reply");
 }
 
+void expectReply(Check& check, const Reply& reply) {
+  check.expect(reply.status >= 200 && reply.status <= 599, "a status from 200 to 599", std::to_string(reply.status),
+               "answer with one of HTTP");
+  expectHeaders(check, reply.headers);
+  expectHeaders(check, {{"Content-Type", reply.type}});
+}
+
+void expectQuick(Check& check, bool slow) {
+  check.expect(!slow, "an answer within " + std::to_string(slowestCall().count()) + " ms", "a longer wait",
+               "do nothing that blocks");
+}
+
 void expectGood(Check& check, const Answer& answer) {
   if (const auto* reply = std::get_if<Reply>(&answer)) {
-    check.expect(reply->status >= 200 && reply->status <= 599, "a status from 200 to 599",
-                 std::to_string(reply->status), "answer with one of HTTP");
-    expectHeaders(check, reply->headers);
+    expectReply(check, *reply);
   } else if (const auto* publication = std::get_if<Publication>(&answer)) {
     expectChannels(check, publication->channels);
     if (!check.expect(publication->reply != nullptr, "a reply to the publisher", "none", "set Publication::reply"))
@@ -65,8 +79,68 @@ void expectGood(Check& check, const Answer& answer) {
   }
 }
 
+/// One request to a ChannelProtocol.
+struct Errand {
+  std::string method;
+  std::string path;
+  std::string text;  ///< its query, and its body if it may have one
+
+  [[nodiscard]] bool reads() const { return method == "GET" || method == "HEAD"; }
+};
+
+/// For each text, the life of a channel below each path.
+std::vector<Errand> errandsOf(const Protocol& protocol) {
+  auto all_texts = texts();
+  all_texts.insert(all_texts.end(), {"wait=1s", "offset=-1&live=sse", "offset=now&live=long-poll", "a=%0D%0A"});
+  std::vector<Errand> errands;
+  for (const auto& path : protocol.claim().paths) {
+    for (const auto* below : {"", "/a", "/a%0D%0Ab"}) {
+      for (const auto& text : all_texts) {
+        for (const auto* method : {"GET", "PUT", "GET", "POST", "HEAD", "GET", "PUT", "PATCH", "DELETE", "POST"}) {
+          errands.push_back({method, path + below, text});
+        }
+      }
+    }
+  }
+  return errands;
+}
+
+/// What the bytes of a request become when `answer` has returned.
+constexpr char kStale = '\x7f';
+
+/// Takes the steps of a request. Where they break a rule or throw, `check` knows, and the status is 500.
+Reply send(Check& check, Protocol& protocol, FakeChannels& channels, const Errand& errand, bool overwrite = false) {
+  std::array<std::string, 5> own{errand.method, errand.path, errand.text, "text/plain", "http://localhost"};
+  const auto& [method, path, text, type, base] = own;
+  const HeaderLine header{"Content-Type", type};
+  const Caller caller;
+  const ProtocolRequest request{method,       path, text,  errand.reads() ? std::string_view() : text,
+                                {&header, 1}, base, caller};
+  try {
+    const Stopwatch watch;
+    auto first = protocol.withChannels()->answer(request);
+    for (auto& each : own) std::fill_n(each.begin(), overwrite ? each.size() : 0, kStale);
+    auto reply = channels.run(std::move(first));
+    expectQuick(check, watch.passed() > slowestCall());
+    expectReply(check, reply);
+    return reply;
+  } catch (const std::exception& error) {
+    check.fail(errand.method + " " + errand.path + ": " + error.what());
+    return {500};
+  }
+}
+
+/// The statuses of all errands, on channels of their own.
+std::vector<int> sendAll(Check& check, Protocol& protocol) {
+  FakeChannels channels;
+  std::vector<int> statuses;
+  for (const auto& errand : errandsOf(protocol)) statuses.push_back(send(check, protocol, channels, errand).status);
+  return statuses;
+}
+
 /// Each path with each method, text and kind of caller. Gives the statuses and kinds of the answers.
 std::vector<int> askAll(Protocol& protocol, Check* check) {
+  if (Check unheard; protocol.withChannels() != nullptr) return sendAll(check != nullptr ? *check : unheard, protocol);
   std::vector<int> found;
   for (const auto& path : protocol.claim().paths) {
     for (const std::string_view method : {"GET", "POST", "HEAD", "QUERY", "PATCH"}) {
@@ -88,8 +162,7 @@ std::vector<int> askAll(Protocol& protocol, Check* check) {
           found.push_back(reply != nullptr ? reply->status : -static_cast<int>(answer.index()));
           if (check == nullptr) continue;
           expectGood(*check, answer);
-          check->expect(!slow, "an answer within " + std::to_string(slowestCall().count()) + " ms", "a longer wait",
-                        "do nothing that blocks in handle");
+          expectQuick(*check, slow);
         }
       }
     }
@@ -127,7 +200,67 @@ void checkCallers(Check& check, const Subject& subject) {
   }
   for (auto& thread : threads) thread.join();
   check.expect(std::ranges::count(same, 1) == kCallers, "the answers of one thread from all", "others",
-               "guard what handle reads and writes");
+               "guard what requests read and write");
+}
+
+/// Calls `each` with a plugin that keeps channels, for every errand. Skips the check if they make no channel.
+void withErrands(Check& check, const Subject& subject,
+                 const std::function<void(Protocol&, FakeChannels&, const Errand&)>& each) {
+  Instance instance(check, subject);
+  if (!instance.run()) return;
+  auto& protocol = instance.as<Protocol>();
+  if (protocol.withChannels() == nullptr) return check.skip("it is no ChannelProtocol");
+  FakeChannels channels;
+  bool made = false;
+  for (const auto& errand : errandsOf(protocol)) {
+    each(protocol, channels, errand);
+    made = made || !channels.channels.empty();
+  }
+  if (!made) check.skip("no request of the suite makes a channel; try yours with FakeChannels");
+}
+
+void checkTroubles(Check& check, const Subject& subject) {
+  withErrands(check, subject, [&check](Protocol& protocol, FakeChannels& channels, const Errand& errand) {
+    std::vector<FakeChannels> troubled(6, channels);
+    troubled[0].refusal = Error{Code::Unavailable, "node: leaving"};
+    troubled[1].refusal = Error{Code::TooLarge, "channel: too much"};
+    troubled[2].finding = Found{.lost = true};
+    troubled[3].finding = Found{.gone = true};
+    troubled[4].finding = Found{.current = true, .ended = true};
+    troubled[5].finding = Found{};
+    const bool none = channels.channels.empty();
+    send(check, protocol, channels, errand);
+    const bool makes = none && !channels.channels.empty() && !errand.reads();
+    for (auto& each : troubled) {
+      const auto status = send(check, protocol, each, errand).status;
+      check.expect(!makes || !each.refusal || status >= 400, "a refusal where the Edit fails", std::to_string(status),
+                   "look at the result in Edit::then");
+    }
+  });
+}
+
+bool isStale(std::string_view text) { return text.find(kStale) != std::string_view::npos; }
+
+bool hasStale(const Reply& reply, const FakeChannels& channels) {
+  const auto stale = [](const auto& pair) { return isStale(pair.first) || isStale(pair.second); };
+  const auto keeps_stale = [&stale](const auto& named) {
+    return std::ranges::any_of(named.second.values, stale) ||
+           std::ranges::any_of(named.second.events, isStale, &Found::Event::data);
+  };
+  return isStale(reply.type) || isStale(reply.body) || std::ranges::any_of(reply.headers, stale) ||
+         std::ranges::any_of(channels.channels, keeps_stale);
+}
+
+void checkOwning(Check& check, const Subject& subject) {
+  withErrands(check, subject, [&check](Protocol& protocol, FakeChannels& channels, const Errand& errand) {
+    auto other = channels;
+    const auto good = send(check, protocol, channels, errand);
+    const auto late = send(check, protocol, other, errand, true);
+    // A plugin may have such a byte for reasons of its own.
+    check.expect(late.status == good.status && (!hasStale(late, other) || hasStale(good, channels)),
+                 "the same answer when the request's bytes are gone", "another",
+                 "capture copies: no views, and not the request");
+  });
 }
 
 }  // namespace
@@ -139,6 +272,8 @@ void checkProtocol(Report& report, const Subject& subject) {
   if (!run("protocol: it claims paths", checkClaimed)) return;
   run("protocol: every request gets a good answer at once", checkRequests);
   run("protocol: handle may be called from many threads at once", checkCallers);
+  run("protocol: steps cope with Edits that fail and events that are missing", checkTroubles);
+  run("protocol: steps own what they need of the request", checkOwning);
 }
 
 }  // namespace sse::conformance
