@@ -118,6 +118,7 @@ refused({
     { config: { transport: 'disk' } },
     /replicaCount: config\.transport: disk keeps the events of one node; say replicaCount: 1, or .*nats or redis/,
   ],
+  'durable with the relay': [{ config: { protocol: ['durable'] } }, /config\.protocol: durable .*nats or redis/],
   'an autoscaler with disk': [disk({ autoscaling: { enabled: true } }), /autoscaling\.enabled: .*leave autoscaling/],
   'disk that looks for others': [disk({ config: { discovery: 'dns' } }), /config\.discovery: .*for dns to find/],
   'disk that names others': [
@@ -178,6 +179,7 @@ taken({
   },
   'a Redis of the chart': { config: { transport: 'redis', redis: { max_bytes: '400MiB' } }, engine: { enabled: true } },
   'disk by its name alone': disk(),
+  'durable with disk': disk({ config: { protocol: 'durable', durable: { long_poll: '20s' } } }),
   'a volume as large as needed': disk({ config: { disk: { max_size: 1 << 30 } }, persistence: { size: '1088Mi' } }),
   'a volume of that name without disk': { extraVolumes: [{ name: 'events', emptyDir: {} }] },
 });

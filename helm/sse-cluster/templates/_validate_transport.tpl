@@ -5,6 +5,10 @@
 {{- $wrong := list -}}
 {{- if eq $transport "disk" }}{{ $wrong = (include "sse.wrongAlone" . | fromJson).list }}{{ end -}}
 {{- if has $transport (list "nats" "redis") }}{{ $wrong = (include "sse.wrongEngine" . | fromJson).list }}{{ end -}}
+{{- /* The chart always names other nodes to the relay, also to a single pod. Such a node does not start. */}}
+{{- if and (eq $transport "relay") (has "durable" (include "sse.list" .Values.config.protocol | fromJson).list) -}}
+{{- $wrong = append $wrong "config.protocol: durable needs one order of all changes; say config.transport: nats or redis, or disk with replicaCount: 1" -}}
+{{- end -}}
 {{- if and .Values.engine.enabled (not (include "sse.hasEngine" .)) -}}
 {{- $wrong = append $wrong (printf "engine.enabled: config.transport: %s needs none; say config.transport: nats or redis, or leave it out" $transport) -}}
 {{- end -}}
