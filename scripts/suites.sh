@@ -159,9 +159,10 @@ suite_packages() {
 }
 
 # The example plugins are built without sanitizers alone, so the files that have one of them are left out.
-suite_asan() { needs clang e2e && build_node asan && node_packages && e2e_of asan 8 4 '/(login|webhooks)'; }
+suite_asan() { needs clang e2e && build_node asan && node_packages && e2e_of asan 8 4 '/(documents|login|webhooks)'; }
 suite_tsan() {
-  needs clang unit e2e build run && build tsan && unit_of tsan && node_packages && e2e_of tsan 6 5 '/(browsers|login|webhooks)'
+  needs clang unit e2e build run && build tsan && unit_of tsan && node_packages && e2e_of tsan 6 5 \
+    '/(browsers|documents|login|webhooks)'
 }
 suite_clang() { needs clang unit build run && build clang; }
 suite_tidy() { needs clang lint && suite_clang && node scripts/tidy.mjs build/clang; }
