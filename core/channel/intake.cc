@@ -131,14 +131,15 @@ Intake::Linked Intake::admitMarked(EntryRef entry, const Arrival& arrival) {
   log->marked.store(has_marks = true, std::memory_order_relaxed);
   Growth& growth = *log->growth;
   const Run& run = growth.run();
-  const auto in_log = names_.base() > 0 ? names_.positionOf(arrival.identity) : std::nullopt;
+  const std::uint64_t position = names_.base() > 0 ? names_.positionOf(arrival.identity).value_or(0) : 0;
+  const bool in_log = position != 0;
   const bool own = arrival.identity.origin == own_;
   const EntryRef whole = entry;
   const Mark mark = markOf(whole->idempotency());
   const auto verdict = growth.judge(mark, {own || in_log, !own && std::max(gap_at, growth.gap_at) >= run.placed});
   if (verdict == Verdict::Leave) {
     ++retention_.runs.left_out;
-    if (in_log) growth.leaveOut(*in_log), store_.skipTo(*in_log + 1);
+    if (in_log) growth.leaveOut(position), store_.skipTo(position + 1);
     return Linked::LeftOut;
   }
   const auto rest = verdict == Verdict::Trim ? trimmed(*entry, mark, run.body.bytes) : EntryRef();
@@ -148,7 +149,7 @@ Intake::Linked Intake::admitMarked(EntryRef entry, const Arrival& arrival) {
     link(*Entry::make(Loss{log->name(), before}), {before, arrival.now_us});
   }
   const bool usual = mark.step == Step::Piece && run.state == Run::Writer::Here && mark.writer == run.writer;
-  growth.take(mark, entry, in_log.value_or(store_.head() + 1), arrival.identity);
+  growth.take(mark, entry, in_log ? position : store_.head() + 1, arrival.identity);
   link(*entry, arrival);
   growth.at_us = mark.step == Step::End ? entry->publishedAt() - (in_log ? ageUsOf(mark) : 0) : arrival.now_us;
   if (mark.step == Step::End) ++retention_.runs.ends.at(static_cast<std::size_t>(mark.ending));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/clock.h"
+#include "stream/own_lines.h"
 #include "stream/pump.h"
 #include "stream/streamer.h"
 
