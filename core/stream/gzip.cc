@@ -151,7 +151,9 @@ Result<std::string> readDictionary(const std::string& path) {
     return invalid(path + ": expected at most " + std::to_string(kMostExamples) + " bytes, got " +
                    std::to_string(text->size()) + "; keep one short example for each kind of event");
   }
-  if (!base::validUtf8(*text)) return invalid(path + ": expected text in UTF-8, such as the data of an event");
+  if (!base::validUtf8(*text) || text->find('\0') != std::string::npos) {
+    return invalid(path + ": expected text, such as the data of an event; save the file as UTF-8");
+  }
   std::ranges::replace_if(*text, [](unsigned char c) { return c < ' '; }, ' ');
   return text->empty() ? *text : " data: " + *text;
 }

@@ -24,6 +24,8 @@ void OwnLines::begin(Session& session, std::string head) {
 
 void OwnLines::add(std::string& out, const Session& session, std::string_view lines, GzipState& state) const {
   if (!session.gzipped()) return addFramed(out, session, lines);
+  // Their heartbeats end no block. With the dictionary in each, an idle stream would soon fill a client's buffer.
+  if (takesPlainBlocks(session.kind())) state.dictionary = 0;
   addFramed(out, session, settings_.packer->wrap(lines, state));
 }
 

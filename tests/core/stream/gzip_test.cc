@@ -12,8 +12,9 @@ constexpr std::string_view kExample = R"( data: {"kind":"order-changed","custome
 struct GzipWorld : World {
   GzipWorld(std::string_view examples, std::uint32_t readers) { reload(examples, readers); }
 
-  void reload(std::string_view examples, std::uint32_t readers) {
+  void reload(std::string_view examples, std::uint32_t readers, std::int64_t heartbeat_ms = 25'000) {
     stream::StreamSettings settings;
+    settings.heartbeat_ms = heartbeat_ms;
     settings.drain_window_ms = 0;
     settings.packer = std::make_shared<stream::Packer>(examples, journal().tag(), readers, cells);
     on([&] { streamer.setSettings(settings); });
@@ -69,6 +70,19 @@ TEST_CASE("gzip: the dictionary makes a small event smaller, from a stream's sec
   world.reload(kExample, 1);
   CHECK(world.cost(*reader, data) > alone);
   CHECK(world.cost(*reader, data) < alone / 2);
+}
+
+TEST_CASE("gzip: heartbeats that end no block do not fill it with dictionaries") {
+  GzipWorld world(kExample, 1);
+  world.reload(kExample, 1, 1);
+  World::Wish wish;
+  wish.kind = stream::ClientKind::Plain;
+  const auto reader = world.openGzip(wish);
+  world.cost(*reader, "first");
+  const auto before = world.metrics.heartbeats.value();
+  world.readUntil(*reader, [&] { return world.metrics.heartbeats.value() >= before + 2; });
+  CHECK(reader->text.find(kExample) == reader->text.rfind(kExample));
+  world.cost(*reader, "second");
 }
 
 TEST_CASE("gzip: lines of any length leave the dictionary of any length in place") {
