@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after } from 'node:test';
 import { browsers } from './support/clients.mjs';
 import { ConsolePage } from './support/console.mjs';
+import { gzipConfig, packed } from './support/gzip.mjs';
 import { call, publish } from './support/http.mjs';
 import { scenario } from './support/stage.mjs';
 import { Site } from './support/tabs.mjs';
@@ -67,6 +68,18 @@ test('a subscription of two channels tells each end, and closes with the last', 
   for (const tab of tabs) await tab.gets([1, 2]);
   b.signal('SIGTERM');
   for (const tab of tabs) await closed(tab, ['done', 'stopped']);
+});
+
+test('a tab sees the end of a channel in gzip', async (stage) => {
+  const node = await stage.node(gzipConfig(stage, config.stream, config));
+  const tab = await (await Site.open(stage)).from(node.port).tab(browsers.chromium);
+  const writer = await Writer.begun(stage, node, 'news', lines);
+  await writer.write('1\n');
+  await tab.gets([1]);
+  await writer.finish('2\n');
+  await closed(tab, ['done']);
+  await tab.gets([1, 2]);
+  assert.ok((await packed(node)).compressed >= 3);
 });
 
 test('the console shows who writes a channel and why it ended, and its live view stops there', async (stage) => {

@@ -4,22 +4,11 @@ import { copyFileSync, mkdtempSync, renameSync, symlinkSync, writeFileSync } fro
 import tls from 'node:tls';
 import { call, text } from './support/http.mjs';
 import { folder } from './support/jwks.mjs';
+import { ends, reload } from './support/reload.mjs';
 import { scenario } from './support/stage.mjs';
 import { tlsNode } from './support/tls_node.mjs';
 import { bearer, newToken, TokenFile } from './support/tokens.mjs';
 import { until, within } from './support/wait.mjs';
-
-const ends = (node) => node.log.match(/"id":"(reloaded|reload-refused)"/g)?.length ?? 0;
-
-/** Changes the configuration by `change` and has the node read it; what it logs from then on. */
-async function reload(node, change) {
-  change(node.config);
-  writeFileSync(node.file, JSON.stringify(node.config));
-  const [before, length] = [ends(node), node.log.length];
-  node.program.signal('SIGHUP');
-  await until('the node is done with it', () => ends(node) > before, 15000);
-  return () => node.log.slice(length);
-}
 
 /** What a handshake by a client that checks no certificate comes to, both versions of HTTP offered. */
 async function handshake(node) {

@@ -3,9 +3,11 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { positionEvent } from './applications.mjs';
-import { position, publish } from './http.mjs';
+import { gzip, gzipConfig, order, packed } from './gzip.mjs';
+import { call, position, publish } from './http.mjs';
 import { Reading } from './reading.mjs';
 import { scenario } from './stage.mjs';
+import { until } from './wait.mjs';
 
 async function publishAll(node, events) {
   const seen = [];
@@ -63,6 +65,34 @@ export async function resumesBeforeItsFirstEvent(stage, client, version) {
   assert.ok(resumes ? isPosition(id) : id === undefined, `Last-Event-ID: ${id}`);
 }
 
+/** Each event is awaited before the next is published. */
+export async function readsGzip(stage, client) {
+  const stream = { compression_readers: 2, heartbeat: '1s', retry: '100ms' };
+  const node = await stage.node(gzipConfig(stage, stream, { limits: { idle_time: client.idle ?? '75s' } }));
+  const events = await client.open(stage, `http://127.0.0.1:${node.port}/channel/c/client/me`);
+  const datas = async () => (await events()).map(({ data }) => data).filter((data) => data.includes('order'));
+  const counted = (metric, count) => until(metric, async () => (await node.metric(metric)) >= count, 15000);
+  const sent = [];
+  const arrives = async () => {
+    await publish(node, '/publish/c', { data: order(sent.length) });
+    sent.push(JSON.stringify(order(sent.length)));
+    await until(`event ${sent.length}`, async () => (await datas()).length >= sent.length, 15000);
+  };
+  await counted('sse_stream_opened_total', 1);
+  await arrives();
+  assert.deepEqual(await packed(node), { stored: 1, compressed: 0 }, 'the client asks for gzip');
+  await stage.subscribe(node, '/subscribe/c', { headers: gzip, raw: true });
+  await arrives();
+  await arrives();
+  await counted('sse_stream_heartbeats_total', (await node.metric('sse_stream_heartbeats_total')) + 2);
+  await arrives();
+  await call(node, 'DELETE', '/channel/c/client/me');
+  await counted('sse_stream_opened_total', 3);
+  await arrives();
+  assert.deepEqual(await datas(), sent);
+  assert.deepEqual(await packed(node), { stored: 1, compressed: 4 });
+}
+
 /** Why a client is left out, or false. scripts/test shows such notes. */
 function leftOut(name, client) {
   const reason = client.missing?.() || false;
@@ -75,6 +105,9 @@ export function applicationCases(clients) {
     for (const [name, client] of Object.entries(clients)) {
       const options = { seconds: 60, skip: leftOut(name, client) };
       const resumes = keeps(client, client.told) ? 'resumes' : 'begins anew';
+      if (!client.plain) {
+        scenario(`${name} gets each event in gzip at once`, (stage) => readsGzip(stage, client), options);
+      }
       for (const version of client.versions) {
         const test = (what, body) =>
           scenario(`${name} over ${version} ${what}`, (stage) => body(stage, client, version), options);

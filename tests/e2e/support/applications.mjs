@@ -120,6 +120,8 @@ async function consolePage(stage, url) {
 }
 
 const webkit = { open: eventSource(browsers.webkit), missing: () => noWebkit };
+const liveView = { open: consolePage, path: consolePath, plain: true };
+const sseclient = { ...python('sseclient'), plain: true }; // it asks for gzip, and does not unpack it
 const sanity = libraries['eventsource-client'];
 
 const both = ['HTTP/1.1', 'HTTP/2'];
@@ -133,6 +135,7 @@ const old = ['HTTP/1.1'];
  * - `quiet`: its application does not show the events that tell positions;
  * - `empties`: how many events without data its application gets where a stream and then a refusal end within a block;
  * - `idle`: limits.idle_time of its node;
+ * - `plain`: it is not tried with gzip;
  * - `missing()`: why it cannot run here.
  */
 export const pages = {
@@ -140,7 +143,7 @@ export const pages = {
   Firefox: { open: eventSource(browsers.firefox), versions: both, told: 'events', keeps: 'events' },
   WebKit: { ...webkit, versions: both, told: 'events', keeps: 'events' },
   'fetch-event-source': { open: fetchEventSource(browsers.trusting), versions: both, told: 'lines', keeps: 'lines' },
-  'the console': { open: consolePage, versions: old, told: 'events', keeps: 'blocks', quiet: true, path: consolePath },
+  'the console': { ...liveView, versions: old, told: 'events', keeps: 'blocks', quiet: true },
 };
 
 export const programs = {
@@ -150,7 +153,7 @@ export const programs = {
   'httpx-sse': { ...python('httpx-sse'), versions: both, told: 'lines', keeps: 'events' },
   'sseclient-py': { ...python('sseclient-py'), versions: old, told: 'lines', keeps: 'events' },
   // It reads on behind the end of an answer, until the connection is closed.
-  sseclient: { ...python('sseclient'), versions: old, told: 'lines', keeps: 'lines', empties: 1, idle: '1s' },
+  sseclient: { ...sseclient, versions: old, told: 'lines', keeps: 'lines', empties: 1, idle: '1s' },
   'r3labs/sse': { ...go, versions: both, told: 'lines', keeps: 'lines', empties: 2 },
-  'sse-cluster subscribe': { open: subscribeCommand({}), versions: old, told: 'blocks', keeps: 'blocks' },
+  'sse-cluster subscribe': { open: subscribeCommand({}), versions: old, told: 'blocks', keeps: 'blocks', plain: true },
 };

@@ -4,6 +4,7 @@ import { LoadPublisher, lostOf } from './checker.mjs';
 import { documented } from './documented.mjs';
 import { missing } from './fronts.mjs';
 import { Put, has, stop } from './growth.mjs';
+import { gzip, gzipConfig, order } from './gzip.mjs';
 import { call, ndjson, publish, requestTo, text } from './http.mjs';
 import { connect, request, subscribe } from './http2.mjs';
 import { Returning } from './returning.mjs';
@@ -42,6 +43,27 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
         await publish(front, '/publish/c', { data: n });
         await until(`event ${n}`, () => one.datas.length > n && two.data().length > n);
       }
+    },
+    options,
+  );
+
+  scenario(
+    `${name} passes gzip on at once and to its end, and only to clients that accept it`,
+    async (stage) => {
+      const node = await stage.node(gzipConfig(stage));
+      const front = await documented(stage, name, [node]);
+      const readers = [];
+      for (const where of [front, front.plain]) {
+        for (const headers of [gzip, {}]) readers.push(await stage.subscribe(where, '/subscribe/c', { headers }));
+      }
+      const codings = readers.map(({ headers }) => headers['content-encoding']);
+      assert.deepEqual(codings, ['gzip', undefined, 'gzip', undefined]);
+      for (let n = 0; n < 3; n += 1) {
+        await publish(node, '/publish/c', { data: order(n) });
+        for (const reader of readers) assert.deepEqual(JSON.parse((await reader.next()).data), order(n));
+      }
+      await call(node, 'DELETE', '/channel/c');
+      await until('all end in order', () => readers.every((reader) => reader.complete));
     },
     options,
   );

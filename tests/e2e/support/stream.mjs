@@ -1,4 +1,6 @@
 // A reader of one stream that keeps every block as it came.
+import { pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
 import { requestTo } from './http.mjs';
 import { until } from './wait.mjs';
 
@@ -18,6 +20,9 @@ export function parseBlock(raw) {
   return block;
 }
 
+/** The text of `bytes` in gzip. It has an `end` only behind the right checksum. */
+export const unpacked = (bytes) => pipeline(bytes, createGunzip(), () => {});
+
 export class Reader {
   blocks = [];
   events = [];
@@ -35,11 +40,12 @@ export class Reader {
         this.response = response;
         this.status = response.statusCode;
         this.headers = response.headers;
-        response.setEncoding('utf8');
-        response.on('data', (chunk) => this.#take(chunk));
-        response.on('error', () => (this.ended = true));
-        response.on('close', () => (this.ended = true));
-        response.on('end', () => this.#finish(response.complete));
+        const body = this.headers['content-encoding'] === 'gzip' ? unpacked(response) : response;
+        body.setEncoding('utf8');
+        body.on('data', (chunk) => this.#take(chunk));
+        body.on('error', () => (this.ended = true));
+        body.on('close', () => (this.ended = true));
+        body.on('end', () => this.#finish(response.complete));
         resolve();
       });
     });
