@@ -62,11 +62,15 @@ void LogPages::beforeLast(std::vector<std::string> channels, std::size_t count, 
   add({{std::move(channels), base, head}, {std::move(first)}, count});
 }
 
-void LogPages::readBeyond(std::uint64_t position, std::function<void(const Page&)> done) {
-  add({.wanted = {{std::string(kEveryChannel)}, position, kNever},
-       .done = {std::move(done)},
-       .patience = kCatchUpPatience,
-       .unfiltered = true});
+/// A log tells the number before the event, and 0 also if there is none. Only an empty journal needs to know which.
+void LogPages::newest(std::uint64_t head, std::function<void(std::optional<std::uint64_t> position)> done) {
+  auto tell = [this, head, done = std::move(done)](const Page& page) {
+    if (page.failed) return done(std::nullopt);
+    if (page.upto > names_.base()) return done(page.upto + 1);
+    if (head > names_.base()) return done(head);
+    reaches(head + 1, [head, done](bool reached) { done(reached ? head + 1 : head); });
+  };
+  add({{{std::string(kEveryChannel)}, head, kNever}, {std::move(tell)}, 1, kCatchUpPatience});
 }
 
 void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {

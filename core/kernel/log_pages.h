@@ -7,6 +7,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,7 +33,7 @@ class LogPages final : public stream::OlderEvents {
   static constexpr std::size_t kMost = 64;  ///< pages that are asked for at a time; other streams wait for their turn
   static constexpr Duration kPatience{15'000};
   static constexpr Duration kShortPatience{1'000};                 ///< where the stream can begin without an answer
-  static constexpr Duration kCatchUpPatience{5'000};               ///< for `readBeyond`
+  static constexpr Duration kCatchUpPatience{5'000};               ///< for `newest`
   static constexpr std::uint64_t kNever = std::uint64_t{1} << 53;  ///< no log has so many, and Redis counts no further
   static constexpr std::size_t kMostSearches = 64;    ///< that are remembered; the oldest is forgotten first
   static constexpr std::size_t kMostFound = 1 << 20;  ///< bytes of events that one search remembers
@@ -45,8 +46,9 @@ class LogPages final : public stream::OlderEvents {
   /// As EventLog::beforeLast. `head`: the newest position of the journal. [any]
   void beforeLast(std::vector<std::string> channels, std::size_t count, std::uint64_t head,
                   std::function<void(std::uint64_t position)> done);
-  /// The next events of all channels after `position`, also those that the journal has not got yet. [any]
-  void readBeyond(std::uint64_t position, std::function<void(const Page&)> done);
+  /// Tells the position of the log's newest event, or one up to `head` if it has none behind that; none: the log cannot
+  /// be asked now. No events are read for it, however far the journal lags. [any]
+  void newest(std::uint64_t head, std::function<void(std::optional<std::uint64_t> position)> done);
   /// As EventLog::reaches. [any]
   void reaches(std::uint64_t position, std::function<void(bool reaches)> done);
   /// Reads all that the log has of `channel` up to the position `head`. Calls `done` once, on the control thread; null:

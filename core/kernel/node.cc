@@ -48,38 +48,24 @@ class CatchUps {
   }
 
  private:
-  /// Fewer events than any log puts on a page that has not all.
-  static constexpr std::size_t kFewEvents = 32;
-  static constexpr std::size_t kFewBytes = 128 << 10;
-
   void begin() {
     round_ = std::exchange(next_, {});
-    until_ = control_.now() + LogPages::kCatchUpPatience;
-    if (!round_.empty()) ask();
-  }
-
-  void ask() {
-    pages_.readBeyond(journal_.head(), [this](const LogPages::Page& page) {
-      if (page.failed || page.entries.empty()) return end(!page.failed);
-      std::size_t bytes = 0;
-      for (const auto& entry : page.entries) bytes += entry->footprint();
-      more_ = page.upto < LogPages::kNever && (page.entries.size() > kFewEvents || bytes > kFewBytes);
-      awaited_ = page.entries.back()->position();
-      timer_ = control_.after(std::chrono::ceil<Duration>(until_ - control_.now()), [this] { end(false); });
+    if (round_.empty()) return;
+    const auto until = control_.now() + LogPages::kCatchUpPatience;
+    pages_.newest(journal_.head(), [this, until](std::optional<std::uint64_t> position) {
+      if (!position) return end(false);
+      awaited_ = position;
+      timer_ = control_.after(std::chrono::ceil<Duration>(until - control_.now()), [this] { end(false); });
       look();
     });
   }
 
   void look() {
-    if (awaited_ == 0 || journal_.head() < awaited_) return;
-    if (!more_) return end(true);
-    awaited_ = 0;
-    timer_.cancel();
-    control_.now() < until_ ? ask() : end(false);
+    if (awaited_ && journal_.head() >= *awaited_) end(true);
   }
 
   void end(bool told) {
-    awaited_ = 0;
+    awaited_.reset();
     timer_.cancel();
     for (const auto& done : round_) done(told);
     begin();
@@ -90,9 +76,7 @@ class CatchUps {
   Loop& control_;
   std::vector<Done> round_;  ///< came before the question that is on its way
   std::vector<Done> next_;
-  Clock::time_point until_;
-  std::uint64_t awaited_ = 0;  ///< a position; 0: none is
-  bool more_ = false;          ///< the log may have more behind it
+  std::optional<std::uint64_t> awaited_;  ///< a position
   Registration timer_;
   const Registration on_events_;
 };

@@ -408,6 +408,7 @@ void Pages::forget(std::string_view channel) {
 
 void Pages::start(Open& open) {
   const auto& wanted = open.wanted;
+  if (open.beyond && wanted.last == 1 && wanted.channels.front() == kEveryChannel) return askEnd(wanted);
   const auto after = wanted.last == 0 ? wanted.after : wanted.until - std::min(wanted.until, kCounted);
   const auto kept = std::ranges::find_if(kept_, [&](const auto& each) { return each->isAt(after, wanted.channels); });
   if (kept != kept_.end()) {
@@ -455,6 +456,34 @@ void Pages::count(std::uint64_t ticket, const Page& page) {
   done_({.ticket = ticket, .upto = upto});
 }
 
+/// Who asks beyond the end for the last event of all channels wants to know where the log ends: any event counts.
+void Pages::askEnd(const OlderEventsWanted& wanted) {
+  asking_.ask("$JS.API.STREAM.INFO." + asking_.stream, "",
+              [this, ticket = wanted.ticket, after = wanted.after](const Message& answer) {
+                const auto stream = readStream(answer);
+                if (!stream || !stream->led) return tell({.ticket = ticket, .failed = true});
+                findEvent(ticket, std::max(after + 1, stream->first), stream->last);
+              });
+}
+
+/// Not every message is an event, and the node would wait in vain for another one.
+void Pages::findEvent(std::uint64_t ticket, std::uint64_t first, std::uint64_t last) {
+  if (last < first || !open_.contains(ticket)) return tell({.ticket = ticket});
+  asking_.ask("$JS.API.STREAM.MSG.GET." + asking_.stream, messageAt(last), [=, this](const Message& answer) {
+    auto found = readFound(answer);
+    if (!found && found.error().code != Code::NotFound) return tell({.ticket = ticket, .failed = true});
+    StoredEvents events(asking_.stream, {});
+    if (found) events.add(last, std::move(found->message));
+    // One that is gone was erased by a later event, which the node gets as well.
+    if (!found || events.size() > 0) return tell({.ticket = ticket, .upto = last - 1});
+    findEvent(ticket, first, last - 1);
+  });
+}
+
+void Pages::tell(OlderEventsRead answer) {
+  if (open_.erase(answer.ticket) > 0) done_(std::move(answer));
+}
+
 /// Of an event that is older than that, only the channel's own subject tells.
 void Pages::askNewest(const OlderEventsWanted& wanted) {
   struct Search {
@@ -473,9 +502,9 @@ void Pages::askNewest(const OlderEventsWanted& wanted) {
                   auto& result = search->result;
                   result.failed = result.failed || (!found && found.error().code != Code::NotFound);
                   if (found) result.upto = std::max(result.upto, found->number - 1);
-                  if (--search->asked > 0 || open_.erase(result.ticket) == 0) return;
+                  if (--search->asked > 0) return;
                   if (result.upto == 0) result.upto = search->counted;
-                  done_(result);
+                  tell(result);
                 });
   }
 }

@@ -72,6 +72,10 @@ class Pages {
   void readOn(Open& open);
   void arrived(std::uint64_t ticket, Page page);
   void count(std::uint64_t ticket, const Page& page);
+  void askEnd(const OlderEventsWanted& wanted);
+  /// Tells the number before the newest event from `first` to `last`; 0: there is none.
+  void findEvent(std::uint64_t ticket, std::uint64_t first, std::uint64_t last);
+  void tell(OlderEventsRead answer);
   void askNewest(const OlderEventsWanted& wanted);
   void keep(std::shared_ptr<Reader> reader);
 

@@ -310,6 +310,10 @@ constexpr const char* kLastScript = R"lua(
 if state.tag ~= tag then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
 local upto, count, numbers = tonumber(ARGV[3]), tonumber(ARGV[4]), {}
 
+-- Who asks beyond the end for the last event of all channels wants to know where the log ends: any event counts.
+local newest = count == 1 and ARGV[6] == '\1' and redis.call('XREVRANGE', log, '+', '-', 'COUNT', 1)[1]
+if newest and parts(newest[1]) < upto then return {parts(newest[1]) - 1, 0, {}} end
+
 local function collect(list)
   local found, from = 0, redis.call('LLEN', list)
   while from > 0 and found < count do
