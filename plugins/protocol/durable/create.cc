@@ -15,6 +15,7 @@ namespace {
 constexpr std::size_t kLongestType = 256;
 /// Each of them is a channel that a reader of the fork reads.
 constexpr std::size_t kMostSources = 32;
+constexpr std::string_view kNoSource = "Stream-Forked-From: there is no such stream";
 
 /// A PUT. What it leaves unsaid of a fork is filled in from the source.
 struct Creation {
@@ -26,7 +27,8 @@ struct Creation {
   std::string body;
   bool closes = false;
   std::vector<Reading::Stretch> inherited;
-  std::string prefix;  ///< of the source's next event
+  std::string prefix;              ///< of the source's next event
+  std::uint64_t source_first = 0;  ///< its Tail::first
 };
 using SharedCreation = std::shared_ptr<const Creation>;
 
@@ -94,28 +96,39 @@ bool isSame(const Creation& creation, const Stream& stream, bool ended) {
          ((fork && wanted.type.empty()) || stream.hasType(wanted.type));
 }
 
-/// A source learns of its fork last, so that it never waits for one that was not made.
-Next tellSource(const SharedCreation& creation, const Reply& answer) {
-  if (creation->stream.source.empty()) return answer;
-  return Change{creation->stream.source, {}, [creation, answer](const Tail& tail) -> Next {
+/// Takes back the fork that the Edit with the number `made` has made.
+Next undo(const std::string& channel, std::uint64_t made, const Reply& refused) {
+  return Change{channel, {}, [made, refused](const Tail& tail) -> Next {
+                  if (made == 0 || !tail.exists || tail.first != made) return refused;
+                  return Edit{.erases = true, .then = [refused](const auto& /*number*/) -> Next { return refused; }};
+                }};
+}
+
+/// A source learns of its fork last, so that it never waits for one that was not made. A new fork is taken back if its
+/// source has gone meanwhile, or has no room for it. `made`: as for `undo`; 0: the fork was there before.
+Next tellSource(const SharedCreation& creation, std::uint64_t made, const Reply& answer) {
+  return Change{creation->stream.source, {}, [creation, made, answer](const Tail& tail) -> Next {
                   auto source = Stream::of(tail);
+                  const bool lives = source && source->lives();
+                  if (made != 0 && (!lives || tail.first != creation->source_first))
+                    return undo(creation->channel, made, refusal(404, kNoSource));
                   const auto known = "has " + creation->channel;
-                  if (!source || !source->lives() || !tail.value(known).empty()) return answer;
+                  if (!lives || !tail.value(known).empty()) return answer;
                   const auto name = "fork " + std::to_string(source->forks++);
                   auto edit = source->edit(creation->limits.keeps(tail));
                   edit.values.insert({{name, creation->channel}, {known, "1"}});
-                  edit.then = [answer](const auto& number) -> Next {
-                    return number ? answer : refusal(number.error());
+                  edit.then = [creation, made, answer](const auto& number) -> Next {
+                    return number ? answer : undo(creation->channel, made, refusal(number.error()));
                   };
                   return edit;
                 }};
 }
 
-Next created(const SharedCreation& creation, int status, const Stream& stream, HeaderLines headers) {
-  auto answer = reply(status, std::move(headers));
+Next created(const SharedCreation& creation, std::uint64_t made, const Stream& stream, HeaderLines headers) {
+  auto answer = reply(made != 0 ? 201 : 200, std::move(headers));
   answer.type = stream.type;
-  if (status == 201) answer.headers.emplace_back("Location", creation->location);
-  return tellSource(creation, answer);
+  if (made != 0) answer.headers.emplace_back("Location", creation->location);
+  return stream.source.empty() ? answer : tellSource(creation, made, answer);
 }
 
 Next make(const SharedCreation& creation, const Tail& tail) {
@@ -131,7 +144,7 @@ Next make(const SharedCreation& creation, const Tail& tail) {
   edit.then = [creation, log = tail.log, has_event = edit.data.has_value()](const auto& number) -> Next {
     if (!number) return refusal(number.error());
     const auto last = has_event ? *number : creation->stream.at;
-    return created(creation, 201, creation->stream, endHeaders(last, log, creation->closes));
+    return created(creation, *number, creation->stream, endHeaders(last, log, creation->closes));
   };
   return edit;
 }
@@ -151,7 +164,7 @@ Change createAs(const SharedCreation& creation, std::vector<Action> rights, bool
               });
             }
             if (!isSame(*creation, *stream, tail.ended)) return refusal(409, "stream: it exists with other terms");
-            return created(creation, 200, *stream, endHeaders(stream->last(tail), tail.log, tail.ended));
+            return created(creation, 0, *stream, endHeaders(stream->last(tail), tail.log, tail.ended));
           }};
 }
 
@@ -172,6 +185,7 @@ Next inherit(Creation fork, const Stream& source, const Tail& tail) {
   auto& stream = fork.stream;
   if (!stream.type.empty() && !source.hasType(stream.type)) return refusal(409, "Content-Type: expected the source's");
   if (stream.type.empty()) stream.type = source.type;
+  fork.source_first = tail.first;
   if (!stream.ttl_s && stream.expires.empty())
     std::tie(stream.ttl_s, stream.expires) = std::tie(source.ttl_s, source.expires);
   stream.at = fork.offset ? fork.offset->number : source.last(tail);
@@ -195,9 +209,8 @@ Next takeSource(const SharedCreation& creation) {
   return Change{creation->stream.source, {Action::Subscribe}, [creation](const Tail& tail) -> Next {
                   const auto source = Stream::of(tail);
                   if (source && source->lives()) return inherit(*creation, *source, tail);
-                  return whenDead(creation->stream.source, tail, [](int status) -> Next {
-                    return refusal(status == 410 ? 409 : 404, "Stream-Forked-From: there is no such stream");
-                  });
+                  return whenDead(creation->stream.source, tail,
+                                  [](int status) -> Next { return refusal(status == 410 ? 409 : 404, kNoSource); });
                 }};
 }
 
