@@ -18,6 +18,9 @@ namespace {
 constexpr const char* kNotAlone =
     "transport: this node has met another one, and its transport keeps no common order; use nats or redis";
 
+/// How long a request loses before it asks for a pause, and so how long the others have between two pauses.
+constexpr Duration kLosing{250};
+
 /// A Reading that is answered once.
 class ReadingPoll final : public Poll {
  public:
@@ -75,6 +78,13 @@ bool waits(const Next& next) {
   return reading != nullptr && reading->wait > Duration();
 }
 
+/// Whether another Edit has come first.
+bool cameSecond(const channel::Submission& submission) {
+  using Outcome = channel::Submission::Outcome;
+  if (submission.outcome == Outcome::Appended) return false;
+  return submission.problem ? submission.problem->code == Code::AlreadyExists : submission.outcome != Outcome::Refused;
+}
+
 Result<void> checkEdit(const Edit& edit, const channel::Grown& grown, std::string_view values) {
   const auto& run = grown.run;
   const bool exists = run.begun() && run.edited;
@@ -117,10 +127,12 @@ channel::EntryRef entryOf(std::string_view name, const Edit& edit, const channel
 /// What the steps of one request share.
 struct ChangeHandler::Task {
   Clock::time_point until;
+  Clock::time_point asks_at;  ///< from when it may ask for a pause
   Decision decision = {};     ///< on the last right that was asked for
   std::string recalled = {};  ///< the channel that the log was last asked about
   std::uint64_t seen = 0;     ///< position of the journal at the last look
   bool current = false;       ///< the node has all that was stored when the request came
+  bool paused = false;        ///< it has made a pause, or asked for one
   bool counted = false;       ///< by the rates
 };
 
@@ -134,7 +146,8 @@ void ChangeHandler::answer(const Request& request, const std::function<Next()>& 
   if (parts_.node.state.load(std::memory_order_acquire) == NodeState::Starting) {
     return parts_.errors.retryLater(request, 503, "node: starting");
   }
-  run(request, std::make_shared<Task>(Task{parts_.loop.now() + kLongestTry}), first);
+  const auto now = parts_.loop.now();
+  run(request, std::make_shared<Task>(Task{now + kLongestTry, now + kLosing}), first);
 }
 
 void ChangeHandler::run(const Request& request, const Shared& task, const std::function<Step()>& first) {
@@ -204,10 +217,37 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
     });
     return {};
   }
-  if (auto* wanted = std::get_if<Edit>(&next)) return edit(request, task, std::move(change), std::move(*wanted), grown);
+  if (auto* wanted = std::get_if<Edit>(&next)) {
+    const Duration rest((grown.pause_us - base::microseconds(parts_.loop.now())) / 1000);
+    if (rest > Duration() && !task->paused) return pause(request, task, std::move(change), rest), Step();
+    return edit(request, task, std::move(change), std::move(*wanted), grown);
+  }
   if (task->current || node.log_outside == nullptr || node.transport.one_node || waits(next)) return next;
   task->current = true;
   return node.log_outside->catchUp(later(request, task, std::move(change))), Step();
+}
+
+void ChangeHandler::pause(const Request& request, const Shared& task, Change change, Duration time) {
+  task->paused = true;
+  paused_[task.get()] = parts_.loop.after(time, [this, task, go_on = later(request, task, std::move(change))] {
+    go_on(true);
+    paused_.erase(task.get());
+  });
+}
+
+/// The next try is on its way before the others pause, and so is one more of theirs: the third try wins.
+void ChangeHandler::askForPause(Task& task, const std::string& channel, Clock::duration trip) const {
+  const auto now = parts_.loop.now();
+  if (now < task.asks_at) return;
+  const auto time = std::clamp(std::chrono::ceil<Duration>(4 * trip), Duration(20), Duration(1000));
+  task.asks_at = now + time + kLosing;
+  task.paused = true;
+  const channel::Mark mark{.step = channel::Step::Alive,
+                           .run = 1,
+                           .key = base::randomNumber(),
+                           .ttl_ms = static_cast<std::uint32_t>(time.count()),
+                           .edits = channel::Edits::Values};
+  parts_.node.log_outside->append({{channel::entryOf(channel, mark, EventKind::Channel, "")}}, [](const auto&) {});
 }
 
 ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& task, Change change, Edit edit,
@@ -235,11 +275,12 @@ ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& ta
   }
   busy_.try_emplace(change.channel);
   if (edit.data) edit.data.emplace();
-  auto done = [this, task, ticket = parts_.waiting.keep(request), change = std::move(change),
-               edit = std::move(edit)](std::vector<channel::Submission> outcomes) {
+  auto done = [this, task, ticket = parts_.waiting.keep(request), change = std::move(change), edit = std::move(edit),
+               sent = parts_.loop.now()](std::vector<channel::Submission> outcomes) {
     parts_.node.journal->review(outcomes);
     auto queue = busy_.extract(change.channel);
     parts_.waiting.goOn(ticket, [&](const Request& kept) {
+      if (cameSecond(outcomes.front())) askForPause(*task, change.channel, parts_.loop.now() - sent);
       run(kept, task, [&] { return edited(task, change, edit, outcomes.front()); });
     });
     for (auto& waiting = queue.mapped(); !waiting.empty(); waiting.pop_front()) {
@@ -263,8 +304,7 @@ ChangeHandler::Step ChangeHandler::edited(const Shared& task, Change change, con
     if (edit.data) counters.published.add();
     return edit.then(outcome.identity.number);
   }
-  const bool second =
-      outcome.problem ? outcome.problem->code == Code::AlreadyExists : outcome.outcome != Outcome::Refused;
+  const bool second = cameSecond(outcome);
   if (second && parts_.loop.now() < task->until) return counters.edits_again.add(), Step(std::move(change));
   counters.refused.add();
   if (second) return edit.then(Error{Code::Unavailable, "channel: others have changed it first for 10 s"});

@@ -19,6 +19,9 @@ namespace sse::api {
 ///
 /// An Edit is a mark that names how far its node had read. It counts if the channel has had no other Edit since. If
 /// not, its Change decides again. Of one loop, one Edit of a channel is on its way into a log at a time.
+///
+/// A node that is far from the log would always come second to a busy one that is near. So a request that has lost for
+/// a while asks for a pause, by a mark. Each other request then waits once, for a few of the far node's round trips.
 class ChangeHandler {
  public:
   /// Its dependencies, which outlive it.
@@ -52,12 +55,15 @@ class ChangeHandler {
   std::function<void(bool)> later(const Request& request, const Shared& task, Change change);
   Step edit(const Request& request, const Shared& task, Change change, Edit edit, const channel::Grown& grown);
   Step edited(const Shared& task, Change change, const Edit& edit, const channel::Submission& outcome) const;
-  void release(const std::string& channel);
+  /// Call it when the request's Edit came second, after `trip`.
+  void askForPause(Task& task, const std::string& channel, Clock::duration trip) const;
+  void pause(const Request& request, const Shared& task, Change change, Duration time);
   void read(const Request& request, const Shared& task, Reading reading);
 
   const Parts parts_;
   /// Channels with an Edit on its way into the log, and the requests that wait for it.
   std::map<std::string, std::deque<std::function<void()>>, std::less<>> busy_;
+  std::map<const Task*, Registration> paused_;
 };
 
 /// Writes the answer of a protocol plugin. [loop]

@@ -158,6 +158,7 @@ void Growth::open(const Mark& mark) {
 
 void Growth::replay(const EntryRef& entry, bool excused) {
   const Mark mark = markOf(entry->idempotency());
+  if (asksForPause(mark)) return;
   if (judge(mark, {true, excused}) == Verdict::Leave) return leaveOut(entry->position());
   take(mark, entry, entry->position(), entry->identity());
 }

@@ -64,6 +64,9 @@ struct Run {
   [[nodiscard]] std::uint64_t nextWriter() const;
 };
 
+/// Whether the mark changes nothing, and only asks other Edits to pause for `ttl_ms`.
+inline bool asksForPause(const Mark& mark) { return mark.edits != Edits::No && mark.count == 0; }
+
 /// What the marks of one channel add up to. Owned by its StoredLog, under the journal's lock.
 ///
 /// No node asks another whether a mark may be appended. Each one judges every mark by the marks before it, and leaves
@@ -109,6 +112,7 @@ class Growth {
   /// Run::writer while the run grows, else 0. A writer looks at it without the lock.
   std::shared_ptr<std::atomic<std::uint64_t>> turn = std::make_shared<std::atomic<std::uint64_t>>(0);
   std::int64_t at_us = 0;     ///< when the newest mark came
+  std::int64_t pause_us = 0;  ///< until when Edits are asked to pause
   std::uint64_t gap_at = 0;   ///< position at which the channel was last told a lost range
   std::uint64_t counted = 0;  ///< how Retention has counted it: 0 not, 1 as growing, else as ended, in this order
 
@@ -135,6 +139,7 @@ struct Grown {
   std::shared_ptr<const std::atomic<std::uint64_t>> turn;  ///< as Growth::turn
   Identity head;                                           ///< what the journal's newest position is called
   std::size_t value_bytes = 0;
+  std::int64_t pause_us = 0;  ///< as in Growth
 
   /// Whether no Edit of this node may change it. Without a log, the Edits of another node have numbers of their own.
   [[nodiscard]] bool isTaken() const { return run.begun() ? !run.edited || run.last_id.origin != head.origin : plain; }

@@ -172,6 +172,7 @@ Grown History::grown(std::string_view channel) const {
   if (!log->growth) return grown;
   grown.run = log->growth->run();
   grown.turn = log->growth->turn;
+  grown.pause_us = log->growth->pause_us;
   grown.value_bytes = log->growth->valueBytes();
   return grown;
 }

@@ -125,17 +125,23 @@ Intake::Linked Intake::admit(const EntryRef& entry, const Arrival& arrival) {
 
 Intake::Linked Intake::admitMarked(EntryRef entry, const Arrival& arrival) {
   using Verdict = Growth::Verdict;
+  const std::uint64_t position = names_.base() > 0 ? names_.positionOf(arrival.identity).value_or(0) : 0;
+  const bool in_log = position != 0;
+  const EntryRef whole = entry;
+  const Mark mark = markOf(whole->idempotency());
+  if (asksForPause(mark)) {
+    const StoredLog* known = store_.find(entry->channel());
+    if (known != nullptr && known->growth) known->growth->pause_us = arrival.now_us + std::int64_t{mark.ttl_ms} * 1000;
+    if (in_log) store_.skipTo(position + 1);
+    return Linked::LeftOut;
+  }
   StoredLog* log = retention_.findOrMake(entry->channel(), arrival.now_us);
   if (log == nullptr) return Linked::NoRoom;
   if (!log->growth) log->growth = std::make_unique<Growth>();
   log->marked.store(has_marks = true, std::memory_order_relaxed);
   Growth& growth = *log->growth;
   const Run& run = growth.run();
-  const std::uint64_t position = names_.base() > 0 ? names_.positionOf(arrival.identity).value_or(0) : 0;
-  const bool in_log = position != 0;
   const bool own = arrival.identity.origin == own_;
-  const EntryRef whole = entry;
-  const Mark mark = markOf(whole->idempotency());
   const auto verdict = growth.judge(mark, {own || in_log, !own && std::max(gap_at, growth.gap_at) >= run.placed});
   if (verdict == Verdict::Leave) {
     ++retention_.runs.left_out;
