@@ -52,7 +52,7 @@ node_suite() {
 e2e_files() {
   local long
   long=$(printf 'tests/e2e/%s.test.mjs\n' told gossip hosts hosts_gossip proxies chaos \
-    faults_redis faults_nats syncs framing clients cluster)
+    durable_suite durable_cluster faults_redis faults_nats syncs framing clients cluster)
   printf '%s\n' "$long"
   find tests/e2e -maxdepth 1 -name '*.test.mjs' | sort | grep -vxF "$long"
 }

@@ -67,6 +67,13 @@ export class Proxy {
     for (const socket of this.#sockets) socket.unpipe().removeAllListeners('close');
   }
 
+  /** What servers send waits until the function that this gives is called. */
+  delay() {
+    const pairs = [...this.#pairs];
+    for (const [from, to] of pairs) to.unpipe(from).pause();
+    return () => pairs.forEach(([from, to]) => to.pipe(from));
+  }
+
   restore() {
     this.#open = true;
     this.#obstacle = undefined;

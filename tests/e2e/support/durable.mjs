@@ -1,0 +1,135 @@
+// Nodes that serve Durable Streams, and requests to them.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { diskNode, folder } from './disk.mjs';
+import { Front, missing as noNginx, nginxWith } from './fronts.mjs';
+import { call, text } from './http.mjs';
+import { NatsServer, missing as noNats } from './nats.mjs';
+import { freePort, merge } from './node.mjs';
+import { root, run } from './process.mjs';
+import { redisServer } from './redis.mjs';
+import { scenario } from './stage.mjs';
+
+export const durable = (config = {}) => merge({ protocol: ['durable'] }, config);
+export const closed = { 'stream-closed': 'true' };
+export const producer = (id, seq, epoch = 0) => ({ 'producer-id': id, 'producer-epoch': epoch, 'producer-seq': seq });
+export const forkOf = (name) => ({ 'stream-forked-from': `/v1/stream/${name}` });
+export const offsetOf = (answer) => answer.headers['stream-next-offset'];
+
+function three(stage, config, transport, log, server) {
+  const start = async (name) => {
+    const own = { node: { name }, http: { port: await freePort() }, transport };
+    return stage.node(merge(config, { ...own, [transport]: { ...log, servers: [server.address] } }));
+  };
+  return Promise.all(['a', 'b', 'c'].map(start));
+}
+
+/** By transport: starts three nodes, which in memory and with `disk` are the same one. `log`: the log's options. */
+const places = {
+  memory: async (stage, config) => Array(3).fill(await stage.node(config)),
+  disk: async (stage, config, log) => Array(3).fill(await diskNode(stage, { ...config, disk: log })),
+  nats: async (stage, config, log) => three(stage, config, 'nats', log, await NatsServer.start(stage)),
+  redis: async (stage, config, log) => three(stage, config, 'redis', log, await redisServer(stage)),
+};
+export const logs = ['disk', 'nats', 'redis'];
+export const shared = ['nats', 'redis'];
+
+/** A scenario for each transport, or for `only` some: `body(stage, nodes, transport)`. */
+export function everywhere(name, body, { config, log = {}, only = Object.keys(places), skip, ...options } = {}) {
+  for (const transport of only) {
+    const own = typeof log === 'function' ? log(transport) : log;
+    const start = async (stage) => body(stage, await places[transport](stage, durable(config), own), transport);
+    const reason = skip || (transport === 'nats' && noNats);
+    scenario(`${transport}: ${name}`, start, { seconds: 60, ...options, skip: reason });
+  }
+}
+
+/** The answer to a request about the stream `name`, which may have a query. A body is text unless `headers` differ. */
+export const ask = (node, method, name, body, headers = {}) =>
+  call(node, method, `/v1/stream/${name}`, { body, headers: { ...text, ...headers }, timeout: 20000 });
+
+/** The same, which has to have this status. */
+export async function expect(status, node, method, name, ...rest) {
+  const answer = await ask(node, method, name, ...rest);
+  assert.equal(answer.status, status, `${method} ${name}: ${answer.status} ${answer.body.slice(0, 200)}`);
+  return answer;
+}
+
+/** All bytes of a stream behind `offset`, in as many requests as it takes. */
+export async function contentOf(node, name, offset = '-1') {
+  const answer = await expect(200, node, 'GET', `${name}?offset=${offset}`);
+  return answer.body + (answer.headers['stream-up-to-date'] ? '' : await contentOf(node, name, offsetOf(answer)));
+}
+
+/** nginx, which gives each request to the next of `nodes`. */
+export async function balancer(stage, nodes) {
+  const servers = [...new Set(nodes)].map(({ port }) => `server 127.0.0.1:${port} max_fails=0;`).join(' ');
+  const inside = (port) => `
+  upstream nodes { ${servers} keepalive 32; }
+  server {
+    listen 127.0.0.1:${port}; client_max_body_size 0;
+    location / {
+      proxy_pass http://nodes; proxy_http_version 1.1; proxy_buffering off;
+      proxy_set_header Connection ""; proxy_set_header Host $http_host;
+    }
+  }`;
+  const main = 'worker_processes 1; events { worker_connections 1024; }';
+  return Front.start(stage, 'nginx', (path, port) => nginxWith(path, main, inside(port)));
+}
+
+/** Streams with all kinds of state, and a function that asserts that a node has it. */
+export async function keptStreams(node) {
+  await expect(201, node, 'PUT', 'open', 'a', { 'stream-ttl': 3600 });
+  await expect(200, node, 'POST', 'open', 'b', { ...producer('p', 0, 2), 'stream-seq': '5' });
+  await expect(201, node, 'PUT', 'fork', 'x', forkOf('open'));
+  const last = await expect(200, node, 'POST', 'open', 'c', producer('q', 0));
+  await expect(201, node, 'PUT', 'closed', 'all', closed);
+  await expect(201, node, 'PUT', 'source', 's');
+  await expect(201, node, 'PUT', 'heir', 'h', forkOf('source'));
+  await expect(201, node, 'PUT', 'deleted', 'd');
+  await expect(201, node, 'PUT', 'expired', 'e', { 'stream-ttl': 0 });
+  for (const name of ['source', 'deleted']) await expect(204, node, 'DELETE', name);
+  return async (later) => {
+    const head = await expect(200, later, 'HEAD', 'open');
+    assert.deepEqual([head.headers['stream-ttl'], offsetOf(head)], ['3600', offsetOf(last)]);
+    await expect(204, later, 'POST', 'open', 'b', producer('p', 0, 2));
+    await expect(403, later, 'POST', 'open', 'old', producer('p', 1, 1));
+    await expect(409, later, 'POST', 'open', 'early', { 'stream-seq': '4' });
+    await expect(200, later, 'POST', 'open', 'd', producer('p', 1, 2));
+    await expect(409, later, 'POST', 'closed', 'more');
+    const contents = await Promise.all(['open', 'fork', 'closed', 'heir'].map((name) => contentOf(later, name)));
+    assert.deepEqual(contents, ['abcd', 'abx', 'all', 'sh']);
+    await expect(410, later, 'GET', 'source');
+    for (const name of ['deleted', 'expired']) await expect(404, later, 'GET', name);
+    await expect(204, later, 'DELETE', 'heir');
+    await expect(201, later, 'PUT', 'source', 'anew');
+    assert.equal(await contentOf(later, 'source'), 'anew');
+  };
+}
+
+const [major, minor] = process.versions.node.split('.').map(Number);
+const oldNode = major * 100 + minor < 2019 && 'the official suite of Durable Streams takes Node 20.19 or newer';
+
+/** Scenarios that run the official suite, with a balancer before several nodes. It has 6 tests of subscriptions. */
+export function officialSuite(only) {
+  if (oldNode) console.log(`note: ${oldNode}`);
+  const body = async (stage, nodes, transport) => {
+    const { port } = shared.includes(transport) ? await balancer(stage, nodes) : nodes[0];
+    const here = join(root, 'tests/e2e');
+    const report = join(folder(stage), 'report.json');
+    const vitest = [join(here, 'node_modules/vitest/vitest.mjs'), 'run', '--dir', 'support', 'durable_official'];
+    const flags = ['--no-cache', '--testTimeout=60000', '--reporter=json', `--outputFile=${report}`];
+    const env = { DURABLE_URL: `http://127.0.0.1:${port}` };
+    await run([...vitest, ...flags], { program: process.execPath, cwd: here, env, deadline: 240000 });
+    const { numPassedTests, numFailedTests, testResults } = JSON.parse(readFileSync(report, 'utf8'));
+    const failed = testResults[0].assertionResults.filter(({ status }) => status === 'failed');
+    const why = failed.map(({ fullName, failureMessages }) => `${fullName}: ${failureMessages[0].slice(0, 300)}`);
+    assert.deepEqual([numPassedTests, numFailedTests], [332, 0], why.join('\n') || testResults[0].message);
+    for (const node of nodes) assert.ok((await node.metric('sse_api_published_total')) > 0, 'each node had its share');
+  };
+  // The suite asks for a Stream-TTL of 99999 s.
+  const config = { http: { cors: { enabled: true } }, durable: { long_poll: '1500ms' } };
+  const skip = oldNode || noNginx;
+  everywhere('the official suite passes', body, { config, log: { max_age: '2d' }, only, skip, seconds: 250 });
+}
