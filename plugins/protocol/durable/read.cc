@@ -157,7 +157,7 @@ Next readFrom(const SharedWish& wish, const Stream& stream, const Tail& tail) {
   const auto offset = wish->offset.value_or(Offset::of(last, tail.log));
   const Reader reader{wish, stream, tail.log, tail.first, offset.number, tail.ended};
   const auto stretches = offset.isOf(tail.log) ? stream.stretches(wish->channel, tail, offset.number) : std::nullopt;
-  const auto gone = refusal(410, "offset: the events behind it are not kept any more");
+  auto gone = refusal(410, "offset: the events behind it are not kept any more");
   if (!stretches) return gone;
   if (offset.number > last) return refusal(400, "offset: it is beyond the stream's end");
   const auto then = [reader, stretches, gone](const Found& found) -> Next {
