@@ -20,6 +20,8 @@ constexpr const char* kNotAlone =
 
 /// How long a request loses before it asks for a pause, and so how long the others have between two pauses.
 constexpr Duration kLosing{250};
+/// Edits of one request that may fail. A plugin that tried again without end would hold its loop.
+constexpr int kMostFailed = 8;
 
 /// A Reading that is answered once.
 class ReadingPoll final : public Poll {
@@ -131,6 +133,8 @@ struct ChangeHandler::Task {
   Decision decision = {};     ///< on the last right that was asked for
   std::string recalled = {};  ///< the channel that the log was last asked about
   std::uint64_t seen = 0;     ///< position of the journal at the last look
+  int failed = 0;             ///< Edits
+  bool looked = false;        ///< at a channel, with the rights for it
   bool current = false;       ///< the node has all that was stored when the request came
   bool paused = false;        ///< it has made a pause, or asked for one
   bool counted = false;       ///< by the rates
@@ -153,8 +157,10 @@ void ChangeHandler::answer(const Request& request, const std::function<Next()>& 
 void ChangeHandler::run(const Request& request, const Shared& task, const std::function<Step()>& first) {
   try {
     auto step = first();
-    while (step && std::holds_alternative<Change>(*step))
+    while (step && std::holds_alternative<Change>(*step)) {
+      if (task->failed > kMostFailed) return parts_.errors.retryLater(request, 503, "channel: cannot be changed now");
       step = look(request, task, std::get<Change>(*std::move(step)));
+    }
     if (!step) return;
     if (std::holds_alternative<Edit>(*step)) throw std::logic_error("an Edit that no Change has decided");
     if (const auto* reply = std::get_if<Reply>(&*step)) return respond(request.connection, *reply);
@@ -204,6 +210,7 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
   }
   const auto& run = grown.run;
   const bool exists = run.begun() && !grown.isTaken();
+  task->looked = true;
   task->seen = node.journal->names().positionOf(grown.head).value_or(0);
   auto next = change.decide({exists, grown.isTaken(), exists && run.ended(), run.edits.first, run.edits.newest,
                              grown.head.origin, node.transport.max_age,
@@ -254,6 +261,7 @@ ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& ta
                                         const channel::Grown& grown) {
   auto& node = parts_.node;
   const auto values = channel::valuesText(edit.values);
+  ++task->failed;  // until it is made
   if (auto good = checkEdit(edit, grown, values); !good) return edit.then(good.error());
   if (!node.alone.load(std::memory_order_relaxed)) return edit.then(Error{Code::Unavailable, kNotAlone});
   if (node.state.load(std::memory_order_acquire) == NodeState::Leaving)
@@ -301,17 +309,23 @@ ChangeHandler::Step ChangeHandler::edited(const Shared& task, Change change, con
   auto& counters = *parts_.node.counters;
   if (outcome.outcome == Outcome::Appended) {
     task->current = true;
+    --task->failed;
     if (edit.data) counters.published.add();
     return edit.then(outcome.identity.number);
   }
   const bool second = cameSecond(outcome);
-  if (second && parts_.loop.now() < task->until) return counters.edits_again.add(), Step(std::move(change));
+  if (second && parts_.loop.now() < task->until) {
+    counters.edits_again.add();
+    --task->failed;
+    return change;
+  }
   counters.refused.add();
   if (second) return edit.then(Error{Code::Unavailable, "channel: others have changed it first for 10 s"});
   return edit.then(outcome.problem ? *outcome.problem : Error{Code::Unavailable, kNoRoom});
 }
 
 void ChangeHandler::read(const Request& request, const Shared& task, Reading reading) {
+  if (!task->looked) throw std::logic_error("a Reading that no Change has decided");
   if (reading.stretches.empty()) throw std::logic_error("a Reading without a stretch");
   SubscribeHandler::Tapped tapped;
   std::vector<std::string> channels;

@@ -158,9 +158,14 @@ scenario('relay: a start with other nodes is refused, and one that appears later
   await assert.rejects(stage.node(durable({ hosts })), /use transport nats or redis, else remove hosts.peers/);
   const node = await stage.node(durable({ http }));
   await expect(201, node, 'PUT', 's', 'one');
+  await expect(201, node, 'PUT', 'source', 'one');
+  await expect(201, node, 'PUT', 'fork', '', { ...forkOf('source'), 'stream-ttl': '1' });
+  await expect(204, node, 'DELETE', 'source');
   const other = await stage.node({ node: { name: 'other' }, hosts });
   await node.logged(/protocol-needs-order.*nats or redis/);
   for (const method of ['POST', 'PUT', 'DELETE']) await expect(503, node, method, method === 'PUT' ? 'new' : 's', 'x');
+  await until('the fork has expired', async () => (await ask(node, 'HEAD', 'fork')).status === 404);
+  await expect(503, node, 'PUT', 'source', 'the old one cannot be erased now');
   assert.equal(await contentOf(node, 's'), 'one');
   await other.stop();
   await until('changes are taken again', async () => (await ask(node, 'POST', 's', 'two')).status === 204, 20000);
