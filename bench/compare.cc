@@ -18,7 +18,7 @@ constexpr unsigned kPairLimitSeconds = 120;
 constexpr useconds_t kSettleUs = 20'000;
 
 constexpr const char* kUsage = R"(usage: sse-bench-compare OLD NEW [OPTION ...]
-  OLD NEW       folders of two builds, with bin/sse-cluster and plugins/
+  OLD NEW       folders of two builds, with bin/sse-cluster and plugins/; OLD may be the word floor
   --row NAME    one hot path (may be repeated; default: all)
   --pairs N     pairs of measurements (1)
   --transport NAME  transport of the new node: relay or disk (relay)
@@ -31,6 +31,7 @@ Sizes sizesOfTwo() {
   sizes.fanout = 2'500;
   sizes.channels = 5'000;
   sizes.http2 = 50;
+  sizes.tls = 500;
   sizes.idle = 200;  // a turn
   return sizes;
 }
@@ -84,6 +85,9 @@ Options parse(const std::vector<std::string>& arguments) {
       usage("unknown option " + name);
   }
   if (options.paths.empty()) options.paths = hotPaths();
+  if (options.builds[0] != "floor") return options;
+  std::erase_if(options.paths, [](const HotPath& path) { return !path.of_floor; });
+  if (options.paths.empty()) usage("--row: the floor cannot do this work");
   return options;
 }
 
@@ -110,7 +114,8 @@ struct Cost {
 class Version {
  public:
   Version(const Programs& programs, const HotPath& path, const Options& options, int cpu)
-      : server_(ServerKind::Ours, programs, cpu), work_(path.begin(server_, options.sizes)) {
+      : server_(programs.floor.empty() ? ServerKind::Ours : ServerKind::Floor, programs, cpu),
+        work_(path.begin(server_, options.sizes)) {
     work_->turn(options.turn_seconds);  // cold paths
     before_ = work_->spent();
   }
@@ -136,7 +141,11 @@ void measure(const HotPath& path, const Options& options, size_t first, int cpu,
   std::array<std::unique_ptr<Version>, 2> versions;
   for (const size_t which : {first, 1 - first}) {
     const auto folder = options.builds[1] / "compared" / (which == first ? "first" : "second");
-    Programs programs = copyOf(options.builds[which], folder);
+    Programs programs;
+    if (options.builds[which] == "floor")
+      programs.floor = options.builds[1] / "bin/sse-bench-floor";
+    else
+      programs = copyOf(options.builds[which], folder);
     if (which == 1) programs.transport = options.transport;
     versions[which] = std::make_unique<Version>(programs, path, options, cpu);
   }

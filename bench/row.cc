@@ -21,6 +21,7 @@ const std::vector<Row>& rows() {
       {"many", "10,000 channels of one subscriber, 4 publishers x 16 pipelined", runMany, peers},
       {"publish-4x32", "nobody subscribed, 4 publishers x 32 pipelined", runPublishPipelined, all},
       {"publish-32x1", "nobody subscribed, 32 publishers x 1", runPublishSingly, peers},
+      {"publish-1x1", "nobody subscribed, one publisher, one at a time", runPublishAlone, all},
       {"publish-jwt",
        "32 publishers x 1 with a JWT by HS256, or to a node that asks nobody, turn by turn",
        runPublishJwt,

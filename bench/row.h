@@ -47,6 +47,7 @@ RowResult runBurst32(Server& server, const Sizes& sizes);
 RowResult runMany(Server& server, const Sizes& sizes);
 RowResult runPublishPipelined(Server& server, const Sizes& sizes);
 RowResult runPublishSingly(Server& server, const Sizes& sizes);
+RowResult runPublishAlone(Server& server, const Sizes& sizes);
 RowResult runPublishJwt(Server& server, const Sizes& sizes);
 RowResult runPieces(Server& server, const Sizes& sizes);
 RowResult runPatterns(Server& server, const Sizes& sizes);

@@ -7,6 +7,7 @@
 #include "bench/h2_swarm.h"
 #include "bench/scrape.h"
 #include "bench/side.h"
+#include "bench/tls.h"
 
 namespace sse::bench {
 
@@ -26,6 +27,12 @@ class FanOut final : public Workload {
     swarm_.connect(connect...);
     side_.publisher.emplace(poller_, server.port());
   }
+  template <typename Request>
+  FanOut(Server& server, Tls* tls, size_t count, Request request)
+      : Workload(server), swarm_(poller_, server.port(), tls) {
+    swarm_.connect(count, request);
+    side_.publisher.emplace(poller_, server.port(), tls);
+  }
 
   uint64_t turn(double seconds) override {
     const uint64_t before = side_.sequence;
@@ -40,7 +47,22 @@ class FanOut final : public Workload {
   Poller poller_;
   Subscribers swarm_;
   Side<Subscribers> side_{server_, swarm_};
-  const PublishRequests requests_{ServerKind::Ours, 64};
+  const PublishRequests requests_{server_.kind(), 64};
+};
+
+/// The same by TLS 1.3, at a node of its own.
+class SecuredFanOut final : public Workload {
+ public:
+  SecuredFanOut(Server& server, size_t count)
+      : Workload(server), node_(server.secured()), work_(*node_, &tls_, count, oneChannel) {}
+
+  uint64_t turn(double seconds) override { return work_.turn(seconds); }
+  double spent() const override { return work_.spent(); }
+
+ private:
+  Tls tls_;
+  std::unique_ptr<Server> node_;
+  FanOut<Swarm> work_;
 };
 
 /// Publishers that keep a window of requests in flight, to nobody.
@@ -154,6 +176,8 @@ Begun many(Server& server, const Sizes& sizes) {
 }
 Begun publishPipelined(Server& server, const Sizes&) { return std::make_unique<Publishing>(server, 4, 32); }
 Begun publishSingly(Server& server, const Sizes&) { return std::make_unique<Publishing>(server, 32, 1); }
+Begun publishAlone(Server& server, const Sizes&) { return std::make_unique<Publishing>(server, 1, 1); }
+Begun secured(Server& server, const Sizes& sizes) { return std::make_unique<SecuredFanOut>(server, sizes.tls); }
 Begun relay(Server& server, const Sizes&) { return std::make_unique<Relayed>(server); }
 Begun connect(Server& server, const Sizes& sizes) { return std::make_unique<Visiting>(server, sizes.idle); }
 Begun idle(Server& server, const Sizes& sizes) { return std::make_unique<Staying>(server, sizes.idle); }
@@ -162,13 +186,15 @@ Begun idle(Server& server, const Sizes& sizes) { return std::make_unique<Staying
 
 const std::vector<HotPath>& hotPaths() {
   static const std::vector<HotPath> table = {
-      {"fanout-64", "CPU per event, µs", fanOut},
+      {"fanout-64", "CPU per event, µs", fanOut, true},
       {"http2", "CPU per event, µs", fanOutHttp2},
-      {"many", "CPU per publish and delivery, µs", many},
-      {"publish-4x32", "CPU per publish, µs", publishPipelined},
-      {"publish-32x1", "CPU per publish, µs", publishSingly},
+      {"tls", "CPU per event, µs", secured},
+      {"many", "CPU per publish and delivery, µs", many, true},
+      {"publish-4x32", "CPU per publish, µs", publishPipelined, true},
+      {"publish-32x1", "CPU per publish, µs", publishSingly, true},
+      {"publish-1x1", "CPU per publish, µs", publishAlone, true},
       {"relay", "CPU of both nodes per event, µs", relay},
-      {"connect", "CPU per subscriber, µs", connect},
+      {"connect", "CPU per subscriber, µs", connect, true},
       {"idle", "bytes per subscriber", idle},
   };
   return table;

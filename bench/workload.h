@@ -33,6 +33,7 @@ struct HotPath {
   std::string name;
   std::string unit;  ///< of what a turn takes, divided by what it returns
   std::unique_ptr<Workload> (*begin)(Server& server, const Sizes& sizes);
+  bool of_floor = false;  ///< the floor can do this work, too
 };
 
 /// Every hot path; where a row of the table measures the same, they share its name.

@@ -54,6 +54,7 @@ RowResult runMany(Server& server, const Sizes& sizes) {
 }
 RowResult runPublishPipelined(Server& server, const Sizes& sizes) { return publishOnly(server, sizes, 4, 32); }
 RowResult runPublishSingly(Server& server, const Sizes& sizes) { return publishOnly(server, sizes, 32, 1); }
+RowResult runPublishAlone(Server& server, const Sizes& sizes) { return publishOnly(server, sizes, 1, 1); }
 /// Each event is on the disk before its publisher gets an answer.
 RowResult runPublishStored(Server& server, const Sizes& sizes) {
   const auto storing = server.storing();
