@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/timerfd.h>
 
 #include "base/check.h"
 
@@ -43,9 +44,12 @@ class EventLoop::Watch final : public Pollable {
   bool ended_ = false;
 };
 
-EventLoop::EventLoop() : epoll_(::epoll_create1(EPOLL_CLOEXEC)), wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-  SSE_CHECK(epoll_.valid() && wake_.valid());
-  SSE_CHECK(add(wake_.get(), EPOLLIN, nullptr));
+EventLoop::EventLoop()
+    : epoll_(::epoll_create1(EPOLL_CLOEXEC)),
+      wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      alarm_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {
+  SSE_CHECK(epoll_.valid() && wake_.valid() && alarm_.valid());
+  SSE_CHECK(add(wake_.get(), EPOLLIN, nullptr) && add(alarm_.get(), EPOLLIN | EPOLLET, nullptr));
 }
 
 EventLoop::~EventLoop() {
@@ -112,12 +116,14 @@ void EventLoop::stop() {
 void EventLoop::turn(bool may_sleep) {
   std::array<epoll_event, 512> events;  // NOLINT(cppcoreguidelines-pro-type-member-init): filled by the kernel
   const int count = ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()),
-                                 may_sleep && !posted_here_ ? timeout() : 0);
+                                 may_sleep && !posted_here_ && setAlarm() ? -1 : 0);
   now_ = Clock::now();
   for (int i = 0; i < count; ++i) {
     const auto& event = events[static_cast<std::size_t>(i)];
     if (event.data.fd == wake_.get()) {
       drainWake();
+    } else if (event.data.fd == alarm_.get()) {
+      alarm_at_ = Clock::time_point::max();
     } else if (Pollable* target = targets_[static_cast<std::size_t>(event.data.fd)]; target != nullptr) {
       target->onReady(event.events);
     }
@@ -126,10 +132,15 @@ void EventLoop::turn(bool may_sleep) {
   fireTimers();
 }
 
-int EventLoop::timeout() const {
-  if (deadlines_.empty()) return -1;
-  const auto left = std::chrono::ceil<Duration>(deadlines_.top().when - Clock::now());
-  return static_cast<int>(std::clamp<Duration::rep>(left.count(), 0, 60'000));
+/// With a timeout of its own, each wait would start and cancel a timer of the kernel.
+bool EventLoop::setAlarm() {
+  if (deadlines_.empty() || deadlines_.top().when >= alarm_at_) return true;
+  const auto left = std::chrono::nanoseconds(deadlines_.top().when - Clock::now()).count();
+  if (left <= 0) return false;
+  alarm_at_ = deadlines_.top().when;
+  const itimerspec once{{}, {left / std::nano::den, left % std::nano::den}};
+  SSE_CHECK(::timerfd_settime(alarm_.get(), 0, &once, nullptr) == 0);
+  return true;
 }
 
 void EventLoop::drainWake() {

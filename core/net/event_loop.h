@@ -84,7 +84,8 @@ class EventLoop final : public Loop {
   };
 
   void turn(bool may_sleep);
-  [[nodiscard]] int timeout() const;
+  /// False if a timer is due already.
+  [[nodiscard]] bool setAlarm();
   void runPosted();
   void fireTimers();
   void drainWake();
@@ -92,6 +93,8 @@ class EventLoop final : public Loop {
 
   base::Fd epoll_;
   base::Fd wake_;
+  base::Fd alarm_;  ///< ends a wait for the next timer
+  Clock::time_point alarm_at_ = Clock::time_point::max();
   std::atomic<bool> wake_pending_{false};
   std::atomic<bool> stopping_{false};
   std::atomic<std::thread::id> thread_{};
