@@ -1,6 +1,7 @@
 #include "api/publisher.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -146,6 +147,10 @@ void Publisher::answer(const channel::Submission& submission, Waiter& waiter) {
   connection.setFraming(waiter.framing);
   if (accepted && waiter.control) {
     connection.respond(204, "", "");
+  } else if (accepted && waiter.remarks.empty()) {
+    std::array<char, channel::kMaxPositionText> id{};
+    connection.respondId(
+        {channel::writePositionBackwards(id.end(), submission.identity, submission.identity), id.end()});
   } else if (accepted) {
     respondTo(connection, channel::identityText(submission.identity), waiter.remarks);
   } else {

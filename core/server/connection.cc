@@ -1,12 +1,15 @@
 #include "server/connection.h"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <charconv>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
 #include "http/head_parser.h"
 #include "http/http2_session.h"
+#include "http/last_post.h"
 #include "server/http_server.h"
 #include "server/rest_of_head.h"
 
@@ -14,9 +17,20 @@ namespace sse::server {
 namespace {
 
 constexpr std::size_t kMaxUnsent = 256 << 10;  ///< no further request is handled before this much has left
-constexpr std::size_t kKeepBuffer = 4 << 10;
+constexpr std::size_t kKeepBuffer = 8 << 10;
 constexpr std::size_t kMostOpening = 1024;  ///< bytes of the head of most streams and of their first block
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
+
+using namespace std::string_view_literals;
+
+/// Makes room once, which takes half the time of an `append` for each text.
+template <typename... Texts>
+void appendAll(std::string& out, const Texts&... texts) {
+  const std::size_t size = out.size();
+  out.resize(size + (texts.size() + ...));
+  char* at = out.data() + size;
+  ((at = std::copy_n(texts.data(), texts.size(), at)), ...);
+}
 
 /// The part of a stream's head behind its type, which is always the same.
 const std::string& streamHead() {
@@ -146,16 +160,13 @@ std::size_t Connection::process(std::string_view bytes) {
   while (used < bytes.size() && !closed_ && !held_ && !pieces_ && framing_.keep_alive && !crammed()) {
     const auto rest = bytes.substr(used);
     if (first_ && preface(rest)) return closed_ ? bytes.size() : used;
-    std::size_t head_size = 0;
-    http::Problem problem;
-    const auto parsed = http::HeadParser::parse(rest, server_.settings_.headers, head, head_size, problem);
-    if (parsed == http::Parse::Bad) {
-      fail(problem, rest);
-      return bytes.size();
-    }
-    if (parsed == http::Parse::NeedMore) {
-      wait(Waiting::Head);
-      return used;
+    std::size_t head_size = server_.last_post_.recognise(rest.substr(0, server_.settings_.headers), head);
+    if (head_size == 0) {
+      http::Problem problem;
+      const auto parsed = http::HeadParser::parse(rest, server_.settings_.headers, head, head_size, problem);
+      if (parsed == http::Parse::Bad) return fail(problem, rest), bytes.size();
+      if (parsed == http::Parse::NeedMore) return wait(Waiting::Head), used;
+      server_.last_post_.keep(rest.substr(0, head_size), head);
     }
     std::string_view body;
     std::size_t whole = 0;
@@ -330,21 +341,20 @@ void Connection::respond(int status, std::string_view content_type, std::string_
 void Connection::respondId(std::string_view id) {
   if (closed_) return;
   if (pieces_) leavePieces();
+  constexpr std::string_view kOpen = "{\"id\":\"";
+  constexpr std::string_view kClose = "\"}";
+  const std::size_t size = kOpen.size() + id.size() + kClose.size();
   if (framing_.minor == 1 && framing_.keep_alive) {
-    out_ += "HTTP/1.1 200 OK\r\nDate: ";
-    out_ += server_.date();
-    out_ += "\r\nContent-Type: application/json\r\nContent-Length: ";
-    out_ += std::to_string(id.size() + 9);
-    out_ += "\r\n";
-    out_ += headers_;
-    out_ += "\r\n";
+    std::array<char, 20> digits{};
+    const std::string_view length(digits.data(), std::to_chars(digits.begin(), digits.end(), size).ptr);
+    appendAll(out_, "HTTP/1.1 200 OK\r\nDate: "sv, server_.date(),
+              "\r\nContent-Type: application/json\r\nContent-Length: "sv, length, "\r\n"sv, headers_, "\r\n"sv, kOpen,
+              id, kClose);
   } else {
-    http::appendHead(out_, 200, framing_.minor, framing_.keep_alive, server_.date(), "application/json", id.size() + 9,
+    http::appendHead(out_, 200, framing_.minor, framing_.keep_alive, server_.date(), "application/json", size,
                      asHeaders(headers_));
+    appendAll(out_, kOpen, id, kClose);
   }
-  out_ += "{\"id\":\"";
-  out_ += id;
-  out_ += "\"}";
   server_.markDirty(*this);
 }
 
@@ -365,13 +375,8 @@ Upstream Connection::beginStream(std::string_view type) {
   up.chunked = framing_.minor == 1;
   up.head = takeUnsent();
   up.head.reserve(up.head.size() + kMostOpening);
-  up.head.append("HTTP/1.1 200 OK\r\nContent-Type: ")
-      .append(type)
-      .append(streamHead())
-      .append("Date: ")
-      .append(server_.date())
-      .append("\r\n");
-  up.head += headers_;
+  appendAll(up.head, "HTTP/1.1 200 OK\r\nContent-Type: "sv, type, streamHead(), "Date: "sv, server_.date(), "\r\n"sv,
+            headers_);
   // The connection ends with the stream: a proxy that kept it would lose the next request on it.
   up.head += up.chunked ? "Connection: close\r\nTransfer-Encoding: chunked\r\n\r\n" : "Connection: close\r\n\r\n";
   up.socket = detach();

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "http/last_post.h"
 #include "net/admission.h"
 #include "net/event_loop.h"
 #include "net/tls_context.h"
@@ -114,6 +115,7 @@ class HttpServer {
   std::vector<ConnectionId> answered_;
   std::unique_ptr<std::array<char, kReadBuffer>> buffer_;
   http::Head head_;
+  http::LastPost last_post_;
   Http2Server http2_;
   std::string date_;
   std::int64_t date_at_ = -1;
