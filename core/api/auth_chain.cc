@@ -32,6 +32,8 @@ bool hasBrought(const AuthRequest& request) {
 
 bool hasPattern(const AuthRequest& request) { return std::ranges::any_of(request.channels, ChannelPattern::isName); }
 
+bool judges(const Auth& plugin, const AuthRequest& request) { return plugin.judgesPatterns() || !hasPattern(request); }
+
 /// The challenge of a plugin that names none.
 const char* usualChallenge(const AuthRequest& request) { return hasBrought(request) ? kInvalidToken : kNoToken; }
 
@@ -78,8 +80,13 @@ AuthChain::AuthChain(std::vector<Auth*> plugins, Auth* everybody)
 
 Decision AuthChain::check(const AuthRequest& request, const Answer& answer, const AuthRequest* others) const {
   auto decision = everybody_ == nullptr || listensAsClient(request) ? ask(request, answer) : askOfRest(request, answer);
-  if (decision.verdict != Verdict::Abstain) return decision;
-  if (others != nullptr) return check(*others, answer);
+  if (decision.verdict == Verdict::Abstain) {
+    decision = others != nullptr ? check(*others, answer) : undecided(request, std::move(decision));
+  }
+  return decision;
+}
+
+Decision AuthChain::undecided(const AuthRequest& request, Decision decision) const {
   if (everybody_ != nullptr && listensAsClient(request) && !request.hasCredentials()) {
     return unauthorized(kClientOfIdentity, std::move(decision.challenge));
   }
@@ -126,33 +133,32 @@ bool AuthChain::isPublic(AuthRequest request, std::span<const std::string_view> 
   return decisionOf(*everybody_, request, {}).verdict == Verdict::Allow;
 }
 
+/// Here and in `check` one variable is returned, so that the usual decision is made in its place and never moved.
 Decision AuthChain::ask(const AuthRequest& request, const Answer& answer) const {
+  const auto first = std::ranges::find_if(plugins_, [&](const Auth* plugin) { return judges(*plugin, request); });
+  const bool found = first != plugins_.end();
+  auto decision = found                 ? decisionOf(**first, request, answer)
+                  : hasPattern(request) ? Decision{.verdict = Verdict::Deny, .reason = kNoPatterns}
+                                        : Decision();
+  if (found && decision.verdict == Verdict::Abstain) decision = askOthers(request, answer, std::move(decision), first);
+  return decision;
+}
+
+Decision AuthChain::askOthers(const AuthRequest& request, const Answer& answer, Decision decision,
+                              std::vector<Auth*>::const_iterator plugin) const {
   Decision nobody;  // Abstain, with the challenges and the reasons of all plugins that were asked
-  bool asked = false;
-  bool passed_on = false;
-  for (Auth* plugin : plugins_) {
-    if (!plugin->judgesPatterns() && hasPattern(request)) continue;
-    asked = true;
-    auto decision = decisionOf(*plugin, request, answer);
-    if (decision.verdict == Verdict::Abstain) {
-      passed_on = true;
-      // A plugin that says what it expects, and names no challenge, takes no bearer tokens.
-      const bool usual = decision.challenge.empty() && decision.reason.empty();
-      offer(nobody.challenge, usual ? usualChallenge(request) : decision.challenge);
-      if (!decision.reason.empty()) nobody.reason.append(nobody.reason.empty() ? "" : "; ").append(decision.reason);
-      continue;
-    }
-    const bool as_nobody = decision.verdict == Verdict::Allow && decision.anonymous;
-    if (!as_nobody || !passed_on) return decision;
-    if (request.hasCredentials()) break;
-    if (request.action != Action::Subscribe || request.client.empty()) return decision;
-    return unauthorized(kClientOfIdentity, std::move(nobody.challenge));
+  while (decision.verdict == Verdict::Abstain) {
+    // A plugin that says what it expects, and names no challenge, takes no bearer tokens.
+    const bool usual = decision.challenge.empty() && decision.reason.empty();
+    offer(nobody.challenge, usual ? usualChallenge(request) : decision.challenge);
+    if (!decision.reason.empty()) nobody.reason.append(nobody.reason.empty() ? "" : "; ").append(decision.reason);
+    plugin = std::find_if(plugin + 1, plugins_.end(), [&](const Auth* next) { return judges(*next, request); });
+    if (plugin == plugins_.end()) return nobody;
+    decision = decisionOf(**plugin, request, answer);
   }
-  if (!asked && hasPattern(request)) {
-    nobody.verdict = Verdict::Deny;
-    nobody.reason = kNoPatterns;
-  }
-  return nobody;
+  if (decision.verdict != Verdict::Allow || !decision.anonymous) return decision;
+  if (request.hasCredentials()) return nobody;
+  return listensAsClient(request) ? unauthorized(kClientOfIdentity, std::move(nobody.challenge)) : decision;
 }
 
 Decision AuthChain::settled(Decision decision) {

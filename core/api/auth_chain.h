@@ -41,7 +41,12 @@ class AuthChain {
  private:
   /// Abstain: no plugin has decided.
   [[nodiscard]] Decision ask(const AuthRequest& request, const Answer& answer) const;
-  /// The same for those channels of the request that are not open to all clients.
+  /// Goes on from `plugin`, which has abstained by `decision`.
+  [[nodiscard]] Decision askOthers(const AuthRequest& request, const Answer& answer, Decision decision,
+                                   std::vector<Auth*>::const_iterator plugin) const;
+  /// What `check` says if all plugins have abstained.
+  [[nodiscard]] Decision undecided(const AuthRequest& request, Decision decision) const;
+  /// As `ask`, for those channels of the request that are not open to all clients.
   [[nodiscard]] Decision askOfRest(const AuthRequest& request, const Answer& answer) const;
   /// The same if all channels are open to all clients: then a missing right refuses nothing.
   [[nodiscard]] Decision askOfPublic(const AuthRequest& request, const Answer& answer) const;

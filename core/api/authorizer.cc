@@ -35,13 +35,6 @@ struct Gathering {
 
 }  // namespace
 
-std::optional<Decision> Authorizer::ask(const Request& request, const Access& access, Ticket question) {
-  const auto credentials = credentialsOf(request.head, parts_.cookie);
-  if (credentials) return ask(request, *credentials, access, question);
-  parts_.errors.problem(request, 400, credentials.error().text);
-  return std::nullopt;
-}
-
 Decision Authorizer::ask(const Request& request, const Credentials& credentials, const Access& access,
                          Ticket question) {
   const auto address = clientAddress(request.head, request.connection.origin().address, parts_.trusted_proxies);

@@ -4,7 +4,6 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -67,10 +66,11 @@ class Authorizer {
   template <typename Next>
   bool decide(const Request& request, const Access& access, Next next) {
     const auto ticket = parts_.waiting.ticket();
-    const auto decision = ask(request, access, ticket);
-    if (!decision) return false;
-    if (decision->verdict == Decision::Verdict::Later) return wait(request, ticket, std::move(next));
-    next(request, *decision);
+    const auto credentials = credentialsOf(request.head, parts_.cookie);
+    if (!credentials) return parts_.errors.problem(request, 400, credentials.error().text), false;
+    const auto decision = ask(request, *credentials, access, ticket);
+    if (decision.verdict == Decision::Verdict::Later) return wait(request, ticket, std::move(next));
+    next(request, decision);
     return false;
   }
 
@@ -115,9 +115,7 @@ class Authorizer {
     std::uint64_t credential;
   };
 
-  /// The decision, which may be Later: then `answered` is called with `question`. None: the credentials cannot be read,
-  /// and the request has been answered.
-  std::optional<Decision> ask(const Request& request, const Access& access, Ticket question);
+  /// The decision, which may be Later: then `answered` is called with `question`.
   Decision ask(const Request& request, const Credentials& credentials, const Access& access, Ticket question);
   Decision identify(Action action, std::string_view token, Ticket question);
   /// What a plugin that says Later is to call. [loop]

@@ -29,6 +29,10 @@ constexpr std::array<std::string_view, 9> kOtherNames = {
 
 Result<Credentials> credentialsOf(const http::Head& head, std::string_view cookie_name) {
   const auto headers = head.count("Authorization");
+  if (headers <= 1 && head.query.empty() && head.count("Cookie") == 0) {
+    const auto authorization = headers == 0 ? std::string_view() : head.header("Authorization");
+    return Credentials{authorization, {}, {}, headers == 1 && authorization.empty()};
+  }
   if (headers > 1) return Error{Code::InvalidArgument, "Authorization: expected one, got several"};
   auto tokens = http::params(head.query, "access_token");
   // The text of the query stays out of the answer.

@@ -81,16 +81,20 @@ Result<PublishEvent> parseText(std::string_view text) {
 }
 
 Result<PublishEvent> parseJson(std::string_view text, Sender sender) {
-  auto found = http::scanPublish(text);
-  if (!found) return found.error();
-  PublishEvent out;
-  out.names_client = found->has_client;
-  out.names_nodes = found->has_been_to;
-  if (sender == Sender::OriginalNode) {
-    if (auto taken = takeBeenTo(*found, out); !taken) return taken.error();
-  }
-  if (auto taken = takeFound(*found, out); !taken) return taken.error();
-  return out;
+  const auto read = [&](PublishEvent& out) -> Result<void> {
+    auto found = http::scanPublish(text);
+    if (!found) return found.error();
+    out.names_client = found->has_client;
+    out.names_nodes = found->has_been_to;
+    if (sender == Sender::OriginalNode) {
+      if (auto taken = takeBeenTo(*found, out); !taken) return taken.error();
+    }
+    return takeFound(*found, out);
+  };
+  // The one variable that is returned: so the event is made in its place, and never moved.
+  Result<PublishEvent> event = PublishEvent();
+  if (const auto done = read(*event); !done) event = done.error();
+  return event;
 }
 
 Result<PublishEvent> parseForm(std::string_view text, std::string_view charset, decltype(http::scanForm)& scan) {

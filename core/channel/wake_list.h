@@ -41,16 +41,17 @@ class WakeList {
 
 template <typename Take>
 bool WakeList::takeNews(unsigned loop, const Take& take) {
-  std::vector<News> again;
-  for (const auto& [log, first] : news_[loop]) {
+  auto& news = news_[loop];
+  std::size_t kept = 0;
+  for (const auto [log, first] : news) {
     if (const std::uint64_t left = take(*log, first); left != 0) {
-      again.push_back({log, left});
+      news[kept++] = {log, left};
     } else {
       log->loops.told &= ~(std::uint64_t{1} << loop);
     }
   }
-  news_[loop].swap(again);
-  return news_[loop].empty();
+  news.resize(kept);
+  return kept == 0;
 }
 
 }  // namespace sse::channel

@@ -301,7 +301,9 @@ bool validJson(std::string_view text) {
 }
 
 Result<PublishBody> scanPublish(std::string_view json) {
-  PublishBody body;
+  // The one variable that is returned: so the body is made in its place, and never moved.
+  Result<PublishBody> result = PublishBody();
+  PublishBody& body = *result;
   Result<void> outcome;
   unsigned seen = 0;
   Scanner scanner(json);
@@ -318,10 +320,9 @@ Result<PublishBody> scanPublish(std::string_view json) {
     return outcome.ok();
   };
   const bool scanned = scanner.object(1, each) && scanner.ended();
-  if (!outcome) return std::move(outcome).error();
-  if (!scanned) return Error{Code::InvalidArgument, scanner.faultText()};
-  if (auto complete = body.checkComplete(); !complete) return std::move(complete).error();
-  return body;
+  if (outcome) outcome = scanned ? body.checkComplete() : invalid(scanner.faultText());
+  if (!outcome) result = std::move(outcome).error();
+  return result;
 }
 
 }  // namespace sse::http

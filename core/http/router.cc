@@ -172,16 +172,17 @@ Match Router::match(Method method, std::string_view path) const {
 
 Match Router::answer(const Pattern& pattern, Method method, const Segments& path) const {
   const int id = pattern.ids[indexOf(method)];
-  if (id == kNone && method != Method::Options) {
-    auto match = refused(405, "method: expected one of " + pattern.allow + elsewhere(pattern, method));
-    match.allow = pattern.allow;
-    return match;
-  }
   Match match;
   match.allow = pattern.allow;
-  match.id = id;
-  match.outcome = id == kNone ? Match::Outcome::Options : Match::Outcome::Found;
-  if (id != kNone) takeNames(pattern, path, match);
+  if (id != kNone) {
+    match.id = id;
+    match.outcome = Match::Outcome::Found;
+    takeNames(pattern, path, match);
+  } else if (method == Method::Options) {
+    match.outcome = Match::Outcome::Options;
+  } else {
+    refuse(match.problem, 405, "method: expected one of " + pattern.allow + elsewhere(pattern, method));
+  }
   return match;
 }
 
