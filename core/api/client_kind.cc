@@ -6,6 +6,7 @@ namespace sse::api {
 namespace {
 
 bool contains(std::string_view text, std::string_view word) {
+  if (text.starts_with(word)) return true;
   for (std::size_t at = 0; at + word.size() <= text.size(); ++at) {
     if (http::sameWithoutCase(text.substr(at, word.size()), word)) return true;
   }

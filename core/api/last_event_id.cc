@@ -50,7 +50,7 @@ std::vector<std::string> listed(std::string_view text) {
 
 std::vector<std::string> lastEventIds(const http::Head& head) {
   auto text = headerOf(head);
-  if (text.empty()) text = parameterOf(head);
+  if (text.empty() && !head.query.empty()) text = parameterOf(head);
   if (text.empty()) return {};
   if (text.find(',') != std::string::npos) {
     if (auto ids = listed(text); !ids.empty()) return ids;
@@ -60,6 +60,7 @@ std::vector<std::string> lastEventIds(const http::Head& head) {
 }
 
 std::string queryProblem(std::string_view query) {
+  if (query.empty()) return {};
   const auto last = http::param(query, "last");
   const auto readable = [query](const char* name) { return bool(http::param(query, name)); };
   if (!last || !std::ranges::all_of(kIdParameters, readable)) return "query: bad percent escape";

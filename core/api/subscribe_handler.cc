@@ -232,8 +232,10 @@ stream::Start startSince(std::vector<std::uint64_t> since) {
 /// Header lines that tell where the stream starts: some libraries hand their applications no id without an event.
 std::string headOf(const Subscription* protocol, const stream::Start& start) {
   std::string lines;
-  if (protocol == nullptr) return lines.append("Last-Event-ID: ").append(start.shown_id).append("\r\n");
-  if (!protocol->head) return lines;
+  constexpr std::size_t kUsual = 80;
+  lines.reserve(kUsual);
+  if (protocol == nullptr) lines.append("Last-Event-ID: ").append(start.shown_id).append("\r\n");
+  if (protocol == nullptr || !protocol->head) return lines;
   for (const auto& [name, value] : protocol->head(start.gaps.empty())) {
     lines.append(name).append(": ").append(value).append("\r\n");
   }
@@ -298,7 +300,7 @@ Result<void> SubscribeHandler::makePoll(const Request& request, Wanted& wanted) 
 
 Result<std::vector<std::string>> SubscribeHandler::channelsOf(const Request& request) const {
   if (request.verb != Verb::SubscribeMany && request.verb != Verb::Poll)
-    return std::vector{std::string(request.channel)};
+    return std::vector<std::string>(&request.channel, &request.channel + 1);
   auto named = channelsIn(request.head.query);
   if (!named) return named.error();
   const std::size_t limit = parts_.streamer.settings().max_channels;
@@ -311,9 +313,11 @@ Result<std::vector<std::string>> SubscribeHandler::channelsOf(const Request& req
 }
 
 void SubscribeHandler::authorize(const Request& request, Wanted&& wanted) {
-  const auto asked_for = askedFor(wanted.channels);
+  // Most streams name their one channel in the path.
+  const bool named = !wanted.protocol && !request.channel.empty();
+  const auto asked_for = named ? std::vector<std::string>() : askedFor(wanted.channels);
   const std::vector<std::string_view> names(asked_for.begin(), asked_for.end());
-  const Access access{Action::Subscribe, names, request.client};
+  const Access access{Action::Subscribe, named ? std::span(&request.channel, 1) : std::span(names), request.client};
   auto next = [this, wanted = std::move(wanted)](const Request& asked, const Decision& decision) mutable {
     if (decision.verdict == Verdict::Allow) return check(asked, std::move(wanted), decision);
     if (decision.verdict != Verdict::Unavailable) return parts_.authorizer.refuse(asked, decision);
