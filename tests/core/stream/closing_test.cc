@@ -185,11 +185,17 @@ TEST_CASE("deleting a channel ends its streams with a farewell") {
   CHECK(world.metrics.closed_slow.value() == 0);
 }
 
+namespace {
+
+struct AskedLog final : stream::OlderEvents {
+  void read(Wanted, std::function<void(Page)> done) override { asked.push_back(std::move(done)); }
+  std::vector<std::function<void(Page)>> asked;
+};
+
+}  // namespace
+
 TEST_CASE("a stream whose old events are looked for gets heartbeats with the position that was reached") {
-  struct Log final : stream::OlderEvents {
-    void read(Wanted, std::function<void(Page)> done) override { asked.push_back(std::move(done)); }
-    std::vector<std::function<void(Page)>> asked;
-  } log;
+  AskedLog log;
   stream::StreamSettings settings;
   settings.heartbeat_ms = 100;
   World world(test::limits(2), settings);
@@ -208,6 +214,48 @@ TEST_CASE("a stream whose old events are looked for gets heartbeats with the pos
   world.on([&] { log.asked.at(1)({.upto = 7}); });
   world.readUntil(*reader, [&] { return reader->data().back() == "9"; });
   CHECK(world.metrics.gaps.value() == 0);
+}
+
+TEST_CASE("a heartbeat spoils nothing that is half written to a stream whose old events are looked for") {
+  AskedLog log;
+  stream::StreamSettings settings;
+  settings.heartbeat_ms = 1;
+  World world(test::limits(2), settings);
+  world.on([&] { world.streamer.useOlderEvents(log); });
+  const std::string large(100'000, 'x');
+  world.book.publish("a");
+  const auto event = world.book.submit(test::draft("a", large)).entry;
+  for (int i = 0; i < 7; ++i) world.book.publish("a");
+  World::Wish wish;
+  wish.send_buffer = 4096;
+  wish.start.after = 1;
+  std::unique_ptr<test::Reader> reader;
+  SUBCASE("an event") {
+    reader = world.open(wish);
+    world.on([&] { log.asked.at(0)({.entries = {event}, .upto = 2}); });
+    world.settle();
+    reader->read();
+  }
+  SUBCASE("the node's own lines") {
+    wish.start.gaps = {{0, "event: gap\ndata: " + large + "\n\n"}};
+    reader = world.open(wish);
+  }
+  // In each turn the socket says that it takes bytes again, just before the timers, until heartbeats were due.
+  const auto idle = world.open("b");
+  std::promise<void> done;
+  std::uint64_t before = 0;
+  std::function<void()> writable = [&] {
+    if (world.metrics.heartbeats.value() > before) return done.set_value();
+    reader->session->onReady(EPOLLOUT);
+    world.loop.post(writable);
+  };
+  world.on([&] {
+    before = world.metrics.heartbeats.value();
+    writable();
+  });
+  done.get_future().wait();
+  world.readUntil(*reader, [&] { return !reader->data().empty(); });
+  CHECK(reader->data() == Texts{large});
 }
 
 TEST_CASE("a stream that resumes from before its channel was deleted gets its gap and goes on") {
