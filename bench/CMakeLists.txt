@@ -12,7 +12,8 @@ endforeach()
 
 add_library(sse_bench STATIC ${sources})
 target_include_directories(sse_bench PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
-target_link_libraries(sse_bench PUBLIC nlohmann_json::nlohmann_json OpenSSL::SSL)
+find_package(ZLIB REQUIRED)
+target_link_libraries(sse_bench PUBLIC nlohmann_json::nlohmann_json OpenSSL::SSL ZLIB::ZLIB)
 target_link_libraries(sse-bench-load PRIVATE sse_bench)
 target_link_libraries(sse-bench-compare PRIVATE sse_bench)
 

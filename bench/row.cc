@@ -53,6 +53,7 @@ const std::vector<Row>& rows() {
        runHttp2Single,
        {Ours}},
       {"tls", "5,000 subscribers of 1 channel with TLS 1.3 and without, 64 B events: memory, fan-out", runTls, {Ours}},
+      {"gzip", "1,000 subscribers of 1 channel in gzip and without, documents of 4 KB: bytes, CPU", runGzip, {Ours}},
       {"relay", "one node read by two others: what that costs and how much later an event is there", runRelay, {Ours}},
       {"relay-tls", "the same by TLS 1.3: what publishing and reading cost", runRelayTls, {Ours}},
       {"gossip",

@@ -20,7 +20,7 @@ struct Sizes {
   size_t single = 2'000;  // connections of HTTP/2 with one stream
   size_t tls = 5'000;
   double seconds = 2.0;
-  size_t readers = 1'000;  // of one stream of Durable Streams
+  size_t readers = 1'000;  // of one stream of Durable Streams, or of one channel in gzip
 
   static Sizes quick() { return {500, 500, 1'000, 200, 200, 10, 100, 100, 0.2, 100}; }
 };
@@ -61,6 +61,7 @@ RowResult runLatency(Server& server, const Sizes& sizes);
 RowResult runHttp2(Server& server, const Sizes& sizes);
 RowResult runHttp2Single(Server& server, const Sizes& sizes);
 RowResult runTls(Server& server, const Sizes& sizes);
+RowResult runGzip(Server& server, const Sizes& sizes);
 RowResult runRelay(Server& server, const Sizes& sizes);
 RowResult runRelayTls(Server& server, const Sizes& sizes);
 RowResult runGossip(Server& server, const Sizes& sizes);

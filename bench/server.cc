@@ -113,7 +113,8 @@ bool Programs::has(ServerKind kind) const {
   return false;
 }
 
-Server::Server(ServerKind kind, const Programs& programs, int cpu, Neighbours neighbours, Front front)
+Server::Server(ServerKind kind, const Programs& programs, int cpu, Neighbours neighbours, Front front,
+               std::vector<std::string> flags)
     : kind_(kind),
       programs_(programs),
       cpu_(cpu),
@@ -121,6 +122,7 @@ Server::Server(ServerKind kind, const Programs& programs, int cpu, Neighbours ne
       port_(freePort()),
       gossip_port_(freePort()),
       front_(front),
+      flags_(std::move(flags)),
       health_port_(front == Front::Tls ? freePort() : port_),
       folder_(makeFolder()) {
   try {
@@ -146,15 +148,18 @@ std::unique_ptr<Server> Server::follower() const {
   return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, std::move(neighbours), front_));
 }
 
-std::unique_ptr<Server> Server::gossiper(uint16_t join) const {
-  return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours{.gossips = true, .join = join}));
+std::unique_ptr<Server> Server::gossiper(uint16_t join, std::optional<int> cpu) const {
+  const Neighbours neighbours{.gossips = true, .join = join};
+  return std::unique_ptr<Server>(new Server(kind_, programs_, cpu.value_or(cpu_), neighbours));
 }
 
 std::unique_ptr<Server> Server::secured() const {
   return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), Front::Tls));
 }
 
-std::unique_ptr<Server> Server::twin() const { return std::make_unique<Server>(kind_, programs_, cpu_); }
+std::unique_ptr<Server> Server::twin(std::vector<std::string> flags) const {
+  return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), Front::Plain, std::move(flags)));
+}
 
 std::unique_ptr<Server> Server::guarded() const {
   return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), Front::Jwt));
@@ -190,6 +195,7 @@ std::vector<std::string> Server::ourCommand() const {
             path("tls.key"),     "--admin.port",  std::to_string(health_port_)};
   }
   command.insert(command.end(), more.begin(), more.end());
+  command.insert(command.end(), flags_.begin(), flags_.end());
   return command;
 }
 

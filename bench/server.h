@@ -1,5 +1,6 @@
 #pragma once
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -50,13 +51,14 @@ class Server {
 
   /// Another node of ours on the same CPU that reads this one's events, by TLS where this one speaks it.
   std::unique_ptr<Server> follower() const;
-  /// Another node of ours on the same CPU that finds nodes by gossip, through the member at this gossip port, if any.
-  std::unique_ptr<Server> gossiper(uint16_t join) const;
+  /// Another node of ours that finds nodes by gossip, through the member at this gossip port, if any. It runs on the
+  /// same CPU, unless one is named.
+  std::unique_ptr<Server> gossiper(uint16_t join, std::optional<int> cpu = {}) const;
 
   /// Another node of ours on the same CPU whose port speaks TLS.
   std::unique_ptr<Server> secured() const;
-  /// Another node of ours on the same CPU, alone like this one.
-  std::unique_ptr<Server> twin() const;
+  /// Another node of ours on the same CPU, alone like this one. `flags` are added to its command line.
+  std::unique_ptr<Server> twin(std::vector<std::string> flags = {}) const;
   /// Another node of ours on the same CPU that asks for a token.
   std::unique_ptr<Server> guarded() const;
   /// Another server of the same kind on the same CPU that keeps its events in a file: ours, Mercure, or one of Durable
@@ -77,7 +79,8 @@ class Server {
   std::string output() const;
 
  private:
-  Server(ServerKind kind, const Programs& programs, int cpu, Neighbours neighbours, Front front = Front::Plain);
+  Server(ServerKind kind, const Programs& programs, int cpu, Neighbours neighbours, Front front = Front::Plain,
+         std::vector<std::string> flags = {});
   std::vector<std::string> prepare() const;
   std::vector<std::string> ourCommand() const;
   std::string path(const char* name) const { return folder_ + "/" + name; }
@@ -90,6 +93,7 @@ class Server {
   uint16_t port_;
   uint16_t gossip_port_;
   Front front_;
+  std::vector<std::string> flags_;
   uint16_t health_port_;
   std::string folder_;
   std::unique_ptr<Process> process_;

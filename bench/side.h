@@ -23,7 +23,7 @@ struct Side {
   uint64_t events = 0;
 
   /// One event to all; false if not all of them get it.
-  bool round(const PublishRequests& requests) {
+  bool round(const auto& requests) {
     std::string out;
     requests.append(out, channel, sequence++);
     publisher->send(out, 1);
@@ -32,7 +32,7 @@ struct Side {
     return all;
   }
 
-  void measure(const PublishRequests& requests, double seconds) {
+  void measure(const auto& requests, double seconds) {
     const uint64_t before = swarm.tally().received;
     Stopwatch watch(server);
     const int64_t end = nowNs() + static_cast<int64_t>(seconds * 1e9);
@@ -48,11 +48,11 @@ struct Side {
 };
 
 /// Four turns of each, for `seconds` together; `cpu_us_per_event` of the first, `base_cpu_us_per_event` of the other,
-/// and `cpu_ratio`.
-template <typename Mine, typename Base>
-void compare(Side<Mine>& mine, Side<Base>& base, double seconds, RowResult& result) {
+/// and `cpu_ratio`. `requests` have an `append` as PublishRequests.
+template <typename Mine, typename Base, typename Requests = PublishRequests>
+void compare(Side<Mine>& mine, Side<Base>& base, double seconds, RowResult& result,
+             const Requests& requests = PublishRequests(ServerKind::Ours, 64)) {
   constexpr size_t kTurns = 4;
-  const PublishRequests requests(mine.server.kind(), 64);
   mine.round(requests);
   base.round(requests);
   for (size_t turn = 0; turn < kTurns; ++turn) {
