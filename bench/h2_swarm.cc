@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
+#include <charconv>
 #include <stdexcept>
 #include <sys/socket.h>
+#include <utility>
 
 #include "bench/dialect.h"
 #include "bench/sockets.h"
@@ -15,8 +16,10 @@ namespace {
 
 constexpr unsigned char kData = 0;
 constexpr unsigned char kHeaders = 1;
+constexpr unsigned char kReset = 3;
 constexpr unsigned char kSettings = 4;
 constexpr unsigned char kWindow = 8;
+constexpr size_t kFrameHead = 9;
 constexpr size_t kWaiting = 20;  // connections that may wait for their answers at a time
 
 void number(std::string& out, size_t value, int bytes) {
@@ -31,8 +34,17 @@ void frame(std::string& out, unsigned char type, unsigned char flags, size_t str
   out += payload;
 }
 
-/// Preface, windows as large as they can be, and a GET on each stream.
-std::string opening(size_t streams, size_t channel) {
+size_t numberIn(std::string_view bytes) {
+  size_t value = 0;
+  for (const char byte : bytes) value = value << 8 | static_cast<unsigned char>(byte);
+  return value;
+}
+
+/// A short string of HPACK.
+std::string literal(std::string_view text) { return static_cast<char>(text.size()) + std::string(text); }
+
+/// Preface, and windows as large as they can be.
+std::string opening() {
   std::string out = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
   std::string window;
   number(window, 4, 2);
@@ -41,12 +53,6 @@ std::string opening(size_t streams, size_t channel) {
   std::string update;
   number(update, 0x7fffffff - 65535, 4);
   frame(out, kWindow, 0, 0, update);
-  const std::string path = "/subscribe/" + std::to_string(channel);
-  std::string block = "\x82\x86\x04";
-  block += static_cast<char>(path.size());
-  block += path;
-  block += "\x01\x01h";
-  for (size_t i = 0; i < streams; ++i) frame(out, kHeaders, 5, 2 * i + 1, block);
   return out;
 }
 
@@ -56,8 +62,10 @@ H2Swarm::~H2Swarm() {
   for (const auto& connection : connections_) closeHard(connection->fd_);
 }
 
-void H2Swarm::connect(size_t connections, size_t streams, const std::function<size_t(size_t)>& channel_of) {
+void H2Swarm::connect(size_t connections, size_t streams, PathOf path_of) {
+  path_of_ = std::move(path_of);
   streams_ = streams;
+  readers_.resize(connections * streams);
   const auto await = [&](size_t count) {
     const auto answered = [this] { return answered_; };
     if (!poller_.until([&] { return answered_ >= count * streams; }, answered)) {
@@ -65,12 +73,29 @@ void H2Swarm::connect(size_t connections, size_t streams, const std::function<si
     }
   };
   for (size_t i = 0; i < connections; ++i) {
-    connections_.push_back(std::make_unique<Connection>(*this, connectTo(port_, i), streams));
-    sendAll(connections_.back()->fd_, opening(streams, channel_of ? channel_of(i) : 0));
-    poller_.add(connections_.back()->fd_, EPOLLIN, *connections_.back());
+    auto& connection = *connections_.emplace_back(std::make_unique<Connection>(*this, connectTo(port_, i)));
+    std::string out = opening();
+    for (size_t stream = 0; stream < streams; ++stream) connection.request(out, i * streams + stream);
+    sendAll(connection.fd_, out);
+    poller_.add(connection.fd_, EPOLLIN, connection);
     await(i < kWaiting ? 0 : i - kWaiting);
   }
   await(connections);
+}
+
+void H2Swarm::leave(size_t reader) {
+  std::string cancel;
+  number(cancel, 8, 4);
+  std::string out;
+  frame(out, kReset, 0, std::exchange(readers_[reader].stream, 0), cancel);
+  sendAll(connections_[reader / streams_]->fd_, out);
+}
+
+void H2Swarm::comeBack(size_t reader) {
+  Connection& connection = *connections_[reader / streams_];
+  std::string out;
+  connection.request(out, reader);
+  sendAll(connection.fd_, out);
 }
 
 bool H2Swarm::await(uint64_t total) {
@@ -79,77 +104,81 @@ bool H2Swarm::await(uint64_t total) {
 }
 
 void H2Swarm::close(uint64_t end) {
-  for (const auto& connection : connections_) {
-    for (const uint64_t next : connection->next_) tally_.lost += end > next ? end - next : 0;
+  for (const Reader& reader : readers_) tally_.lost += end > reader.next ? end - reader.next : 0;
+}
+
+/// An event is never cut by the end of a DATA frame here.
+void H2Swarm::scan(Reader& reader, std::string_view payload) {
+  constexpr std::string_view kId = "id: ";
+  heartbeats_ += payload.starts_with(": \nid: ") ? 1 : 0;
+  while (!payload.empty()) {
+    const auto line = payload.substr(0, payload.find('\n'));
+    payload.remove_prefix(std::min(line.size() + 1, payload.size()));
+    if (line.starts_with(kId)) {
+      reader.last_id = line.substr(kId.size());
+    } else if (const auto marker = line.find(kMarker); marker != std::string_view::npos) {
+      uint64_t sequence = 0;
+      std::from_chars(line.data() + marker + 1, line.data() + line.size(), sequence);
+      event(reader, sequence);
+    }
   }
+}
+
+void H2Swarm::event(Reader& reader, uint64_t sequence) {
+  if (sequence >= reader.next) {
+    ++tally_.received;
+    tally_.lost += sequence - reader.next;
+    reader.next = sequence + 1;
+  } else if (sequence + 1 == reader.next) {
+    ++tally_.repeated;
+  } else {
+    ++tally_.disordered;
+  }
+}
+
+/// Appends the GET of a reader, on the next stream.
+void H2Swarm::Connection::request(std::string& out, size_t reader) {
+  Reader& who = swarm_.readers_[reader];
+  who.stream = 2 * reader_of_.size() + 1;
+  reader_of_.push_back(reader);
+  const std::string path = swarm_.path_of_ ? swarm_.path_of_(reader) : "/subscribe/0";
+  std::string block = "\x82\x86\x04" + literal(path) + "\x01" + literal("h");
+  if (!who.last_id.empty()) block += '\0' + literal("last-event-id") + literal(who.last_id);
+  frame(out, kHeaders, 5, who.stream, block);
 }
 
 void H2Swarm::Connection::ready(uint32_t) {
   auto& buffer = swarm_.buffer_;
   for (;;) {
-    const ssize_t got = recv(fd_, buffer.data(), buffer.size(), MSG_DONTWAIT);
+    const size_t begun = begun_.copy(buffer.data(), buffer.size());
+    const ssize_t got = recv(fd_, buffer.data() + begun, buffer.size() - begun, MSG_DONTWAIT);
     if (got < 0 && errno == EAGAIN) return;
     if (got <= 0) throw std::runtime_error("connection of HTTP/2: closed by the server");
-    take({buffer.data(), static_cast<size_t>(got)});
-    if (static_cast<size_t>(got) < buffer.size()) return;
+    const size_t size = begun + static_cast<size_t>(got);
+    begun_ = take({buffer.data(), size});
+    if (size < buffer.size()) return;
   }
 }
 
-void H2Swarm::Connection::take(std::string_view bytes) {
-  while (!bytes.empty()) {
-    if (head_size_ < head_.size()) {
-      const size_t more = std::min(bytes.size(), head_.size() - head_size_);
-      std::memcpy(head_.data() + head_size_, bytes.data(), more);
-      head_size_ += more;
-      bytes.remove_prefix(more);
-      if (head_size_ == head_.size()) begin();
-    }
-    const auto payload = bytes.substr(0, left_);
-    if (head_size_ == head_.size() && head_[3] == kData) scan(payload);
-    left_ -= payload.size();
-    bytes.remove_prefix(payload.size());
-    if (head_size_ == head_.size() && left_ == 0) head_size_ = 0;
+/// Takes the whole frames, and gives the rest.
+std::string_view H2Swarm::Connection::take(std::string_view bytes) {
+  while (bytes.size() >= kFrameHead) {
+    const size_t length = numberIn(bytes.substr(0, 3));
+    if (bytes.size() < kFrameHead + length) break;
+    takeFrame(static_cast<unsigned char>(bytes[3]), numberIn(bytes.substr(5, 4)), bytes.substr(kFrameHead, length));
+    bytes.remove_prefix(kFrameHead + length);
   }
+  return bytes;
 }
 
-void H2Swarm::Connection::begin() {
-  left_ = size_t{head_[0]} << 16 | size_t{head_[1]} << 8 | head_[2];
-  swarm_.answered_ += head_[3] == kHeaders ? 1 : 0;
-  if (head_[3] != kData && head_[3] != kHeaders && head_[3] != kSettings && head_[3] != kWindow) {
-    throw std::runtime_error("connection of HTTP/2: got a frame of type " + std::to_string(head_[3]));
-  }
-}
-
-/// An event is never cut by the end of a DATA frame here, but may be by the end of a read.
-void H2Swarm::Connection::scan(std::string_view payload) {
-  while (!payload.empty()) {
-    if (digits_ == 0) {
-      const auto found = payload.find(kMarker);
-      if (found == std::string_view::npos) return;
-      payload.remove_prefix(found + 1);
-      digits_ = kMarkerDigits;
-      partial_ = 0;
-    }
-    for (; digits_ > 0 && !payload.empty(); --digits_) {
-      partial_ = partial_ * 10 + static_cast<uint64_t>(payload.front() - '0');
-      payload.remove_prefix(1);
-    }
-    if (digits_ == 0) event(partial_);
-  }
-}
-
-void H2Swarm::Connection::event(uint64_t sequence) {
-  const size_t stream = size_t{head_[5]} << 24 | size_t{head_[6]} << 16 | size_t{head_[7]} << 8 | head_[8];
-  uint64_t& next = next_.at(stream / 2);
-  Tally& tally = swarm_.tally_;
-  if (sequence >= next) {
-    ++tally.received;
-    tally.lost += sequence - next;
-    next = sequence + 1;
-  } else if (sequence + 1 == next) {
-    ++tally.repeated;
-  } else {
-    ++tally.disordered;
+void H2Swarm::Connection::takeFrame(unsigned char type, size_t stream, std::string_view payload) {
+  if (type == kData) {
+    Reader& reader = swarm_.readers_[reader_of_.at(stream / 2)];
+    if (reader.stream == stream) swarm_.scan(reader, payload);
+  } else if (type == kHeaders) {
+    ++swarm_.answered_;
+  } else if (type != kSettings && type != kWindow) {
+    throw std::runtime_error("connection of HTTP/2: got a frame of type " + std::to_string(type));
   }
 }
 

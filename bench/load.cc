@@ -16,6 +16,7 @@ namespace {
 using namespace sse::bench;
 
 constexpr unsigned kRunLimitSeconds = 120;
+constexpr unsigned kSlowRunLimitSeconds = 600;
 
 struct Options {
   std::vector<std::string> rows;
@@ -168,7 +169,7 @@ Options parse(int argc, char** argv) {
 bool runOnce(const Row& row, Record& record, const Options& options, int server_cpu) {
   std::unique_ptr<Server> server;
   try {
-    alarm(kRunLimitSeconds);
+    alarm(row.slow ? kSlowRunLimitSeconds : kRunLimitSeconds);
     server = std::make_unique<Server>(record.server, options.programs, server_cpu);
     std::cerr << row.name << " " << nameOf(record.server) << " run " << record.run + 1 << " (pid "
               << server->process().pid() << ") " << std::flush;
@@ -205,7 +206,8 @@ int main(int argc, char** argv) {
   for (const Row& row : rows()) {
     const auto& named = options.rows;
     if (!named.empty() && std::find(named.begin(), named.end(), row.name) == named.end()) continue;
-    for (size_t run = 0; run < options.runs; ++run) {
+    const size_t runs = row.slow && named.empty() ? 1 : options.runs;
+    for (size_t run = 0; run < runs; ++run) {
       for (const ServerKind kind : options.servers) {
         if (std::find(row.servers.begin(), row.servers.end(), kind) == row.servers.end()) continue;
         if (!options.programs.has(kind)) continue;

@@ -20,9 +20,11 @@ struct Sizes {
   size_t single = 2'000;  // connections of HTTP/2 with one stream
   size_t tls = 5'000;
   double seconds = 2.0;
-  size_t readers = 1'000;  // of one stream of Durable Streams, or of one channel in gzip
+  size_t readers = 1'000;   // of one stream of Durable Streams, or of one channel in gzip
+  size_t million = 5'000;   // connections of 200 streams
+  size_t heartbeat_s = 25;  // of their node
 
-  static Sizes quick() { return {500, 500, 1'000, 200, 200, 10, 100, 100, 0.2, 100}; }
+  static Sizes quick() { return {500, 500, 1'000, 200, 200, 10, 100, 100, 0.2, 100, 25, 1}; }
 };
 
 struct RowResult {
@@ -35,6 +37,7 @@ struct Row {
   std::string help;
   RowResult (*run)(Server& server, const Sizes& sizes);
   std::vector<ServerKind> servers;
+  bool slow = false;  ///< a run takes minutes: there is only one, unless the row is asked for by its name
 };
 
 /// Every row, in the order of the table.
@@ -60,6 +63,7 @@ RowResult runReconnect(Server& server, const Sizes& sizes);
 RowResult runLatency(Server& server, const Sizes& sizes);
 RowResult runHttp2(Server& server, const Sizes& sizes);
 RowResult runHttp2Single(Server& server, const Sizes& sizes);
+RowResult runMillion(Server& server, const Sizes& sizes);
 RowResult runTls(Server& server, const Sizes& sizes);
 RowResult runGzip(Server& server, const Sizes& sizes);
 RowResult runRelay(Server& server, const Sizes& sizes);

@@ -17,7 +17,7 @@ double cpuOfJoins(Server& server, size_t connections, const Server* other) {
   Poller poller;
   H2Swarm swarm(poller, server.port());
   const int64_t before = server.process().cpuNs();
-  swarm.connect(connections, kStreams, [](size_t i) { return i; });
+  swarm.connect(connections, kStreams, [](size_t reader) { return "/subscribe/" + std::to_string(reader / kStreams); });
   if (other != nullptr) awaitMetric(other->healthPort(), "sse_presence_clients", static_cast<double>(swarm.size()));
   usleep(kSettleUs);
   return static_cast<double>(server.process().cpuNs() - before) / 1e3;
