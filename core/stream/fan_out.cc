@@ -106,7 +106,7 @@ void FanOut::begin(const channel::Fresh& fresh) {
   if (found == owner_.readers_.end()) return;
   const bool cut = fresh.floor >= fresh.first;
   if (fresh.begin == fresh.end && !cut) return;
-  Walk& walk = walkFor(*found->second, fresh);
+  Walk& walk = walkFor(found->second, fresh);
   walk.floor = fresh.floor;
   walk.lag_floor = fresh.lag_floor;
   walk.cut = walk.cut || cut;

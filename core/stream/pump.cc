@@ -49,10 +49,10 @@ void Pump::collect(Session& session) {
 }
 
 void Pump::collectEntries(Session& session) {
-  const auto logs = session.logs();
+  logs_ = session.logs(std::move(logs_));
   const std::string client = session.client();
   channel::Query query;
-  query.logs = logs;
+  query.logs = logs_;
   query.after = session.cursor();
   query.client = client;
   query.client_hash = session.clientHash();

@@ -65,6 +65,7 @@ class Pump {
 
   Streamer& owner_;
   std::vector<channel::EntryRef> entries_;
+  std::vector<channel::Log*> logs_;
   std::vector<iovec> iov_;
   std::vector<net::Piece> pieces_;
   std::vector<Part> parts_;

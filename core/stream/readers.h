@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
+#include <memory>
 
 #include "channel/log.h"
 
@@ -18,8 +18,8 @@ class Readers {
 
   [[nodiscard]] channel::Log* log() const { return log_; }
   [[nodiscard]] std::size_t live() const { return live_; }
-  [[nodiscard]] std::size_t places() const { return sessions_.size(); }
-  [[nodiscard]] Session* at(std::size_t place) const { return sessions_[place]; }
+  [[nodiscard]] std::size_t places() const { return places_; }
+  [[nodiscard]] Session* at(std::size_t place) const { return many_ ? many_[place] : one_; }
 
   /// Gives the session's place.
   std::uint32_t add(Session* session);
@@ -31,11 +31,16 @@ class Readers {
   [[nodiscard]] bool walking() const { return walking_; }
 
  private:
+  Session*& slot(std::uint32_t place) { return many_ ? many_[place] : one_; }
+  void grow();
   void fill(std::uint32_t hole);
 
   channel::Log* log_;
-  std::vector<Session*> sessions_;
-  std::size_t live_ = 0;
+  Session* one_ = nullptr;            ///< the only place, as long as there was no second: most channels have one reader
+  std::unique_ptr<Session*[]> many_;  ///< all places from then on
+  std::uint32_t capacity_ = 1;
+  std::uint32_t places_ = 0;
+  std::uint32_t live_ = 0;
   bool walking_ = false;
 };
 

@@ -60,7 +60,8 @@ Session::Session(Streamer& owner, Parts parts)
       owner_(owner),
       slot_(parts.slot),
       generation_(parts.generation),
-      opened_at_(parts.now_s) {
+      opened_at_(parts.now_s),
+      places_(parts.channels > 1 ? std::make_unique<Place[]>(parts.channels - 1) : nullptr) {
   static_cast<Replay&>(extras()) = std::move(parts.replay);
   extras().client = std::move(parts.client);
   extras().tap = std::move(parts.tap);
@@ -87,15 +88,12 @@ std::string Session::client() const {
   return owner_.generatedClient(slot_, generation_);
 }
 
-std::vector<channel::Log*> Session::logs() const {
-  std::vector<channel::Log*> logs;
-  if (readers_ == nullptr) return logs;
-  logs.reserve(1U + extra_places_);
-  logs.push_back(readers_->log());
-  if (extra_) {
-    for (const auto& place : extra_->places) logs.push_back(place.readers->log());
-  }
-  return logs;
+std::vector<channel::Log*> Session::logs(std::vector<channel::Log*> spare) const {
+  spare.clear();
+  if (readers_ == nullptr) return spare;
+  spare.push_back(readers_->log());
+  for (const auto& place : std::span(places_.get(), extra_places_)) spare.push_back(place.readers->log());
+  return spare;
 }
 
 void Session::join(Readers& readers) {
@@ -105,8 +103,7 @@ void Session::join(Readers& readers) {
     place_ = place;
     return;
   }
-  extras().places.push_back({&readers, place});
-  ++extra_places_;
+  places_[extra_places_++] = {&readers, place};
 }
 
 void Session::moved(Readers* readers, std::uint32_t place) {
@@ -114,15 +111,14 @@ void Session::moved(Readers* readers, std::uint32_t place) {
     place_ = place;
     return;
   }
-  for (auto& other : extra_->places) {
+  for (auto& other : std::span(places_.get(), extra_places_)) {
     if (other.readers == readers) other.place = place;
   }
 }
 
 void Session::leave(const std::function<void(Readers*, std::uint32_t)>& each) {
   each(readers_, place_);
-  if (!extra_) return;
-  for (const auto& place : extra_->places) each(place.readers, place.place);
+  for (const auto& place : std::span(places_.get(), extra_places_)) each(place.readers, place.place);
 }
 
 void Session::reach(std::uint64_t position, bool more) {
@@ -176,10 +172,9 @@ bool Session::wary(std::uint32_t now_s) {
 void Session::slim() {
   if (!extra_ || blocked()) return;
   const auto& extra = *extra_;
-  const bool needed = wary_ || tapped_ || !extra.places.empty() || !extra.client.empty() || !extra.identity.empty() ||
-                      extra.credential != 0 || extra.rights != nullptr || !extra.present.empty() ||
-                      !extra.pending.empty() || !extra.gaps.empty() || extra.awaits_older ||
-                      cursor_ < extra.opened_at_head ||
+  const bool needed = wary_ || tapped_ || !extra.client.empty() || !extra.identity.empty() || extra.credential != 0 ||
+                      extra.rights != nullptr || !extra.present.empty() || extra.partial || !extra.pending.empty() ||
+                      !extra.gaps.empty() || extra.awaits_older || cursor_ < extra.opened_at_head ||
                       std::ranges::any_of(extra.told, [this](std::uint64_t told) { return told > cursor_; });
   if (!needed) extra_.reset();
 }

@@ -51,18 +51,21 @@ void tellLosses(Replay& replay, const channel::Journal& journal, const channel::
 
 class Readers;
 
+/// An entry of which only the first `sent` bytes are out. Null: nothing is half written.
+struct Partial {
+  channel::Entry* entry = nullptr;
+  std::uint32_t sent = 0;
+};
+
 /// What only some streams need.
 struct SessionExtra : Replay {
-  struct Place {
-    Readers* readers;
-    std::uint32_t place;
-  };
-  std::vector<Place> places;                 ///< of the channels after the first
   std::string client;                        ///< id that the client chose; empty: generated
   std::string identity;                      ///< the user that the credential names
   std::string pending;                       ///< bytes to be sent before anything else
   std::uint64_t credential = 0;              ///< as the auth plugin named it; 0: it cannot be revoked
   std::vector<PresentClient> present;        ///< as what the client is there, where that is told
+  channel::EntryRef partial;                 ///< the entry that is half written
+  std::uint32_t partial_sent = 0;            ///< its bytes that are out
   bool awaits_peers = false;                 ///< nothing is sent before other nodes know `present`
   bool awaits_older = false;                 ///< a page of OlderEvents is on its way
   std::uint64_t told_older = 0;              ///< what is gone from the log up to here was told
@@ -71,6 +74,8 @@ struct SessionExtra : Replay {
   /// Position of the journal when the stream was opened. "Close client bob" at 7 closes bob's stream that was opened at
   /// 5, and not the one that he opened at 8 and that reads 7 as history.
   std::uint64_t opened_at_head = 0;
+
+  [[nodiscard]] Partial halfWritten() const { return {partial.get(), partial_sent}; }
 };
 class Streamer;
 
@@ -89,12 +94,6 @@ enum class Pace : std::uint8_t {
   Catching,  ///< it has not had everything yet since it was opened; from then on its lag is limited
   Even,
   Slow,  ///< its socket was full, and it has not had everything since
-};
-
-/// An entry of which only the first `sent` bytes are out. Null: nothing is half written.
-struct Partial {
-  channel::Entry* entry = nullptr;
-  std::uint32_t sent = 0;
 };
 
 /// Keeps entries alive whose bytes an outlet took.
@@ -117,6 +116,7 @@ class alignas(64) Session final : public net::Pollable {
     std::uint32_t generation = 0;
     std::uint32_t now_s = 0;  ///< by the loop's clock
     std::uint64_t cursor = 0;
+    std::size_t channels = 1;  ///< how many it joins
     bool resumed = false;
     std::string client = {};  ///< id that the client chose; empty: generated
     std::shared_ptr<Tap> tap = {};
@@ -143,7 +143,7 @@ class alignas(64) Session final : public net::Pollable {
     return live() && !wary_ && !tapped_ && extra_places_ == 0 && framing_ != Framing::Plain;
   }
   /// The entry that is half written.
-  [[nodiscard]] Partial partial() const { return {partial_.get(), partial_sent_}; }
+  [[nodiscard]] Partial partial() const { return extra_ ? extra_->halfWritten() : Partial(); }
   [[nodiscard]] std::uint32_t openedAt() const { return opened_at_; }
   /// The second of the last write; 0: nothing was written.
   [[nodiscard]] std::uint32_t lastWrite() const { return last_write_; }
@@ -151,7 +151,8 @@ class alignas(64) Session final : public net::Pollable {
   [[nodiscard]] const SessionExtra* extra() const { return extra_.get(); }
   /// As asked for, or made from place and generation.
   [[nodiscard]] std::string client() const;
-  [[nodiscard]] std::vector<channel::Log*> logs() const;
+  /// The memory of `spare` is used again.
+  [[nodiscard]] std::vector<channel::Log*> logs(std::vector<channel::Log*> spare = {}) const;
   /// Bytes that a subscriber may send before it is closed: it has nothing to say, and each costs the loop time.
   static constexpr std::size_t kMostIgnored = 16 << 10;
 
@@ -183,8 +184,9 @@ class alignas(64) Session final : public net::Pollable {
   }
   /// Only the first `sent` bytes of `entry` are out; none: the entry that was half written is complete.
   void stopIn(channel::EntryRef entry, std::size_t sent) {
-    partial_ = std::move(entry);
-    partial_sent_ = static_cast<std::uint32_t>(sent);
+    if (!entry && !extra_) return;
+    extras().partial = std::move(entry);
+    extra_->partial_sent = static_cast<std::uint32_t>(sent);
   }
   /// Everything up to `position` is out; with `more`, the journal has more already.
   void reach(std::uint64_t position, bool more);
@@ -212,6 +214,11 @@ class alignas(64) Session final : public net::Pollable {
   void slim();
 
  private:
+  struct Place {
+    Readers* readers;
+    std::uint32_t place;
+  };
+
   // A fan-out touches the members up to `framing_` of every session: with the table pointer they are one cache line.
   net::Connected socket_;
   std::uint64_t cursor_ = 0;
@@ -236,9 +243,8 @@ class alignas(64) Session final : public net::Pollable {
   std::uint32_t opened_at_ = 0;
   std::uint32_t place_ = 0;
   std::uint32_t client_hash_ = 0;
-  std::uint32_t partial_sent_ = 0;
   Readers* readers_ = nullptr;
-  channel::EntryRef partial_;
+  std::unique_ptr<Place[]> places_;  ///< of the channels after the first
   std::unique_ptr<SessionExtra> extra_;
 };
 

@@ -176,6 +176,7 @@ Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) 
                                       .generation = ++generation_,
                                       .now_s = seconds_,
                                       .cursor = start.after.value_or(joined.head),
+                                      .channels = joined.logs.size(),
                                       .resumed = start.after.has_value(),
                                       .client = opening.client,
                                       .tap = opening.tap,
@@ -244,11 +245,7 @@ void Streamer::appear(Session& session, std::vector<PresentClient> present) {
   session.extras().present = std::move(present);
 }
 
-Readers& Streamer::readersOf(channel::Log* log) {
-  auto& readers = readers_[log];
-  if (!readers) readers = std::make_unique<Readers>(log);
-  return *readers;
-}
+Readers& Streamer::readersOf(channel::Log* log) { return readers_.try_emplace(log, log).first->second; }
 
 void Streamer::leave(Readers* readers, std::uint32_t place, bool gzipped) {
   readers->remove(place);
@@ -326,17 +323,15 @@ void Streamer::pumpSoon(Session& session) {
 }
 
 bool Streamer::pumpQueued() {
-  pumping_.swap(to_pump_);
-  const std::size_t count = std::min(pumping_.size(), kPumpsPerTurn);
-  for (std::size_t i = 0; i < count; ++i) {
-    Session* session = find(pumping_[i].slot, pumping_[i].generation);
+  for (std::size_t left = std::min(to_pump_.size(), kPumpsPerTurn); left > 0; --left) {
+    const Due due = to_pump_.front();
+    to_pump_.pop_front();
+    Session* session = find(due.slot, due.generation);
     if (session == nullptr) continue;
     session->dequeue();
     pump_->run(*session);
+    if (session->live()) session->slim();
   }
-  // Before those that had their turn and want another.
-  to_pump_.insert(to_pump_.begin(), pumping_.begin() + static_cast<std::ptrdiff_t>(count), pumping_.end());
-  pumping_.clear();
   return !to_pump_.empty();
 }
 
@@ -441,8 +436,8 @@ void Streamer::drainTick() {
 void Streamer::visit(std::size_t max, const std::function<void(const std::string&, const Session&)>& visit) const {
   for (const auto& [log, readers] : readers_) {
     std::size_t left = max;
-    for (std::size_t i = 0; i < readers->places() && left > 0; ++i) {
-      const Session* session = readers->at(i);
+    for (std::size_t i = 0; i < readers.places() && left > 0; ++i) {
+      const Session* session = readers.at(i);
       if (session == nullptr) continue;
       visit(log->name(), *session);
       --left;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -200,13 +201,12 @@ class Streamer {
   std::vector<std::uint32_t> free_slots_;
   std::uint32_t generation_ = 0;
   std::size_t live_ = 0;
-  std::unordered_map<const channel::Log*, std::unique_ptr<Readers>> readers_;
+  std::unordered_map<const channel::Log*, Readers> readers_;
   std::unique_ptr<Pump> pump_;
   std::unique_ptr<Expiry> expiry_;
   LifeCheck life_check_{*this};
   std::uint32_t seconds_ = 0;  ///< of the loop's clock, at this turn
-  std::vector<Due> to_pump_;
-  std::vector<Due> pumping_;
+  std::deque<Due> to_pump_;
   std::unique_ptr<FanOut> fan_out_;
   std::uint64_t settled_ = 0;  ///< every session in step has everything up to here
   std::uint32_t grew_at_ = 0;  ///< the second in which that last moved

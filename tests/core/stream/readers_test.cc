@@ -41,6 +41,23 @@ TEST_CASE("a session that leaves is replaced by the last one, which learns its n
   CHECK(world.size() == 2);
 }
 
+TEST_CASE("streams of several channels keep their places without an extra, whoever leaves") {
+  World world;
+  World::Wish wish;
+  Owners owners;
+  for (const Texts& channels : {Texts{"a", "b", "c"}, Texts{"c", "a", "b"}, Texts{"b", "c", "d"}}) {
+    wish.channels = channels;
+    owners.push_back(world.open(wish));
+    world.on([&] { CHECK(owners.back()->session->extra() == nullptr); });
+  }
+  for (const std::size_t gone : {0U, 2U}) {
+    world.on([&] { world.streamer.close(*owners[gone]->session, stream::CloseReason::Node); });
+  }
+  world.publish({{"a", "1"}, {"b", "2"}, {"c", "3"}, {"d", "4"}});
+  owners[1]->read();
+  CHECK(owners[1]->data() == Texts{"1", "2", "3"});
+}
+
 TEST_CASE("places stand still during a walk, and its end closes the holes") {
   World world;
   const auto owners = openMany(world, 6);
