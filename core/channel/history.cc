@@ -96,7 +96,7 @@ bool History::misses(const Log* log, const std::vector<Identity>& had) const {
   const auto known = [own = parts_.own, arrived = &parts_.intake.arrived](const Tag& epoch) {
     return epoch == own || arrived->knows(epoch);
   };
-  return stored(*log).lost.exceeds(had, known) || parts_.store.broadcasts().lost.exceeds(had, known) ||
+  return stored(*log).extra().lost.exceeds(had, known) || parts_.store.broadcasts().extra().lost.exceeds(had, known) ||
          parts_.retention.lost_anywhere.exceeds(had, known);
 }
 
@@ -105,7 +105,7 @@ bool History::lostLater(const Log* log, std::uint64_t position) const {
   const Entry* entry = parts_.store.firstAfter(position - 1);
   if (entry == nullptr || entry->channel() == log->name()) return false;
   // Ages are told in whole milliseconds.
-  return stored(*log).loss.unplaced_at > entry->publishedAt() + 1000;
+  return stored(*log).extra().loss.unplaced_at > entry->publishedAt() + 1000;
 }
 
 bool History::has(const Log* log, std::uint64_t position) const {

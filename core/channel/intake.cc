@@ -209,7 +209,7 @@ bool Intake::addLoss(const EntryRef& loss, bool quiet, std::int64_t now_us) {
   if (log == nullptr) return false;
   if (!quiet) return link(*loss, {loss->identity(), now_us});
   log->raiseFloor(std::max(log->floor(), store_.head()));
-  if (loss->hasAge()) log->loss.unplaced_at = log->loss.published_at;
+  if (loss->hasAge()) log->extras().loss.unplaced_at = log->extra().loss.published_at;
   return false;
 }
 

@@ -166,12 +166,12 @@ void fillView(StoredLog& view, Store& store, const Retention& retention, const V
   if (pattern.beginning().empty()) {
     found = newestOfAll(view, store, policy);
     gone = retention.anyLost();
-    view.lost.raise(retention.never_came.list());
+    view.extras().lost.raise(retention.never_came.list());
   } else {
     const auto logs = store.fitting(pattern);
     for (const StoredLog* log : logs) {
       gone = std::max(gone, log->floor());
-      view.lost.raise(log->lost.list());
+      view.extras().lost.raise(log->extra().lost.list());
     }
     found = newestOf(logs, policy);
   }
@@ -183,7 +183,7 @@ void fillView(StoredLog& view, Store& store, const Retention& retention, const V
     const auto first = std::ranges::find_if(found.entries, [wanted = epoch](const Entry* one) {
       return one->identity().origin == wanted && one->deliverable();
     });
-    view.lost.raise({epoch, first == found.entries.end() ? number : (*first)->identity().number - 1});
+    view.extras().lost.raise({epoch, first == found.entries.end() ? number : (*first)->identity().number - 1});
   }
 }
 
@@ -209,14 +209,14 @@ bool addLosses(Parts& parts, const Lacking& peer, std::int64_t now_us, JournalRe
   for (std::size_t looked = 0; looked + read.losses.size() < kMostLosses; ++looked) {
     const StoredLog* log = retention.loss_order.after(read.losses_next);
     if (log == nullptr) return true;
-    read.losses_next = log->loss.stamp;
+    read.losses_next = log->extra().loss.stamp;
     if (ChannelPattern::isName(log->name())) continue;
     const auto add = [&](const VersionVector& lost) {
       for (const auto& id : lost.list()) {
-        if (lacks(id)) read.losses.push_back({log->name(), id, ageOf(log->loss.published_at, now_us)});
+        if (lacks(id)) read.losses.push_back({log->name(), id, ageOf(log->extra().loss.published_at, now_us)});
       }
     };
-    add(log->lost);
+    add(log->extra().lost);
     if (log == &parts.store.broadcasts()) add(retention.lost_anywhere);
   }
   return false;
@@ -514,14 +514,14 @@ Floors Journal::floors() const {
   floors.reached = checkpoint().highest;
   listing_.each([&floors] { floors.channels.clear(); },
                 [&floors](const StoredLog& log) {
-                  if (log.lost.empty() || ChannelPattern::isName(log.name())) return;
-                  floors.channels.emplace_back(log.name(), log.lost.list());
+                  if (log.extra().lost.empty() || ChannelPattern::isName(log.name())) return;
+                  floors.channels.emplace_back(log.name(), log.extra().lost.list());
                 });
   // After the channels: it has the losses of channels that were forgotten meanwhile.
   const base::Lock lock(parts_.mutex);
   std::ranges::copy(parts_.intake.arrived.quiet(), std::back_inserter(floors.reached));
   VersionVector everywhere = parts_.retention.lost_anywhere;
-  everywhere.raise(parts_.store.broadcasts().lost.list());
+  everywhere.raise(parts_.store.broadcasts().extra().lost.list());
   floors.everywhere = everywhere.list();
   return floors;
 }

@@ -92,7 +92,7 @@ void Retention::dropOldest(StoredLog& log) {
   const Entry& entry = store_.removeOldest(log, missed);
   if (!stays) any_lost_ = std::max(any_lost_, entry.position());
   if (!missed || entry.syncLoss()) return;
-  log.lost.raise(entry.identity());
+  log.extras().lost.raise(entry.identity());
   loss_order.touch(log, entry.publishedAt());
 }
 
@@ -116,7 +116,7 @@ void Retention::clear(StoredLog& log, const Identity& deletion) {
   log.plain = false;
   if (log.growth) log.growth->erase(deletion.number), noteGrowth(log);
   log.raiseFloor(store_.head() + 1);
-  log.lost.raise(deletion);
+  log.extras().lost.raise(deletion);
   loss_order.touch(log, latest_us_);
 }
 
@@ -146,11 +146,11 @@ void Retention::noteUnkept(const Identity& event) {
 bool Retention::noteLoss(StoredLog& log, const Entry& loss, std::int64_t now_us) {
   never_came.raise(loss.identity());
   if (log.growth) log.growth->gap_at = store_.head();
-  if (!log.lost.raise(loss.identity())) return false;
+  if (!log.extras().lost.raise(loss.identity())) return false;
   // The entry is not appended yet, so its time counts from 0.
   loss_order.touch(log, now_us + loss.publishedAt());
   if (&log == &store_.broadcasts()) return true;
-  for (StoredLog* view : store_.views.of(log)) view->lost.raise(loss.identity());
+  for (StoredLog* view : store_.views.of(log)) view->extras().lost.raise(loss.identity());
   return true;
 }
 
@@ -175,8 +175,8 @@ void Retention::forgetForRoom() {
 void Retention::forget(StoredLog& log) {
   while (log.size() > 0) evictOldest(log);
   forgotten_floor_ = std::max(forgotten_floor_, log.fullFloor());
-  lost_anywhere.raise(log.lost.list());
-  if (log.loss.stamp != 0) loss_order.touch(store_.broadcasts(), log.loss.published_at);
+  lost_anywhere.raise(log.extra().lost.list());
+  if (log.extra().loss.stamp != 0) loss_order.touch(store_.broadcasts(), log.extra().loss.published_at);
   loss_order.remove(log);
   swollen_.erase(&log);
   forgetRun(log);
@@ -186,7 +186,7 @@ void Retention::forget(StoredLog& log) {
 
 /// A channel that was only read leaves nothing: made anew, it would be the same.
 bool Retention::blank(const StoredLog& log) const {
-  return log.size() == 0 && log.lost.empty() && log.fullFloor() == forgotten_floor_ && !log.growth;
+  return log.size() == 0 && log.extra().lost.empty() && log.fullFloor() == forgotten_floor_ && !log.growth;
 }
 
 bool Retention::sweep(std::int64_t now_us, std::size_t max) {

@@ -23,12 +23,12 @@ class AgeOrder {
  public:
   /// Nothing happens if `log` is to be looked at already.
   void add(StoredLog& log, std::int64_t due_us) {
-    if (log.due != 0) return;
-    log.due = due_us;
+    if (log.extra().due != 0) return;
+    log.extras().due = due_us;
     order_.emplace(due_us, &log);
   }
   void remove(StoredLog& log) {
-    if (log.due != 0) order_.erase({std::exchange(log.due, 0), &log});
+    if (log.extra().due != 0) order_.erase({std::exchange(log.extras().due, 0), &log});
   }
   /// Takes out the first channel, if its time has come; else null.
   [[nodiscard]] StoredLog* takeDue(std::int64_t now_us) {
@@ -49,12 +49,13 @@ class LossOrder {
  public:
   /// `log` has lost an event that was published at `published_at`.
   void touch(StoredLog& log, std::int64_t published_at) {
-    log.loss.published_at = std::max(log.loss.published_at, published_at);
-    if (log.loss.stamp > seen_) return;
+    LossMark& loss = log.extras().loss;
+    loss.published_at = std::max(loss.published_at, published_at);
+    if (loss.stamp > seen_) return;
     remove(log);
-    order_.emplace_hint(order_.end(), log.loss.stamp = ++last_, &log);
+    order_.emplace_hint(order_.end(), loss.stamp = ++last_, &log);
   }
-  void remove(const StoredLog& log) { order_.erase(log.loss.stamp); }
+  void remove(const StoredLog& log) { order_.erase(log.extra().loss.stamp); }
   /// The first channel with a higher stamp than `stamp`; null if there is none.
   [[nodiscard]] const StoredLog* after(std::uint64_t stamp) {
     const auto found = order_.upper_bound(stamp);

@@ -9,16 +9,16 @@ namespace sse::channel {
 
 void IdleOrder::touch(StoredLog& log, std::int64_t now_us) {
   remove(log);
-  log.idle = {newest_, nullptr, now_us, true};
+  log.idle = {newest_, nullptr, now_us};
   (newest_ != nullptr ? newest_->idle.newer : oldest_) = &log;
   newest_ = &log;
 }
 
 void IdleOrder::remove(StoredLog& log) {
-  if (!log.idle.linked) return;
+  if (log.idle.older == nullptr && oldest_ != &log) return;
   (log.idle.older != nullptr ? log.idle.older->idle.newer : oldest_) = log.idle.newer;
   (log.idle.newer != nullptr ? log.idle.newer->idle.older : newest_) = log.idle.older;
-  log.idle = {nullptr, nullptr, log.idle.last_used, false};
+  log.idle = {nullptr, nullptr, log.idle.last_used};
 }
 
 PublisherIds::Place PublisherIds::placeOf(const Log* log, std::string_view id, std::uint64_t position) {
@@ -64,8 +64,8 @@ void Views::remove(const StoredLog& log) {
 }
 
 const std::vector<StoredLog*>& Views::of(StoredLog& channel) {
-  auto& known = channel.views;
-  if (known.changes == changes_) return known.logs;
+  if (const auto& known = channel.extra().views; known.changes == changes_) return known.logs;
+  auto& known = channel.extras().views;
   known.changes = changes_;
   known.logs.clear();
   const std::string_view name = channel.name();

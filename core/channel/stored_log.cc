@@ -6,6 +6,8 @@
 
 namespace sse::channel {
 
+const LogExtra StoredLog::kNoExtra{};
+
 StoredLog::~StoredLog() { SSE_CHECK(count_ == 0); }
 
 template <typename Wanted>
@@ -66,9 +68,9 @@ Entry* StoredLog::popOldest(bool missed) {
   begin_ = (begin_ + 1) & (capacity_ - 1);
   --count_;
   uncount(*entry, 0);
-  auto& floor = !missed ? silent_floor_ : entry->backfilled() ? backfill_floor_ : floor_;
+  auto& floor = !missed ? extras().silent_floor : entry->backfilled() ? extras().backfill_floor : floor_;
   floor = std::max(floor, entry->position());
-  if (!isForViews(entry->kind())) orders_floor_ = std::max(orders_floor_, entry->position());
+  if (!isForViews(entry->kind())) extras().orders_floor = std::max(ordersFloor(), entry->position());
   return entry;
 }
 
@@ -78,7 +80,7 @@ void StoredLog::remove(const Entry* entry) {
     ring_[(begin_ + i - 1) & (capacity_ - 1)] = at(i);
   }
   --count_;
-  silent_floor_ = std::max(silent_floor_, entry->position());
+  extras().silent_floor = std::max(silentFloor(), entry->position());
   uncount(*entry, behind - 1);
 }
 

@@ -21,7 +21,6 @@ struct IdleLink {
   StoredLog* older = nullptr;
   StoredLog* newer = nullptr;
   std::int64_t last_used = 0;
-  bool linked = false;
 };
 
 /// The logs of the patterns that a channel fits, as Views knows them.
@@ -49,6 +48,18 @@ struct LoopBits {
   std::uint64_t told = 0;     ///< of them, loops that were told of news and have not drained it yet
 };
 
+/// What a log needs only once it has lost something, has a deadline of its own, or has met patterns.
+struct LogExtra {
+  VersionVector lost;  ///< for each epoch, the newest event that was dropped here or never came
+  LossMark loss;
+  KnownViews views;
+  std::int64_t due = 0;  ///< when AgeOrder looks at it; 0: it is not there
+  // Only the log itself writes these.
+  std::uint64_t backfill_floor = 0;
+  std::uint64_t silent_floor = 0;
+  std::uint64_t orders_floor = 0;
+};
+
 /// One channel as the journal keeps it: its events in the order of their positions. New ones are added at the end, old
 /// ones fall away at the front. Owned by the Store; the caller of each function holds the journal's lock.
 class StoredLog final : public Log {
@@ -73,12 +84,12 @@ class StoredLog final : public Log {
   /// Position of the newest live event that fell away.
   [[nodiscard]] std::uint64_t floor() const { return floor_; }
   /// The same with backfilled events.
-  [[nodiscard]] std::uint64_t fullFloor() const { return std::max(floor_, backfill_floor_); }
+  [[nodiscard]] std::uint64_t fullFloor() const { return std::max(floor_, extra().backfill_floor); }
   /// Position of the newest entry that was removed and raised no floor.
-  [[nodiscard]] std::uint64_t silentFloor() const { return silent_floor_; }
+  [[nodiscard]] std::uint64_t silentFloor() const { return extra().silent_floor; }
   /// Position of the newest entry that is gone and was no event for all readers: a message for one client, or the order
   /// to close streams.
-  [[nodiscard]] std::uint64_t ordersFloor() const { return orders_floor_; }
+  [[nodiscard]] std::uint64_t ordersFloor() const { return extra().orders_floor; }
   /// Position of the channel's deletion, if that is what took the newest event that is gone; 0: limits did.
   [[nodiscard]] std::uint64_t deletion() const;
 
@@ -93,16 +104,17 @@ class StoredLog final : public Log {
   /// Something up to `position` is gone, other than by the limits of this log.
   void raiseFloor(std::uint64_t position) { floor_ = position; }
 
-  VersionVector lost;  ///< for each epoch, the newest event that was dropped here or never came
-  LossMark loss;
+  /// To read: an empty one where the log has none.
+  [[nodiscard]] const LogExtra& extra() const { return extra_ ? *extra_ : kNoExtra; }
+  /// To change: it is made where the log has none.
+  LogExtra& extras() { return extra_ ? *extra_ : *(extra_ = std::make_unique<LogExtra>()); }
+
   LoopBits loops;
   IdleLink idle;
-  KnownViews views;
-  mutable KnownGroup group;
-  std::int64_t due = 0;            ///< when AgeOrder looks at it; 0: it is not there
   std::unique_ptr<Growth> growth;  ///< null: it has had no mark
-  bool plain = false;              ///< it has had an ordinary event since it was made or deleted
-  bool recalled = false;           ///< a log has told what the channel was before this node knew it
+  mutable KnownGroup group;
+  bool plain = false;     ///< it has had an ordinary event since it was made or deleted
+  bool recalled = false;  ///< a log has told what the channel was before this node knew it
 
   /// The run that it has begun; null: it is an ordinary channel.
   [[nodiscard]] const Run* run() const { return growth && growth->run().begun() ? &growth->run() : nullptr; }
@@ -114,19 +126,21 @@ class StoredLog final : public Log {
   [[nodiscard]] std::uint32_t firstWith(Wanted wanted) const;
   void grow();
 
-  std::unique_ptr<Entry*[]> ring_;
+  static const LogExtra kNoExtra;
+
   std::uint32_t capacity_ = 0;
   std::uint32_t begin_ = 0;
   std::uint32_t count_ = 0;
   std::uint32_t others_ = 0;  ///< of them, entries that are no history
   std::uint32_t recent_ = 0;
+  std::unique_ptr<Entry*[]> ring_;
   std::size_t recent_bytes_ = 0;
   std::size_t bytes_ = 0;
   std::uint64_t floor_ = 0;
-  std::uint64_t backfill_floor_ = 0;
-  std::uint64_t silent_floor_ = 0;
-  std::uint64_t orders_floor_ = 0;
+  std::unique_ptr<LogExtra> extra_;
 };
+
+static_assert(sizeof(StoredLog) <= 168, "three million channels: an allocation of 176 bytes each");
 
 /// Every Log is a StoredLog: the journal made it.
 inline StoredLog& stored(Log& log) { return static_cast<StoredLog&>(log); }
