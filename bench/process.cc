@@ -141,11 +141,14 @@ void Process::hold() const { kill(-pid_, SIGSTOP); }
 
 void Process::release() const { kill(-pid_, SIGCONT); }
 
-int64_t Process::cpuNs() const {
+int64_t Process::cpuNs(std::string_view thread) const {
   int64_t total = 0;
   for (const pid_t pid : group_) {
     std::error_code gone;
     for (const auto& task : std::filesystem::directory_iterator("/proc/" + std::to_string(pid) + "/task", gone)) {
+      std::string name;
+      if (!thread.empty()) std::ifstream(task.path() / "comm") >> name;
+      if (name != thread) continue;
       std::ifstream file(task.path() / "schedstat");
       int64_t used = 0;
       if (file >> used) total += used;

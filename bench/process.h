@@ -1,6 +1,7 @@
 #pragma once
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <sys/types.h>
 #include <vector>
 
@@ -41,7 +42,8 @@ class Process {
   void release() const;
 
   /// CPU time of all threads of the group so far, in nanoseconds. Exact while they sleep.
-  int64_t cpuNs() const;
+  /// With `thread`, only of those that have this name.
+  int64_t cpuNs(std::string_view thread = {}) const;
 
   /// `Anonymous` of smaps_rollup, in bytes, over the group.
   uint64_t anonymousBytes() const;

@@ -19,12 +19,13 @@ struct Sizes {
   size_t http2 = 1'000;   // connections of 200 streams
   size_t single = 2'000;  // connections of HTTP/2 with one stream
   size_t tls = 5'000;
+  size_t peers = 2;  // of the smaller cluster, where another has ten times as many
   double seconds = 2.0;
   size_t readers = 1'000;   // of one stream of Durable Streams, or of one channel in gzip
   size_t million = 5'000;   // connections of 200 streams
   size_t heartbeat_s = 25;  // of their node
 
-  static Sizes quick() { return {500, 500, 1'000, 200, 200, 10, 100, 100, 0.2, 100, 25, 1}; }
+  static Sizes quick() { return {500, 500, 1'000, 200, 200, 10, 100, 100, 1, 0.2, 100, 25, 1}; }
 };
 
 struct RowResult {
@@ -69,6 +70,7 @@ RowResult runGzip(Server& server, const Sizes& sizes);
 RowResult runRelay(Server& server, const Sizes& sizes);
 RowResult runRelayTls(Server& server, const Sizes& sizes);
 RowResult runGossip(Server& server, const Sizes& sizes);
+RowResult runTenfold(Server& server, const Sizes& sizes);
 RowResult runFlood(Server& server, const Sizes& sizes);
 RowResult runDurable(Server& server, const Sizes& sizes);
 

@@ -85,13 +85,10 @@ Swarm::~Swarm() {
   }
 }
 
-void Swarm::prepare(size_t count, uint64_t first) {
+void Swarm::prepare(size_t count) {
   if (!subscribers_.empty()) throw std::logic_error("swarm: connected twice");
   subscribers_.resize(count);
-  for (Subscriber& subscriber : subscribers_) {
-    subscriber.swarm_ = this;
-    subscriber.next_ = first;
-  }
+  for (Subscriber& subscriber : subscribers_) subscriber.swarm_ = this;
 }
 
 void Swarm::open(size_t index, const std::string& request) {
@@ -113,9 +110,11 @@ void Swarm::awaitAnswers(size_t count) {
   }
 }
 
-void Swarm::connect(size_t count, const std::function<std::string(size_t)>& request, uint64_t first) {
-  prepare(count, first);
+void Swarm::connect(size_t count, const std::function<std::string(size_t)>& request,
+                    const std::function<uint64_t(size_t)>& first) {
+  prepare(count);
   for (size_t i = 0; i < count; ++i) {
+    subscribers_[i].next_ = first(i);
     open(i, request(i));
     awaitAnswers(i < kConnectWindow ? 0 : i - kConnectWindow);
   }
@@ -123,7 +122,7 @@ void Swarm::connect(size_t count, const std::function<std::string(size_t)>& requ
 }
 
 void Swarm::connectQueued(size_t count, const std::function<std::string(size_t)>& request, const Process& server) {
-  prepare(count, 0);
+  prepare(count);
   for (size_t i = 0; i < count;) {
     server.hold();
     for (const size_t end = std::min(count, i + kConnectWindow); i < end; ++i) open(i, request(i));

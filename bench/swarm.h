@@ -59,7 +59,11 @@ class Swarm {
   /// Connects `count` subscribers; number i sends request(i) and expects `first` as its first event. At most a few
   /// hundred wait for their answer at a time, so that no listen queue overflows. Returns when all have an answer;
   /// throws std::runtime_error if one is refused or none comes for seconds.
-  void connect(size_t count, const std::function<std::string(size_t)>& request, uint64_t first = 0);
+  void connect(size_t count, const std::function<std::string(size_t)>& request, uint64_t first = 0) {
+    connect(count, request, [first](size_t) { return first; });
+  }
+  void connect(size_t count, const std::function<std::string(size_t)>& request,
+               const std::function<uint64_t(size_t)>& first);
 
   /// The same, but the server is held (SIGSTOP) while each few hundred queue up: what it then uses is work alone,
   /// without the wake-ups that depend on how fast the client is.
@@ -87,7 +91,7 @@ class Swarm {
  private:
   friend class Subscriber;
 
-  void prepare(size_t count, uint64_t first);
+  void prepare(size_t count);
   void open(size_t index, const std::string& request);
   void awaitAnswers(size_t count);
 

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <future>
+#include <pthread.h>
 #include <thread>
 
 #include "net/event_loop.h"
@@ -9,7 +10,7 @@
 namespace sse::kernel {
 
 /// The control thread with its event loop: the bus, the plugins and the cluster run there. Owned by the node. Calls
-/// that are posted before `start` wait for it.
+/// that are posted before `start` wait for it. `top -H` shows it as `sse-control`.
 class ControlThread {
  public:
   [[nodiscard]] net::EventLoop& loop() { return loop_; }
@@ -17,6 +18,7 @@ class ControlThread {
   /// [main]
   void start() {
     thread_ = std::thread([this] { loop_.run(); });
+    pthread_setname_np(thread_.native_handle(), "sse-control");
   }
   /// Between start and stop. [main]
   [[nodiscard]] bool running() const { return thread_.joinable(); }

@@ -1,0 +1,326 @@
+// What ten times the channels, the history or the peers cost: a small node and a large one take turns.
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <random>
+#include <stdexcept>
+#include <sys/socket.h>
+#include <thread>
+
+#include "bench/h2_swarm.h"
+#include "bench/publisher.h"
+#include "bench/row.h"
+#include "bench/scrape.h"
+#include "bench/sockets.h"
+
+namespace sse::bench {
+
+namespace {
+
+constexpr size_t kTimes = 10;
+constexpr size_t kBatch = 128;  ///< publishes in one write: the less they cost, the more growth shows
+
+std::string ownChannel(size_t reader) { return "/subscribe/" + std::to_string(reader); }
+
+std::string digitsOf(uint64_t sequence) {
+  const std::string digits = std::to_string(sequence);
+  return std::string(kMarkerDigits - digits.size(), '0') + digits;
+}
+
+/// Events of 64 B for channels that are drawn by chance. Taken in order, channels would lie in memory as they are used,
+/// and the processor would fetch them ahead.
+class Events {
+ public:
+  /// With `ids`, an event has its number in the channel as its publisher's id.
+  explicit Events(size_t channels, bool ids = false) : next_(channels), ids_(ids) {}
+
+  /// Publishes `count` events in one write, and waits for the answers.
+  void publish(Publisher& publisher, size_t count) {
+    std::string out;
+    for (size_t i = 0; i < count; ++i, ++total_) append(out, total_ < next_.size() ? total_ : chance_() % next_.size());
+    publisher.send(out, count);
+    publisher.drain();
+  }
+
+  /// The first events go to one channel after the other.
+  bool reachedAll() const { return total_ >= next_.size(); }
+  uint64_t total() const { return total_; }
+  /// By channel.
+  const std::vector<uint64_t>& next() const { return next_; }
+
+ private:
+  void append(std::string& out, size_t channel) {
+    const std::string digits = digitsOf(next_[channel]++);
+    const std::string body =
+        (ids_ ? R"({"id":")" + digits + R"(","data":")" : R"({"data":")") + filling_ + kMarker + digits + "\"}";
+    out += "POST /publish/" + std::to_string(channel);
+    out += " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: ";
+    out += std::to_string(body.size()) + "\r\n\r\n" + body;
+  }
+
+  const std::string filling_ = std::string(64 - kMarkerDigits - 3, 'x');
+  std::vector<uint64_t> next_;
+  bool ids_;
+  uint64_t total_ = 0;
+  std::mt19937_64 chance_;
+};
+
+/// Waits until the readers have `total` events, each once and in order. Throws std::runtime_error otherwise.
+template <typename Readers>
+void expect(Readers& readers, uint64_t total) {
+  if (!readers.await(total) || readers.tally().wrong() > 0) throw std::runtime_error("events were lost or repeated");
+}
+
+/// The position that a new stream is told first.
+std::string positionOf(const Server& server) {
+  const int fd = connectTo(server.port());
+  sendAll(fd, subscribeRequest(0));
+  std::string text(4096, '\0');
+  recv(fd, text.data(), text.size(), 0);
+  closeHard(fd);
+  const size_t id = text.find("\nid: ");
+  if (id == std::string::npos) throw std::runtime_error("a stream began without a position");
+  return text.substr(id + 5, text.find('\n', id + 5) - id - 5);
+}
+
+struct Shape {
+  size_t budget_kib;
+  size_t connections;  ///< the same for small and large, so that both make the same system calls
+  size_t streams;      ///< of a connection, each with a channel of its own
+  bool read;           ///< false: the channels are there without them
+};
+
+/// A node whose budget is full, so that each event drops the oldest of all.
+class FullBudget {
+ public:
+  FullBudget(const Server& model, const Shape& shape)
+      : node(model.twin({"--history.budget", std::to_string(std::max<size_t>(shape.budget_kib, 1024)) + "KiB",
+                         "--history.max_events", "1000000", "--history.max_bytes", "1GiB"})),
+        events_(shape.connections * shape.streams) {
+    if (shape.read) readers_.connect(shape.connections, shape.streams, ownChannel);
+    publisher_.emplace(poller_, node->port());
+    while (!events_.reachedAll()) publish();
+    bytes = node->process().anonymousBytes();
+    while (metricOf(node->port(), "sse_channel_evicted_total{by=\"budget\"}") == 0) {
+      for (size_t i = 0; i < 100; ++i) publish();
+    }
+  }
+
+  uint64_t publish() {
+    events_.publish(*publisher_, kBatch);
+    if (readers_.size() > 0) expect(readers_, events_.total());
+    return kBatch;
+  }
+
+  std::unique_ptr<Server> node;
+  uint64_t bytes = 0;  ///< with one event in each channel: later the budget would hide the channels
+
+ private:
+  Events events_;
+  Poller poller_;
+  H2Swarm readers_{poller_, node->port()};
+  std::optional<Publisher> publisher_;
+};
+
+/// A node whose channels are full, so that each event drops the oldest of its channel.
+class FullChannels {
+ public:
+  FullChannels(const Server& model, const Sizes& sizes, size_t times, bool ids)
+      : node(model.twin({"--history.budget", "4GiB", "--history.max_events", std::to_string(kKept * times)})),
+        events_(std::max<size_t>(sizes.channels / 10, 1), ids),
+        ids_(ids) {
+    while (std::ranges::min(events_.next()) <= kKept * times) publish();
+    bytes = node->process().anonymousBytes();
+  }
+
+  uint64_t publish() {
+    events_.publish(publisher_, kBatch);
+    return kBatch;
+  }
+
+  /// The reader of each channel leaves, and misses about kMissed events.
+  void leave() {
+    position_ = positionOf(*node);
+    missed_from_ = events_.next();
+    for (missed_ = 0; missed_ < kMissed * missed_from_.size();) missed_ += publish();
+  }
+
+  /// They all come back, by a publisher's id if events have one.
+  uint64_t resume() {
+    Swarm readers(poller_, node->port());
+    readers.connect(
+        missed_from_.size(),
+        [this](size_t i) { return subscribeRequest(i, ids_ ? digitsOf(missed_from_[i] - 1) : position_); },
+        [this](size_t i) { return missed_from_[i]; });
+    expect(readers, missed_);
+    return missed_;
+  }
+
+  std::unique_ptr<Server> node;
+  uint64_t bytes = 0;
+
+ private:
+  static constexpr size_t kKept = 100;  // by a channel of the small node
+  static constexpr size_t kMissed = 40;
+
+  Events events_;
+  bool ids_;
+  Poller poller_;
+  Publisher publisher_{poller_, node->port()};
+  std::string position_;
+  std::vector<uint64_t> missed_from_;  // by channel
+  uint64_t missed_ = 0;
+};
+
+/// A node with a reader for each channel, and its peers, all linked with each other. The peers run on the client's CPU,
+/// as real ones leave the node's caches alone.
+class Cluster {
+ public:
+  Cluster(const Server& model, size_t peers) : node(model.gossiper(0)) {
+    while (peers_.size() < peers) peers_.push_back(model.gossiper(node->gossipPort(), allowedCpus().front()));
+    awaitMetric(node->port(), "sse_relay_links", 2.0 * static_cast<double>(peers));
+    for (const auto& peer : peers_) awaitMetric(peer->port(), "sse_relay_links", 2.0 * static_cast<double>(peers));
+    for (const auto& peer : peers_) at_peers_.push_back(std::make_unique<Publisher>(poller_, peer->port()));
+    readers_.connect(1, kChannels, ownChannel);
+    far_readers_.emplace(poller_, peers_.back()->port());
+    far_readers_->connect(1, kChannels, ownChannel);
+    at_node_.emplace(poller_, node->port());
+    publish();  // a connection that has had no request does not last
+    while (std::ranges::min(events_.next()) < kKept) round(*at_peers_[turn_++ % peers]);
+    bytes = node->process().anonymousBytes();
+  }
+
+  uint64_t publish() { return paced(*at_node_); }
+  /// From one peer after the other.
+  uint64_t receive() { return paced(*at_peers_[turn_++ % at_peers_.size()]); }
+
+  std::unique_ptr<Server> node;
+  uint64_t bytes = 0;
+
+ private:
+  static constexpr size_t kChannels = 32;
+  static constexpr size_t kKept = 1'000;  // history.max_events
+  static constexpr size_t kRound = 32;    // events in a message between nodes, however many peers there are
+  static constexpr std::chrono::milliseconds kRoundEvery{4};
+
+  /// Many peers on one CPU take longer, and a node that has slept longer works more slowly. So both get the same pace.
+  uint64_t paced(Publisher& publisher) {
+    const auto next = std::chrono::steady_clock::now() + kRoundEvery;
+    round(publisher);
+    std::this_thread::sleep_until(next);
+    return kRound;
+  }
+
+  void round(Publisher& publisher) {
+    events_.publish(publisher, kRound);
+    expect(readers_, events_.total());
+    expect(*far_readers_, events_.total());
+  }
+
+  std::vector<std::unique_ptr<Server>> peers_;
+  Events events_{kChannels};
+  Poller poller_;
+  H2Swarm readers_{poller_, node->port()};
+  std::optional<H2Swarm> far_readers_;
+  std::optional<Publisher> at_node_;
+  std::vector<std::unique_ptr<Publisher>> at_peers_;
+  size_t turn_ = 0;
+};
+
+/// The small one and the large one.
+template <typename Value>
+using Both = std::array<Value, 2>;
+
+struct Cost {
+  double all = 0;
+  double control = 0;  ///< the part of the control thread
+};
+
+/// CPU per event, in microseconds, while both take turns with `work`. What a node does between its turns counts too.
+template <typename Case>
+Both<Cost> inTurns(Both<Case>& cases, uint64_t (Case::*work)(), const Sizes& sizes) {
+  constexpr size_t kTurns = 16;
+  const auto spent = [&](size_t i) {
+    const Process& process = cases[i].node->process();
+    return Cost{static_cast<double>(process.cpuNs()) / 1e3, static_cast<double>(process.cpuNs("sse-control")) / 1e3};
+  };
+  const Both<Cost> before{spent(0), spent(1)};
+  Both<double> events{};
+  for (size_t turn = 0; turn < 2 * kTurns; ++turn) {
+    const int64_t end = nowNs() + static_cast<int64_t>(sizes.seconds * 1e9 / kTurns);
+    while (nowNs() < end) events[turn % 2] += static_cast<double>((cases[turn % 2].*work)());
+  }
+  const auto cost = [&](size_t i) {
+    const Cost now = spent(i);
+    return Cost{(now.all - before[i].all) / events[i], (now.control - before[i].control) / events[i]};
+  };
+  return {cost(0), cost(1)};
+}
+
+void note(RowResult& result, const std::string& name, double small, double large) {
+  result.metrics[name + "_small"] = small;
+  result.metrics[name + "_large"] = large;
+  result.metrics[name + "_ratio"] = large / small;
+}
+
+void noteCpu(RowResult& result, const std::string& name, const Both<Cost>& costs) {
+  note(result, name + "_cpu", costs[0].all, costs[1].all);
+}
+
+/// In MB.
+template <typename Case>
+void noteMemory(RowResult& result, const std::string& name, const Both<Case>& cases) {
+  note(result, name + "_memory", static_cast<double>(cases[0].bytes) / 1e6, static_cast<double>(cases[1].bytes) / 1e6);
+}
+
+void growChannels(const Server& model, const Sizes& sizes, bool read, RowResult& result) {
+  const std::string name = read ? "readers" : "channels";
+  const auto shape = [&](size_t times) {  // 64 MiB for 10,000 channels
+    return Shape{sizes.channels * 64 * 1024 / 10'000, (sizes.channels + 19) / 20, 20 * times, read};
+  };
+  Both<FullBudget> cases{FullBudget(model, shape(1)), FullBudget(model, shape(kTimes))};
+  noteCpu(result, name, inTurns(cases, &FullBudget::publish, sizes));
+  noteMemory(result, name, cases);
+}
+
+void growHistory(const Server& model, const Sizes& sizes, bool ids, RowResult& result) {
+  const std::string name = ids ? "ids" : "history";
+  Both<FullChannels> cases{FullChannels(model, sizes, 1, ids), FullChannels(model, sizes, kTimes, ids)};
+  noteCpu(result, name, inTurns(cases, &FullChannels::publish, sizes));
+  for (auto& each : cases) each.leave();
+  noteCpu(result, name + "_resume", inTurns(cases, &FullChannels::resume, sizes));
+  noteMemory(result, name, cases);
+}
+
+/// Here the budget is the limit: beyond their own, channels with readers keep the events of the last three seconds.
+void growReadHistory(const Server& model, const Sizes& sizes, RowResult& result) {
+  const auto shape = [&](size_t times) {  // ten events for each of sizes.channels
+    return Shape{sizes.channels * 3 * times, (sizes.channels + 1'999) / 2'000, 200, true};
+  };
+  Both<FullBudget> cases{FullBudget(model, shape(1)), FullBudget(model, shape(kTimes))};
+  noteCpu(result, "history_read", inTurns(cases, &FullBudget::publish, sizes));
+}
+
+/// The control thread sends a node's own events to its peers.
+void growPeers(const Server& model, const Sizes& sizes, RowResult& result) {
+  Both<Cluster> cases{Cluster(model, sizes.peers), Cluster(model, sizes.peers * kTimes)};
+  noteCpu(result, "receive", inTurns(cases, &Cluster::receive, sizes));
+  const auto [small, large] = inTurns(cases, &Cluster::publish, sizes);
+  const auto peers = static_cast<double>(sizes.peers);
+  note(result, "publish_cpu", small.all - small.control, large.all - large.control);
+  note(result, "send_cpu", small.control / peers, large.control / peers / kTimes);
+  noteMemory(result, "peers", cases);
+}
+
+}  // namespace
+
+RowResult runTenfold(Server& server, const Sizes& sizes) {
+  RowResult result;
+  for (const bool read : {false, true}) growChannels(server, sizes, read, result);
+  for (const bool ids : {false, true}) growHistory(server, sizes, ids, result);
+  growReadHistory(server, sizes, result);
+  growPeers(server, sizes, result);
+  return result;
+}
+
+}  // namespace sse::bench
