@@ -1,6 +1,7 @@
 #include "channel/journal.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -18,14 +19,20 @@ namespace {
 /// Entries that one read passes over: the lock is held meanwhile.
 constexpr std::size_t kMostPassed = 4096;
 
-/// Position below which a live reader of `log` lags more than the backlog. 0: its channel bears slow readers.
-std::uint64_t lagFloor(const StoredLog& log, const Retention& retention) {
-  if (retention.policyOf(log).slow != Slow::Close) return 0;
-  const auto& limits = retention.limits();
-  const std::size_t over = log.size() > limits.backlog_events ? log.size() - limits.backlog_events : 0;
-  const auto recent = std::min(std::max(log.recent(), static_cast<std::uint32_t>(over)),
-                               log.countBefore(retention.latest() - limits.burst_us));
-  return recent > 0 ? std::max(log.floor(), log.at(recent - 1)->position()) : log.floor();
+const Entry* entryIn(const Submission& submission) { return submission.entry.get(); }
+const Entry* entryIn(const EntryRef& entry) { return entry.get(); }
+
+/// Calls `add` for each of the items in turn, behind a look ahead.
+template <typename Item, typename Add>
+void addEach(std::span<Item> items, const Lookahead& lookahead, const Add& add) {
+  std::array<const Entry*, Lookahead::kMost> entries;
+  while (!items.empty()) {
+    const auto some = items.first(std::min(items.size(), entries.size()));
+    std::ranges::transform(some, entries.begin(), [](const Item& item) { return entryIn(item); });
+    lookahead.beforeAppend(std::span(entries).first(some.size()));
+    std::ranges::for_each(some, add);
+    items = items.subspan(some.size());
+  }
 }
 
 bool hasNewer(const StoredLog& log, const Entry& entry, const Query& query) {
@@ -275,7 +282,8 @@ void Journal::append(std::span<Submission> submissions, std::int64_t now_us) {
   std::uint64_t head = 0;
   {
     const Change change(parts_, callbacks_);
-    for (auto& submission : submissions) parts_.intake.publish(submission, now_us);
+    const auto add = [now_us, intake = &parts_.intake](Submission& each) { intake->publish(each, now_us); };
+    addEach(submissions, parts_.retention.lookahead(), add);
     head = parts_.store.head();
   }
   if (callbacks_.own_appended) callbacks_.own_appended(head);
@@ -300,7 +308,10 @@ std::size_t Journal::appendForeign(std::span<const EventView> events, std::int64
   for (const auto& event : events) entries.push_back(Entry::make(event));
   const Change change(parts_, callbacks_);
   std::size_t repeated = 0;
-  for (const auto& entry : entries) repeated += parts_.intake.addForeign(entry, now_us) ? 0 : 1;
+  const auto add = [&, intake = &parts_.intake](const EntryRef& each) {
+    repeated += intake->addForeign(each, now_us) ? 0 : 1;
+  };
+  addEach(std::span(entries), parts_.retention.lookahead(), add);
   return repeated;
 }
 
@@ -391,10 +402,10 @@ bool Journal::hasNews(unsigned loop) const {
 
 std::uint64_t Journal::takeNews(unsigned loop, std::vector<Fresh>& fresh, std::vector<EntryRef>& entries) {
   const base::Lock lock(parts_.mutex);
-  const auto take = [&, retention = &parts_.retention](StoredLog& log, std::uint64_t first) -> std::uint64_t {
+  const auto take = [&](StoredLog& log, std::uint64_t first) -> std::uint64_t {
     std::uint32_t i = log.after(first - 1);
     const std::uint32_t end = std::min<std::uint32_t>(log.size(), i + kMostNews);
-    Fresh item{&log, first, log.floor(), lagFloor(log, *retention), entries.size(), 0};
+    Fresh item{&log, first, log.floor(), entries.size(), 0};
     for (; i < end; ++i) {
       if (!log.at(i)->backfilled()) entries.emplace_back(log.at(i));
     }
@@ -403,6 +414,17 @@ std::uint64_t Journal::takeNews(unsigned loop, std::vector<Fresh>& fresh, std::v
     return end < log.size() ? log.at(end)->position() : 0;
   };
   return parts_.wakes.takeNews(loop, take) ? parts_.store.head() : 0;
+}
+
+std::uint64_t Journal::lagFloor(const Log* of) const {
+  const base::Lock lock(parts_.mutex);
+  const StoredLog& log = stored(*of);
+  if (parts_.retention.policyOf(log).slow != Slow::Close) return 0;
+  const auto& limits = parts_.retention.limits();
+  const std::size_t over = log.size() > limits.backlog_events ? log.size() - limits.backlog_events : 0;
+  const auto recent = std::min(std::max(log.recent(), static_cast<std::uint32_t>(over)),
+                               log.countBefore(parts_.retention.latest() - limits.burst_us));
+  return recent > 0 ? std::max(log.floor(), log.at(recent - 1)->position()) : log.floor();
 }
 
 Answer Journal::read(const Query& query, std::vector<EntryRef>& out) const {

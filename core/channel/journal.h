@@ -87,6 +87,9 @@ class Journal final : public sse::Journal {
   /// Appends what is new for `loop` since its last call, at most kMostNews entries of each log; the rest comes next
   /// time. Returns the head if nothing is left, or else 0. [any]
   std::uint64_t takeNews(unsigned loop, std::vector<Fresh>& fresh, std::vector<EntryRef>& entries);
+  /// A live reader of the log with a lower cursor lags more than the backlog. 0: no reader does, or the channel bears
+  /// slow readers. [any]
+  [[nodiscard]] std::uint64_t lagFloor(const Log* of) const;
   /// Whether `takeNews` would return something. [any]
   [[nodiscard]] bool hasNews(unsigned loop) const;
   /// Appends to `out` what `query` asks for. [any]

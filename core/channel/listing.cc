@@ -5,6 +5,7 @@
 #include <queue>
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "sse/channel_pattern.h"
 #include "sse/presence.h"
@@ -12,30 +13,28 @@
 namespace sse::channel {
 namespace {
 
-constexpr std::size_t kBucketsPerLook = 2048;
+constexpr std::size_t kHomesPerLook = 2048;
 constexpr std::chrono::microseconds kBetweenLooks{50};
 
 }  // namespace
 
 /// A name stays in its slice of the table for as long as the table keeps its size.
 void Listing::each(const std::function<void()>& restart, const std::function<void(const StoredLog&)>& look) const {
-  std::size_t bucket = 0;
-  std::size_t buckets = 0;
+  std::size_t next = 0;
+  std::size_t homes = 0;
   do {
     // A thread that waits for the lock would not get it from one that takes it again at once.
-    if (bucket > 0) std::this_thread::sleep_for(kBetweenLooks);
+    if (next > 0) std::this_thread::sleep_for(kBetweenLooks);
     const base::Lock lock(parts_.mutex);
     const auto& channels = parts_.store.channels();
-    if (buckets != channels.bucket_count()) {
-      buckets = channels.bucket_count();
-      bucket = 0;
+    if (homes != channels.homes()) {
+      homes = channels.homes();
+      next = 0;
       restart();
     }
-    const std::size_t end = std::min(bucket + kBucketsPerLook, buckets);
-    for (; bucket < end; ++bucket) {
-      for (auto entry = channels.begin(bucket); entry != channels.end(bucket); ++entry) look(*entry->second);
-    }
-  } while (bucket < buckets);
+    const std::size_t end = std::min(next + kHomesPerLook, homes);
+    channels.each(std::exchange(next, end), end, look);
+  } while (next < homes);
 }
 
 std::vector<Listed> Listing::page(std::string_view after, std::size_t max) const {

@@ -23,9 +23,8 @@ class Log;
 /// The new entries of one log, for one loop. They are [begin, end) in the list that Journal::takeNews has filled.
 struct Fresh {
   Log* log = nullptr;
-  std::uint64_t first = 0;      ///< position of the oldest entry the loop was told of
-  std::uint64_t floor = 0;      ///< of the log; at or above `first` when some fell away already
-  std::uint64_t lag_floor = 0;  ///< a live reader with a lower cursor is too slow; 0: no reader is
+  std::uint64_t first = 0;  ///< position of the oldest entry the loop was told of
+  std::uint64_t floor = 0;  ///< of the log; at or above `first` when some fell away already
   std::size_t begin = 0;
   std::size_t end = 0;
 };

@@ -48,6 +48,7 @@ void Retention::enforce(StoredLog& log) {
   enforce(log, log.size());
   if (policies_.agesDiffer() && log.size() > 0) ages_.add(log, dueAt(log));
   for (; store_.bytes() > limits_.budget && store_.oldest() != store_.newest(); ++losses_.by_budget) {
+    lookahead_.beforeDrop(*store_.oldest());
     evictOldest(Store::logOf(*store_.oldest()));
   }
 }
@@ -64,7 +65,7 @@ std::size_t Retention::enforce(StoredLog& log, std::size_t most) {
   const bool has_backlog = log.loops.readers != 0 && policy.slow != Slow::Latest;
   const auto needed = [&] { return has_backlog || (log.size() > 0 && unread(log.at(0))); };
   std::size_t done = 0;
-  for (; over(needed() ? 1 : 0); ++done) {
+  for (; over(0) && (over(1) || !needed()); ++done) {
     // A batch comes at once. It stays whole until readers and peers have had their time, if others need no room.
     const bool may_stay = awaited(*log.at(0), log) && !over(limits_.burst) && store_.bytes() < limits_.budget / 4 * 3;
     if (may_stay || done == most) {
@@ -123,10 +124,10 @@ void Retention::clear(StoredLog& log, const Identity& deletion) {
 void Retention::startAnew(std::uint64_t position) {
   while (store_.oldest() != nullptr) dropOldest(Store::logOf(*store_.oldest()));
   any_lost_ = forgotten_floor_ = unknown_upto = position;
-  for (const auto& [name, log] : store_.channels()) {
-    log->raiseFloor(position);
-    forgetRun(*log);
-  }
+  store_.channels().each([&](StoredLog& log) {
+    log.raiseFloor(position);
+    forgetRun(log);
+  });
   store_.broadcasts().raiseFloor(position);
 }
 
@@ -227,6 +228,7 @@ std::size_t Retention::sweepOld(std::int64_t now_us, std::size_t max) {
   for (; done < max; ++done) {
     const Entry* oldest = passed != nullptr && Store::has(*passed) ? Store::next(*passed) : store_.firstAfter(aged_);
     if (oldest == nullptr || oldest->appendedAt() + age > now_us) break;
+    lookahead_.beforeDrop(*oldest);
     StoredLog& log = Store::logOf(*oldest);
     if (log.run() != nullptr) {
       aged_ = (passed = oldest)->position();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "channel/limits.h"
+#include "channel/lookahead.h"
 #include "channel/policies.h"
 #include "channel/reading.h"
 #include "channel/store.h"
@@ -84,6 +85,7 @@ class Retention {
   }
   [[nodiscard]] const Limits& limits() const { return limits_; }
   [[nodiscard]] const Policy& policyOf(const StoredLog& log) const { return policies_.of(log); }
+  [[nodiscard]] const Lookahead& lookahead() const { return lookahead_; }
   /// Sets the time to `now_us`, unless it was later already.
   void advance(std::int64_t now_us) { latest_us_ = std::max(latest_us_, now_us); }
   [[nodiscard]] std::int64_t latest() const { return latest_us_; }
@@ -161,6 +163,7 @@ class Retention {
   Store& store_;
   Limits limits_;
   Policies policies_;
+  Lookahead lookahead_{store_, policies_};
   AgeOrder ages_;
   std::int64_t latest_us_ = 0;
   std::uint64_t own_lost_ = 0;

@@ -21,25 +21,39 @@ void IdleOrder::remove(StoredLog& log) {
   log.idle = {nullptr, nullptr, log.idle.last_used};
 }
 
-PublisherIds::Place PublisherIds::placeOf(const Log* log, std::string_view id, std::uint64_t position) {
-  return {base::hashName(id) ^ reinterpret_cast<std::uintptr_t>(log), position};
+std::uint64_t PublisherIds::nameOf(const Log* log, std::string_view id) {
+  return base::stableHash(id, base::hashName({reinterpret_cast<const char*>(&log), sizeof(void*)}));
 }
 
 void PublisherIds::add(const Log* log, Entry* entry) {
-  if (!entry->publisherId().empty()) entries_.emplace(placeOf(log, entry->publisherId(), entry->position()), entry);
+  if (entry->publisherId().empty()) return;
+  const auto name = nameOf(log, entry->publisherId());
+  if (oldest_.find(name) == nullptr) return oldest_.add(name, *entry);
+  repeats_.emplace(Place{name, entry->position()}, entry);
 }
 
 void PublisherIds::remove(const Log* log, const Entry* entry) {
-  if (!entry->publisherId().empty()) entries_.erase(placeOf(log, entry->publisherId(), entry->position()));
+  if (entry->publisherId().empty()) return;
+  const auto name = nameOf(log, entry->publisherId());
+  if (!oldest_.remove(name, *entry)) {
+    repeats_.erase({name, entry->position()});
+  } else if (const auto next = repeats_.lower_bound({name, 0}); next != repeats_.end() && next->first.name == name) {
+    oldest_.add(name, *next->second);
+    repeats_.erase(next);
+  }
+}
+
+void PublisherIds::prefetch(const Log* log, const Entry& entry) const {
+  if (!entry.publisherId().empty()) oldest_.prefetch(nameOf(log, entry.publisherId()));
 }
 
 const Entry* PublisherIds::oldest(const Log* log, std::string_view id,
                                   const std::function<bool(const Entry&)>& seen) const {
-  const auto first = placeOf(log, id, 0);
-  for (auto found = entries_.lower_bound(first); found != entries_.end(); ++found) {
-    if (found->first.name != first.name) return nullptr;
-    const Entry& entry = *found->second;
-    if (entry.publisherId() == id && seen(entry)) return &entry;
+  const auto name = nameOf(log, id);
+  const auto wanted = [&](const Entry& entry) { return entry.publisherId() == id && seen(entry); };
+  if (const Entry* first = oldest_.find(name, wanted)) return first;
+  for (auto next = repeats_.lower_bound({name, 0}); next != repeats_.end() && next->first.name == name; ++next) {
+    if (wanted(*next->second)) return next->second;
   }
   return nullptr;
 }
@@ -87,18 +101,16 @@ constexpr std::uint64_t kMarkEvery = 256;
 
 }  // namespace
 
-std::size_t HashName::operator()(std::string_view name) const { return base::hashName(name); }
-
 Store::~Store() {
   while (oldest_ != nullptr) {
     StoredLog& log = *oldest_->log_;
     letGo(*log.popOldest(), log);
   }
+  channels_.each([](StoredLog& log) { delete &log; });
 }
 
 StoredLog* Store::find(std::string_view channel) const {
-  const auto found = channels_.find(channel);
-  return found == channels_.end() ? nullptr : found->second.get();
+  return channels_.find(base::hashName(channel), [channel](const StoredLog& log) { return log.name() == channel; });
 }
 
 StoredLog& Store::make(std::string_view channel, std::uint64_t floor) {
@@ -109,7 +121,8 @@ StoredLog& Store::make(std::string_view channel, std::uint64_t floor) {
   } else if (is_sorted_ && !isPresenceChannel(name)) {
     sorted_.emplace(name, log.get());
   }
-  return *channels_.emplace(name, std::move(log)).first->second;
+  channels_.add(base::hashName(name), *log);
+  return *log.release();
 }
 
 void Store::erase(StoredLog& log) {
@@ -119,15 +132,16 @@ void Store::erase(StoredLog& log) {
     sorted_.erase(log.name());
   }
   idle.remove(log);
-  channels_.erase(channels_.find(log.name()));
+  channels_.remove(base::hashName(log.name()), log);
+  delete &log;
 }
 
 std::vector<StoredLog*> Store::fitting(const match::Pattern& pattern) {
   if (!is_sorted_) {
     is_sorted_ = true;
-    for (const auto& [name, log] : channels_) {
-      if (!ChannelPattern::isName(name) && !isPresenceChannel(name)) sorted_.emplace(name, log.get());
-    }
+    channels_.each([this](StoredLog& log) {
+      if (!ChannelPattern::isName(log.name()) && !isPresenceChannel(log.name())) sorted_.emplace(log.name(), &log);
+    });
   }
   std::vector<StoredLog*> found;
   const auto& beginning = pattern.beginning();

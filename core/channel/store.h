@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "channel/entry.h"
+#include "channel/hash_index.h"
 #include "channel/log.h"
 #include "channel/position_names.h"
 #include "channel/stored_log.h"
@@ -43,6 +44,8 @@ class PublisherIds {
   /// Entries without such an id are ignored.
   void add(const Log* log, Entry* entry);
   void remove(const Log* log, const Entry* entry);
+  /// Has the processor fetch what `add` or `remove` will read.
+  void prefetch(const Log* log, const Entry& entry) const;
   /// The oldest entry of `log` with `id` for which `seen` is true, or null.
   [[nodiscard]] const Entry* oldest(const Log* log, std::string_view id,
                                     const std::function<bool(const Entry&)>& seen) const;
@@ -53,9 +56,10 @@ class PublisherIds {
     std::uint64_t position;
     auto operator<=>(const Place&) const = default;
   };
-  static Place placeOf(const Log* log, std::string_view id, std::uint64_t position);
+  static std::uint64_t nameOf(const Log* log, std::string_view id);
 
-  std::map<Place, Entry*> entries_;
+  HashIndex<Entry> oldest_;          ///< of each name
+  std::map<Place, Entry*> repeats_;  ///< all others
 };
 
 /// A view is the log of a pattern: it has the events of all channels that fit, for the streams that read by the
@@ -95,11 +99,6 @@ struct Arrival {
   bool from_sync = false;  ///< late history, or the `gap` behind it: see Arrivals
 };
 
-/// Hashes names of channels.
-struct HashName {
-  std::size_t operator()(std::string_view name) const;
-};
-
 /// All entries of the node by position, and all channels by name. An entry is an event, a deletion or a lost range. The
 /// store only keeps them together: Retention decides what is kept. Owned by the journal; the caller of each function
 /// holds the journal's lock.
@@ -107,8 +106,6 @@ struct HashName {
 /// or in none of them.
 class Store {
  public:
-  using Channels = std::unordered_map<std::string_view, std::unique_ptr<StoredLog>, HashName>;
-
   explicit Store(const PositionNames& names) : names_(names) {}
   ~Store();
   Store(const Store&) = delete;
@@ -127,7 +124,7 @@ class Store {
   StoredLog& make(std::string_view channel, std::uint64_t floor);
   /// Forgets a channel without entries.
   void erase(StoredLog& log);
-  [[nodiscard]] const Channels& channels() const { return channels_; }
+  [[nodiscard]] const HashIndex<StoredLog>& channels() const { return channels_; }
   /// What every subscriber gets, whatever it reads.
   [[nodiscard]] StoredLog& broadcasts() { return broadcasts_; }
   [[nodiscard]] const StoredLog& broadcasts() const { return broadcasts_; }
@@ -182,7 +179,7 @@ class Store {
   EntryRef unlink(Entry& entry);
 
   const PositionNames& names_;
-  Channels channels_;
+  HashIndex<StoredLog> channels_;                  ///< by base::hashName; they are owned by the store
   std::map<std::string_view, StoredLog*> sorted_;  ///< channels by name, as soon as `is_sorted_`
   bool is_sorted_ = false;                         ///< somebody has asked for channels by their beginning
   StoredLog broadcasts_{"", 0};

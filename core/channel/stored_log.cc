@@ -10,10 +10,14 @@ const LogExtra StoredLog::kNoExtra{};
 
 StoredLog::~StoredLog() { SSE_CHECK(count_ == 0); }
 
+/// Most ask for what is near the end, and each entry that is read may miss the cache. So steps back from the end double
+/// until one goes too far, and only that step is halved.
 template <typename Wanted>
 std::uint32_t StoredLog::firstWith(Wanted wanted) const {
-  std::uint32_t low = 0;
   std::uint32_t high = count_;
+  std::uint32_t step = 1;
+  for (; step <= high && wanted(*at(high - step)); step = count_ - high) high -= step;
+  std::uint32_t low = step <= high ? high - step + 1 : 0;
   while (low < high) {
     const std::uint32_t middle = low + (high - low) / 2;
     if (wanted(*at(middle))) {
@@ -26,8 +30,8 @@ std::uint32_t StoredLog::firstWith(Wanted wanted) const {
 }
 
 std::uint32_t StoredLog::after(std::uint64_t position) const {
-  // The newest first: most ask for what is behind it.
-  if (count_ == 0 || at(count_ - 1)->position() <= position) return count_;
+  // A loop asks for the one entry that is new. The one before it has left the cache.
+  if (count_ > 0 && at(count_ - 1)->position() == position + 1) return count_ - 1;
   return firstWith([position](const Entry& entry) { return entry.position() > position; });
 }
 

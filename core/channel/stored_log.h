@@ -70,7 +70,9 @@ class StoredLog final : public Log {
 
   [[nodiscard]] std::uint32_t size() const { return count_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  [[nodiscard]] Entry* at(std::uint32_t i) const { return ring_[(begin_ + i) & (capacity_ - 1)]; }
+  [[nodiscard]] Entry* at(std::uint32_t i) const { return *slot(i); }
+  /// Where the log keeps entry `i`, or will. Null if it is empty.
+  [[nodiscard]] Entry* const* slot(std::uint32_t i) const { return ring_.get() + ((begin_ + i) & (capacity_ - 1)); }
   /// Index of the first entry after `position`; `size()` if there is none.
   [[nodiscard]] std::uint32_t after(std::uint64_t position) const;
   /// Number of entries that were appended at `time_us` or before.

@@ -108,7 +108,7 @@ void FanOut::begin(const channel::Fresh& fresh) {
   if (fresh.begin == fresh.end && !cut) return;
   Walk& walk = walkFor(found->second, fresh);
   walk.floor = fresh.floor;
-  walk.lag_floor = fresh.lag_floor;
+  walk.lag_floor.reset();
   walk.cut = walk.cut || cut;
   if (walk.cut) return letGo(walk);
   for (std::size_t i = fresh.begin; i < fresh.end; ++i) add(walk, std::move(entries_[i]));
@@ -171,10 +171,11 @@ std::unique_ptr<FanOut::Walk> FanOut::blank() {
 
 void FanOut::walkBroadcast(const channel::Fresh& fresh) {
   for (std::size_t i = fresh.begin; i < fresh.end; ++i) last_broadcast_ = entries_[i]->position();
+  const std::uint64_t lag_floor = owner_.journal_.lagFloor(fresh.log);
   for (Session* session : owner_.slots_) {
     if (session == nullptr) continue;
     if (session->blocked()) {
-      cutIfLagging(*session, fresh.floor, fresh.lag_floor);
+      cutIfLagging(*session, fresh.floor, lag_floor);
     } else {
       owner_.pumpSoon(*session);
     }
@@ -206,7 +207,10 @@ std::size_t FanOut::step(Walk& walk, std::size_t quota) {
 }
 
 void FanOut::deliver(Walk& walk, Session& session) {
-  if (session.blocked()) return cutIfLagging(session, walk.floor, walk.lag_floor);
+  if (session.blocked()) {
+    if (!walk.lag_floor) walk.lag_floor = owner_.journal_.lagFloor(walk.readers->log());
+    return cutIfLagging(session, walk.floor, *walk.lag_floor);
+  }
   if (session.cursor() >= walk.last && !walk.cut) return;
   const bool in_step = session.simple() && session.cursor() < walk.first && session.cursor() >= last_broadcast_;
   if (!in_step || walk.cut) return owner_.pumpSoon(session);

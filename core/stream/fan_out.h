@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <sys/uio.h>
 #include <unordered_map>
@@ -60,8 +61,8 @@ class FanOut {
     std::uint64_t first = 0;
     std::uint64_t last = 0;
     std::uint64_t floor = 0;
-    std::uint64_t lag_floor = 0;
-    std::size_t held = 0;  ///< memory of the entries
+    std::optional<std::uint64_t> lag_floor;  ///< asked for when a session is blocked: that reads old entries
+    std::size_t held = 0;                    ///< memory of the entries
     std::size_t next = 0;
     bool shared = true;  ///< every session gets every entry
     bool alike = true;   ///< and every kind of client the same bytes

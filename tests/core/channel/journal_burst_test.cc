@@ -21,7 +21,7 @@ std::uint64_t lagFloorOf(Book& book) {
   std::vector<Fresh> fresh;
   std::vector<EntryRef> entries;
   book.journal.takeNews(0, fresh, entries);
-  return fresh.at(0).lag_floor;
+  return book.journal.lagFloor(fresh.at(0).log);
 }
 
 std::size_t kept(const Book& book) { return book.journal.listing().find("a")->extent.events; }

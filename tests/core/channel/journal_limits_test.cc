@@ -274,3 +274,25 @@ TEST_CASE("what a reader may not see is passed over a part at a time") {
   CHECK(reads == 4);
   CHECK(after == last);
 }
+
+TEST_CASE("a batch for many channels is kept and dropped as its events would be one by one") {
+  auto limits = test::limits(2);
+  limits.budget = 450 * footprint("x");
+  Book together(limits);
+  Book singly(limits);
+  together.join("empty"), singly.join("empty");
+  std::vector<Submission> batch;
+  for (int i = 0; i < 2000; ++i) {
+    const std::string name = i == 1999 ? "empty" : std::to_string(i % 3 == 0 ? i % 10 : i % 401);
+    batch.push_back({Entry::make(draft(name, "x"))});
+    singly.publish(name);
+  }
+  together.journal.append(batch, together.now);
+  const auto totals = together.journal.listing().totals();
+  CHECK(totals.lost.by_budget > 0);
+  CHECK(totals.lost.by_channel > 0);
+  for (const auto& listed : singly.journal.listing().page("", 1000)) {
+    CHECK(floorOf(together, listed.name) == listed.extent.floor);
+  }
+  CHECK(totals.events == singly.journal.listing().totals().events);
+}

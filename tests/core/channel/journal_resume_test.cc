@@ -171,6 +171,11 @@ TEST_CASE("a publisher's id counts only where the asker can see it") {
   CHECK_FALSE(book.journal.history().beforePublisherId(queryOf(a), "for bob"));
   CHECK(book.journal.history().beforePublisherId(queryOf(a, "bob"), "for bob") == 2);
   CHECK(book.journal.history().beforePublisherId(queryOf(b), "for all") == 3);
+  what = draft("a", "x");
+  what.publisher_id = "for bob";
+  book.submit(what);
+  CHECK(book.journal.history().beforePublisherId(queryOf(a), "for bob") == 4);
+  CHECK(book.journal.history().beforePublisherId(queryOf(a, "bob"), "for bob") == 2);
 }
 
 TEST_CASE("a deleted channel has no history and is a gap for those who resume from before") {

@@ -156,10 +156,10 @@ TEST_CASE("the lag floor is the backlog's age, however long the history") {
   Book book(limits);
   book.join("a");
   for (int i = 0; i < 4; ++i) book.publish("a");
-  CHECK(drain(book).fresh[0].lag_floor == 0);
+  CHECK(book.journal.lagFloor(drain(book).fresh[0].log) == 0);
   for (int i = 0; i < 6; ++i) book.publish("a");
   const auto got = drain(book);
-  CHECK(got.fresh[0].lag_floor == 6);
+  CHECK(book.journal.lagFloor(got.fresh[0].log) == 6);
   CHECK(got.fresh[0].floor == 0);
 }
 

@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+namespace sse::channel {
+
+/// Finds items by a hash that the caller makes, and owns none of them. Hashes and pointers lie in one array. So a
+/// look-up in a large index misses the processor's cache once, and `prefetch` can hide that. Several items may have
+/// the same hash, but each costs the others a step. It never shrinks. A plain value without a lock.
+///
+/// An item has the slot that its hash names, its *home*, or the next free one behind it.
+template <typename Item>
+class HashIndex {
+ public:
+  [[nodiscard]] std::size_t size() const { return size_; }
+  /// Items keep their homes as long as this number stays the same.
+  [[nodiscard]] std::size_t homes() const { return slots_.size(); }
+
+  void prefetch(std::uint64_t hash) const { __builtin_prefetch(&slots_[wrapped(hash)]); }
+
+  /// An item with this hash that is `wanted`, or null.
+  template <typename Wanted>
+  [[nodiscard]] Item* find(std::uint64_t hash, const Wanted& wanted) const {
+    for (auto i = wrapped(hash); slots_[i].item != nullptr; i = wrapped(i + 1)) {
+      if (slots_[i].hash == hash && wanted(*slots_[i].item)) return slots_[i].item;
+    }
+    return nullptr;
+  }
+  /// Any item with this hash, or null. No item is read.
+  [[nodiscard]] Item* find(std::uint64_t hash) const {
+    return find(hash, [](const Item&) { return true; });
+  }
+
+  void add(std::uint64_t hash, Item& item) {
+    if (++size_ > slots_.size() / 4 * 3) {
+      for (const Slot& slot : std::exchange(slots_, std::vector<Slot>(slots_.size() * 2))) {
+        if (slot.item != nullptr) place(slot);
+      }
+    }
+    place({hash, &item});
+  }
+
+  /// False if the item is not there with this hash.
+  bool remove(std::uint64_t hash, const Item& item) {
+    auto hole = wrapped(hash);
+    for (; slots_[hole].item != &item || slots_[hole].hash != hash; hole = wrapped(hole + 1)) {
+      if (slots_[hole].item == nullptr) return false;
+    }
+    // A search ends at a free slot, so there must be none between an item and its home.
+    for (auto i = wrapped(hole + 1); slots_[i].item != nullptr; i = wrapped(i + 1)) {
+      if (wrapped(i - slots_[i].hash) >= wrapped(i - hole)) slots_[std::exchange(hole, i)] = slots_[i];
+    }
+    slots_[hole] = {};
+    --size_;
+    return true;
+  }
+
+  /// Shows `look` each item whose home is in [begin, end). It must not change the index.
+  template <typename Look>
+  void each(std::size_t begin, std::size_t end, const Look& look) const {
+    for (auto i = begin; i < end || slots_[wrapped(i)].item != nullptr; ++i) {
+      const Slot& slot = slots_[wrapped(i)];
+      const std::size_t home = i - wrapped(i - slot.hash);
+      if (slot.item != nullptr && home >= begin && home < end) look(*slot.item);
+    }
+  }
+  template <typename Look>
+  void each(const Look& look) const {
+    each(0, homes(), look);
+  }
+
+ private:
+  struct Slot {
+    std::uint64_t hash = 0;
+    Item* item = nullptr;  ///< null: free
+  };
+
+  [[nodiscard]] std::size_t wrapped(std::uint64_t number) const { return number & (slots_.size() - 1); }
+
+  void place(const Slot& slot) {
+    auto i = wrapped(slot.hash);
+    while (slots_[i].item != nullptr) i = wrapped(i + 1);
+    slots_[i] = slot;
+  }
+
+  std::vector<Slot> slots_ = std::vector<Slot>(16);  ///< a power of two, and at least a quarter of them free
+  std::size_t size_ = 0;
+};
+
+}  // namespace sse::channel
