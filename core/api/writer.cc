@@ -45,7 +45,7 @@ Writer::Writer(const Parts& parts, Terms terms, const server::ConnectionId& conn
 
 /// Calls `then` with the outcomes: at once, or in a later turn if there is a log.
 template <typename Then>
-void Writer::append(Submissions submissions, Then then) {
+void Writer::append(Submissions submissions, const Then& then) {
   auto& node = parts_.node;
   marked_at_ = parts_.loop.now();
   if (node.log_outside == nullptr) {

@@ -97,7 +97,7 @@ class Writer final : public server::BodyReader, public std::enable_shared_from_t
   [[nodiscard]] channel::Submission next(channel::Step step, const Identity& after = {});
   void advance(std::size_t size);
   template <typename Then>
-  void append(Submissions submissions, Then then);
+  void append(Submissions submissions, const Then& then);
   [[nodiscard]] channel::Grown look() const { return parts_.node.journal->history().grown(terms_.channel); }
   [[nodiscard]] std::string_view unread() const { return std::string_view(buffer_).substr(used_); }
 

@@ -66,7 +66,7 @@ Mark markOf(std::string_view idempotency) {
   Mark mark;
   auto rest = idempotency.substr(kMarkName);
   eachField(mark, [&rest](auto& field) {
-    if (rest.size() >= sizeof field) std::memcpy(&field, rest.data(), sizeof field);
+    if (rest.size() >= sizeof field) rest.copy(reinterpret_cast<char*>(&field), sizeof field);
     rest.remove_prefix(std::min(rest.size(), sizeof field));
   });
   const bool known = mark.ending != Ending::None && mark.ending <= Ending::Stopped;
