@@ -101,7 +101,7 @@ scenario('unknown and unclean paths are 404', async (stage) => {
 scenario('a method that a route does not have is 405 with Allow', async (stage) => {
   const node = await stage.node();
   const cases = [
-    ['PUT', '/publish/c', /POST/],
+    ['PATCH', '/publish/c', /POST/],
     ['GET', '/publish/c', /POST/],
     ['POST', '/subscribe/c', /GET/],
     ['DELETE', '/status', /GET/],
