@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "channel/intake.h"
+#include "channel/lookahead.h"
 #include "channel/merge.h"
 #include "match/pattern.h"
 #include "sse/channel_pattern.h"
@@ -283,7 +284,7 @@ void Journal::append(std::span<Submission> submissions, std::int64_t now_us) {
   {
     const Change change(parts_, callbacks_);
     const auto add = [now_us, intake = &parts_.intake](Submission& each) { intake->publish(each, now_us); };
-    addEach(submissions, parts_.retention.lookahead(), add);
+    addEach(submissions, parts_.retention.lookahead, add);
     head = parts_.store.head();
   }
   if (callbacks_.own_appended) callbacks_.own_appended(head);
@@ -311,7 +312,7 @@ std::size_t Journal::appendForeign(std::span<const EventView> events, std::int64
   const auto add = [&, intake = &parts_.intake](const EntryRef& each) {
     repeated += intake->addForeign(each, now_us) ? 0 : 1;
   };
-  addEach(std::span(entries), parts_.retention.lookahead(), add);
+  addEach(std::span(entries), parts_.retention.lookahead, add);
   return repeated;
 }
 

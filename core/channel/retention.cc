@@ -48,7 +48,7 @@ void Retention::enforce(StoredLog& log) {
   enforce(log, log.size());
   if (policies_.agesDiffer() && log.size() > 0) ages_.add(log, dueAt(log));
   for (; store_.bytes() > limits_.budget && store_.oldest() != store_.newest(); ++losses_.by_budget) {
-    lookahead_.beforeDrop(*store_.oldest());
+    lookahead.beforeDrop(*store_.oldest());
     evictOldest(Store::logOf(*store_.oldest()));
   }
 }
@@ -228,7 +228,7 @@ std::size_t Retention::sweepOld(std::int64_t now_us, std::size_t max) {
   for (; done < max; ++done) {
     const Entry* oldest = passed != nullptr && Store::has(*passed) ? Store::next(*passed) : store_.firstAfter(aged_);
     if (oldest == nullptr || oldest->appendedAt() + age > now_us) break;
-    lookahead_.beforeDrop(*oldest);
+    lookahead.beforeDrop(*oldest);
     StoredLog& log = Store::logOf(*oldest);
     if (log.run() != nullptr) {
       aged_ = (passed = oldest)->position();

@@ -85,7 +85,6 @@ class Retention {
   }
   [[nodiscard]] const Limits& limits() const { return limits_; }
   [[nodiscard]] const Policy& policyOf(const StoredLog& log) const { return policies_.of(log); }
-  [[nodiscard]] const Lookahead& lookahead() const { return lookahead_; }
   /// Sets the time to `now_us`, unless it was later already.
   void advance(std::int64_t now_us) { latest_us_ = std::max(latest_us_, now_us); }
   [[nodiscard]] std::int64_t latest() const { return latest_us_; }
@@ -163,7 +162,6 @@ class Retention {
   Store& store_;
   Limits limits_;
   Policies policies_;
-  Lookahead lookahead_{store_, policies_};
   AgeOrder ages_;
   std::int64_t latest_us_ = 0;
   std::uint64_t own_lost_ = 0;
@@ -173,6 +171,9 @@ class Retention {
   Losses losses_;
   std::uint64_t aged_ = 0;                     ///< entries up to this position are too old, or in channels that grow
   std::map<std::uint64_t, StoredLog*> ended_;  ///< by Growth::counted
+
+ public:
+  Lookahead lookahead{store_, policies_};  ///< behind the members that it is made of
 };
 
 }  // namespace sse::channel
