@@ -236,7 +236,9 @@ std::vector<EntryRef> entriesFor(const Parts& parts, const Lacking& peer, std::s
   std::vector<EntryRef> kept;
   std::size_t bytes = 0;
   std::size_t looked = 0;
-  const Entry* entry = parts.store.firstAfter(peer.after);
+  // Else the link to each peer would pass over every event of all others.
+  const bool has_all = peer.scope == Scope::Own && peer.after >= parts.intake.ownHead();
+  const Entry* entry = has_all ? nullptr : parts.store.firstAfter(peer.after);
   for (; entry != nullptr; entry = Store::next(*entry)) {
     if (kept.size() >= max_events || looked++ >= 8 * max_events || (bytes > 0 && bytes >= max_bytes)) break;
     read.next = entry->position();

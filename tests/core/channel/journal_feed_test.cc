@@ -333,3 +333,13 @@ TEST_CASE("what the slowest peer has not read is kept like a backlog once transp
   publish(1);
   CHECK(fed(own(book, 0)).size() == 2);
 }
+
+TEST_CASE("a transport that has all own events passes those of peers in one read") {
+  Book book;
+  const auto mine = book.publish("a");
+  for (std::uint64_t number = 1; number <= 100; ++number) book.fromPeer(kPeer, number, "a");
+  const auto read = own(book, mine, 2);
+  CHECK(fed(read).empty());
+  CHECK_FALSE(read.more);
+  CHECK(read.next == book.journal.head());
+}
