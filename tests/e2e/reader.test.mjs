@@ -112,6 +112,13 @@ test('a stream is opened again from the last id, also after a refusal for now', 
   assert.deepEqual(seen.told.filter((state) => state !== 'connecting'), states);
 });
 
+test('a stream that breaks before its first line is read goes on from where its head said', async () => {
+  const body = new ReadableStream({ start: (controller) => controller.error(new TypeError('network')) });
+  const broken = () => new Response(body, { headers: { ...type, 'last-event-id': '7' } });
+  const seen = await followed([broken, () => answer([Buffer.from('id: 8\ndata: a\n\n')])]);
+  assert.deepEqual(seen.asked, ['', '7']);
+});
+
 test("only the node's comment ends a stream, and one of several channels ends with 204", async () => {
   const own = () => answer([Buffer.from('retry: 1\nid: 1\nevent: end\ndata: mine\n\n')]);
   const real = () => answer([Buffer.from('id: 2\nevent: end\ndata: [DONE]\n: ended done\n\n')]);

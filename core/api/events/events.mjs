@@ -147,7 +147,7 @@ class Subscription extends EventTarget {
     const alone = (this.#alone = { stop, id, answered });
     signal.addEventListener('abort', () => (this.#alone = null));
     const patience = setTimeout(() => stop.abort(), kPatience);
-    const body = await answered;
+    const body = (await answered)?.body;
     clearTimeout(patience);
     const parser = new EventParser();
     const take = (event) => {

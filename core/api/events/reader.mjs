@@ -85,12 +85,12 @@ const kForNow = [429, 502, 503, 504];
 const kFirstRetry = 2000;
 const kMostRetry = 30_000;
 
-/** What `asked` brings, if it is a stream; null for 204. */
+/** The answer that `asked` brings, if it is a stream; null for 204. */
 export async function streamOf(asked) {
   const answer = await asked;
   if (answer.status === 204) return null;
   if (answer.status !== 200) throw await refusal(answer);
-  if (/^text\/event-stream\b/.test(answer.headers.get('Content-Type') ?? '')) return answer.body;
+  if (/^text\/event-stream\b/.test(answer.headers.get('Content-Type') ?? '')) return answer;
   throw new Refusal(200, 'the answer is no event stream');
 }
 
@@ -103,15 +103,17 @@ export async function follow({ parser, signal, ask, tell, each, single = false, 
   for (let failures = 0; !signal.aborted;) {
     tell('connecting');
     let problem;
-    const body = await streamOf(ask(parser.lastId)).catch((error) => {
+    const answer = await streamOf(ask(parser.lastId)).catch((error) => {
       if (error instanceof Refusal && !kForNow.includes(error.status)) throw error;
       problem = error;
     });
-    if (body === null) return !signal.aborted;
-    failures = body ? 0 : failures + 1;
-    if (body) {
+    if (answer === null) return !signal.aborted;
+    failures = answer ? 0 : failures + 1;
+    if (answer) {
+      // A browser throws away what a page has not read when the connection breaks, the first position too.
+      parser.lastId ||= answer.headers.get('Last-Event-ID') ?? '';
       tell('open');
-      await readAll(body, (text) => (parser.feed(text, each), moved(parser.lastId)));
+      await readAll(answer.body, (text) => (parser.feed(text, each), moved(parser.lastId)));
       const { behindEnd } = parser;
       parser.broken();
       if (behindEnd && single) return true;
@@ -119,7 +121,7 @@ export async function follow({ parser, signal, ask, tell, each, single = false, 
     }
     if (signal.aborted) return;
     const wait = Math.min(kMostRetry, (parser.retry ?? kFirstRetry) * 2 ** Math.max(0, failures - 1));
-    tell(body ? 'ended' : 'no answer', wait, problem);
+    tell(answer ? 'ended' : 'no answer', wait, problem);
     if (!signal.aborted) await pause(wait, signal);
   }
 }

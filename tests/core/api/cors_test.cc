@@ -19,7 +19,7 @@ std::string linesOf(const Cors& cors, const http::Head& head) {
   return lines;
 }
 
-const std::string kExposed = "Access-Control-Expose-Headers: Retry-After, WWW-Authenticate\r\n";
+const std::string kExposed = "Access-Control-Expose-Headers: Retry-After, WWW-Authenticate, Last-Event-ID\r\n";
 const std::string kEverybody = "Access-Control-Allow-Origin: *\r\n" + kExposed;
 
 }  // namespace
