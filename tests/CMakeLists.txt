@@ -6,6 +6,10 @@ target_compile_definitions(sse_test_folders PRIVATE
   SSE_SOURCE_DIR="${CMAKE_SOURCE_DIR}" SSE_BINARY_DIR="${CMAKE_BINARY_DIR}")
 add_library(sse_test_main STATIC support/doctest_main.cc)
 target_link_libraries(sse_test_main PUBLIC sse_test_folders doctest::doctest Threads::Threads)
+# They are compiled for longer than they run.
+foreach(target sse_conformance sse-plugin-check)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O0 -U_FORTIFY_SOURCE>)
+endforeach()
 
 foreach(room base match presence observe config client http channel resume net server bus stream cluster api kernel command)
   if(TARGET sse_${room})
