@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kMaxUnsent = 256 << 10;  ///< no further request is handled before this much has left
 constexpr std::size_t kKeepBuffer = 8 << 10;
-constexpr std::size_t kMostOpening = 1024;  ///< bytes of the head of most streams and of their first block
+constexpr std::size_t kMostOpening = 768;  ///< bytes of the head of most streams and of their first block
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 using namespace std::string_view_literals;

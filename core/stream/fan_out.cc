@@ -36,7 +36,7 @@ void Frames::addPiece(const channel::Entry& entry, std::string_view block) {
 void Frames::clear() {
   parts.clear();
   pieces.clear();
-  texts.clear();
+  if (!texts.empty()) texts.clear();
   bytes = piece_bytes = 0;
 }
 

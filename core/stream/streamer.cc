@@ -195,10 +195,25 @@ Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) 
   session->extras().opened_at_head = joined.head;
   metrics_.opened.add();
   metrics_.subscribers.add(1);
-  pump_->run(*session);
-  if (session->closed()) return nullptr;
-  session->slim();
-  return session;
+  if (opening.outlet == nullptr) {
+    if (opened_.empty()) loop_.post([this] { greetOpened(); });
+    opened_.push_back({slot, session->generation()});
+    return session;
+  }
+  pumpNow(*session);
+  return session->closed() ? nullptr : session;
+}
+
+/// A write pushes this code out of the processor's caches. So the requests of a turn are read first, then answered.
+void Streamer::greetOpened() {
+  for (const Due due : std::exchange(opened_, {})) {
+    if (Session* session = find(due.slot, due.generation)) pumpNow(*session);
+  }
+}
+
+void Streamer::pumpNow(Session& session, const OlderEvents::Page* older) {
+  pump_->run(session, older);
+  if (!session.closed()) session.slim();
 }
 
 void Streamer::place(Session& session, Opening& opening, const Joined& joined) {
@@ -351,8 +366,7 @@ void Streamer::askOlder(Session& session, std::uint64_t until) {
 void Streamer::takeOlder(Session& session, const OlderEvents::Page& page) {
   session.extras().awaits_older = false;
   if (page.failed) return close(session, CloseReason::Node);
-  pump_->run(session, &page);
-  if (!session.closed()) session.slim();
+  pumpNow(session, &page);
 }
 
 bool Streamer::turn() {
@@ -396,8 +410,7 @@ bool Streamer::searches(const Session& session) { return session.extra() != null
 void Streamer::sayPosition(Session& session) {
   own_lines_.tell(session, heartbeatOf(session));
   metrics_.heartbeats.add();
-  pump_->run(session);
-  if (!session.closed()) session.slim();
+  pumpNow(session);
 }
 
 std::string Streamer::heartbeatOf(Session& session) {

@@ -113,8 +113,8 @@ class Streamer {
   /// followed by `open` or `abandon` in the same turn. Empty logs: limits.channels. [loop]
   Joined join(const std::vector<std::string>& channels);
   void abandon(const Joined& joined);
-  /// Makes the session and sends its first block, gaps and what there is to catch up, in one write where it fits.
-  /// [loop]
+  /// Makes the session. Its first block, gaps and what there is to catch up leave in one write where they fit: at once
+  /// to an outlet, and to a socket when the other requests of this turn are read. [loop]
   Session* open(Opening&& opening, const Joined& joined, Start&& start);
 
   /// Ends a stream; Node and Expired write the closing bytes first. [loop]
@@ -167,6 +167,8 @@ class Streamer {
   void appear(Session& session, std::vector<PresentClient> present);
   /// The open session with that place and generation, or null.
   [[nodiscard]] Session* find(std::uint32_t slot, std::uint32_t generation) const;
+  void greetOpened();
+  void pumpNow(Session& session, const OlderEvents::Page* older = nullptr);
   void pumpSoon(Session& session);
   bool pumpQueued();
   /// Asks for events up to `until` that the journal has no more. The stream goes on when they come.
@@ -206,6 +208,7 @@ class Streamer {
   std::unique_ptr<Expiry> expiry_;
   LifeCheck life_check_{*this};
   std::uint32_t seconds_ = 0;  ///< of the loop's clock, at this turn
+  std::vector<Due> opened_;    ///< sessions that wait for their first write
   std::deque<Due> to_pump_;
   std::unique_ptr<FanOut> fan_out_;
   std::uint64_t settled_ = 0;  ///< every session in step has everything up to here
