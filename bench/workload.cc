@@ -1,5 +1,6 @@
 #include "bench/workload.h"
 
+#include <algorithm>
 #include <optional>
 #include <stdexcept>
 
@@ -68,8 +69,9 @@ class SecuredFanOut final : public Workload {
 /// Publishers that keep a window of requests in flight, to nobody.
 class Publishing final : public Workload {
  public:
-  Publishing(Server& server, size_t publishers, size_t window)
-      : Workload(server), window_(window), crowd_(poller_, server, publishers, publishers) {}
+  /// `channels`: 0 is one for each publisher.
+  Publishing(Server& server, size_t publishers, size_t window, size_t channels = 0)
+      : Workload(server), window_(window), crowd_(poller_, server, publishers, std::max(channels, publishers)) {}
 
   uint64_t turn(double seconds) override {
     const uint64_t before = crowd_.answered();
@@ -174,6 +176,9 @@ Begun fanOutHttp2(Server& server, const Sizes& sizes) {
 Begun many(Server& server, const Sizes& sizes) {
   return std::make_unique<Delivery>(server, server, sizes.channels, 16);
 }
+Begun manyUnread(Server& server, const Sizes& sizes) {
+  return std::make_unique<Publishing>(server, 4, 16, sizes.channels);
+}
 Begun publishPipelined(Server& server, const Sizes&) { return std::make_unique<Publishing>(server, 4, 32); }
 Begun publishSingly(Server& server, const Sizes&) { return std::make_unique<Publishing>(server, 32, 1); }
 Begun publishAlone(Server& server, const Sizes&) { return std::make_unique<Publishing>(server, 1, 1); }
@@ -190,6 +195,7 @@ const std::vector<HotPath>& hotPaths() {
       {"http2", "CPU per event, µs", fanOutHttp2},
       {"tls", "CPU per event, µs", secured},
       {"many", "CPU per publish and delivery, µs", many, true},
+      {"many-unread", "CPU per publish, µs", manyUnread, true},
       {"publish-4x32", "CPU per publish, µs", publishPipelined, true},
       {"publish-32x1", "CPU per publish, µs", publishSingly, true},
       {"publish-1x1", "CPU per publish, µs", publishAlone, true},

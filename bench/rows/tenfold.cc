@@ -194,6 +194,18 @@ class Cluster {
   /// From one peer after the other.
   uint64_t receive() { return paced(*at_peers_[turn_++ % at_peers_.size()]); }
 
+  /// CPU in microseconds per second while a round comes only every 100 ms: peers tell their positions four times a
+  /// second as long as these move, however many events there are.
+  double standingCost(double seconds) {
+    const auto before = node->process().cpuNs();
+    const int64_t begin = nowNs();
+    do {
+      receive();
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    } while (static_cast<double>(nowNs() - begin) < seconds * 1e9);
+    return static_cast<double>(node->process().cpuNs() - before) * 1e6 / static_cast<double>(nowNs() - begin);
+  }
+
   std::unique_ptr<Server> node;
   uint64_t bytes = 0;
 
@@ -234,6 +246,7 @@ using Both = std::array<Value, 2>;
 struct Cost {
   double all = 0;
   double control = 0;  ///< the part of the control thread
+  double seconds = 0;  ///< of the clock
 };
 
 /// CPU per event, in microseconds, while both take turns with `work`. What a node does between its turns counts too.
@@ -245,6 +258,7 @@ Both<Cost> inTurns(Both<Case>& cases, uint64_t (Case::*work)(), const Sizes& siz
     return Cost{static_cast<double>(process.cpuNs()) / 1e3, static_cast<double>(process.cpuNs("sse-control")) / 1e3};
   };
   const Both<Cost> before{spent(0), spent(1)};
+  const int64_t begin = nowNs();
   Both<double> events{};
   for (size_t turn = 0; turn < 2 * kTurns; ++turn) {
     const int64_t end = nowNs() + static_cast<int64_t>(sizes.seconds * 1e9 / kTurns);
@@ -252,7 +266,8 @@ Both<Cost> inTurns(Both<Case>& cases, uint64_t (Case::*work)(), const Sizes& siz
   }
   const auto cost = [&](size_t i) {
     const Cost now = spent(i);
-    return Cost{(now.all - before[i].all) / events[i], (now.control - before[i].control) / events[i]};
+    return Cost{(now.all - before[i].all) / events[i], (now.control - before[i].control) / events[i],
+                static_cast<double>(nowNs() - begin) / 1e9 / events[i]};
   };
   return {cost(0), cost(1)};
 }
@@ -304,9 +319,14 @@ void growReadHistory(const Server& model, const Sizes& sizes, RowResult& result)
 /// The control thread sends a node's own events to its peers.
 void growPeers(const Server& model, const Sizes& sizes, RowResult& result) {
   Both<Cluster> cases{Cluster(model, sizes.peers), Cluster(model, sizes.peers * kTimes)};
-  noteCpu(result, "receive", inTurns(cases, &Cluster::receive, sizes));
-  const auto [small, large] = inTurns(cases, &Cluster::publish, sizes);
   const auto peers = static_cast<double>(sizes.peers);
+  const auto [few, many] = inTurns(cases, &Cluster::receive, sizes);
+  const double fewer = cases[0].standingCost(sizes.seconds);
+  const double more_peers = cases[1].standingCost(sizes.seconds) - fewer;
+  result.metrics["peer_us_per_s"] = more_peers / (peers * (kTimes - 1));
+  note(result, "receive_all_cpu", few.all, many.all);
+  note(result, "receive_cpu", few.all, many.all - more_peers * many.seconds);
+  const auto [small, large] = inTurns(cases, &Cluster::publish, sizes);
   note(result, "publish_cpu", small.all - small.control, large.all - large.control);
   note(result, "send_cpu", small.control / peers, large.control / peers / kTimes);
   noteMemory(result, "peers", cases);
