@@ -95,6 +95,9 @@ std::string closingLines(ClientKind kind, std::int64_t retry_ms, std::string_vie
   return lines;
 }
 
+/// A search through old events may take longer than a proxy waits for a sign of life.
+bool searches(const Session& session) { return session.extra() != nullptr && session.extra()->awaits_older; }
+
 constexpr Duration kTick{250};
 constexpr Duration kDrainTick{20};
 constexpr std::size_t kPumpsPerTurn = 256;
@@ -404,20 +407,13 @@ void Streamer::heartbeat(Session& session) {
   sayPosition(session);
 }
 
-/// A search through old events may take longer than a proxy waits for a sign of life.
-bool Streamer::searches(const Session& session) { return session.extra() != nullptr && session.extra()->awaits_older; }
-
 void Streamer::sayPosition(Session& session) {
-  own_lines_.tell(session, heartbeatOf(session));
-  metrics_.heartbeats.add();
-  pumpNow(session);
-}
-
-std::string Streamer::heartbeatOf(Session& session) {
   const std::string id = positionText(reached(session));
   const bool event = session.kind() == ClientKind::EventSource &&
                      (session.renewPosition(seconds_, grew_at_, settings_.position_s) || searches(session));
-  return event ? positionEvent(id) : heartbeatLines(session.kind(), id);
+  own_lines_.tell(session, event ? positionEvent(id) : heartbeatLines(session.kind(), id));
+  metrics_.heartbeats.add();
+  pumpNow(session);
 }
 
 void Streamer::drain(std::function<void(std::uint64_t)> ending, std::function<void()> done) {

@@ -181,8 +181,6 @@ class Streamer {
   void heartbeat(Session& session);
   /// A comment and the position. [loop]
   void sayPosition(Session& session);
-  std::string heartbeatOf(Session& session);
-  [[nodiscard]] static bool searches(const Session& session);
   void drainTick();
   /// Tells a stream to come back after about `retry_ms`, and from where.
   void farewell(Session& session, std::int64_t retry_ms);
