@@ -24,6 +24,7 @@ ARG WERROR=OFF
 RUN cmake --preset release -DSSE_REVISION="${REVISION}" -DSSE_WERROR="${WERROR}" && \
     cmake --build --preset release -j "${JOBS:-$(nproc)}" && \
     cmake --install build/release --prefix /program --strip --component runtime && \
+    cmake --install build/release --prefix /program --strip --component postgres && \
     rm -rf /program/share/man && \
     install -D -m 644 LICENSE /program/share/doc/sse-cluster/copyright
 

@@ -6,12 +6,15 @@
 #   TRANSPORT=nats docker compose --profile nats up --build
 #   TRANSPORT=redis docker compose --profile redis up --build
 # `docker compose --profile nats down --volumes` deletes it. For use, run several servers: see docs/history.md.
+# With a PostgreSQL whose transactions publish, see docs/postgres.md:
+#   INPUT=postgres docker compose --profile postgres up --build
+#   docker compose exec postgres psql -U postgres -c "SELECT sse_publish('news', 'hello')"
 # With Prometheus at 9090 and Grafana at 3000 besides, both for this host alone:
 #   docker compose --profile watch up --build
 x-node: &node
   # No name for the image: each node's is built at the same time, from the same layers, and one name for all would clash.
   build: .
-  env_file: ["deploy/transports/${TRANSPORT:-relay}.env"]
+  env_file: ["deploy/transports/${TRANSPORT:-relay}.env", "deploy/inputs/${INPUT:-none}.env"]
   environment:
     DISCOVERY: gossip
     GOSSIP_PORT: "42000"
@@ -26,7 +29,7 @@ x-node: &node
   stop_grace_period: 20s
   restart: unless-stopped
 
-# A server that keeps the events, for these nodes alone: it has no password and no port on this host.
+# A server for these nodes alone: it has no password and no port on this host.
 x-engine: &engine
   read_only: true
   cap_drop: [ALL]
@@ -62,6 +65,17 @@ services:
     command: [redis-server, --dir, /data, --appendonly, "yes", --save, "", --protected-mode, "no",
       --maxmemory, 2gb, --maxmemory-policy, noeviction]
     volumes: ["redis:/data"]
+  postgres:
+    <<: *engine
+    profiles: [postgres]
+    image: docker.io/library/postgres:15-alpine
+    user: postgres
+    environment:
+      POSTGRES_HOST_AUTH_METHOD: trust
+    tmpfs: ["/var/run/postgresql:mode=1777", /tmp]
+    volumes:
+      - postgres:/var/lib/postgresql/data
+      - ./plugins/input/postgres/postgres.sql:/docker-entrypoint-initdb.d/sse-cluster.sql:ro
 
   prometheus:
     profiles: [watch]
@@ -90,3 +104,4 @@ services:
 volumes:
   nats:
   redis:
+  postgres:

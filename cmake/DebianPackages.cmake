@@ -1,4 +1,4 @@
-# sse-cluster (component runtime) and sse-cluster-dev (component dev). The preset `package` sets the prefix /usr.
+# sse-cluster (component runtime), sse-cluster-dev and sse-cluster-postgres. The preset `package` sets the prefix /usr.
 set(SSE_MAINTAINER "sse-cluster contributors <sse-cluster@localhost>" CACHE STRING "maintainer of Debian packages")
 set(SSE_DEB_RELEASE 1 CACHE STRING "what follows the version of Debian packages")
 set(SSE_DEB_VERSION ${PROJECT_VERSION}-${SSE_DEB_RELEASE})
@@ -29,11 +29,8 @@ install(FILES packaging/config.json DESTINATION /etc/sse-cluster COMPONENT runti
 install(FILES packaging/deb/lintian-overrides DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME sse-cluster
   COMPONENT runtime)
 sse_install_manuals(${CMAKE_INSTALL_DOCDIR})
-foreach(component runtime dev)
-  set(package sse-cluster)
-  if(component STREQUAL "dev")
-    set(package sse-cluster-dev)
-  endif()
+foreach(component runtime dev postgres)
+  string(REPLACE -runtime "" package sse-cluster-${component})
   install(FILES ${made}/copyright ${made}/changelog.gz ${made}/changelog.Debian.gz
     DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package} COMPONENT ${component})
   string(TOUPPER ${component} upper)
@@ -44,7 +41,7 @@ endforeach()
 set(CPACK_GENERATOR DEB)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_GROUPING IGNORE)
-set(CPACK_COMPONENTS_ALL runtime dev)
+set(CPACK_COMPONENTS_ALL runtime dev postgres)
 set(CPACK_PACKAGING_INSTALL_PREFIX ${CMAKE_INSTALL_PREFIX})
 set(CPACK_DEBIAN_PACKAGE_MAINTAINER ${SSE_MAINTAINER})
 set(CPACK_DEBIAN_PACKAGE_RELEASE ${SSE_DEB_RELEASE})
@@ -66,6 +63,13 @@ set(CPACK_COMPONENT_DEV_DESCRIPTION
 
 This package has headers, CMake package, conformance suite and an example,
  to build plugins for discovery, transport and access.")
+set(CPACK_DEBIAN_POSTGRES_PACKAGE_SECTION net)
+set(CPACK_DEBIAN_POSTGRES_PACKAGE_DEPENDS "sse-cluster (= ${SSE_DEB_VERSION})")
+set(CPACK_COMPONENT_POSTGRES_DESCRIPTION
+  "Publishers post events over HTTP; browsers and services subscribe.
+
+This package has the plugin that publishes what transactions of PostgreSQL
+have committed, and the SQL file for the database.")
 foreach(script postinst prerm postrm conffiles)
   list(APPEND CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA ${CMAKE_SOURCE_DIR}/packaging/deb/${script})
 endforeach()

@@ -28,10 +28,14 @@ function(sse_room room)
   endif()
 endfunction()
 
-# sse_plugin(<kind> <name> [LIBRARIES <target>...]): the library <kind>-<name>.so from all *.cc below the folder, or, with
-# SSE_STATIC_PLUGINS, a part of the executable. Its code without plugin.cc is also a library that tests link.
+# sse_plugin(<kind> <name> [COMPONENT <name>] [LIBRARIES <target>...]): the library <kind>-<name>.so from all *.cc below
+# the folder, or, with SSE_STATIC_PLUGINS, a part of the executable. Its code without plugin.cc is also a library that
+# tests link. With a component it is a Debian package of its own.
 function(sse_plugin kind name)
-  cmake_parse_arguments(ARG "" "" "LIBRARIES" ${ARGN})
+  cmake_parse_arguments(ARG "" COMPONENT LIBRARIES ${ARGN})
+  if(NOT ARG_COMPONENT)
+    set(ARG_COMPONENT runtime)
+  endif()
   set(behaviour sse_plugin_${kind}_${name}_code)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/plugin.cc)
@@ -56,7 +60,7 @@ function(sse_plugin kind name)
       PREFIX "" OUTPUT_NAME ${kind}-${name}
       LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/plugins)
     target_link_libraries(sse_plugin_${kind}_${name} PRIVATE ${behaviour})
-    install(TARGETS sse_plugin_${kind}_${name} LIBRARY DESTINATION lib/sse-cluster/plugins COMPONENT runtime)
+    install(TARGETS sse_plugin_${kind}_${name} LIBRARY DESTINATION lib/sse-cluster/plugins COMPONENT ${ARG_COMPONENT})
     set_property(GLOBAL APPEND PROPERTY SSE_PLUGINS sse_plugin_${kind}_${name})
   endif()
 endfunction()

@@ -8,6 +8,7 @@
 #include "http/charset.h"
 #include "http/form.h"
 #include "http/json_scanner.h"
+#include "http/uri.h"
 
 namespace sse::api {
 namespace {
@@ -136,6 +137,13 @@ Result<PublishEvent> parseUtf8(http::MediaType type, std::string_view text, Send
   }
 }
 
+/// As EventView::more_channels has them.
+std::string joinedNames(std::span<const std::string> names) {
+  std::string joined;
+  for (const auto& name : names) joined.append(name).append(1, '\n');
+  return joined;
+}
+
 }  // namespace
 
 Result<void> checkEvent(std::string_view event) {
@@ -167,10 +175,22 @@ EventKind kindOf(std::size_t channels, bool restricted) {
   return channels > 1 ? EventKind::Several : EventKind::Channel;
 }
 
-std::string joinedNames(std::span<const std::string> names) {
-  std::string joined;
-  for (const auto& name : names) joined.append(name).append(1, '\n');
-  return joined;
+Result<void> checkPublication(const Publication& event) {
+  if (event.channels.empty()) return invalid("channels: expected at least one");
+  for (auto name = event.channels.begin(); name != event.channels.end(); ++name) {
+    if (const auto good = http::checkName(*name); !good) return invalid("channel: " + good.error().text);
+    if (std::find(event.channels.begin(), name, *name) != name) return invalid("channels: expected each once");
+  }
+  if (!base::validUtf8(event.data) || !base::validUtf8(event.event)) return invalid("data and event: expected UTF-8");
+  if (auto good = checkEvent(event.event); !good || event.id.empty()) return good;
+  return checkId(event.id);
+}
+
+channel::EntryRef makeEntry(const Publication& event, std::string_view idempotency) {
+  const auto more = joinedNames(std::span(event.channels).subspan(1));
+  const auto kind = kindOf(event.channels.size(), event.restricted);
+  return channel::Entry::make(channel::Draft{
+      kind, event.channels.front(), {}, event.id, idempotency, event.event, event.data, event.retry_ms, {}, more});
 }
 
 channel::EntryRef makeEntry(const PublishEvent& event, EventKind kind, std::string_view channel,

@@ -10,6 +10,7 @@
 
 #include "channel/entry.h"
 #include "http/media_type.h"
+#include "sse/protocol.h"
 #include "sse/result.h"
 
 namespace sse::api {
@@ -55,8 +56,11 @@ bool beginsObject(std::string_view text);
 /// The kind of an event for `channels` channels. [any]
 [[nodiscard]] EventKind kindOf(std::size_t channels, bool restricted);
 
-/// `names` as EventView::more_channels has them. [any]
-[[nodiscard]] std::string joinedNames(std::span<const std::string> names);
+/// Whether a publisher could have published this by HTTP. [any]
+Result<void> checkPublication(const Publication& event);
+
+/// The entry for a plugin's event, which has a channel at least. [any]
+channel::EntryRef makeEntry(const Publication& event, std::string_view idempotency = {});
 
 /// The entry to append. [any]
 channel::EntryRef makeEntry(const PublishEvent& event, EventKind kind, std::string_view channel,

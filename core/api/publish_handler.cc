@@ -307,10 +307,7 @@ void PublishHandler::publish(const Request& request, const Publication& event, c
     const auto code = status == httpStatus(Code::TooLarge) ? Code::TooLarge : Code::Unavailable;
     answer(connection, status == 0 ? Result<std::string>(id) : Error{code, detail});
   };
-  const auto more = joinedNames(std::span(event.channels).subspan(1));
-  auto entry = channel::Entry::make(channel::Draft{
-      kind, event.channels.front(), {}, event.id, {}, event.event, event.data, event.retry_ms, {}, more});
-  parts_.publisher.add(std::move(entry), request.connection, reply, 0);
+  parts_.publisher.add(makeEntry(event), request.connection, reply, 0);
 }
 
 void PublishHandler::publishBatch(const Request& request) {

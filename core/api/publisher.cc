@@ -33,11 +33,6 @@ void respondTo(server::Exchange& connection, const std::string& id, const Remark
   connection.respond(200, "application/json", jsonText(acceptance(id, remarks)));
 }
 
-Error refusalOf(const channel::Submission& submission) {
-  if (submission.outcome == channel::Submission::Outcome::Conflict) return {Code::Conflict, kConflict};
-  return submission.problem ? *submission.problem : Error{Code::Unavailable, kNoRoom};
-}
-
 /// The path by which an event can have come.
 std::string pathOf(const channel::Entry& entry) {
   if (entry.kind() == EventKind::Channel) return "/publish/" + std::string(entry.channel());
@@ -62,6 +57,11 @@ void refuse(server::Exchange& connection, const Error& refusal, const channel::E
 }
 
 }  // namespace
+
+Error refusalOf(const channel::Submission& submission) {
+  if (submission.outcome == channel::Submission::Outcome::Conflict) return {Code::Conflict, kConflict};
+  return submission.problem ? *submission.problem : Error{Code::Unavailable, kNoRoom};
+}
 
 void Publisher::add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks) {
   submissions_.push_back({std::move(entry), channel::Submission::Outcome::Refused, {}});

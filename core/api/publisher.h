@@ -31,6 +31,9 @@ struct Remarks {
 
 inline constexpr const char* kNoRoom = "channel: limits.channels is reached and every channel is in use";
 
+/// Why a submission was refused or is a conflict. [any]
+[[nodiscard]] Error refusalOf(const channel::Submission& submission);
+
 /// The answer to a batch, with the outcome of each line.
 struct BatchReply {
   struct Line {

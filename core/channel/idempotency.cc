@@ -12,20 +12,21 @@ std::optional<IdempotencyIndex::Known> IdempotencyIndex::find(std::string_view k
 }
 
 void IdempotencyIndex::remember(std::string_view key, const Identity& identity, std::int64_t now_us) {
-  expire(now_us);
+  auto& order = key.starts_with(kInputKey) ? of_inputs_ : of_publishers_;
+  expire(order, now_us);
   std::string scope(key.substr(0, kScope));
   const std::int64_t until = now_us + kLifeUs;
   records_[scope] = {identity, std::string(key.substr(kScope)), until};
-  order_.emplace_back(until, std::move(scope));
+  order.emplace_back(until, std::move(scope));
 }
 
-void IdempotencyIndex::expire(std::int64_t now_us) {
-  while (!order_.empty() && (order_.front().first <= now_us || order_.size() >= kMaxKeys)) {
-    const auto& [until, scope] = order_.front();
+void IdempotencyIndex::expire(Order& order, std::int64_t now_us) {
+  while (!order.empty() && (order.front().first <= now_us || order.size() >= kMaxKeys)) {
+    const auto& [until, scope] = order.front();
     if (const auto found = records_.find(scope); found != records_.end() && found->second.until == until) {
       records_.erase(found);
     }
-    order_.pop_front();
+    order.pop_front();
   }
 }
 
@@ -43,6 +44,10 @@ std::string idempotencyKey(std::string_view channel, std::string_view publisher,
   const std::uint64_t hash = base::stableHash(content, 1);
   out.append(reinterpret_cast<const char*>(&hash), sizeof hash);
   return out;
+}
+
+std::string inputKey(std::string_view owner, std::string_view key, std::string_view content) {
+  return idempotencyKey({}, owner, key, content).replace(0, kInputKey.size(), kInputKey);
 }
 
 }  // namespace sse::channel

@@ -13,7 +13,8 @@ namespace sse::channel {
 
 /// Remembers for two minutes which event a publish with an Idempotency-Key has become, so that a repeat is not
 /// published again. A key has 24 opaque bytes: 16 stand for channel, publisher and key, and 8 for the content. Beyond
-/// kMaxKeys the oldest are forgotten. Owned by the journal, under its lock.
+/// kMaxKeys the oldest are forgotten. Keys of inputs are counted apart, so that they push out none of HTTP publishers.
+/// Owned by the journal, under its lock.
 class IdempotencyIndex {
  public:
   static constexpr std::size_t kScope = 16;
@@ -35,14 +36,18 @@ class IdempotencyIndex {
     std::string content;
     std::int64_t until = 0;
   };
-  void expire(std::int64_t now_us);
+  using Order = std::deque<std::pair<std::int64_t, std::string>>;
+  void expire(Order& order, std::int64_t now_us);
 
   std::unordered_map<std::string, Record> records_;
-  std::deque<std::pair<std::int64_t, std::string>> order_;
+  Order of_publishers_;
+  Order of_inputs_;
 };
 
 /// The 24 bytes for a publish. [any]
 std::string idempotencyKey(std::string_view channel, std::string_view publisher, std::string_view key,
                            std::string_view content);
+/// The same for an event of the input plugin `owner`. They begin with kInputKey. [any]
+std::string inputKey(std::string_view owner, std::string_view key, std::string_view content);
 
 }  // namespace sse::channel

@@ -34,6 +34,13 @@ void PluginHost::offload(std::function<void()> work, std::function<void()> done)
   if (!taken) parts_.loop.post(end);
 }
 
+void PluginHost::publish(const Publication& event, std::string_view key, Published done) {
+  if (!parts_.publish) return Host::publish(event, key, std::move(done));
+  parts_.publish(event, key, [done = std::move(done), failed = parts_.failed](const Result<std::string>& id) {
+    runGuarded(failed, [&] { done(id); });
+  });
+}
+
 Result<std::shared_ptr<const TlsClient>> PluginHost::tlsClient(const TlsClientSettings& settings) {
   return net::TlsConnector::create(settings);
 }

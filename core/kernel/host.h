@@ -76,6 +76,8 @@ class PluginHost final : public Host {
     /// As Workers::runForPlugin.
     std::function<bool(std::function<void()> work, std::function<void()> done)> offload;
     OnThrow failed;
+    /// As Host::publish; null: the plugin is no input.
+    std::function<void(const Publication& event, std::string_view key, Published done)> publish = {};
   };
 
   explicit PluginHost(Parts parts) : parts_(std::move(parts)), loop_(parts_.loop, parts_.failed) {}
@@ -96,6 +98,7 @@ class PluginHost final : public Host {
     return parts_.present(beginning, most);
   }
   Result<std::shared_ptr<const ChannelSet>> pattern(std::string_view name) override;
+  void publish(const Publication& event, std::string_view key, Published done) override;
 
  private:
   Parts parts_;

@@ -19,6 +19,7 @@
 #include "kernel/channel_groups.h"
 #include "kernel/exposure.h"
 #include "kernel/host.h"
+#include "kernel/input_events.h"
 #include "kernel/log_appends.h"
 #include "kernel/log_pages.h"
 #include "kernel/public_access.h"
@@ -164,14 +165,8 @@ channel::EntryRef eventOf(const presence::Move& move, const api::Node& node) {
   const auto* protocol = node.protocols.find(move.client.channel);
   const auto told = protocol == nullptr ? std::nullopt : protocol->plugin->told(move.client, move.here);
   if (!told || told->channels.empty()) return {};
-  const auto more = api::joinedNames(std::span(told->channels).subspan(1));
-  channel::Draft draft;
-  draft.kind = api::kindOf(told->channels.size(), told->restricted);
-  draft.channel = told->channels.front();
-  draft.event = told->event;
-  draft.data = told->data;
-  draft.more_channels = more;
-  return channel::Entry::make(draft);
+  return api::makeEntry(
+      {.channels = told->channels, .event = told->event, .data = told->data, .restricted = told->restricted});
 }
 
 /// Publishes joins and leaves as events of this node. `node` has the journal and the protocols. [control]
@@ -386,9 +381,21 @@ std::unique_ptr<Host> Node::makeHost(const std::string& owner) {
     return PresentClients{presence_.roster().below(beginning, most), std::move(last)};
   };
   const auto failed = [this, owner](std::string_view what) { parts_.plugins.fail(owner, what); };
-  return std::make_unique<PluginHost>(PluginHost::Parts{bus_.forOwner(owner), parts_.logs.logger(owner),
-                                                        control_.loop(), parts_.metrics, replica_.journal(), info_,
-                                                        present, offload, failed});
+  PluginHost::Parts parts{bus_.forOwner(owner),
+                          parts_.logs.logger(owner),
+                          control_.loop(),
+                          parts_.metrics,
+                          replica_.journal(),
+                          info_,
+                          present,
+                          offload,
+                          failed};
+  if (owner.starts_with(ownerOf(Kind::Input, ""))) {
+    parts.publish = [this, owner](const Publication& event, std::string_view key, Host::Published done) {
+      inputs_->publish(owner, event, key, std::move(done));
+    };
+  }
+  return std::make_unique<PluginHost>(std::move(parts));
 }
 
 void Node::onBusFailure(std::string_view owner, std::string_view what) {
@@ -445,6 +452,8 @@ void Node::stop() {
   if (!control_.running()) return;
   control_.run([this] {
     presence_.end();
+    presence_.watch(nullptr);
+    hook_.reset();
     exchange_.reset();
     parts_.plugins.stop();
     subscriptions_.clear();
@@ -480,6 +489,7 @@ void Node::claimName() {
 PluginSet::Problems Node::configurePlugins() {
   auto problems = parts_.plugins.configure([this](const std::string& owner) { return makeHost(owner); },
                                            pluginSettings(parts_.values));
+  if (const auto made = makeHook(); !made) problems.push_back(made.error().text);
   if (!problems.empty()) return problems;
   for (const auto& each : adviceOnTransport(parts_.values, parts_.plugins.guarantees())) {
     log_->write(each.level, each.id, each.text);
@@ -502,6 +512,21 @@ PluginSet::Problems Node::configurePlugins() {
   return problems;
 }
 
+Result<void> Node::makeHook() {
+  const auto& values = parts_.values;
+  if (!values.has("presence.hook.url")) return {};
+  hook_host_ = makeHost("presence");
+  auto hook = presence::Hook::create(
+      *hook_host_, presence_,
+      {values.string("presence.hook.url"), values.string("presence.hook.key"), values.string("presence.hook.secret"),
+       values.string("presence.hook.ca_file"), values.duration("presence.hook.timeout"),
+       static_cast<std::size_t>(values.integer("presence.events"))});
+  if (!hook) return hook.error();
+  hook_ = std::move(*hook);
+  presence_.watch(hook_.get());
+  return {};
+}
+
 Result<void> Node::startPlugins() {
   Result<void> outcome;
   control_.run([&] {
@@ -510,6 +535,10 @@ Result<void> Node::startPlugins() {
     if (!outcome) return;
     api_.usePlugins();
     if (parts_.plugins.guarantees().log) useLog();
+    if (!parts_.values.list("input").empty()) {
+      inputs_ = std::make_unique<InputEvents>(InputEvents::Parts{api_.shared(), replica_.appends(), bus_,
+                                                                 control_.loop(), parts_.values.size("limits.body")});
+    }
     outcome = parts_.plugins.start();
     if (!asking_for_presence_.empty() && bus_.wanted(NoticeSent::kTopic)) {
       exchange_ = std::make_unique<presence::Exchange>(

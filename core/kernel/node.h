@@ -24,10 +24,12 @@
 #include "observe/log_sink.h"
 #include "observe/metric_registry.h"
 #include "presence/exchange.h"
+#include "presence/hook.h"
 #include "presence/presence.h"
 
 namespace sse::kernel {
 
+class InputEvents;
 class OrderedLog;
 
 /// One node: builds its parts, ties them together, starts and stops them. Made and driven by main.
@@ -90,6 +92,7 @@ class Node {
 
   void claimName();
   PluginSet::Problems configurePlugins();
+  Result<void> makeHook();
   Result<void> startPlugins();
   void useLog();
   void warnIfOpen();
@@ -119,7 +122,10 @@ class Node {
   std::unique_ptr<OrderedLog> ordered_log_;       ///< only with a transport that keeps one
   std::string asking_for_presence_;               ///< empty: nothing does
   std::unique_ptr<presence::Exchange> exchange_;  ///< only with a transport that carries notices
-  std::vector<Registration> subscriptions_;       ///< from the start of the plugins to their stop
+  std::unique_ptr<InputEvents> inputs_;           ///< only with an input plugin
+  std::unique_ptr<Host> hook_host_;
+  std::unique_ptr<presence::Hook> hook_;     ///< only with presence.hook.url
+  std::vector<Registration> subscriptions_;  ///< from the start of the plugins to their stop
   Registration ticker_;
   bool left_behind_ = false;
 };

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "kernel/stop_watchdog.h"
+#include "sse/input.h"
 
 namespace sse::kernel {
 
@@ -59,6 +60,7 @@ bool PluginInstance::implementsKind() const {
     case Kind::Protocol: return protocol() != nullptr;
     case Kind::Transport: return transport() != nullptr;
     case Kind::Discovery: return dynamic_cast<Discovery*>(plugin_) != nullptr;
+    case Kind::Input: return dynamic_cast<Input*>(plugin_) != nullptr;
   }
   return false;
 }
@@ -153,7 +155,7 @@ namespace {
 
 /// Other nodes cut their links as soon as discovery tells them that this node left. So transports stop first, and send
 /// what they still have.
-constexpr std::array kStopOrder = {Kind::Transport, Kind::Discovery, Kind::Protocol, Kind::Auth};
+constexpr std::array kStopOrder = {Kind::Input, Kind::Transport, Kind::Discovery, Kind::Protocol, Kind::Auth};
 
 }  // namespace
 
@@ -165,6 +167,7 @@ PluginSet::Problems PluginSet::open(const PluginCatalogue& catalogue, const Plug
   openKind(catalogue, Kind::Protocol, choice.protocol, problems);
   openKind(catalogue, Kind::Transport, choice.transport, problems);
   openKind(catalogue, Kind::Discovery, choice.discovery, problems);
+  openKind(catalogue, Kind::Input, choice.input, problems);
   if (!problems.empty()) plugins_.clear();
   return problems;
 }

@@ -105,11 +105,12 @@ struct PluginChoice {
   std::vector<std::string> transport;
   std::vector<std::string> auth;
   std::vector<std::string> protocol = {};
+  std::vector<std::string> input = {};
 };
 
 /// The plugins of a node: either all of them run, or none. The steps are `open` → `configure` → `start`, each for all
-/// plugins in the order auth, protocol, transport, discovery. A step that fails returns every problem, undoes all steps
-/// in reverse and leaves the set empty. Made by main, before the node. [control]
+/// plugins in the order auth, protocol, transport, discovery, input. A step that fails returns every problem, undoes
+/// all steps in reverse and leaves the set empty. Made by main, before the node. [control]
 class PluginSet {
  public:
   using Problems = std::vector<std::string>;
@@ -140,8 +141,8 @@ class PluginSet {
     for (const auto& plugin : plugins_) note(*plugin, plugin->drain());
   }
 
-  /// Stops transports, then discovery, then protocols, then auth, within the limit. Then frees all and leaves the set
-  /// empty. Logs exceptions.
+  /// Stops inputs, transports, discovery, protocols and auth, in this order and within the limit. Then frees all and
+  /// leaves the set empty. Logs exceptions.
   void stop();
   /// Tries settings, and the files that they name, on another instance of each running plugin. Returns what was
   /// refused.

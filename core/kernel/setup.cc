@@ -47,6 +47,10 @@ constexpr std::array kOptions = {
            .type = OptionType::List,
            .default_text = nullptr,
            .help = "protocol plugins, which answer HTTP paths as other products do"},
+    Option{.key = "input",
+           .type = OptionType::List,
+           .default_text = nullptr,
+           .help = "input plugins, which bring events from elsewhere, such as a database"},
     Option{.key = "plugins.path",
            .type = OptionType::List,
            .default_text = nullptr,
@@ -150,7 +154,11 @@ Setup readSetup(const config::Input& input, const PluginCatalogue& catalogue) {
 }
 
 PluginChoice choiceOf(const config::Values& values) {
-  return {values.list("discovery"), {values.string("transport")}, values.list("auth"), values.list("protocol")};
+  return {values.list("discovery"),
+          {values.string("transport")},
+          values.list("auth"),
+          values.list("protocol"),
+          values.list("input")};
 }
 
 PluginSet::Settings pluginSettings(const config::Values& values) {

@@ -1,6 +1,7 @@
 #include "presence/presence.h"
 
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
 namespace sse::presence {
@@ -110,7 +111,8 @@ std::size_t Roster::size() const {
 namespace {
 
 constexpr Duration kLook{250};
-constexpr Duration kAgain{1'000};  ///< before moves are told again that could not be published
+constexpr std::int64_t kLatelyS = 60;  ///< a client on a new list that came within so many seconds is news
+constexpr Duration kAgain{1'000};      ///< before moves are told again that could not be published
 
 bool isTooLong(const PresentClient& client) {
   return client.channel.size() > 2048 || client.client.size() > 256 || client.about.size() > 8192;
@@ -272,7 +274,9 @@ void Presence::change(std::vector<Move> moves) {
     const auto& client = move.client;
     (move.here ? message.change.here : message.change.gone).push_back(client);
     const bool is_news = move.here ? roster_.enter(parts_.own, client) : roster_.leave(parts_.own, client);
-    if (is_news) news.push_back(std::move(move));
+    if (!is_news) continue;
+    show(move, parts_.control.now());
+    news.push_back(std::move(move));
   }
   parts_.bus.publish(std::move(message));
   tell(std::move(news));
@@ -295,16 +299,49 @@ void Presence::tellAgain(std::vector<Move> moves) {
 
 void Presence::take(const PeerPresence& message) {
   const auto& [whole, here, gone] = message.change;
-  std::vector<Move> back;
   if (whole) {
-    for (auto& client : roster_.replace(message.node, here)) back.push_back({std::move(client), true});
+    replace(message.node, here);
   } else {
-    for (const auto& client : here) roster_.enter(message.node, client);
+    for (const auto& client : here) {
+      if (roster_.enter(message.node, client) && watcher_ != nullptr) show({client, true}, parts_.control.now());
+    }
   }
-  for (const auto& client : gone) roster_.leave(message.node, client);
+  for (const auto& client : gone) {
+    if (roster_.leave(message.node, client) && watcher_ != nullptr) show({client, false}, parts_.control.now());
+  }
   clients_.set(static_cast<std::int64_t>(roster_.size()));
-  // The node itself has told its clients' joins. Those of a node that was lost count again.
-  if (whole && told_gone_.erase(message.node) > 0) tell(std::move(back));
+}
+
+/// The node itself has told its clients' joins. Those of a node that was forgotten count again.
+void Presence::replace(const Tag& node, const std::vector<PresentClient>& clients) {
+  const auto now = parts_.control.now();
+  const auto forgotten = forgotten_.extract(node);
+  std::vector<PresentClient> before;
+  std::set<std::pair<std::string_view, std::string_view>> known;
+  if (watcher_ != nullptr) before = roster_.of(node);
+  for (const auto& client : before) {
+    if (client.about.empty()) known.emplace(client.channel, client.client);
+  }
+  std::vector<Move> fresh;
+  for (auto& client : roster_.replace(node, clients)) {
+    const auto& move = fresh.emplace_back(Move{std::move(client), true});
+    if (known.contains({move.client.channel, move.client.client})) continue;
+    const bool lately = static_cast<std::int64_t>(move.client.since) + kLatelyS >= std::time(nullptr);
+    show(move, forgotten ? forgotten.mapped().heard : lately ? std::optional(now) : std::nullopt);
+  }
+  for (const auto& client : before) {
+    if (!roster_.has(client)) show({client, false}, Clock::time_point::min());
+  }
+  if (forgotten && forgotten.mapped().told) tell(std::move(fresh));
+}
+
+void Presence::show(const Move& move, std::optional<Clock::time_point> known_from) const {
+  if (watcher_ != nullptr && move.client.about.empty()) watcher_->moved(move, known_from);
+}
+
+bool Presence::hasSenior(Clock::time_point since) const {
+  return std::ranges::any_of(linked_,
+                             [&](const auto& other) { return other.first < parts_.own && other.second <= since; });
 }
 
 void Presence::take(const LinkChanged& message) {
@@ -322,6 +359,7 @@ void Presence::link(const Tag& node) {
 void Presence::lose(const Tag& node, Clock::time_point heard) {
   if (linked_.erase(node) == 0) return;
   lost_[node] = {heard, parts_.control.now() + kGrace};
+  if (watcher_ != nullptr) watcher_->lost();
   lookAgain();
 }
 
@@ -329,14 +367,14 @@ void Presence::forget(const Tag& node, Clock::time_point heard) {
   lost_.erase(node);
   std::vector<Move> news;
   for (const auto& client : roster_.of(node)) {
-    if (roster_.leave(node, client)) news.push_back({client, false});
+    if (roster_.leave(node, client)) show(news.emplace_back(Move{client, false}), heard);
   }
   clients_.set(static_cast<std::int64_t>(roster_.size()));
+  if (news.empty()) return;
   // One that came later, perhaps in the place of the lost one, never knew its clients.
-  const auto tells = [&](const auto& other) { return other.first < parts_.own && other.second <= heard; };
-  if (news.empty() || std::ranges::any_of(linked_, tells)) return;
-  told_gone_.insert(node);
-  tell(std::move(news));
+  const bool tells = !hasSenior(heard);
+  forgotten_[node] = {heard, tells};
+  if (tells) tell(std::move(news));
 }
 
 }  // namespace sse::presence

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -75,6 +76,18 @@ struct Move {
   bool here = true;
 };
 
+/// Hears of each change of the list, on whichever node it happened. Rows of protocols are left out. [control]
+class Watcher {
+ public:
+  /// Nodes that were linked at `known_from` hear of it, too. None: it is no news, this node has only just learned it.
+  virtual void moved(const Move& move, std::optional<Clock::time_point> known_from) = 0;
+  /// A link to another node has ended.
+  virtual void lost() = 0;
+
+ protected:
+  ~Watcher() = default;
+};
+
 /// Knows who reads the channels whose presence is told, on all nodes, and tells joins and leaves. Owned by the node,
 /// outlives the loops. Lives on the control thread, but for the functions marked [any].
 ///
@@ -119,6 +132,10 @@ class Presence {
   void link(const Tag& node);
   /// It does not any more, and was heard last at `heard`. [control]
   void lose(const Tag& node, Clock::time_point heard);
+  /// Whether a node with a smaller tag is linked, and was so at `since`: that one tells what happened then. [control]
+  [[nodiscard]] bool hasSenior(Clock::time_point since) const;
+  /// Before the first client; null: none from now on. [control]
+  void watch(Watcher* watcher) { watcher_ = watcher; }
   /// Tells at once what was noted, and what nobody could tell once this node has ended. [control]
   void flush();
   /// The same for the last time: from here on nothing is told, as the plugins that make events of it end. [control]
@@ -144,6 +161,10 @@ class Presence {
     Clock::time_point heard;
     Clock::time_point until;  ///< it is waited for
   };
+  struct Forgotten {
+    Clock::time_point heard;
+    bool told;  ///< this node has told its clients as gone
+  };
   struct Untold {
     std::vector<Move> moves;
     Clock::time_point at;
@@ -165,6 +186,8 @@ class Presence {
   void take(const PresenceHeld& message);
   void expire();
   void forget(const Tag& node, Clock::time_point heard);
+  void replace(const Tag& node, const std::vector<PresentClient>& clients);
+  void show(const Move& move, std::optional<Clock::time_point> known_from) const;
 
   const Parts parts_;
   std::vector<std::string> shown_;
@@ -188,7 +211,8 @@ class Presence {
   Registration patience_;
   std::map<Tag, Clock::time_point> linked_;  ///< since when
   std::map<Tag, Lost> lost_;
-  std::set<Tag> told_gone_;  ///< nodes whose clients this node has told as gone
+  std::map<Tag, Forgotten> forgotten_;  ///< nodes that took clients with them
+  Watcher* watcher_ = nullptr;
   Registration timer_;
   std::vector<Registration> subscriptions_;
 };

@@ -16,6 +16,15 @@ test('no variable of a secret is written into the StatefulSet', () => {
   assert.doesNotMatch(said, /hunter2/);
 });
 
+test('the URL of a database and the secret of a hook stay out of the ConfigMap', () => {
+  const presence = { hook: { secret: 'hunter2' } };
+  const said = refusal({ config: { postgres: { url: 'postgresql://a:hunter2@b' }, presence } });
+  assert.match(said, /config\.postgres\.url: would stand in a ConfigMap/);
+  assert.match(said, /config\.presence\.hook\.secret: would stand in a ConfigMap/);
+  assert.doesNotMatch(said, /hunter2/);
+  assert.match(refusal({ config: { input: ['postgres'] } }), /postgres needs the database's URL/);
+});
+
 const tls = { enabled: true, existingSecret: 'certificate', serverName: 'a.b' };
 const asked = { client_ca: ['/etc/sse-cluster/tls/ca.crt'] };
 const mutual = {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root as here } from '../e2e/support/process.mjs';
-import { command, newer, node, packageTest, plugins, root, roundTrip, sdk, told } from './root.mjs';
+import { command, newer, node, packageTest, plugins, postgres, root, roundTrip, sdk, told } from './root.mjs';
 
 /** Every file of a root with its kind, rights and owner, but for the notes of dpkg and of those who keep accounts. */
 function everything(where) {
@@ -24,7 +24,7 @@ const asUser = ['setpriv', '--reuid=sse-cluster', '--regid=sse-cluster', '--clea
 packageTest('lintian finds no error, and no warning but those that a package outside of Debian must have', () => {
   // Who releases says who maintains (SSE_MAINTAINER); no bug of Debian asks for this package.
   const without = 'bogus-mail-host,bogus-mail-host-in-debian-changelog,initial-upload-closes-no-bugs';
-  const args = ['--fail-on', 'error,warning', '--suppress-tags', without, node(), sdk()];
+  const args = ['--fail-on', 'error,warning', '--suppress-tags', without, node(), sdk(), postgres()];
   const { status, output } = command('lintian', ['--allow-root', ...args]);
   assert.equal(status, 0, output);
 });

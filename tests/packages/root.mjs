@@ -21,6 +21,7 @@ export function released(pattern) {
 
 export const node = () => released(/^sse-cluster_.*\.deb$/);
 export const sdk = () => released(/^sse-cluster-dev_.*\.deb$/);
+export const postgres = () => released(/^sse-cluster-postgres_.*\.deb$/);
 export const tarball = () => released(/\.tar\.gz$/);
 
 /** The names of the plugins whose sources are in this tree: what a release holds. */

@@ -16,6 +16,7 @@ enum class Kind : std::uint8_t {
   Transport = 2,  ///< sse::Transport
   Auth = 3,       ///< sse::Auth
   Protocol = 4,   ///< sse::Protocol
+  Input = 5,      ///< sse::Input
 };
 
 /// The word of a kind, as in file names (`<kind>-<name>.so`) and options.
@@ -25,6 +26,7 @@ constexpr const char* kindName(Kind kind) {
     case Kind::Transport: return "transport";
     case Kind::Auth: return "auth";
     case Kind::Protocol: return "protocol";
+    case Kind::Input: return "input";
   }
   return "unknown";
 }

@@ -49,6 +49,9 @@ enum class EventKind : std::uint8_t {
 /// The age of an event whose sender does not tell ages. It may be older than the node that takes it.
 inline constexpr std::uint32_t kUnknownAge = UINT32_MAX;
 
+/// The EventView::idempotency of an event that an Input has published begins so.
+inline constexpr std::string_view kInputKey = "\xfeinp";
+
 /// One event as transports carry it. All views point into the batch that holds it.
 struct EventView {
   EventKind kind = EventKind::Channel;
@@ -72,6 +75,8 @@ struct EventView {
 
   /// Whether `idempotency` is a mark. [any]
   [[nodiscard]] bool hasMark() const { return idempotency.size() > 24; }
+  /// Whether an Input has published it with a key. [any]
+  [[nodiscard]] bool isOfInput() const { return !hasMark() && idempotency.starts_with(kInputKey); }
 };
 
 /// A lost range: events of one epoch and channel that cannot be had. Example: `{"news", {a, 44}}` says that events of

@@ -17,6 +17,7 @@
 #include "sse/loop.h"
 #include "sse/metrics.h"
 #include "sse/presence.h"
+#include "sse/protocol.h"
 #include "sse/result.h"
 #include "sse/tls.h"
 
@@ -83,6 +84,19 @@ class SSE_PUBLIC Host {
     const auto name = ChannelPattern::urlPatternName(text);
     if (!name) return name.error();
     return pattern(*name);
+  }
+
+  using Published = std::function<void(const Result<std::string>& id)>;
+  /// For an Input: publishes events in the order of the calls, without asking auth plugins. `judged` and `reply` do not
+  /// count. An event whose `key` was published in the last two minutes, on any node, is not published again, and gets
+  /// the first one's id. An empty key is none.
+  ///
+  /// `done` is called once, on the control thread, after `publish` has returned: with the id when the transport's log
+  /// or all linked peers have the event. It may be called after the plugin has stopped, so capture a weak reference.
+  /// Code::Unavailable: not now, repeat it with the same key. Any other error is for good. [control]
+  virtual void publish(const Publication& event, std::string_view key, Published done) {
+    (void)event, (void)key;
+    loop().post([done = std::move(done)] { done(Error{Code::Unsupported, "this host takes no events of plugins"}); });
   }
 };
 

@@ -115,7 +115,14 @@ class LogOutbox {
   /// The connection broke after this event was sent, so it may be stored or not.
   void lose(std::uint64_t ticket) {
     const auto place = open_.find(ticket);
-    if (place != open_.end() && place->second.state == State::Sent) change(place, State::Lost);
+    if (place == open_.end() || place->second.state != State::Sent) return;
+    change(place, State::Lost);
+    if (!place->second.event.isOfInput()) return;
+    // An input repeats the lost event, and its later ones must not overtake that.
+    for (auto later = waiting_.upper_bound(ticket); later != waiting_.end();) {
+      const auto each = *later++;
+      if (open_.at(each).event.isOfInput()) reject(each, notStored("the connection to the server broke"));
+    }
   }
   void loseAll() {
     for (const auto& each : open_) lose(each.first);

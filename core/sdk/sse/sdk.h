@@ -17,6 +17,7 @@
 #include "sse/header.h"
 #include "sse/host.h"
 #include "sse/http_client.h"
+#include "sse/input.h"
 #include "sse/journal.h"
 #include "sse/log.h"
 #include "sse/loop.h"

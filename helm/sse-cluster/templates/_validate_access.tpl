@@ -15,7 +15,14 @@
 {{- if dig "webhook" "secret" "" $config -}}
 {{- $wrong = append $wrong "config.webhook.secret: would stand in a ConfigMap; put it into secret.files and say config.webhook.secret_file" -}}
 {{- end -}}
-{{- range list "nats.password" "nats.token" "nats.credentials" "redis.password" -}}
+{{- if dig "presence" "hook" "secret" "" $config -}}
+{{- $wrong = append $wrong "config.presence.hook.secret: would stand in a ConfigMap; put it into secret.files and say config.presence.hook.secret_file" -}}
+{{- end -}}
+{{- $address := dict "root" $ "names" (list "POSTGRES_URL" "POSTGRES_URL_FILE") -}}
+{{- if and (has "postgres" (include "sse.list" $config.input | fromJson).list) (not (or $config.postgres (include "sse.byVariable" $address))) -}}
+{{- $wrong = append $wrong "config.input: postgres needs the database's URL; put it into secret.files and say config.postgres.url_file" -}}
+{{- end -}}
+{{- range list "nats.password" "nats.token" "nats.credentials" "redis.password" "postgres.url" -}}
 {{- $parts := splitList "." . -}}
 {{- if dig (first $parts) (last $parts) "" $config -}}
 {{- $wrong = append $wrong (printf "config.%s: would stand in a ConfigMap; put it into secret.files and say config.%s_file" . .) -}}

@@ -355,7 +355,9 @@ Stored EventFile::repeated(const EventView& event) {
   if (event.idempotency.size() < kKeyName) return {};
   const std::string first(event.idempotency.substr(0, kKeyName));
   const std::string last = first + std::string(event.idempotency.size(), '\xff');
-  StatementRun row(database_->statements->with_key, Blob{first}, Blob{last}, nowUs() - kKeyLifeUs);
+  // An input repeats its last events when the node is back, however long that was away.
+  const std::int64_t since = event.isOfInput() ? 0 : nowUs() - kKeyLifeUs;
+  StatementRun row(database_->statements->with_key, Blob{first}, Blob{last}, since);
   if (!row.next()) return {};
   return {row.text(1) == event.idempotency ? row.number(0) : 0, true};
 }

@@ -91,6 +91,17 @@ TEST_CASE("the oldest keys make room") {
   CHECK(index.find(key(IdempotencyIndex::kMaxKeys), 1));
 }
 
+TEST_CASE("keys of inputs push out each other, and none of a publisher") {
+  IdempotencyIndex index;
+  const auto mine = idempotencyKey("a", "me", "1", "");
+  const auto key = [](std::size_t i) { return inputKey("input/db", std::to_string(i), ""); };
+  index.remember(mine, {test::kHere, 1}, 1);
+  for (std::size_t i = 0; i <= IdempotencyIndex::kMaxKeys; ++i) index.remember(key(i), {test::kHere, i}, 1);
+  CHECK(index.find(mine, 1));
+  CHECK_FALSE(index.find(key(0), 1));
+  CHECK(index.find(key(1), 1));
+}
+
 TEST_CASE("no publisher can find the key of another one") {
   // Made to be taken for the other by a hash that can be turned around.
   const std::string made(

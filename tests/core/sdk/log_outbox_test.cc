@@ -166,3 +166,20 @@ TEST_CASE("with another log, an event counts as stored if that log has it") {
   CHECK(outcomes[1].problem.code == Code::Unavailable);
   CHECK(world.next() == 3);
 }
+
+TEST_CASE("when an event of an input is lost, its later ones are refused, and those of others are sent") {
+  Publishing world(0);
+  const auto key = std::string(kInputKey) + std::string(20, 'k');
+  EventsOffered offered;
+  offered.first = 1;
+  offered.batch.events.resize(3);
+  offered.batch.events[0].idempotency = offered.batch.events[1].idempotency = key;
+  world.outbox.offer(offered, kStart);
+  CHECK(world.next() == 1);
+  world.outbox.loseAll();
+  const auto outcomes = world.outcomes();
+  REQUIRE(outcomes.size() == 1);
+  CHECK(outcomes[0].ticket == 2);
+  CHECK(outcomes[0].problem.code == Code::Unavailable);
+  CHECK(world.next() == 3);
+}

@@ -49,8 +49,8 @@ void checkLayout(Check& check, const PluginDescriptor& is) {
 
 void checkContent(Check& check, const Subject& subject) {
   const auto& is = *subject.descriptor;
-  const bool known = is.kind >= Kind::Discovery && is.kind <= Kind::Protocol;
-  check.expect(known, "kind discovery, transport, auth or protocol", std::to_string(static_cast<int>(is.kind)),
+  const bool known = is.kind >= Kind::Discovery && is.kind <= Kind::Input;
+  check.expect(known, "kind discovery, transport, auth, protocol or input", std::to_string(static_cast<int>(is.kind)),
                kFillIn);
   check.expect(is.name != nullptr && isWords(is.name, '-', ""), "a name of lower case letters, digits and dashes",
                shown(is.name), kFillIn);

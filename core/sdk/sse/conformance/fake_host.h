@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "sse/conformance/fake_bus.h"
 #include "sse/conformance/fake_http.h"
@@ -53,6 +54,17 @@ class FakeHost final : public Host {
     http_client::Terms terms{settings, http_client::systemNames, refused_requests_, refused_answers_};
     return std::unique_ptr<HttpClient>(std::make_unique<http_client::Client>(*this, std::move(terms)));
   }
+  void publish(const Publication& event, std::string_view key, Published done) override {
+    publishes.push_back({event, std::string(key), std::move(done)});
+  }
+
+  struct Publish {
+    Publication event;
+    std::string key;
+    Published done;
+  };
+  /// What an input has published. The test answers each by its `done`.
+  std::vector<Publish> publishes;
 
   /// To be set up before the plugin starts.
   NodeInfo& info() { return node_; }

@@ -16,6 +16,7 @@ void checkPlugin(Report& report, const Subject& subject) {
     case Kind::Transport: return checkTransport(report, subject);
     case Kind::Auth: return checkAuth(report, subject);
     case Kind::Protocol: return checkProtocol(report, subject);
+    case Kind::Input: return;
   }
 }
 

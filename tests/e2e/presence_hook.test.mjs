@@ -1,0 +1,179 @@
+// Webhooks about who came and went, read by Pusher's own library.
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { describe } from 'node:test';
+import Pusher from 'pusher';
+import { freePort } from './support/node.mjs';
+import { agree, as, config, engines, sharing } from './support/presence.mjs';
+import { run } from './support/process.mjs';
+import { linked, scenario } from './support/stage.mjs';
+import { calms, warns } from './support/told.mjs';
+import { pause, until } from './support/wait.mjs';
+
+const credentials = { key: 'my-key', secret: 'my-secret' };
+const pusher = new Pusher({ appId: '1', cluster: 'none', ...credentials });
+const signs = { channel_occupied: '[', channel_vacated: ']', member_added: '+', member_removed: '-' };
+
+/** An endpoint. `answer(response)` says whether it has taken a request; `told` has what it took, as "+ann". */
+async function endpoint(stage) {
+  const hook = { told: [], requests: 0, open: 0, mostOpen: 0, invalid: 0, answer: (response) => response.end() };
+  const server = createServer(async (request, response) => {
+    hook.mostOpen = Math.max(hook.mostOpen, (hook.open += 1));
+    response.on('close', () => (hook.open -= 1));
+    const rawBody = Buffer.concat(await request.toArray().catch(() => [])).toString();
+    const webhook = pusher.webhook({ headers: request.headers, rawBody });
+    hook.requests += 1;
+    if (!webhook.isValid() || Math.abs(webhook.getTime() - Date.now()) > 120000) return void (hook.invalid += 1);
+    if (!(await hook.answer(response))) return;
+    for (const { name, channel, user_id: user = '' } of webhook.getEvents()) {
+      if (channel === 'room/1') hook.told.push(signs[name] + user);
+    }
+  });
+  await new Promise((listening) => server.listen(0, '127.0.0.1', listening));
+  stage.defer(() => (server.closeAllConnections(), server.close(), assert.equal(hook.invalid, 0)));
+  const url = `http://127.0.0.1:${server.address().port}/hook`;
+  hook.config = (more, options) => ({
+    presence: { ...config.presence, ...more, hook: { url, ...credentials, ...options } },
+  });
+  hook.hears = (sign, ms = 15000) => until(`${sign} is told`, () => hook.told.includes(sign), ms);
+  return hook;
+}
+
+/** Who is there, for a receiver that accepts repeats. */
+function present(told) {
+  const here = new Set();
+  for (const each of told) here[each[0] === '+' ? 'add' : 'delete'](each.slice(1));
+  return [...here].sort();
+}
+
+async function three(stage, transport, settings) {
+  if (transport !== 'relay')
+    return (await sharing(stage, transport, await engines[transport].begin(stage), 3, {}, settings)).nodes;
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const hosts = { peers: ports.map((port) => `127.0.0.1:${port}`) };
+  const nodes = await Promise.all(
+    ports.map((port, i) => stage.node({ ...settings, hosts, node: { name: `n${i}` }, http: { port } })),
+  );
+  await linked(nodes);
+  return nodes;
+}
+
+/** The node with the lowest tag comes first. */
+const byTag = (nodes) => nodes.toSorted((a, b) => (tagOf(a) < tagOf(b) ? -1 : 1));
+const tagOf = (node) => [...node.log.matchAll(/"listening".*"tag" ?: ?"(\w+)"/g)].at(-1)[1];
+
+describe('presence.hook', { concurrency: 8 }, () => {
+  scenario(
+    'a channel is occupied, members come and go, and it is vacated 5 s later',
+    async (stage) => {
+      const hook = await endpoint(stage);
+      const node = await stage.node(hook.config());
+      const ann = await stage.subscribe(node, as('ann'));
+      await stage.subscribe(node, '/subscribe/unlisted');
+      (await stage.subscribe(node, as('b%22%C3%B6b'))).close();
+      ann.close();
+      await agree([node], ['ann', 'b"öb']);
+      const reloaded = await stage.subscribe(node, as('ann'), { lastEventId: ann.blocks[0].id });
+      await hook.hears('-b"öb');
+      reloaded.close();
+      await hook.hears('-ann');
+      const emptied = Date.now();
+      await hook.hears(']');
+      assert.ok(Date.now() - emptied > 2500, 'it waits');
+      assert.deepEqual(hook.told, ['[', '+ann', '+b"öb', '-b"öb', '-ann', ']']);
+    },
+    { seconds: 60 },
+  );
+
+  scenario('a channel that is empty for a moment stays occupied, and a crowd is not told one by one', async (stage) => {
+    const hook = await endpoint(stage);
+    const node = await stage.node(hook.config({ events: 2 }));
+    (await stage.subscribe(node, '/subscribe/room%2F1')).close();
+    await until('it has left', () => hook.told.length === 3);
+    for (const name of ['ann', 'bob', 'cid']) await stage.subscribe(node, as(name));
+    await pause(5500);
+    assert.deepEqual(
+      hook.told.map((each) => each.replace(/\w{8}\..*/, 'x')),
+      ['[', '+x', '-x', '+ann', '+bob'],
+    );
+  });
+
+  scenario(
+    'an endpoint that answers wrongly, not at all or slowly gets all in order, one at a time',
+    async (stage) => {
+      const hook = await endpoint(stage);
+      const node = await stage.node(hook.config({}, { timeout: '1s' }));
+      const answers = [
+        (response) => void response.writeHead(500).end(),
+        (response) => void response.writeHead(302, { location: '/' }).end(),
+        (response) => void response.socket.end('no HTTP\r\n\r\n'),
+        () => {},
+      ];
+      hook.answer = (response) =>
+        (answers.shift() ?? (() => pause(100).then(() => response.writeHead(204).end())))(response);
+      const names = Array.from({ length: 150 }, (_, i) => `c${i}`);
+      const warned = warns(node, /presence-hook-failing/);
+      for (const name of names) await stage.subscribe(node, as(name));
+      await warned;
+      await hook.hears('+c149', 30000);
+      assert.deepEqual([...new Set(hook.told)], ['[', ...names.map((name) => `+${name}`)]);
+      assert.equal(hook.mostOpen, 1);
+      await calms(node, /presence-hook-failing/);
+      assert.ok((await node.metric('sse_presence_hook_failures_total')) >= 4);
+    },
+    { seconds: 60 },
+  );
+
+  for (const transport of ['relay', 'redis']) {
+    scenario(
+      `${transport}: one node sends, and the next one repeats when it is killed`,
+      async (stage) => {
+        const hook = await endpoint(stage);
+        const nodes = byTag(await three(stage, transport, hook.config()));
+        await pause(1200); // until then a node cannot tell whether its peers know what it knows
+        for (const [i, name] of ['ann', 'bob', 'cid'].entries()) await stage.subscribe(nodes[i], as(name));
+        await hook.hears('+cid');
+        hook.answer = (response) => void response.writeHead(503).end();
+        await stage.subscribe(nodes[2], as('dan'));
+        await warns(nodes[0], /presence-hook-failing/);
+        assert.deepEqual(hook.told, ['[', '+ann', '+bob', '+cid']);
+        await nodes[0].kill();
+        hook.answer = (response) => response.end();
+        await hook.hears('-ann', 40000);
+        assert.deepEqual(present(hook.told), ['bob', 'cid', 'dan']);
+        assert.equal(await nodes[2].metric('sse_presence_hook_changes_total'), 0);
+      },
+      { seconds: 90 },
+    );
+  }
+
+  scenario(
+    'the clients of a killed node are told as gone, whichever tag its successor has',
+    async (stage) => {
+      const hook = await endpoint(stage);
+      const nodes = byTag(await three(stage, 'relay', hook.config()));
+      await stage.subscribe(nodes[2], as('ann'));
+      await agree(nodes, ['ann']);
+      await nodes[2].kill();
+      await nodes[2].start();
+      await stage.subscribe(nodes[2], as('bob'));
+      await hook.hears('-ann', 30000);
+      assert.deepEqual(present(hook.told), ['bob']);
+    },
+    { seconds: 60 },
+  );
+
+  scenario('what is missing in the options is told at the start', async () => {
+    const url = ['--presence.hook.url', 'http://127.0.0.1:9/hook'];
+    const secret = ['--presence.hook.secret', 's'];
+    for (const [args, problem] of [
+      [url, /presence\.hook\.secret: expected one/],
+      [[...url, ...secret], /no channel has presence/],
+      [['--presence.hook.url', 'ftp://x', ...secret], /expected an http or https URL/],
+    ]) {
+      const { code, output } = await run(['check', ...args]);
+      assert.notEqual(code, 0);
+      assert.match(output, problem);
+    }
+  });
+});

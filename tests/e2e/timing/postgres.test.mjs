@@ -1,0 +1,51 @@
+// How soon, and how many events a second, come out of PostgreSQL.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { folder } from '../support/disk.mjs';
+import { Postgres, cluster, readerOf } from '../support/postgres.mjs';
+import { scenario } from '../support/stage.mjs';
+import { pause } from '../support/wait.mjs';
+
+/** Milliseconds from the end of each commit to its event at `reader`, sorted. */
+async function latencies(session, reader, count, pauseMs) {
+  const times = [];
+  for (let i = 0; i < count; i += 1) {
+    const arrived = new Promise((done) => reader.response.once('data', () => done(performance.now())));
+    await session.query("SELECT sse_publish('c', 'x')");
+    const committed = performance.now();
+    times.push((await arrived) - committed);
+    await pause(pauseMs());
+  }
+  return times.sort((a, b) => a - b);
+}
+
+for (const transport of ['relay', 'disk', 'nats', 'redis']) {
+  scenario(
+    `${transport}: an event comes within 10 ms at p50, and 5,000 a second pass`,
+    async (stage) => {
+      const database = await (await Postgres.begin(stage)).database();
+      const { nodes } = await cluster(stage, transport, database);
+      const reading = await readerOf(nodes);
+      const reader = await stage.subscribe(nodes.find((node) => node !== reading) ?? reading, '/subscribe/c');
+      const session = await database.session(stage);
+      const busy = await latencies(session, reader, 200, () => Math.random() * 20);
+      const [, asleep] = await latencies(session, reader, 3, () => 1200);
+
+      const file = join(folder(stage), 'ten.sql');
+      writeFileSync(file, "SELECT sse_publish('d/' || n, repeat('x', 100)) FROM generate_series(1, 10) n;");
+      const begun = performance.now();
+      await database.tool('pgbench', ['-n', '-c', '4', '-t', '1250', '-f', file]);
+      await database.emptied();
+      const rate = 50000 / ((performance.now() - begun) / 1000);
+
+      const figures = { p50_ms: busy[100], p99_ms: busy[198], asleep_ms: asleep, events_per_s: rate };
+      console.log(
+        `note: postgres, ${transport}: ${JSON.stringify(figures, (_, v) => (v.toFixed ? +v.toFixed(1) : v))}`,
+      );
+      assert.equal(await reading.metric('sse_postgres_rows_total'), 50203);
+      assert.ok(figures.p50_ms <= 10 && rate >= 5000);
+    },
+    { seconds: 90 },
+  );
+}
