@@ -90,7 +90,9 @@ foreach(name StartPage StartPageWithConsole)
 endforeach()
 
 joined(module events/events.mjs)
-string(REGEX REPLACE "\nimport [^\n]*" "" module "${module}")
+joined(parts events/feed.mjs events/shared.mjs)
+string(REPLACE "\nexport " "\n" parts "\n${parts}")
+string(REGEX REPLACE "\nimport [^\n]*" "" module "${module}${parts}")
 document(EventsModule "text/javascript; charset=utf-8" "" "${module}${reader}")
 
 file(WRITE ${out} "// Made by cmake/Documents.cmake.

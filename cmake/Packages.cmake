@@ -20,7 +20,7 @@ set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
 function(sse_install_manuals folder)
   install(FILES README.md SECURITY.md CONTRIBUTING.md DESTINATION ${folder} COMPONENT runtime)
   install(DIRECTORY docs plugins config DESTINATION ${folder} COMPONENT runtime
-    FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN "*.html")
+    FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN "*.html" PATTERN "*.mjs")
   install(FILES helm/sse-cluster/README.md DESTINATION ${folder}/helm/sse-cluster COMPONENT runtime)
 endfunction()
 

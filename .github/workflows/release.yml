@@ -57,6 +57,6 @@ jobs:
           scripts/release --push "$image"
           helm=$(scripts/find-helm)
           echo "$GH_TOKEN" | "$helm" registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
-          "$helm" push build/dist/sse-cluster-*.tgz "oci://$image/charts"
+          "$helm" push build/dist/sse-cluster-[0-9]*.tgz "oci://$image/charts"
       - name: Publish the release
         run: gh release create "$GITHUB_REF_NAME" build/dist/* --verify-tag --generate-notes

@@ -4,6 +4,7 @@
 
 #include "api/json_text.h"
 #include "base/json_text.h"
+#include "stream/naming.h"
 
 namespace sse::api {
 namespace {
@@ -31,7 +32,7 @@ std::vector<std::string> withPresence(const presence::Presence& presence, const 
   return all;
 }
 
-std::string listsOf(const presence::Presence& presence, const std::vector<std::string>& channels) {
+std::string listsOf(const presence::Presence& presence, const std::vector<std::string>& channels, bool named) {
   std::string blocks;
   for (const auto& channel : channels) {
     if (!presence.isTold(channel)) continue;
@@ -39,6 +40,7 @@ std::string listsOf(const presence::Presence& presence, const std::vector<std::s
     auto clients = nlohmann::json::array();
     for (const auto& client : page.clients) clients.push_back({{"client", client.client}, {"since", client.since}});
     const nlohmann::json list{{"channel", channel}, {"clients", clients}, {"total", page.total}};
+    if (named) blocks += stream::channelLine(channel);
     blocks.append("event: clients\ndata: ").append(jsonText(list)).append("\n\n");
   }
   return blocks;

@@ -273,11 +273,13 @@ void SubscribeHandler::subscribe(const Request& request) {
     const auto told = [this](const std::string& channel) { return parts_.presence.isTold(channel); };
     if (std::ranges::none_of(*channels, told)) return request.connection.problem(404, kNoPresence);
   }
-  const auto growing = http::flag(request.head.query, "growing");
-  if (!growing) return request.connection.problem(400, growing.error().text);
-  auto wish = wishOf(request.head);
-  wish.growing = *growing;
-  Wanted wanted{std::move(*channels), std::move(wish), {}, {}, presence->has_value()};
+  Wanted wanted{std::move(*channels), wishOf(request.head), {}, {}, presence->has_value()};
+  for (const auto& [name, flag] : {std::pair{"growing", &wanted.start.growing}, std::pair{"names", &wanted.names},
+                                   std::pair{"identities", &wanted.identities}}) {
+    const auto set = request.head.query.empty() ? Result<bool>(false) : http::flag(request.head.query, name);
+    if (!set) return request.connection.problem(400, set.error().text);
+    *flag = *set;
+  }
   if (const auto made = request.verb == Verb::Poll ? makePoll(request, wanted) : Result<void>(); !made) {
     return request.connection.problem(400, made.error().text);
   }
@@ -422,7 +424,11 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   }
   // An empty line behind it would be an event to some clients.
   if (!doubt.empty()) opening.greeting = ": " + doubt + "\n";
-  if (wanted.presence) opening.greeting += listsOf(parts_.presence, wanted.channels);
+  if (wanted.presence) opening.greeting += listsOf(parts_.presence, wanted.channels, wanted.names);
+  if (!tap && (wanted.names || wanted.identities)) {
+    const auto named = wanted.names ? std::make_shared<const channel::Selection>(wanted.channels) : nullptr;
+    opening.naming = std::make_unique<stream::Naming>(stream::Naming{named, wanted.identities});
+  }
   opening.channels = std::move(wanted.channels);
   opening.rights = std::move(wanted.rights);
   parts_.streamer.open(std::move(opening), joined, std::move(start));

@@ -144,6 +144,8 @@ class SubscribeHandler {
     std::shared_ptr<const ChannelSet> rights = {};      ///< as stream::Opening has it
     bool presence = false;                              ///< the client wants to know who else is there
     Tapped tapped = {};
+    bool names = false;  ///< as stream::Naming has them
+    bool identities = false;
   };
 
   // The steps, in their order. Each refuses the request or takes the next one, maybe in a later turn.

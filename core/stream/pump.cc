@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
 #include "base/clock.h"
 #include "stream/gap.h"
@@ -210,11 +211,33 @@ std::string_view Pump::frameOf(const Session& session, const channel::Entry& ent
 
 void Pump::addEvent(const Session& session, const channel::EntryRef& entry) {
   const Part part{What::Entry, entry->position(), entry.get()};
+  if (session.extra() != nullptr && session.extra()->naming) return addNamed(session, entry, part);
   if (!session.gzipped()) return add(frameOf(session, *entry), part);
   Packer& packer = *owner_.settings_.packer;
   const auto packed = packer.pack(entry, takesPlainBlocks(session.kind()), gzipReaders(session, *entry));
   if (!gzip_.takes(*packed)) addPacked(session, packer.dictionary(), {What::Dictionary});
   addPacked(session, *packed, part);
+}
+
+/// Comments and event are one frame. Else a write could end between them, and another event follow the comments.
+void Pump::addNamed(const Session& session, const channel::EntryRef& entry, Part part) {
+  const bool plain = takesPlainBlocks(session.kind());
+  const auto block = plain ? entry->plainBlock() : entry->block();
+  std::string bytes = block.ends_with("\n\n") ? session.extra()->naming->linesOf(*entry) : "";
+  if (session.gzipped()) {
+    Packer& packer = *owner_.settings_.packer;
+    const auto packed = packer.pack(entry, plain, gzipReaders(session, *entry));
+    bytes = packer.wrap(bytes, gzip_);
+    for (const Packed* each : {gzip_.takes(*packed) ? nullptr : &packer.dictionary(), packed.get()}) {
+      if (each == nullptr) continue;
+      bytes += each->frame->block();
+      gzip_.add(*each);
+    }
+  } else {
+    bytes += block;
+  }
+  part.entry = frames_.emplace_back(channel::Entry::makeFrame(bytes, entry->appendedAt())).get();
+  add(frameOf(session, *part.entry), part);
 }
 
 void Pump::addPacked(const Session& session, const Packed& packed, Part part) {
@@ -393,6 +416,16 @@ void Pump::finish(Session& session) {
   session.reach(answer_.upto, answer_.more);
   const bool waits = session.extra() != nullptr && session.extra()->awaits_older;
   if (answer_.more && !waits) owner_.pumpSoon(session);
+  if (!answer_.more && session.extra() != nullptr && session.extra()->naming) tellCurrent(session);
+}
+
+/// With the position, as a client that changes its channels often would never be told one by a heartbeat.
+void Pump::tellCurrent(Session& session) {
+  const auto current = std::exchange(session.extras().naming->current, {});
+  if (current.empty()) return;
+  const auto id = idLine(owner_.journal_.names().nameOf(session.cursor()));
+  owner_.own_lines_.tell(session, id + (takesPlainBlocks(session.kind()) ? "" : "\n") + current);
+  owner_.pumpSoon(session);
 }
 
 }  // namespace sse::stream

@@ -48,12 +48,12 @@ const net::Keeper kEntryKeeper{
 Session::Session(Streamer& owner, Parts parts)
     : socket_(std::move(parts.socket)),
       cursor_(parts.cursor),
-      wary_(!parts.replay.had.empty()),
+      wary_(!parts.replay.had.empty() && !(parts.naming && parts.naming->identities)),
       old_id_(parts.resumed),
       kind_(parts.kind),
       framing_(parts.framing),
       resumed_(parts.resumed),
-      tapped_(parts.tap != nullptr),
+      tapped_(parts.tap != nullptr || parts.naming != nullptr),
       gzipped_(parts.gzip),
       told_at_(static_cast<std::uint16_t>(parts.now_s)),
       outlet_(parts.outlet),
@@ -65,6 +65,7 @@ Session::Session(Streamer& owner, Parts parts)
   static_cast<Replay&>(extras()) = std::move(parts.replay);
   extras().client = std::move(parts.client);
   extras().tap = std::move(parts.tap);
+  extras().naming = std::move(parts.naming);
   client_hash_ = channel::hashOfClient(client());
 }
 

@@ -20,6 +20,7 @@
 #include "sse/channel_set.h"
 #include "sse/presence.h"
 #include "stream/client_kind.h"
+#include "stream/naming.h"
 #include "stream/tap.h"
 
 namespace sse::stream {
@@ -71,6 +72,7 @@ struct SessionExtra : Replay {
   std::uint64_t told_older = 0;              ///< what is gone from the log up to here was told
   std::shared_ptr<const ChannelSet> rights;  ///< channels whose restricted events the client gets; null: none
   std::shared_ptr<Tap> tap;                  ///< null: it has none
+  std::unique_ptr<Naming> naming;            ///< likewise
   /// Position of the journal when the stream was opened. "Close client bob" at 7 closes bob's stream that was opened at
   /// 5, and not the one that he opened at 8 and that reads 7 as history.
   std::uint64_t opened_at_head = 0;
@@ -120,6 +122,7 @@ class alignas(64) Session final : public net::Pollable {
     bool resumed = false;
     std::string client = {};  ///< id that the client chose; empty: generated
     std::shared_ptr<Tap> tap = {};
+    std::unique_ptr<Naming> naming = {};
     Replay replay = {};  ///< what lies between the start and being live
   };
   Session(Streamer& owner, Parts parts);
@@ -232,7 +235,7 @@ class alignas(64) Session final : public net::Pollable {
   ClientKind kind_ : 2;
   Framing framing_ : 2;
   bool resumed_ : 1;
-  bool tapped_ : 1;
+  bool tapped_ : 1;  ///< it has a tap or a naming
   bool gzipped_ : 1;
   std::uint16_t told_at_ = 0;  ///< the low bits of the second at which it last got an id together with data
   std::uint16_t ignored_ = 0;  ///< bytes of the subscriber's

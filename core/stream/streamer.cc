@@ -168,6 +168,7 @@ std::uint32_t Streamer::freeSlot() {
 
 Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) {
   const std::uint32_t slot = freeSlot();
+  if (opening.naming && opening.naming->identities) opening.greeting += opening.naming->begin(journal_, start);
   const std::string shown_id = std::move(start.shown_id);
   seconds_ = static_cast<std::uint32_t>(nowUs() / 1'000'000);
   auto* session = new Session(*this, {.socket = std::move(opening.socket),
@@ -183,6 +184,7 @@ Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) 
                                       .resumed = start.after.has_value(),
                                       .client = opening.client,
                                       .tap = opening.tap,
+                                      .naming = std::move(opening.naming),
                                       .replay = std::move(start)});
   slots_[slot] = session;
   ++live_;

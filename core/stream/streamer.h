@@ -89,6 +89,7 @@ struct Opening {
   std::vector<PresentClient> present;        ///< as what the client is there; an empty `client` stands for its id
   std::string greeting;                      ///< comments and blocks before the first event
   std::shared_ptr<Tap> tap;                  ///< null: it has none
+  std::unique_ptr<Naming> naming;            ///< likewise
   Duration life{};                           ///< with a tap: the stream ends after so long; 0: it does not
 };
 

@@ -12,13 +12,15 @@ export class EventParser {
   #data = null;
   #cut = false;
   #reason;
+  #naming = {}; // `channels` and `identity` of the event that has begun
 
   constructor({ most = Infinity, lastId = '' } = {}) {
     [this.#most, this.#id, this.lastId] = [most, lastId, lastId];
   }
 
   /** Calls each({id, type, data, cut, reason}) for the events that end in `piece`. Only the end of a channel has a
-   *  `reason`, from the comment `: ended done`, which no publisher can write. */
+   *  `reason`, from the comment `: ended done`, which no publisher can write. With `?names=true` and
+   *  `?identities=true`, events also have `channels` and `identity`, and `each` gets {had} and {current}. */
   feed(piece, each) {
     const text = this.#afterCr && piece.startsWith('\n') ? piece.slice(1) : piece;
     if (piece) this.#afterCr = piece.endsWith('\r');
@@ -42,14 +44,23 @@ export class EventParser {
     else if (field === 'event') this.#type = value;
     else if (field === 'id' && !value.includes('\0')) this.#id = value;
     else if (field === 'retry' && /^\d+$/.test(value)) this.retry = Number(value);
-    else if (field === '' && value.startsWith('ended ')) this.#reason = value.slice('ended '.length);
+    else if (field === '') this.#comment(value, each);
+  }
+
+  #comment(comment, each) {
+    const [word, text = ''] = comment.split(/ ([^]*)/);
+    const vector = () => Object.fromEntries([...text.matchAll(/(\d+)-(\w+)/g)].map(([, n, origin]) => [origin, +n]));
+    if (word === 'ended' && text) this.#reason = text;
+    else if (word === 'channel') (this.#naming.channels ??= []).push(text);
+    else if (word === 'identity') this.#naming.identity = vector();
+    else if (word === 'had' || word === 'current') each({ [word]: vector() });
   }
 
   #dispatch(each) {
     const type = this.#type || 'message';
-    const event = { id: this.#id, type, data: this.#data, cut: this.#cut, reason: this.#reason };
+    const event = { id: this.#id, type, data: this.#data, cut: this.#cut, reason: this.#reason, ...this.#naming };
     this.lastId = this.#id;
-    [this.#type, this.#data, this.#cut, this.#reason] = ['', null, false, undefined];
+    [this.#type, this.#data, this.#cut, this.#reason, this.#naming] = ['', null, false, undefined, {}];
     // The node's own word for positions is no event.
     if (event.data !== null && event.type !== 'sse-cluster-position') each(event);
   }
@@ -57,7 +68,7 @@ export class EventParser {
   /** The stream broke: what was begun is forgotten, what was learned stays. */
   broken() {
     [this.#rest, this.#type, this.#data, this.#cut, this.#afterCr] = ['', '', null, false, false];
-    [this.#id, this.#reason, this.behindEnd] = [this.lastId, undefined, false];
+    [this.#id, this.#reason, this.behindEnd, this.#naming] = [this.lastId, undefined, false, {}];
   }
 }
 
@@ -86,7 +97,7 @@ const kFirstRetry = 2000;
 const kMostRetry = 30_000;
 
 /** The answer that `asked` brings, if it is a stream; null for 204. */
-export async function streamOf(asked) {
+async function streamOf(asked) {
   const answer = await asked;
   if (answer.status === 204) return null;
   if (answer.status !== 200) throw await refusal(answer);
@@ -126,7 +137,7 @@ export async function follow({ parser, signal, ask, tell, each, single = false, 
   }
 }
 
-export async function readAll(body, take) {
+async function readAll(body, take) {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   for (;;) {
     // Broken or stopped: what follows is the same as after an orderly end.
@@ -136,7 +147,7 @@ export async function readAll(body, take) {
   }
 }
 
-export function pause(ms, signal) {
+function pause(ms, signal) {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ms);
     signal.addEventListener('abort', () => (clearTimeout(timer), resolve()), { once: true });

@@ -24,7 +24,7 @@ export function tabsCases(name, browser) {
     const site = (await Site.open(stage)).from(node.port);
     const tabs = [];
     for (let i = 0; i < 8; i += 1) tabs.push(await site.tab(browser));
-    assert.equal(await subscribers(node), 1);
+    await until('one stream', async () => (await subscribers(node)) === 1);
     await publishAll(node, '/publish/news', numbers(1, 50));
     await publish(node, '/publish/news', { data: 51, event: 'tick' });
     for (const tab of tabs) await tab.gets(numbers(1, 51));
@@ -69,6 +69,19 @@ export function tabsCases(name, browser) {
     await publish(node, '/publish/news', { data: 6 });
     await reading.page.goto(site.origin);
     await reading.gets([6]);
+  });
+
+  test('a tab with a client id that is loaded anew gets what was for it meanwhile', async (stage) => {
+    const node = await stage.node(cors);
+    const site = (await Site.open(stage, { options: "{ client: 'me' }" })).from(node.port);
+    const [reading, other] = [await site.tab(browser), await site.tab(browser)];
+    await other.page.goto('about:blank');
+    await publish(node, '/channel/news/client/me', { data: 1 });
+    await reading.gets([1]);
+    await other.page.goto(site.origin);
+    await other.gets([1]);
+    await publish(node, '/channel/news/client/me', { data: 2 });
+    for (const tab of [reading, other]) await tab.gets([1, 2]);
   });
 
   test('a gap is told to every tab', async (stage) => {

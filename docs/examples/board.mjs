@@ -1,0 +1,37 @@
+// The backend of board.html. To try it, start a node and this file, and open http://localhost:8000 in several windows:
+//   sse-cluster start --presence.channels people --http.cors.enabled true
+//   node board.mjs
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+
+const { NODE = 'http://localhost:8080', PORT = 8000 } = process.env;
+const page = readFileSync(new URL('board.html', import.meta.url), 'utf8').replace('http://localhost:8080', NODE);
+// Each list is a channel: `board` has the items, `item/0` the comments on the first of them.
+const lists = new Map([['board', []]]);
+let lastEventId;
+let queue = Promise.resolve();
+
+/** State and id change together, so a page that loads them misses nothing and gets nothing twice. */
+async function add(channel, text) {
+  const answer = await fetch(`${NODE}/publish/${channel}`, { method: 'POST', body: text });
+  if (!answer.ok) throw new Error(await answer.text());
+  lastEventId = (await answer.json()).id;
+  const count = lists.get(channel).push(text);
+  if (channel === 'board') lists.set(`item/${count - 1}`, []);
+}
+
+const server = createServer(async (request, response) => {
+  const { pathname } = new URL(request.url, 'http://localhost');
+  if (pathname === '/') return response.writeHead(200, { 'Content-Type': 'text/html; charset=utf-8' }).end(page);
+  const channel = pathname.slice(1);
+  try {
+    const text = Buffer.concat(await request.toArray()).toString();
+    await (queue = queue.catch(() => {}).then(() => text && lists.has(channel) && add(channel, text)));
+    if (!lists.has(channel)) return response.writeHead(404).end();
+    response.writeHead(200, { 'Content-Type': 'application/json', 'Cache-Control': 'no-store' });
+    response.end(JSON.stringify({ texts: lists.get(channel), lastEventId }));
+  } catch (error) {
+    response.writeHead(502, { 'Content-Type': 'text/plain' }).end(error.message);
+  }
+});
+server.listen(PORT, 'localhost', () => console.log(`http://localhost:${server.address().port}`));

@@ -1,0 +1,179 @@
+// The subscriptions of one page, by the package's own files, in node. browsers_page has several tabs.
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { subscribe } from '../../core/api/events/index.mjs';
+import { call, publish, publishAll } from './support/http.mjs';
+import { freePort } from './support/node.mjs';
+import { Proxy } from './support/proxy.mjs';
+import { scenario } from './support/stage.mjs';
+import { bearer, newToken, TokenFile } from './support/tokens.mjs';
+import { until } from './support/wait.mjs';
+import { Writer } from './support/writer.mjs';
+
+const quick = { stream: { retry: '100ms' } };
+
+/** A subscription that notes what comes. */
+function watch(stage, { port }, channels, options) {
+  const source = subscribe(channels, { node: `http://127.0.0.1:${port}`, ...options });
+  stage.defer(() => source.close());
+  const seen = Object.assign(source, { got: [], channels: [], errors: [] });
+  source.onmessage = ({ data, channel }) => (seen.got.push(Number(data)), seen.channels.push(channel));
+  source.ongap = () => seen.got.push('gap');
+  source.onerror = ({ message }) => seen.errors.push(message);
+  seen.opened = () => until('it is open', () => source.readyState === 1).then(() => seen);
+  seen.gets = async (wanted) => {
+    await until(`${wanted}`, () => seen.got.length >= wanted.length).catch(() => {});
+    assert.deepEqual(seen.got, wanted);
+  };
+  return seen;
+}
+
+/** Waits until the node has `count` streams, which read these channels. */
+const reads = (node, channels, count = 1) =>
+  until(`${count} stream of ${channels}`, async () => {
+    const { totals, channels: all } = await node.status();
+    const read = Object.keys(all).filter((name) => all[name].length > 0);
+    return totals.subscribers === count && read.sort().join() === channels.join();
+  });
+
+/** A `load` that waits until the test answers it. */
+function loader() {
+  const calls = [];
+  const load = () => new Promise((resolve, reject) => calls.push({ resolve, reject }));
+  return { calls, load, next: (n) => until(`load is called ${n} times`, () => calls[n - 1]) };
+}
+
+describe('subscribe', { concurrency: 6 }, () => {
+  scenario('channels and patterns share one stream, and each subscription gets its own events', async (stage) => {
+    const node = await stage.node(quick);
+    const all = ['a', { match: 'b/*/x' }, ['a', 'b/1/x', { match: '*/x' }], 'b/*/x'].map((each) =>
+      watch(stage, node, each),
+    );
+    await Promise.all(all.map((each) => each.opened()));
+    assert.equal(await node.metric('sse_stream_opened_total'), 1);
+    for (const [i, path] of ['/publish/a', '/publish/b/1/x', '/publish/b/x', '/channel'].entries())
+      await publish(node, path, { data: i });
+    await Promise.all([[0, 3], [1, 3], [0, 1, 2, 3], [3]].map((wanted, i) => all[i].gets(wanted)));
+    assert.deepEqual(all[2].channels, ['a', 'b/1/x', 'b/x', undefined]);
+  });
+
+  scenario('a later subscription starts with new events, and the list shrinks when it closes', async (stage) => {
+    const node = await stage.node(quick);
+    const a = await watch(stage, node, 'a').opened();
+    await publish(node, '/publish/b', { data: 0 });
+    const b = await watch(stage, node, 'b').opened();
+    await Promise.all([publish(node, '/publish/a', { data: 1 }), publish(node, '/publish/b', { data: 2 })]);
+    await reads(node, ['a', 'b']);
+    await b.gets([2]);
+    b.close();
+    await reads(node, ['a']);
+    await publish(node, '/publish/a', { data: 3 });
+    await a.gets([1, 3]);
+    assert.deepEqual([a.errors, await b.finished], [[], 'closed']);
+  });
+
+  scenario('events wait for load, and begin after its lastEventId, older or newer than the stream', async (stage) => {
+    const node = await stage.node(quick);
+    await watch(stage, node, 'other').opened();
+    const [old] = await publishAll(node, '/publish/c', [1, 2]);
+    const loaders = [loader(), loader(), loader()];
+    const all = loaders.map(({ load }) => watch(stage, node, 'c', { load }));
+    const calls = await Promise.all(loaders.map((each) => each.next(1)));
+    const [recent] = await publishAll(node, '/publish/c', [3, 4]);
+    assert.deepEqual(
+      all.flatMap(({ got }) => got),
+      [],
+    );
+    [undefined, { lastEventId: old }, { lastEventId: recent }].forEach((state, i) => calls[i].resolve(state));
+    await publish(node, '/publish/c', { data: 5 });
+    await Promise.all(
+      [
+        [3, 4, 5],
+        [2, 3, 4, 5],
+        [4, 5],
+      ].map((wanted, i) => all[i].gets(wanted)),
+    );
+    await reads(node, ['c', 'other']);
+  });
+
+  scenario('after a gap it loads again, and an id that is too old makes no loop', async (stage) => {
+    const node = await stage.node({ ...quick, http: { port: await freePort() } });
+    const lastEventId = await publish(node, '/publish/c', { data: 1 });
+    const { calls, load, next } = loader();
+    const c = watch(stage, node, 'c', { load });
+    (await next(1)).resolve({ lastEventId });
+    await publish(node, '/publish/c', { data: 2 });
+    await c.gets([2]);
+    await node.restart();
+    (await next(2)).reject(new Error('backend away'));
+    const third = await next(3);
+    await publish(node, '/publish/c', { data: 3 });
+    third.resolve({ lastEventId });
+    await c.gets([2, 'gap', 3]);
+    assert.equal(calls.length, 3);
+    assert.ok(c.errors.includes('load: backend away'));
+  });
+
+  scenario('a channel that grows is read from its beginning, and its end leaves the others alone', async (stage) => {
+    const node = await stage.node(quick);
+    const other = await watch(stage, node, 'other').opened();
+    const writer = await Writer.begun(stage, node, 'run', ['--format', 'lines']);
+    await writer.write('1\n');
+    const run = watch(stage, node, 'run');
+    await run.gets([1]);
+    await reads(node, ['other', 'run']);
+    await writer.finish('2\n');
+    const late = watch(stage, node, 'run', { load() {} });
+    assert.deepEqual(await Promise.all([run.finished, late.finished]), ['done', 'done']);
+    await publish(node, '/publish/other', { data: 3 });
+    await Promise.all([run.gets([1, 2]), late.gets([1, 2]), other.gets([3])]);
+    await reads(node, ['other']);
+  });
+
+  scenario(
+    'a refusal closes only its subscription, and tokens that do not go together get a stream each',
+    async (stage) => {
+      const [a, b, root] = await Promise.all(
+        [{ subscribe: 'a' }, { subscribe: 'b' }, { publish: '*', admin: '*' }].map((rights) => newToken(rights)),
+      );
+      const node = await stage.node({
+        ...quick,
+        auth: ['token'],
+        token: { file: new TokenFile(stage, a, b, root).path },
+      });
+      const first = await watch(stage, node, 'a', { token: a.token }).opened();
+      const forbidden = watch(stage, node, 'b', { token: a.token });
+      await assert.rejects(forbidden.finished, { status: 403 });
+      const second = await watch(stage, node, 'b', { token: b.token }).opened();
+      for (const data of [1, 2]) await publish(node, `/publish/${'ab'[data - 1]}`, { data }, bearer(root.token));
+      await Promise.all([first.gets([1]), second.gets([2])]);
+      const opened = async () =>
+        (await call(node, 'GET', '/status', { headers: bearer(root.token) })).json().totals.subscribers;
+      await until('two streams', async () => (await opened()) === 2);
+      await publish(node, '/publish/b', { data: 3 }, bearer(root.token));
+      await second.gets([2, 3]);
+      assert.deepEqual([first.errors, forbidden.errors.length, second.errors], [[], 1, []]);
+    },
+  );
+
+  scenario('more channels than one stream may have are all read', async (stage) => {
+    const node = await stage.node({ stream: { ...quick.stream, max_channels: 2 } });
+    const all = ['0', '1', '2'].map((channel) => watch(stage, node, channel));
+    await Promise.all(all.map((each) => each.opened()));
+    for (const data of [0, 1, 2]) await publish(node, `/publish/${data}`, { data });
+    await Promise.all(all.map((each, i) => each.gets([i])));
+  });
+
+  scenario('a subscription does not join by a node that lacks what the shared stream has passed', async (stage) => {
+    const [a, b] = [await stage.node(quick), await stage.node({ ...quick, node: { name: 'b' } })];
+    const target = { port: a.port };
+    const proxy = await Proxy.to(target);
+    stage.defer(() => proxy.close());
+    const first = await watch(stage, proxy, 'c').opened();
+    await publish(a, '/publish/c', { data: 1 });
+    await first.gets([1]);
+    target.port = b.port;
+    await watch(stage, proxy, 'c').opened();
+    await until('it tries again', async () => (await b.metric('sse_stream_opened_total')) > 1);
+  });
+});
