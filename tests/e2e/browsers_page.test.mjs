@@ -267,9 +267,8 @@ scenario(
     stage.defer(() => page.close());
     await page.goto(`http://127.0.0.1:${node.port}/livez`);
     const [, code] = readFileSync(join(root, 'docs/pages.md'), 'utf8').match(/```js\n(let source[^]*?)```/);
-    await page.evaluate(
-      `globalThis.got = []; const show = (data) => got.push(data); ${code}; globalThis.read = read; globalThis.placed = () => lastId`,
-    );
+    await page.evaluate(`globalThis.got = []; const show = (data) => got.push(data); ${code};
+      globalThis.read = read; globalThis.placed = () => lastId`);
     await until('a position', () => page.evaluate(() => globalThis.placed()));
     for (let i = 0; i < 20; i += 1) {
       await page.evaluate((other) => globalThis.read(['board', other]), `item/${i}`);

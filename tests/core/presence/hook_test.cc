@@ -35,7 +35,7 @@ struct Hooked {
     presence.note({{"room", client, 1}}, true, false);
     pass(100ms);
   }
-  [[nodiscard]] bool told(const char* text) const { return taken.find(text) != std::string::npos; }
+  [[nodiscard]] bool told(const std::string& word) const { return taken.find('"' + word + '"') != std::string::npos; }
   std::uint64_t dropped() {
     return host.metrics().counter("sse_presence_hook_changes_total", "", {{"outcome", "dropped"}}).value();
   }
