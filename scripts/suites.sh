@@ -51,8 +51,8 @@ node_suite() {
 # Those that take longest come first, so that none of them is waited for alone.
 e2e_files() {
   local long
-  long=$(printf 'tests/e2e/%s.test.mjs\n' told gossip hosts hosts_gossip proxies chaos \
-    durable_suite durable_cluster faults_redis faults_nats syncs framing clients cluster)
+  long=$(printf 'tests/e2e/%s.test.mjs\n' login growth_cluster presence_log released_files told gossip hosts proxies \
+    hosts_gossip chaos durable_suite durable_cluster faults_redis faults_nats syncs framing clients cluster)
   printf '%s\n' "$long"
   find tests/e2e -maxdepth 1 -name '*.test.mjs' | sort | grep -vxF "$long"
 }
@@ -88,7 +88,7 @@ suite_lint() { scripts/lint; }
 suite_unit() {
   local preset=checked more=(clang)
   [ -z "$quick" ] || preset=quick more=()
-  needs build unit "${more[@]}" && build "$preset" unit && unit_of "$preset" -E '^example_'
+  needs build unit "${more[@]}" && build "$preset" unit && unit_of "$preset" -E '^example_|_simulation$'
 }
 suite_house() {
   build_node && node_packages && node_suite test 1 1 tests/house/*.test.mjs &&
@@ -101,8 +101,11 @@ suite_e2e() {
   needs e2e && build_node && node_packages && e2e_of test 8 1 "${without:-^$}"
 }
 suite_helm() {
+  local without files
+  without=$(unaffected)
+  mapfile -t files < <(printf '%s\n' tests/helm/*.test.mjs | grep -vE "${without:-^$}")
   needs helm nats redis && build_node && node_packages && node_packages tests/helm && SSE_HELM=$(scripts/find-helm) &&
-    export SSE_HELM && node_suite test 2 1 tests/helm/*.test.mjs
+    export SSE_HELM && node_suite test 2 1 "${files[@]}"
 }
 
 # What only a build without sanitizers shows, and the long forms of some tests. What compares times has the machine for
