@@ -1,6 +1,7 @@
 #include "bus/message_bus.h"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <exception>
@@ -27,15 +28,18 @@ struct Topic {
   std::vector<std::shared_ptr<Subscription>> subscriptions;  ///< in order of subscribing. [control]
 };
 
-/// The topics anybody ever subscribed to: a list that only grows, so it is read without a lock.
+/// The topics anybody ever subscribed to: lists by the length of the name. They only grow, so they are read without a
+/// lock.
 class TopicList {
  public:
   TopicList() = default;
 
   ~TopicList() {
-    for (Topic* topic = first_.load(); topic != nullptr;) {
-      const std::unique_ptr<Topic> gone(topic);
-      topic = gone->next;
+    for (const auto& first : firsts_) {
+      for (Topic* topic = first.load(); topic != nullptr;) {
+        const std::unique_ptr<Topic> gone(topic);
+        topic = gone->next;
+      }
     }
   }
 
@@ -44,7 +48,7 @@ class TopicList {
 
   /// The topic of that name, or nullptr. [any]
   [[nodiscard]] Topic* find(std::string_view name) const {
-    Topic* topic = first_.load(std::memory_order_acquire);
+    Topic* topic = firsts_[name.size() % kLists].load(std::memory_order_acquire);
     while (topic != nullptr && topic->name != name) topic = topic->next;
     return topic;
   }
@@ -54,13 +58,15 @@ class TopicList {
     if (Topic* found = find(name)) return *found;
     auto fresh = std::make_unique<Topic>();
     fresh->name = name;
-    fresh->next = first_.load();
-    first_.store(fresh.get(), std::memory_order_release);
+    auto& first = firsts_[name.size() % kLists];
+    fresh->next = first.load();
+    first.store(fresh.get(), std::memory_order_release);
     return *fresh.release();
   }
 
  private:
-  std::atomic<Topic*> first_{nullptr};
+  static constexpr std::size_t kLists = 32;
+  std::array<std::atomic<Topic*>, kLists> firsts_{};
 };
 
 /// Queue, topics and handlers of one bus. Shared by the bus, its facades and, weakly, by posted drains and by
