@@ -42,6 +42,9 @@ void LifeCheck::endDue() {
 
 namespace {
 
+/// The allocator of glibc keeps seven free blocks of a size at hand. More buffers would leave holes between sessions.
+constexpr std::size_t kGreetedTogether = 7;
+
 /// What a node says on a stream by itself: where the client is, and when to come back. Only a `gap` and the end of
 /// credentials are events of the node (gap.h, expiry.h). `id` is the position to resume from. [any]
 ///
@@ -200,20 +203,22 @@ Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) 
   session->extras().opened_at_head = joined.head;
   metrics_.opened.add();
   metrics_.subscribers.add(1);
-  if (opening.outlet == nullptr) {
+  if (opening.outlet != nullptr) {
+    pumpNow(*session);
+  } else {
     if (opened_.empty()) loop_.post([this] { greetOpened(); });
     opened_.push_back({slot, session->generation()});
-    return session;
+    if (opened_.size() == kGreetedTogether) greetOpened();
   }
-  pumpNow(*session);
   return session->closed() ? nullptr : session;
 }
 
-/// A write pushes this code out of the processor's caches. So the requests of a turn are read first, then answered.
+/// A write pushes this code out of the processor's caches. So several requests are read first, then answered.
 void Streamer::greetOpened() {
-  for (const Due due : std::exchange(opened_, {})) {
+  for (const Due due : opened_) {
     if (Session* session = find(due.slot, due.generation)) pumpNow(*session);
   }
+  opened_.clear();
 }
 
 void Streamer::pumpNow(Session& session, const OlderEvents::Page* older) {

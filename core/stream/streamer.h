@@ -115,7 +115,7 @@ class Streamer {
   Joined join(const std::vector<std::string>& channels);
   void abandon(const Joined& joined);
   /// Makes the session. Its first block, gaps and what there is to catch up leave in one write where they fit: at once
-  /// to an outlet, and to a socket when the other requests of this turn are read. [loop]
+  /// to an outlet, and to a socket together with those of a few more requests of this turn. [loop]
   Session* open(Opening&& opening, const Joined& joined, Start&& start);
 
   /// Ends a stream; Node and Expired write the closing bytes first. [loop]
