@@ -106,10 +106,9 @@ scenario(
     await datas('a channel of that name', 'fits');
     await shown.says('#here', /^All channels that fit\. /);
     assert.equal((await shown.texts('#log time')).length, 2);
-    await shown.page
-      .locator('#channels button')
-      .filter(({ textContent }) => textContent === 'news/*')
-      .click();
+    // Until the next poll, the table begins with the channel that the page followed at first.
+    await shown.says('#channels button', /^news\/\*$/);
+    await shown.page.click('#channels button');
     await datas('a channel of that name');
     await shown.says('#here', /^$/);
     await shown.publish('news/*', 'to it');
