@@ -22,8 +22,11 @@ function started(where) {
 const asUser = ['setpriv', '--reuid=sse-cluster', '--regid=sse-cluster', '--clear-groups', '--no-new-privs'];
 
 packageTest('lintian finds no error, and no warning but those that a package outside of Debian must have', () => {
-  // Who releases says who maintains (SSE_MAINTAINER); no bug of Debian asks for this package.
-  const without = 'bogus-mail-host,bogus-mail-host-in-debian-changelog,initial-upload-closes-no-bugs';
+  const without = [
+    'bogus-mail-host,bogus-mail-host-in-debian-changelog', // who releases says who maintains: SSE_MAINTAINER
+    'initial-upload-closes-no-bugs', // no bug of Debian asks for this package
+    'package-has-long-file-name', // of a tree with changes; the limit is for Debian's discs
+  ].join();
   const args = ['--fail-on', 'error,warning', '--suppress-tags', without, node(), sdk(), postgres()];
   const { status, output } = command('lintian', ['--allow-root', ...args]);
   assert.equal(status, 0, output);
