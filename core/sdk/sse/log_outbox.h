@@ -31,6 +31,7 @@ namespace sse {
 /// - Events are sent in the order of their tickets, also when they are sent again.
 /// - An event is sent again only if the server has certainly not stored it. After a broken connection it is *lost*:
 ///   either it turns up in the log, or its publisher is told to repeat it.
+/// - When an input has to repeat an event, its events that wait are refused too. Else they would overtake that one.
 /// - A publisher gets the event id once the event is in this node's journal. After `patience`, stored is enough.
 /// - Each publisher gets one answer. Calls with a ticket that has its answer do nothing.
 ///
@@ -61,10 +62,15 @@ class LogOutbox {
 
   /// The next event to send, which counts as sent from now on. Nothing if none waits, or if the terms hold it back.
   [[nodiscard]] std::optional<Next> next(Clock::time_point now) {
-    if (waiting_.empty() || sent_ >= terms_.most_sent || now < paused_until_) return std::nullopt;
-    const auto place = open_.find(*waiting_.begin());
-    change(place, State::Sent);
-    return Next{place->first, place->second.event};
+    while (!waiting_.empty() && sent_ < terms_.most_sent && now >= paused_until_) {
+      const auto place = open_.find(*waiting_.begin());
+      if (place->first > barred_ || !place->second.event.isOfInput()) {
+        change(place, State::Sent);
+        return Next{place->first, place->second.event};
+      }
+      reject(place->first, notStored("an earlier one has to be repeated first"));
+    }
+    return std::nullopt;
   }
 
   /// The log has the event as `id`. `repeated`: it had it before, by its idempotency key.
@@ -109,6 +115,7 @@ class LogOutbox {
     answer({.ticket = ticket, .id = id, .repeated = repeated});
   }
   void reject(std::uint64_t ticket, const Error& problem) {
+    if (problem.code == Code::Unavailable) barBehind(ticket);
     answer({.ticket = ticket, .problem = {problem.code, terms_.name + ": " + problem.text}});
   }
 
@@ -117,12 +124,7 @@ class LogOutbox {
     const auto place = open_.find(ticket);
     if (place == open_.end() || place->second.state != State::Sent) return;
     change(place, State::Lost);
-    if (!place->second.event.isOfInput()) return;
-    // An input repeats the lost event, and its later ones must not overtake that.
-    for (auto later = waiting_.upper_bound(ticket); later != waiting_.end();) {
-      const auto each = *later++;
-      if (open_.at(each).event.isOfInput()) reject(each, notStored("the connection to the server broke"));
-    }
+    barBehind(ticket);
   }
   void loseAll() {
     for (const auto& each : open_) lose(each.first);
@@ -207,6 +209,11 @@ class LogOutbox {
     return {Code::Unavailable, why + "; the event may be stored, so repeat it with the same Idempotency-Key"};
   }
 
+  void barBehind(std::uint64_t ticket) {
+    const auto place = open_.find(ticket);
+    if (place != open_.end() && place->second.event.isOfInput()) barred_ = std::max(barred_, open_.rbegin()->first);
+  }
+
   /// Keeps `waiting_` and `sent_` in step with the states.
   void change(Open::iterator place, State state) {
     const auto before = std::exchange(place->second.state, state);
@@ -228,6 +235,7 @@ class LogOutbox {
   Open open_;                        ///< by ticket, so the oldest comes first
   std::set<std::uint64_t> waiting_;  ///< tickets
   std::size_t sent_ = 0;
+  std::uint64_t barred_ = 0;                            ///< no event of an input up to this ticket is sent any more
   std::multimap<std::uint64_t, std::uint64_t> stored_;  ///< tickets, by numbers that are not delivered yet
   std::uint64_t delivered_ = 0;
   Clock::time_point paused_until_;

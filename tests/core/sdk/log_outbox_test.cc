@@ -167,7 +167,7 @@ TEST_CASE("with another log, an event counts as stored if that log has it") {
   CHECK(world.next() == 3);
 }
 
-TEST_CASE("when an event of an input is lost, its later ones are refused, and those of others are sent") {
+TEST_CASE("when an input has to repeat an event, its later ones are refused, and those of others are sent") {
   Publishing world(0);
   const auto key = std::string(kInputKey) + std::string(20, 'k');
   EventsOffered offered;
@@ -176,10 +176,19 @@ TEST_CASE("when an event of an input is lost, its later ones are refused, and th
   offered.batch.events[0].idempotency = offered.batch.events[1].idempotency = key;
   world.outbox.offer(offered, kStart);
   CHECK(world.next() == 1);
-  world.outbox.loseAll();
+  SUBCASE("it is lost") { world.outbox.loseAll(); }
+  SUBCASE("the server has no room for it") { world.outbox.refused(1, {Code::LimitReached, "full"}, kStart); }
+  SUBCASE("it is lost, and the next one was about to leave by the same connection") {
+    CHECK(world.next() == 2);
+    world.outbox.lose(1);
+    world.outbox.refused(2, {Code::Unavailable, "never sent"}, kStart);
+  }
+  CHECK(world.next(kResend) == 3);
   const auto outcomes = world.outcomes();
-  REQUIRE(outcomes.size() == 1);
-  CHECK(outcomes[0].ticket == 2);
-  CHECK(outcomes[0].problem.code == Code::Unavailable);
-  CHECK(world.next() == 3);
+  REQUIRE_FALSE(outcomes.empty());
+  CHECK(outcomes.back().ticket == 2);
+  CHECK(outcomes.back().problem.code == Code::Unavailable);
+  offered.first = 4;
+  world.outbox.offer(offered, kStart);
+  CHECK(world.next(kResend) == 4);
 }
