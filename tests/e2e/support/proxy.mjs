@@ -25,7 +25,7 @@ export class Proxy {
       [from, to],
       [to, from],
     ]) {
-      this.#sockets.add(socket);
+      this.#sockets.add(socket.setNoDelay());
       socket.on('error', () => {});
       socket.on('close', () => (this.#sockets.delete(socket), other.destroy()));
       socket.pipe(other);
