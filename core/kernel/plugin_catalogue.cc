@@ -194,6 +194,13 @@ OpenedPlugin PluginCatalogue::open(Kind kind, std::string_view name) const {
     const auto path = fs::path(folder) / fileName(kind, name);
     std::error_code error;
     if (fs::exists(path, error)) return openLibrary(path.string(), kind, name);
+    // A plugin of the same name in a later folder is not the one that was meant.
+    if (const auto target = fs::read_symlink(path, error); !error) {
+      opened.file = path.string();
+      opened.problems.push_back(opened.file + ": expected a library, found a link to " + target.string() +
+                                " that leads to no file; put the library there, or remove the link");
+      return opened;
+    }
   }
   opened.problems.push_back(notFound(kind, name));
   return opened;

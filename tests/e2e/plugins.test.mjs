@@ -1,6 +1,6 @@
 // Plugin problems at start: everything at once, exit 78, nothing half-started.
 import assert from 'node:assert/strict';
-import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Program, linkedIn, plugins, run } from './support/process.mjs';
@@ -62,6 +62,15 @@ library('a file that is no library', async (stage) => {
   const path = folder(stage);
   writeFileSync(join(path, 'auth-open.so'), 'not a library\n');
   assert.match(await refused(stage, path), /auth-open\.so/);
+});
+
+library('a link that leads nowhere, though the installation has that plugin', async (stage) => {
+  const path = folder(stage);
+  rmSync(join(path, 'transport-relay.so'));
+  symlinkSync('/nowhere/relay.so', join(path, 'transport-relay.so'));
+  for (const config of [{}, { relay: { timeout: '5s' } }]) {
+    assert.match(await refused(stage, path, config), /transport-relay\.so: .*a link to \/nowhere\/relay\.so/);
+  }
 });
 
 library('a library without the symbol', async (stage) => {

@@ -67,6 +67,21 @@ TEST_CASE("what is linked in wins over files, the first folder over the next") {
   CHECK(opened.file == kBuilt + "/auth-open.so");
 }
 
+TEST_CASE("a link that leads nowhere is a problem, though a later folder has the plugin") {
+  const auto own = std::filesystem::temp_directory_path() / ("sse-links-" + std::to_string(::getpid()));
+  const auto link = own / "auth-open.so";
+  std::filesystem::create_directory(own);
+  std::string target;
+  SUBCASE("to nothing") { target = "/nowhere/auth-open.so"; }
+  SUBCASE("to itself") { target = link.string(); }
+  std::filesystem::create_symlink(target, link);
+  const auto opened = PluginCatalogue({own.string(), kBuilt}, {}).open(Kind::Auth, "open");
+  std::filesystem::remove_all(own);
+  CHECK(opened.descriptor == nullptr);
+  REQUIRE(opened.problems.size() == 1);
+  CHECK(has(opened.problems[0], link.string() + ": expected a library, found a link to " + target));
+}
+
 TEST_CASE("available lists plugin files only, each plugin once") {
   const auto entries = PluginCatalogue({test::kZoo, test::kZoo, kBuilt}, {}).available();
   const auto count = [&entries](std::string_view name) {
