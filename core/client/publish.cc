@@ -101,7 +101,7 @@ class Publisher {
     session_->sendRequest(request) << body.text << std::flush;
     net::HTTPResponse response;
     const auto text = readBody(session_->receiveResponse(response));
-    const bool no_forms = response.getStatus() == net::HTTPResponse::HTTP_UNSUPPORTEDMEDIATYPE && !body.json.empty();
+    const bool no_forms = response.getStatus() == net::HTTPResponse::HTTP_UNSUPPORTED_MEDIA_TYPE && !body.json.empty();
     if (no_forms) return exchange({"application/json", body.json});
     if (response.getStatus() != net::HTTPResponse::HTTP_OK) return refused(problemText(response, text));
     const auto answer = nlohmann::json::parse(text, nullptr, false);

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include <boost/beast/http/basic_parser.hpp>
+#include <boost/version.hpp>
 
 namespace sse::http {
 namespace {
@@ -133,6 +134,9 @@ class Gate final : public beast::basic_parser<true> {
   std::size_t on_body_impl(Text, ErrorCode&) override { return 0; }
   void on_chunk_header_impl(std::uint64_t, Text, ErrorCode&) override {}
   std::size_t on_chunk_body_impl(std::uint64_t, Text, ErrorCode&) override { return 0; }
+#if BOOST_VERSION >= 109000
+  void on_trailer_field_impl(beast::field, Text, Text, ErrorCode&) override {}
+#endif
 
   Head& head_;
   Problem& problem_;

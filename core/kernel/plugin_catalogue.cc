@@ -24,9 +24,9 @@ using boost::dll::shared_library;
 constexpr const char* kSymbol = "sse_plugin";
 
 /// Holds a library open until the process ends, as there may be pointers to its code anywhere.
-const shared_library& keep(shared_library library) {
+const shared_library* keep(shared_library library) {
   static auto* const kept = new std::vector<std::unique_ptr<shared_library>>;
-  return *kept->emplace_back(std::make_unique<shared_library>(std::move(library)));
+  return kept->emplace_back(std::make_unique<shared_library>(std::move(library))).get();
 }
 
 /// The message of the dynamic linker, without the text that Boost puts around it.
@@ -45,14 +45,14 @@ OpenedPlugin openLibrary(const std::string& file, Kind kind, std::string_view na
   OpenedPlugin opened;
   opened.file = file;
   try {
-    const auto& library =
+    const auto* library =
         keep(shared_library(file, boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local));
-    if (!library.has(kSymbol)) {
+    if (!library->has(kSymbol)) {
       opened.problems.push_back(file + ": expected the exported symbol " + kSymbol +
                                 ", found none; define it with SSE_DEFINE_PLUGIN, outside of any namespace");
       return opened;
     }
-    const auto& descriptor = library.get<const PluginDescriptor>(kSymbol);
+    const auto& descriptor = library->get<const PluginDescriptor>(kSymbol);
     opened.problems = checkDescriptor(descriptor, file, kind, name);
     if (opened.problems.empty()) opened.descriptor = &descriptor;
   } catch (const std::exception& error) {
@@ -67,7 +67,7 @@ namespace {
 constexpr const char* kRebuild =
     "rebuild the plugin against this node's SDK with the same compiler, or use the one that came with this node";
 
-std::string quoted(const char* text) { return text == nullptr ? "nothing" : '"' + std::string(text) + '"'; }
+std::string quotedOrNothing(const char* text) { return text == nullptr ? "nothing" : '"' + std::string(text) + '"'; }
 
 /// Collects the problems of one descriptor.
 class Check {
@@ -95,7 +95,7 @@ class Check {
       expect("a descriptor of " + std::to_string(sizeof(PluginDescriptor)) + " bytes", std::to_string(is_.struct_size),
              kRebuild);
     } else if (is_.build_id == nullptr || std::string_view(is_.build_id) != SSE_BUILD_ID) {
-      expect("build id \"" SSE_BUILD_ID "\"", quoted(is_.build_id), kRebuild);
+      expect("build id \"" SSE_BUILD_ID "\"", quotedOrNothing(is_.build_id), kRebuild);
     }
     return problems_.empty();
   }
@@ -106,7 +106,7 @@ class Check {
              "name the file <kind>-<name>.so after its descriptor and list it under the option of its kind");
     }
     if (is_.name == nullptr || is_.name != name) {
-      expect("name \"" + std::string(name) + "\"", quoted(is_.name),
+      expect("name \"" + std::string(name) + "\"", quotedOrNothing(is_.name),
              "name the file <kind>-<name>.so after its descriptor; two plugins of one kind need two names");
     }
   }

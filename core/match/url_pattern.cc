@@ -113,14 +113,14 @@ struct Piece {
   std::string modifier = {};  ///< "?", "+", "*" or empty
 };
 
-std::string quoted(const std::string& text) { return re2::RE2::QuoteMeta(text); }
+std::string asLiteral(const std::string& text) { return re2::RE2::QuoteMeta(text); }
 
 /// As the standard writes it, without names.
 std::string expressionOf(const Piece& piece) {
   const auto& [before, expression, behind, modifier] = piece;
-  if (expression.empty()) return modifier.empty() ? quoted(before) : "(?:" + quoted(before) + ")" + modifier;
-  const auto start = quoted(before);
-  const auto end = quoted(behind);
+  if (expression.empty()) return modifier.empty() ? asLiteral(before) : "(?:" + asLiteral(before) + ")" + modifier;
+  const auto start = asLiteral(before);
+  const auto end = asLiteral(behind);
   auto once = start + "(?:" + expression + ")" + end;
   if (modifier.empty()) return once;
   if (modifier == "?") return "(?:" + once + ")?";
@@ -249,7 +249,7 @@ Result<Component> Component::compile(std::string_view pattern, const Terms& term
   Component component;
   std::string expression;
   for (const auto& piece : *pieces) expression += expressionOf(piece);
-  const bool fixed = pieces->empty() || (pieces->size() == 1 && expression == quoted(pieces->front().before));
+  const bool fixed = pieces->empty() || (pieces->size() == 1 && expression == asLiteral(pieces->front().before));
   if (fixed) {
     component.fixed_ = pieces->empty() ? "" : pieces->front().before;
     return component;

@@ -22,7 +22,7 @@ void appendControl(std::string& out, unsigned code) {
   out += text.data();
 }
 
-std::string quoted(std::string_view text) { return '"' + escaped(text) + '"'; }
+std::string jsonString(std::string_view text) { return '"' + escaped(text) + '"'; }
 
 /// A value that can stand in a text line without quotes.
 bool plain(std::string_view value) {
@@ -38,20 +38,20 @@ std::string textLine(const LogRecord& record) {
   if (!record.id.empty()) line.append(" ").append(escaped(record.id));
   line.append(": ").append(escaped(record.text));
   for (const auto& [key, value] : record.fields) {
-    line.append(" ").append(escaped(key)).append("=").append(plain(value) ? value : quoted(value));
+    line.append(" ").append(escaped(key)).append("=").append(plain(value) ? value : jsonString(value));
   }
   return line;
 }
 
 std::string jsonLine(const LogRecord& record) {
   std::string line = R"({"time":")" + isoTime(record.time) + R"(","level":")";
-  line.append(levelName(record.level)).append(R"(","component":)").append(quoted(record.component));
-  if (!record.id.empty()) line.append(R"(,"id":)").append(quoted(record.id));
-  line.append(R"(,"text":)").append(quoted(record.text));
+  line.append(levelName(record.level)).append(R"(","component":)").append(jsonString(record.component));
+  if (!record.id.empty()) line.append(R"(,"id":)").append(jsonString(record.id));
+  line.append(R"(,"text":)").append(jsonString(record.text));
   if (!record.fields.empty()) {
     std::string separator = R"(,"fields":{)";
     for (const auto& [key, value] : record.fields) {
-      line.append(separator).append(quoted(key)).append(":").append(quoted(value));
+      line.append(separator).append(jsonString(key)).append(":").append(jsonString(value));
       separator = ",";
     }
     line += '}';

@@ -63,7 +63,7 @@ class StatementRun {
  public:
   template <typename... Values>
   explicit StatementRun(SQLite::Statement& statement, const Values&... values) : statement_(statement) {
-    int place = 0;
+    [[maybe_unused]] int place = 0;
     (bind(++place, values), ...);
   }
   ~StatementRun() { statement_.tryReset(); }

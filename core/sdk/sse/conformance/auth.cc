@@ -48,7 +48,7 @@ void expectKnown(Check& check, const std::vector<Decision>& decisions) {
     const auto& challenge = decision.challenge;
     const bool clean = challenge.find('\r') == std::string::npos && challenge.find("\n\n") == std::string::npos &&
                        !challenge.starts_with('\n') && !challenge.ends_with('\n');
-    check.expect(clean, "challenges of one line each", quoted(challenge), "put a single \\n between two of them");
+    check.expect(clean, "challenges of one line each", inQuotes(challenge), "put a single \\n between two of them");
   }
 }
 
@@ -85,7 +85,7 @@ void checkGarbage(Check& check, const Subject& subject) {
     // Whoever needs no credentials is let in with bad ones too.
     if (anonymous[static_cast<std::size_t>(questions[i].action)].verdict == Verdict::Allow) continue;
     check.expect(decisions[i].verdict != Verdict::Allow, "garbage never to be allowed",
-                 "Allow for " + quoted(questions[i].authorization + questions[i].cookie + questions[i].access_token),
+                 "Allow for " + inQuotes(questions[i].authorization + questions[i].cookie + questions[i].access_token),
                  "allow only after the credentials have been found good");
   }
 }
@@ -108,7 +108,7 @@ void checkEnding(Check& check, const Subject& subject) {
     check.expect(allowed || publishing[i].verdict != Verdict::Allow, "Allow to end for who may publish",
                  nameOf(ending[i].verdict), "count the right to publish for Action::End, too");
     check.expect(!allowed || everybody, "garbage never to be allowed to end",
-                 "Allow for " + quoted(questions[i].authorization + questions[i].cookie + questions[i].access_token),
+                 "Allow for " + inQuotes(questions[i].authorization + questions[i].cookie + questions[i].access_token),
                  "allow only after the credentials have been found good");
   }
 }

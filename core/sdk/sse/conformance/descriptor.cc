@@ -15,7 +15,7 @@ constexpr const char* kRebuild = "rebuild the plugin against this SDK with the s
 constexpr const char* kFillIn = "fill it in, in the plugin's SSE_DEFINE_PLUGIN";
 constexpr const char* kTable = "correct the plugin's option table";
 
-std::string shown(const char* text) { return text == nullptr ? "nothing" : quoted(text); }
+std::string shown(const char* text) { return text == nullptr ? "nothing" : inQuotes(text); }
 
 /// Words of `letters` and digits with single `between` between them.
 bool isWords(std::string_view text, char between, std::string_view also) {
@@ -84,7 +84,7 @@ void checkOption(Check& check, const Option& option, std::string_view plugin) {
     return check.fail(std::string("expected a key in each row of the option table, found none; ") + kTable);
   }
   const std::string_view key = option.key;
-  const auto where = "option " + quoted(key);
+  const auto where = "option " + inQuotes(key);
   const auto prefix = std::string(plugin) + ".";
   check.expect(isWords(key, '.', "_-"), where + ": lower case letters, digits, _ and -, dots between its parts",
                "something else", kTable);
@@ -107,7 +107,7 @@ void checkTable(Check& check, const PluginDescriptor& is) {
   for (const auto& option : std::span(is.options, is.option_count)) {
     checkOption(check, option, is.name);
     if (option.key == nullptr) continue;
-    check.expect(keys.insert(option.key).second, "each key once", quoted(option.key) + " several times", kTable);
+    check.expect(keys.insert(option.key).second, "each key once", inQuotes(option.key) + " several times", kTable);
   }
 }
 

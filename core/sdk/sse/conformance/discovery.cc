@@ -21,7 +21,7 @@ bool same(const Member& a, const Member& b) {
          a.self == b.self;
 }
 
-std::string shown(const Member& member) { return quoted(member.address + ":" + std::to_string(member.http_port)); }
+std::string shown(const Member& member) { return inQuotes(member.address + ":" + std::to_string(member.http_port)); }
 
 void expectValid(Check& check, const Member& member) {
   const bool text = member.address.find_first_of(" \t\r\n/[]@") == std::string::npos;
@@ -31,8 +31,8 @@ void expectValid(Check& check, const Member& member) {
 }
 
 void expectValid(Check& check, const MembershipChanged& message, const Subject& subject) {
-  check.expect(message.source == subject.descriptor->name, "messages with source " + quoted(subject.descriptor->name),
-               quoted(message.source), "fill in the plugin's name");
+  check.expect(message.source == subject.descriptor->name, "messages with source " + inQuotes(subject.descriptor->name),
+               inQuotes(message.source), "fill in the plugin's name");
   for (const auto& member : message.members) expectValid(check, member);
   for (std::size_t i = 0; i < message.members.size(); ++i) {
     for (std::size_t j = i + 1; j < message.members.size(); ++j) {
@@ -65,7 +65,7 @@ bool heardAny(Instance& instance, const Heard& heard) {
 std::string notReady(Instance& instance) {
   Readiness ready;
   instance.call("ready", [&] { ready = instance.plugin().ready(); });
-  return ready.ready ? "none" : "none; the plugin says it is not ready: " + quoted(ready.reason);
+  return ready.ready ? "none" : "none; the plugin says it is not ready: " + inQuotes(ready.reason);
 }
 
 bool started(Instance& instance, Heard& heard) {

@@ -76,7 +76,7 @@ bool Instance::configure() {
   if (json.empty()) return false;
   const auto done = configure(json);
   if (done || done.error().code == Code::Internal) return done.ok();
-  return check_.expect(false, "the settings to be taken", "the refusal " + quoted(done.error().text),
+  return check_.expect(false, "the settings to be taken", "the refusal " + inQuotes(done.error().text),
                        "give the plugin what it needs with --set key=value");
 }
 
@@ -90,7 +90,7 @@ bool Instance::start() {
   Result<void> done = Error{Code::Internal, "an exception"};
   call("start", [&] { done = plugin_->start(); });
   running_ = done.ok();
-  const auto found = done.ok() ? std::string() : quoted(done.error().text);
+  const auto found = done.ok() ? std::string() : inQuotes(done.error().text);
   return check_.expect(done.ok(), "start to succeed", found, "give the plugin what it needs with --set key=value");
 }
 

@@ -22,8 +22,8 @@ void expectMetrics(Check& check, const std::vector<std::string>& names, bool cou
   for (const auto& name : names) {
     const bool formed = name.starts_with("sse_") && madeOf(name, "abcdefghijklmnopqrstuvwxyz0123456789_") &&
                         std::count(name.begin(), name.end(), '_') >= 2;
-    check.expect(formed, "metrics named sse_<plugin>_<what>_<unit|total>", quoted(name), "rename it");
-    check.expect(name.ends_with("_total") == counters, "counters, and nothing else, to end in _total", quoted(name),
+    check.expect(formed, "metrics named sse_<plugin>_<what>_<unit|total>", inQuotes(name), "rename it");
+    check.expect(name.ends_with("_total") == counters, "counters, and nothing else, to end in _total", inQuotes(name),
                  "rename it");
   }
 }
@@ -39,9 +39,9 @@ void expectTidyNames(Instance& instance) {
   check.expect(metrics.size() <= kMostMetrics, "at most " + std::to_string(kMostMetrics) + " metrics",
                std::to_string(metrics.size()), "use labels from a fixed set");
   for (const auto& line : instance.host().log().lines()) {
-    check.expect(isLogId(line.id), "log ids of lower case letters, digits and dashes", quoted(line.id),
+    check.expect(isLogId(line.id), "log ids of lower case letters, digits and dashes", inQuotes(line.id),
                  "give the line a stable id");
-    check.expect(!line.text.empty(), "a text for people in each log line", "none at " + quoted(line.id), "write one");
+    check.expect(!line.text.empty(), "a text for people in each log line", "none at " + inQuotes(line.id), "write one");
   }
 }
 

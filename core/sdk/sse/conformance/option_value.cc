@@ -11,7 +11,7 @@ namespace sse::conformance {
 namespace {
 
 Error wrong(const std::string& expected, std::string_view text) {
-  return invalid("expected " + expected + ", got " + quoted(text));
+  return invalid("expected " + expected + ", got " + inQuotes(text));
 }
 
 Result<std::string> number(const Option& option, std::optional<std::int64_t> value, const char* what,

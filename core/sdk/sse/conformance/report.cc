@@ -49,13 +49,13 @@ std::string thrownBy(const std::function<void()>& call) {
     call();
     return {};
   } catch (const std::exception& error) {
-    return quoted(error.what());
+    return inQuotes(error.what());
   } catch (...) {
     return "one that is no std::exception";
   }
 }
 
-std::string quoted(std::string_view text) {
+std::string inQuotes(std::string_view text) {
   std::string shown(text.substr(0, kLongestQuote));
   for (char& c : shown) {
     if (static_cast<unsigned char>(c) < 0x20 || static_cast<unsigned char>(c) > 0x7e) c = '.';

@@ -71,6 +71,8 @@ class Report {
 std::string thrownBy(const std::function<void()>& call);
 
 /// `text` in quotes, cut to a length fit for a finding, with everything unprintable as dots. [any]
-std::string quoted(std::string_view text);
+std::string inQuotes(std::string_view text);
+/// The older name. Call it with its namespace: for a std::string, argument-dependent lookup prefers std::quoted.
+inline std::string quoted(std::string_view text) { return inQuotes(text); }
 
 }  // namespace sse::conformance

@@ -26,7 +26,7 @@ bool namesKey(const std::string& text, std::span<const Option> options) {
 void expectNamed(Check& check, const Result<void>& done, const Subject& subject, const std::string& given) {
   if (done || done.error().code == Code::Internal) return;
   check.expect(namesKey(done.error().text, optionsOf(subject)), given + " to be taken, or refused with the key's name",
-               quoted(done.error().text), kNameKey);
+               inQuotes(done.error().text), kNameKey);
 }
 
 void checkDefaults(Check& check, const Subject& subject) {
@@ -74,7 +74,7 @@ void checkOdd(Check& check, const Subject& subject) {
       // Of two members of one name the last counts.
       json.back() = ',';
       json += '"' + std::string(option.key) + "\":" + value + "}";
-      expectNamed(check, instance.configure(json), subject, std::string(option.key) + " = " + quoted(value));
+      expectNamed(check, instance.configure(json), subject, std::string(option.key) + " = " + inQuotes(value));
     }
   }
   if (optionsOf(subject).empty()) check.skip("the plugin has no options");
@@ -87,7 +87,7 @@ void checkReload(Check& check, const Subject& subject) {
   Result<void> done;
   instance.call("reload", [&] { done = instance.plugin().reload(json); });
   const bool fine = done.ok() || namesKey(done.error().text, optionsOf(subject));
-  check.expect(fine, "reload to take the settings, or name the key", done.ok() ? "" : quoted(done.error().text),
+  check.expect(fine, "reload to take the settings, or name the key", done.ok() ? "" : inQuotes(done.error().text),
                kNameKey);
 }
 

@@ -56,7 +56,7 @@ void checkOffer(Check& check, const Subject& subject) {
   std::vector<std::string> upgrades;
   instance.call("upgrades", [&] { upgrades = transport.upgrades(); });
   for (const auto& protocol : upgrades) {
-    check.expect(isToken(protocol), "protocols that fit into an Upgrade header", quoted(protocol), "rename it");
+    check.expect(isToken(protocol), "protocols that fit into an Upgrade header", inQuotes(protocol), "rename it");
   }
   if (!instance.start()) return;
   instance.turn();

@@ -52,14 +52,14 @@ Entries arrived(const ClusterNode& at, const Tag& origin) {
 std::string difference(const Entry& a, const Entry& b) {
   if (a.id != b.id) return "number " + std::to_string(b.id.number) + " instead of " + std::to_string(a.id.number);
   if (a.kind != b.kind) return "another kind";
-  if (a.channel != b.channel) return "channel " + quoted(b.channel) + " instead of " + quoted(a.channel);
-  if (a.client != b.client) return "client " + quoted(b.client) + " instead of " + quoted(a.client);
+  if (a.channel != b.channel) return "channel " + inQuotes(b.channel) + " instead of " + inQuotes(a.channel);
+  if (a.client != b.client) return "client " + inQuotes(b.client) + " instead of " + inQuotes(a.client);
   if (a.publisher_id != b.publisher_id) {
-    return "publisher's id " + quoted(b.publisher_id) + " instead of " + quoted(a.publisher_id);
+    return "publisher's id " + inQuotes(b.publisher_id) + " instead of " + inQuotes(a.publisher_id);
   }
   if (a.idempotency != b.idempotency) return "another idempotency";
   if (a.more_channels != b.more_channels) return "other channels";
-  return "body " + quoted(b.body) + " instead of " + quoted(a.body);
+  return "body " + inQuotes(b.body) + " instead of " + inQuotes(a.body);
 }
 
 void expectSame(Check& check, const ClusterNode& from, const ClusterNode& at) {

@@ -18,7 +18,7 @@ bool isOneOf(const std::array<std::string_view, size>& all, std::string_view nam
   return std::any_of(all.begin(), all.end(), [name](auto each) { return sameWithoutCase(each, name); });
 }
 
-bool isControl(char c) { return (c >= 0 && c < ' ' && c != '\t') || c == '\x7f'; }
+bool isControl(char c) { return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == '\x7f'; }
 
 /// The value is not repeated: it may be a secret.
 Result<void> checkHeader(const std::string& name, const std::string& value) {
