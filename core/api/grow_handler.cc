@@ -5,6 +5,8 @@
 #include <cstring>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "api/forwarded.h"
 #include "api/http_status.h"
 #include "api/json_text.h"

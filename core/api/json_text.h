@@ -1,14 +1,16 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
-#include <nlohmann/json.hpp>
+#include <nlohmann/json_fwd.hpp>
 
 namespace sse::api {
 
 /// JSON on one line. Bytes that are no UTF-8 are replaced, as names of channels may hold them. [any]
-[[nodiscard]] inline std::string jsonText(const nlohmann::json& json) {
-  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-}
+[[nodiscard]] std::string jsonText(const nlohmann::json& json);
+
+/// The same for one string, with its quotes. [any]
+[[nodiscard]] std::string jsonString(std::string_view text);
 
 }  // namespace sse::api

@@ -35,10 +35,13 @@ class EventsPoll final : public Poll {
   void add(std::string_view block, const std::optional<std::string_view>& id) {
     const auto name = lineOf(block, "event: ").value_or("message");
     if (name == "token-expiring") return;
-    auto& event = events_.emplace_back(nlohmann::json{{"event", name}, {"data", channel::dataOf(block)}});
-    if (id) event["id"] = *id;
     const auto reason = lineOf(block, ": ended ");
-    if (reason) event["ended"] = *reason;
+    if (!events_.empty()) events_ += ',';
+    events_ += R"({"data":)" + jsonString(channel::dataOf(block));
+    if (reason) events_ += R"(,"ended":)" + jsonString(*reason);
+    events_ += R"(,"event":)" + jsonString(name);
+    if (id) events_ += R"(,"id":)" + jsonString(*id);
+    events_ += '}';
     at_end_ = reason.has_value();
     bytes_ += block.size();
   }
@@ -50,11 +53,11 @@ class EventsPoll final : public Poll {
   }
 
   void answer(const Request& request) override {
-    const auto text = jsonText({{"events", std::move(events_)}, {"last_event_id", last_id_}});
+    const auto text = R"({"events":[)" + events_ + R"(],"last_event_id":)" + jsonString(last_id_) + '}';
     request.connection.respond(200, "application/json", text, kPrivateLines);
   }
 
-  nlohmann::json events_ = nlohmann::json::array();
+  std::string events_;  ///< JSON objects, with commas between them
   std::string last_id_;
   std::size_t bytes_ = 0;
   bool at_end_ = false;

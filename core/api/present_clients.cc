@@ -2,6 +2,8 @@
 
 #include <chrono>
 
+#include <nlohmann/json.hpp>
+
 #include "api/json_text.h"
 #include "base/json_text.h"
 #include "stream/naming.h"

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "api/http_status.h"
 #include "api/json_text.h"
 #include "base/clock.h"

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "config/value.h"
+#include "sse/config.h"
 
 namespace sse::config {
 namespace {
@@ -18,8 +19,28 @@ namespace {
 Values::Values(Registry registry) : registry_(std::move(registry)) {
   for (const auto& row : registry_.rows()) {
     auto value = row.default_text ? valueFromText(row, *row.default_text).value() : nlohmann::json();
-    slots_.push_back({std::move(value), "default"});
+    slots_.push_back({std::make_shared<const nlohmann::json>(std::move(value)), "default"});
   }
+}
+
+bool Values::has(std::string_view key) const { return !slot(key).value->is_null(); }
+
+bool Values::boolean(std::string_view key) const { return typed(key, OptionType::Boolean).get<bool>(); }
+
+std::int64_t Values::integer(std::string_view key) const { return typed(key, OptionType::Integer).get<std::int64_t>(); }
+
+std::chrono::milliseconds Values::duration(std::string_view key) const {
+  return std::chrono::milliseconds(typed(key, OptionType::Duration).get<std::int64_t>());
+}
+
+std::size_t Values::size(std::string_view key) const { return typed(key, OptionType::Size).get<std::size_t>(); }
+
+std::string Values::string(std::string_view key) const {
+  return has(key) ? typed(key, OptionType::String).get<std::string>() : std::string();
+}
+
+std::vector<std::string> Values::list(std::string_view key) const {
+  return has(key) ? typed(key, OptionType::List).get<std::vector<std::string>>() : std::vector<std::string>();
 }
 
 std::vector<Settings> Values::objects(std::string_view key) const {
@@ -33,7 +54,7 @@ std::string Values::settingsJson(std::string_view owner) const {
   auto settings = nlohmann::json::object();
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     const auto& row = registry_.rows()[i];
-    if (row.owner == owner) settings[row.key] = slots_[i].value;
+    if (row.owner == owner) settings[row.key] = *slots_[i].value;
   }
   return settings.dump();
 }
@@ -42,13 +63,17 @@ std::vector<std::string> Values::needRestart(const Values& next) const {
   std::vector<std::string> keys;
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     const auto& row = registry_.rows()[i];
-    if (!row.reload && slots_[i].value != next.slots_[i].value) keys.push_back(row.key);
+    if (!row.reload && *slots_[i].value != *next.slots_[i].value) keys.push_back(row.key);
   }
   return keys;
 }
 
 void Values::set(std::size_t index, nlohmann::json value, std::string source) {
-  slots_[index] = {std::move(value), std::move(source)};
+  slots_[index] = {std::make_shared<const nlohmann::json>(std::move(value)), std::move(source)};
+}
+
+void Values::setString(std::size_t index, const std::string& value, std::string source) {
+  set(index, value, std::move(source));
 }
 
 const Values::Slot& Values::slot(std::string_view key) const {
@@ -58,7 +83,7 @@ const Values::Slot& Values::slot(std::string_view key) const {
 }
 
 const nlohmann::json& Values::typed(std::string_view key, OptionType type) const {
-  const auto& value = slot(key).value;
+  const auto& value = *slot(key).value;
   if (registry_.find(key)->type != type) abortOn(key, "asked for as another type than its table says");
   if (value.is_null()) abortOn(key, "asked for a value that is not there; ask has() first");
   return value;

@@ -2,14 +2,18 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include <nlohmann/json.hpp>
+#include <nlohmann/json_fwd.hpp>
 
 #include "config/registry.h"
-#include "sse/config.h"
+
+namespace sse {
+class Settings;
+}
 
 namespace sse::config {
 
@@ -24,32 +28,24 @@ class Values {
   explicit Values(Registry registry);
 
   /// Whether there is a value; an empty text and an empty list are none. [any]
-  [[nodiscard]] bool has(std::string_view key) const { return !slot(key).value.is_null(); }
+  [[nodiscard]] bool has(std::string_view key) const;
   /// [any]
-  [[nodiscard]] bool boolean(std::string_view key) const { return typed(key, OptionType::Boolean).get<bool>(); }
+  [[nodiscard]] bool boolean(std::string_view key) const;
 
   /// [any]
-  [[nodiscard]] std::int64_t integer(std::string_view key) const {
-    return typed(key, OptionType::Integer).get<std::int64_t>();
-  }
+  [[nodiscard]] std::int64_t integer(std::string_view key) const;
 
   /// [any]
-  [[nodiscard]] std::chrono::milliseconds duration(std::string_view key) const {
-    return std::chrono::milliseconds(typed(key, OptionType::Duration).get<std::int64_t>());
-  }
+  [[nodiscard]] std::chrono::milliseconds duration(std::string_view key) const;
 
   /// bytes. [any]
-  [[nodiscard]] std::size_t size(std::string_view key) const { return typed(key, OptionType::Size).get<std::size_t>(); }
+  [[nodiscard]] std::size_t size(std::string_view key) const;
 
   /// empty: no value. [any]
-  [[nodiscard]] std::string string(std::string_view key) const {
-    return has(key) ? typed(key, OptionType::String).get<std::string>() : std::string();
-  }
+  [[nodiscard]] std::string string(std::string_view key) const;
 
   /// empty: no value. [any]
-  [[nodiscard]] std::vector<std::string> list(std::string_view key) const {
-    return has(key) ? typed(key, OptionType::List).get<std::vector<std::string>>() : std::vector<std::string>();
-  }
+  [[nodiscard]] std::vector<std::string> list(std::string_view key) const;
 
   /// The items of a list of objects (`Row::members`); empty: no value. [any]
   [[nodiscard]] std::vector<Settings> objects(std::string_view key) const;
@@ -67,10 +63,12 @@ class Values {
 
   /// Puts a checked value in the place of row `index`'s. Only for `load`.
   void set(std::size_t index, nlohmann::json value, std::string source);
+  /// The same for a row of text.
+  void setString(std::size_t index, const std::string& value, std::string source);
 
  private:
   struct Slot {
-    nlohmann::json value;
+    std::shared_ptr<const nlohmann::json> value;  ///< a pointer, so that this header needs no JSON library
     std::string source;
   };
 

@@ -9,6 +9,7 @@
 #include "channel/limits.h"
 #include "config/values.h"
 #include "match/pattern.h"
+#include "sse/config.h"
 #include "sse/option.h"
 
 namespace sse::kernel {

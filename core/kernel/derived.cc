@@ -23,7 +23,7 @@ void derive(config::Values& values) {
                     std::ranges::none_of(kGossip, [&](const char* key) { return values.has(key); }) &&
                     std::ranges::all_of(values.list("gossip.hosts"), isThisHost);
   const auto address = values.string("http.address");
-  if (free && isLoopback(address)) values.set(registry.indexOf("gossip.bind"), address, "default");
+  if (free && isLoopback(address)) values.setString(registry.indexOf("gossip.bind"), address, "default");
 }
 
 }  // namespace sse::kernel
