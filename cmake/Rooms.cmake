@@ -1,14 +1,5 @@
 # A room is a folder, a target and a namespace of one name: core/<room>, sse_<room>, sse::<room>.
 
-# sse_find_library(<variable> <name>): the library, with SSE_STATIC_PLUGINS its archive where there is one.
-function(sse_find_library variable name)
-  if(SSE_STATIC_PLUGINS)
-    find_library(${variable} NAMES lib${name}.a ${name} REQUIRED)
-  else()
-    find_library(${variable} ${name} REQUIRED)
-  endif()
-endfunction()
-
 # What a publish runs through. GCC inlines less where a room is one unit, which is 5 % of the instructions of a publish.
 set(SSE_HOT_ROOMS api channel http server CACHE STRING "rooms whose files are compiled apart in Release")
 
@@ -27,6 +18,20 @@ function(sse_room room)
     set_target_properties(sse_${room} PROPERTIES UNITY_BUILD OFF)
   endif()
 endfunction()
+
+# sse_plugin_needs(<variable> <library>): leaves out the plugin of this folder unless the variable is true. A macro, so
+# that it returns from the folder's CMakeLists.txt.
+macro(sse_plugin_needs found library)
+  if(NOT ${found})
+    file(RELATIVE_PATH plugin ${CMAKE_SOURCE_DIR}/plugins ${CMAKE_CURRENT_SOURCE_DIR})
+    if(SSE_ALL_PLUGINS OR SSE_PACKAGES)
+      message(SEND_ERROR "${plugin}: expected the library ${library}, found none; a release has all plugins, so install it")
+    else()
+      message(STATUS "The plugin ${plugin} is left out: its library ${library} is missing")
+    endif()
+    return()
+  endif()
+endmacro()
 
 # sse_plugin(<kind> <name> [COMPONENT <name>] [LIBRARIES <target>...]): the library <kind>-<name>.so from all *.cc below
 # the folder, or, with SSE_STATIC_PLUGINS, a part of the executable. Its code without plugin.cc is also a library that

@@ -9,6 +9,9 @@ install(RUNTIME_DEPENDENCY_SET bundle
   PRE_EXCLUDE_REGEXES "^ld-linux" "^lib(c|m|dl|rt|pthread|resolv)\\.so"
   LIBRARY DESTINATION ${libraries} COMPONENT runtime)
 install(CODE "set(libraries \"${libraries}\")\nset(architecture \"${CMAKE_LIBRARY_ARCHITECTURE}\")" COMPONENT runtime)
+set(link_map ${CMAKE_BINARY_DIR}/sse-cluster.map)
+target_link_options(sse-cluster PRIVATE -Wl,-Map=${link_map})
+install(CODE "set(link_map \"${link_map}\")" COMPONENT runtime)
 install(SCRIPT ${CMAKE_SOURCE_DIR}/cmake/Licences.cmake COMPONENT runtime)
 
 set(SSE_SERVICE_BINARY /opt/sse-cluster/bin/sse-cluster)

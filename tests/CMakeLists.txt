@@ -1,5 +1,9 @@
 # The folders mirror the sources: tests/core/<room>, tests/plugins/<kind>/<name>; one program each.
-find_package(doctest REQUIRED)
+find_package(doctest QUIET)
+if(NOT doctest_FOUND) # scripts/run shares this build, and needs no tests
+  message(STATUS "The tests are left out: doctest is missing")
+  return()
+endif()
 add_library(sse_test_folders STATIC support/folders.cc)
 target_include_directories(sse_test_folders PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_definitions(sse_test_folders PRIVATE

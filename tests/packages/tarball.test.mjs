@@ -44,8 +44,8 @@ packageTest('it holds unit, example configuration, licences, and sums that are r
   for (const name of ['LICENSE', 'README.md', 'CHANGELOG.md', 'share/man/man1/sse-cluster.1.gz'])
     assert.ok(existsSync(at(name)), name);
   const licences = readdirSync(at('share/doc/sse-cluster/licences'));
-  const some = ['libssl3', 'libstdc++6', 'libpoconet80', 'libnghttp2-dev'];
-  for (const name of some) assert.ok(licences.includes(name), name);
+  const some = ['libssl3', 'libstdc++', 'libpoconet', 'libboost', 'libnghttp2-dev', 'libre2-dev', 'libsqlitecpp-dev'];
+  for (const name of some) assert.ok(licences.some((file) => file.startsWith(name)), name);
   const sums = command('sha256sum', ['--check', '--strict', 'SHA256SUMS'], { cwd: dist });
   assert.equal(sums.status, 0, sums.output);
   assert.match(sums.stdout, new RegExp(basename(tarball())));

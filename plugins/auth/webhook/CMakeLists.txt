@@ -1,2 +1,1 @@
-find_package(OpenSSL REQUIRED)
 sse_plugin(auth webhook LIBRARIES OpenSSL::Crypto)

@@ -1,2 +1,1 @@
-find_package(OpenSSL REQUIRED)
 sse_plugin(protocol mercure LIBRARIES OpenSSL::Crypto)

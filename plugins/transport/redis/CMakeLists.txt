@@ -1,4 +1,4 @@
-find_path(HIREDIS_INCLUDE_DIR hiredis/hiredis.h REQUIRED)
-sse_find_library(HIREDIS_LIBRARY hiredis)
+sse_find_library(HIREDIS hiredis hiredis/hiredis.h)
+sse_plugin_needs(HIREDIS_FOUND hiredis)
 sse_plugin(transport redis LIBRARIES ${HIREDIS_LIBRARY})
 target_include_directories(sse_plugin_transport_redis_code SYSTEM PUBLIC ${HIREDIS_INCLUDE_DIR})
