@@ -104,7 +104,9 @@ Replica::Replica(Parts parts)
       losses_(parts_.metrics.counter("sse_cluster_holes_total", "lost ranges of peers that subscribers were told")),
       waiting_(parts_.metrics.gauge("sse_cluster_waiting_events",
                                     "events of peers that wait for earlier pieces of a writer")),
-      on_events_(parts_.bus.subscribe<PeerEvents>([this](const PeerEvents& message) { take(message); })),
+      fills_(parts_.bus, journal_,
+             {[this](const PeerEvents& message) { take(message); },
+              [this](const PeerCaught& message) { caught(message); }}),
       on_caught_(parts_.bus.subscribe<PeerCaught>([this](const PeerCaught& message) { caught(message); })),
       cluster_(parts_.bus, parts_.control, *log_, parts_.metrics, clusterSettings(),
                {[this](const Tag& peer) { journal_.reach({{peer, 0}}); }, parts_.settled}),
@@ -201,7 +203,7 @@ void Replica::announceEnding(std::uint64_t position) {
 }
 
 void Replica::reportDropped() {
-  spoiled_ = others_.copying();
+  spoiled_ = others_.copying() || fills_.running();
   for (const auto& highest : journal_.checkpoint().highest) {
     if (highest.origin == parts_.node.tag) continue;
     journal_.appendHole(highest, false, base::nowMicroseconds());

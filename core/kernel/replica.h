@@ -15,6 +15,7 @@
 #include "observe/log_sink.h"
 #include "resume/other_nodes.h"
 #include "sse/bus.h"
+#include "sse/fill_adapter.h"
 #include "sse/host.h"
 #include "sse/log.h"
 #include "sse/loop.h"
@@ -106,7 +107,7 @@ class Replica {
   std::set<Tag> doubtful_;            // epochs of which the bus may have dropped events, until the next one comes
   bool spoiled_ = false;              // the bus has dropped a part of the sync that is running
   // Before the other parts subscribe: they find the events in the journal.
-  const Registration on_events_;
+  FillAdapter fills_;
   const Registration on_caught_;
   cluster::Cluster cluster_;
   resume::OtherNodes others_;

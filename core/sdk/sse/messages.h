@@ -49,6 +49,26 @@ struct SyncChanged {
   bool running = false;
 };
 
+/// Deprecated: use SyncChanged and PeerCaught. It has no attribute that says so, which would fail builds with -Werror.
+///
+/// A fill of this node from a peer: the PeerEvents with `fill` between Begun and Ended. They count once it has ended,
+/// all together; of one that broke nothing does. One at a time. Published by: transports. For: FillAdapter.
+struct FillChanged {
+  static constexpr std::string_view kTopic = "transport.fill/1";
+  enum class State : std::uint8_t { Begun, Broken, Ended } state = State::Begun;
+  Tag donor{};         ///< the peer's process
+  bool young = false;  ///< nobody can have missed an event of that process itself
+};
+
+/// Deprecated: use PeerEvents::losses.
+///
+/// What cannot be had at the donor of a fill. May come in parts, all of them before FillChanged says that the fill has
+/// ended. Published by: transports. For: FillAdapter.
+struct FloorsReceived {
+  static constexpr std::string_view kTopic = "transport.floors/1";
+  Floors floors;
+};
+
 /// A peer's journal has come so far. Published by: transports. For: resume.
 struct CheckpointReceived {
   static constexpr std::string_view kTopic = "transport.checkpoint/1";

@@ -11,13 +11,16 @@ std::string keyOf(const ClusterNode& peer) { return "127.0.0.1:" + std::to_strin
 }  // namespace
 
 ClusterNode::ClusterNode(Loop& loop, FakeHost& host)
-    : host_(host), listener(loop, [this](Upgraded upgraded) { accept(std::move(upgraded)); }) {
+    : host_(host),
+      fills_(host.bus(), host.journal(),
+             {[this](const PeerEvents& message) { take(message); }, [](const PeerCaught&) {}}),
+      listener(loop, [this](Upgraded upgraded) { accept(std::move(upgraded)); }) {
   auto& bus = host_.bus();
   host_.info().http_port = listener.port();
   links = bus.record<LinkChanged>();
   checkpoints = bus.record<CheckpointReceived>();
   unknown = bus.record<CheckpointUnknown>();
-  subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { take(message); }));
+  floors = bus.record<FloorsReceived>();
   subscriptions_.push_back(bus.subscribe<CheckpointReceived>(
       [this](const CheckpointReceived& message) { host_.journal().keepCheckpoint(message.checkpoint); }));
 }

@@ -7,6 +7,7 @@
 
 #include "sse/conformance/fake_host.h"
 #include "sse/conformance/upgrade_listener.h"
+#include "sse/fill_adapter.h"
 #include "sse/messages.h"
 #include "sse/transport.h"
 
@@ -53,6 +54,7 @@ class ClusterNode {
 
   FakeHost& host_;
   Transport* transport_ = nullptr;
+  FillAdapter fills_;
   std::vector<Registration> subscriptions_;
 
  public:
@@ -62,6 +64,7 @@ class ClusterNode {
   std::shared_ptr<std::vector<LinkChanged>> links;
   std::shared_ptr<std::vector<CheckpointReceived>> checkpoints;
   std::shared_ptr<std::vector<CheckpointUnknown>> unknown;
+  std::shared_ptr<std::vector<FloorsReceived>> floors;  ///< deprecated, as the message is: look at `holes`
 };
 
 }  // namespace sse::conformance
