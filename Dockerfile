@@ -1,14 +1,10 @@
-# The image of sse-cluster: one program, its plugins and the libraries they need. Which packages those are stands in
-# scripts/packages.
+# The image of sse-cluster: one program, its plugins and the libraries they need. BASE may be Debian 12 or 13.
 ARG BASE=docker.io/library/debian:bookworm-slim
 
-FROM ${BASE} AS packages
+FROM ${BASE} AS build
 COPY scripts/packages /packages
-RUN sed -n 's/^build: *//p' /packages >/build && sed -n 's/^run: *//p' /packages >/run.list
-
-FROM packages AS build
 RUN apt-get update -qq && \
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(cat /build)
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(sed -n 's/^build: *//p' /packages)
 WORKDIR /source
 ENV CCACHE_DIR=/ccache
 COPY CMakeLists.txt CMakePresets.json LICENSE ./
@@ -21,14 +17,19 @@ ARG JOBS
 ARG REVISION
 # ON for who changes the code.
 ARG WERROR=OFF
-RUN cmake --preset release -DSSE_REVISION="${REVISION}" -DSSE_WERROR="${WERROR}" && \
+RUN cmake --preset release -DSSE_ALL_PLUGINS=ON -DSSE_REVISION="${REVISION}" -DSSE_WERROR="${WERROR}" && \
     cmake --build --preset release -j "${JOBS:-$(nproc)}" && \
     cmake --install build/release --prefix /program --strip --component runtime && \
     cmake --install build/release --prefix /program --strip --component postgres && \
     rm -rf /program/share/man && \
     install -D -m 644 LICENSE /program/share/doc/sse-cluster/copyright
+# The packages of the libraries that the program and its plugins name. Each Debian calls them something else.
+RUN find /program -type f \( -name '*.so' -o -path '*/bin/*' \) -exec objdump -p {} + >/headers && \
+    awk '$1 == "NEEDED" { print "*/" $2 }' /headers | sort -u | xargs dpkg-query --search >/owners && \
+    { grep -v '^diversion ' /owners | cut -d : -f 1 | sort -u; sed -n 's/^run: *//p' /packages; } >/run.list
 
 FROM ${BASE}
+ARG BASE
 ARG VERSION=0.1.0
 ARG REVISION
 LABEL org.opencontainers.image.title="sse-cluster" \
@@ -36,10 +37,10 @@ LABEL org.opencontainers.image.title="sse-cluster" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}" \
       org.opencontainers.image.licenses="MIT" \
-      org.opencontainers.image.base.name="docker.io/library/debian:bookworm-slim"
-COPY --from=packages /run.list /tmp/run.list
+      org.opencontainers.image.base.name="${BASE}"
+COPY --from=build /run.list /tmp/run.list
 RUN apt-get update -qq && \
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(cat /tmp/run.list) ca-certificates && \
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(cat /tmp/run.list) && \
     apt-get clean && \
     rm -rf /tmp/run.list /var/lib/apt/lists/* /var/cache/* /var/log/* /usr/share/man/* && \
     find /usr/share/doc -type f ! -name copyright -delete && \

@@ -74,7 +74,7 @@ export const jump = (seconds, ms) => async (lab) => {
 export const ownClock = ({ stage }) => {
   const file = join(folder(stage), 'clock');
   writeFileSync(file, '+0');
-  const library = '/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1';
+  const library = '/usr/$LIB/faketime/libfaketimeMT.so.1'; // the dynamic linker fills in the architecture
   return { FAKETIME_TIMESTAMP_FILE: file, FAKETIME_NO_CACHE: '1', DONT_FAKE_MONOTONIC: '1', LD_PRELOAD: library };
 };
 

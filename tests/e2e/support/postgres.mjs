@@ -1,7 +1,7 @@
 // PostgreSQL and PgBouncer of a test, on loopback, and nodes that read from them.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
@@ -14,7 +14,8 @@ import { until } from './wait.mjs';
 
 export const skip = linkedIn && 'the one executable has no input/postgres';
 export const schema = readFileSync(join(root, 'plugins/input/postgres/postgres.sql'), 'utf8');
-const programs = '/usr/lib/postgresql/15/bin';
+const versions = '/usr/lib/postgresql';
+const programs = join(versions, String(Math.max(...readdirSync(versions).map(Number))), 'bin');
 // Neither server runs as root.
 const prefix = process.getuid() === 0 ? ['setpriv', '--reuid=postgres', '--regid=postgres', '--clear-groups'] : [];
 

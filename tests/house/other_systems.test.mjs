@@ -1,0 +1,112 @@
+// scripts/run and the build on systems that are not ours: without apt, without a library, not Linux.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import test from 'node:test';
+import { read, root } from './sources.mjs';
+
+function folderOf(t) {
+  const folder = mkdtempSync(join(tmpdir(), 'sse-system-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+/** A folder for PATH with this system's programs, but for apt, those of `without`, and the scripts of `instead`. */
+function programs(t, { without = [], instead = {} }) {
+  const folder = folderOf(t);
+  const absent = ['apt-get', 'dpkg-query', ...without, ...Object.keys(instead)];
+  for (const name of readdirSync('/usr/bin').filter((each) => !absent.includes(each))) {
+    symlinkSync(join('/usr/bin', name), join(folder, name));
+  }
+  for (const [name, text] of Object.entries(instead)) {
+    writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  }
+  return folder;
+}
+
+/** The sources that a node is built of, without a build. */
+function checkout(t) {
+  const folder = folderOf(t);
+  const parts = ['CMakeLists.txt', 'CMakePresets.json', 'README.md', 'cmake', 'config', 'core', 'plugins', 'scripts'];
+  for (const part of parts) cpSync(join(root, part), join(folder, part), { recursive: true });
+  mkdirSync(join(folder, 'tests'));
+  writeFileSync(join(folder, 'tests/CMakeLists.txt'), '');
+  return folder;
+}
+
+function run(folder, words, env) {
+  const { status, stdout, stderr } = spawnSync(words[0], words.slice(1), { cwd: folder, env, encoding: 'utf8' });
+  return { status, output: stdout + stderr };
+}
+
+/** A CMake that does not find these packages, and only says what it would compile. */
+function cmakeWithout(...packages) {
+  const absent = packages.map((name) => `-DCMAKE_DISABLE_FIND_PACKAGE_${name}=ON`).join(' ');
+  return `case $1 in --build) echo "would run: $*" ;; *) exec /usr/bin/cmake "$@" ${absent} ;; esac`;
+}
+
+test('on macOS it says at once that Docker is the way', (t) => {
+  const folder = checkout(t);
+  const PATH = programs(t, { instead: { uname: 'echo Darwin' } });
+  const { status, output } = run(folder, ['scripts/run'], { PATH, HTTP_PORT: '1' });
+  assert.equal(status, 1);
+  assert.match(output, /Docker is the way.*\n {2}docker build .*\n {2}docker run /);
+  assert.ok(!existsSync(join(folder, 'build')));
+});
+
+test('without apt it names the programs that are missing', (t) => {
+  const PATH = programs(t, { without: ['cmake', 'ninja'] });
+  const { status, output } = run(checkout(t), ['scripts/run'], { PATH, HTTP_PORT: '1' });
+  assert.equal(status, 1);
+  assert.match(output, /programs are missing: cmake ninja;/);
+});
+
+test('without apt it names all libraries that are missing, and no other', (t) => {
+  const PATH = programs(t, { instead: { cmake: cmakeWithout('Poco', 'prometheus-cpp') } });
+  const { status, output } = run(checkout(t), ['scripts/run'], { PATH, HTTP_PORT: '1' });
+  assert.equal(status, 1);
+  assert.match(output, /libraries are missing:\s+Poco, with Foundation and Net\s+prometheus-cpp\s+Install them/);
+});
+
+test('without apt and without the library of a plugin it goes on', async (t) => {
+  const folder = checkout(t);
+  const PATH = programs(t, { instead: { cmake: cmakeWithout('SQLiteCpp') } });
+  const build = (files, variables) => {
+    const { status, output } = run(folder, ['scripts/build', ...files], { PATH, ...variables });
+    assert.equal(status, 0, output);
+    return { output, plugins: [...output.matchAll(/ sse_plugin_[a-z]+_(\w+)/g)].map(([, name]) => name).sort() };
+  };
+
+  await t.test('the plugin is left out, with a line that says so', () => {
+    const { output, plugins } = build([]);
+    assert.match(output, /^build: the plugin transport\/disk is left out: its library SQLiteCpp is missing$/m);
+    assert.ok(plugins.includes('redis') && !plugins.includes('disk'), output);
+  });
+
+  await t.test('it builds the plugins that files and variables name', () => {
+    assert.deepEqual(build(['config/single.json']).plugins, ['hosts', 'open', 'relay']);
+    assert.deepEqual(build(['config/single.json'], { AUTH: 'token,jwt' }).plugins, ['hosts', 'jwt', 'open', 'relay', 'token']);
+  });
+
+  await t.test("for a file that names none it builds the node's defaults", () => {
+    writeFileSync(join(folder, 'empty.json'), '{}');
+    const rows = read('docs/options.md').matchAll(/^\| `(?:discovery|transport|auth)` \|.*?\| `([a-z]+)` \|/gm);
+    assert.deepEqual(build(['empty.json']).plugins, [...rows].map(([, name]) => name).sort());
+  });
+
+  await t.test('a release insists on all plugins', () => {
+    const { status, output } = run(folder, ['cmake', '--preset', 'test', '-DSSE_ALL_PLUGINS=ON'], { PATH });
+    assert.equal(status, 1);
+    assert.match(output, /transport\/disk: expected the library SQLiteCpp, found none/);
+  });
+});
+
+test('a clone on Windows keeps its line ends', (t) => {
+  const folder = folderOf(t);
+  const paths = ['scripts/run', 'scripts/packages', 'Dockerfile'];
+  execFileSync('git', ['-c', 'core.autocrlf=true', 'checkout-index', `--prefix=${folder}/`, ...paths], { cwd: root });
+  for (const path of paths) assert.doesNotMatch(readFileSync(join(folder, path), 'utf8'), /\r/, path);
+});
