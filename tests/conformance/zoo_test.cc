@@ -159,7 +159,8 @@ TEST_CASE("an auth plugin that answers badly is found") {
               "expected the same answer to the same question, found ");
 }
 
-TEST_CASE("ThreadSanitizer sees a check that is not safe for threads" * doctest::skip(!sse::sanitizer::kThread)) {
+TEST_CASE("ThreadSanitizer sees a check that is not safe for threads" * doctest::skip(!sse::sanitizer::kThread) *
+          doctest::description("it takes ThreadSanitizer")) {
   const auto verdict = runTool(kZoo + "loaded/auth-broken.so --set broken.defect=races --only threads");
   CAPTURE(verdict.text);
   CHECK(verdict.status != 0);

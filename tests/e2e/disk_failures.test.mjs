@@ -128,10 +128,11 @@ scenario(
   async (stage) => {
     const path = folder(stage);
     chmodSync(path, 0o500);
-    const node = await prepareDisk(stage, { disk: { path } });
+    // Root may write everywhere, by this capability.
+    const prefix = process.getuid() === 0 ? ['setpriv', '--bounding-set=-dac_override', '--inh-caps=-all'] : [];
+    const node = await prepareDisk(stage, { disk: { path } }, { prefix });
     node.spawn();
     assert.notEqual((await node.program.exited).code, 0);
     assert.match(node.log, /disk\.path: .*may write to/);
   },
-  { skip: process.getuid() === 0 && 'root may write everywhere' },
 );

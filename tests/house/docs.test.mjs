@@ -187,14 +187,11 @@ test('links between documents lead somewhere', () => {
 test('scripts and Dockerfile read the packages from one file', () => {
   const row = /^(#.*|[a-z0-9]+: [a-z0-9.+ -]+)$/;
   for (const line of read('scripts/packages').trim().split('\n')) assert.match(line, row);
-  for (const path of ['scripts/run', 'scripts/suites.sh']) assert.match(read(path), /scripts\/install-packages/);
+  for (const path of ['scripts/build', 'scripts/suites.sh']) assert.match(read(path), /scripts\/install-packages/);
   if (exists('Dockerfile')) assert.match(read('Dockerfile'), /scripts\/(packages|install-packages)/);
 });
 
-test('CI runs the test command and nothing else', () => {
-  const commands = read('.ci/run')
-    .split('\n')
-    .filter((line) => line && !line.startsWith('#'));
-  assert.equal(commands.length, 1);
-  assert.match(commands[0], /scripts\/test$/);
+test("CI runs README's test command as it stands there", () => {
+  assert.match(read('README.md'), /^scripts\/test +#/m);
+  assert.match(read('.ci/run'), /^scripts\/test \|\| exit$/m);
 });

@@ -91,9 +91,9 @@ function namesWork(undo) {
   return ran.status === 0 ? '' : ran.output;
 }
 
-imageTest('compose.yaml gives three nodes that find each other and carry events', async (undo) => {
+imageTest('compose.yaml gives three nodes that find each other and carry events', async (undo, t) => {
   const why = namesWork(undo);
-  if (why) return console.log(`note: compose.yaml is not run, as no network of containers works here: ${why}`);
+  if (why) return t.skip(`no network of containers works here: ${why}`);
   await withFolder(async (folder) => {
     const ports = new Map();
     const here = structuredClone(compose);

@@ -27,10 +27,10 @@ export const inspect = (name) => JSON.parse(told('inspect', name))[0];
 
 /** A test that needs the image; `body` gets a list to which it adds what is to be undone. */
 export function imageTest(name, body, options = {}) {
-  test(name, { skip, timeout: 300000, ...options }, async () => {
+  test(name, { skip, timeout: 300000, ...options }, async (t) => {
     const undo = [];
     try {
-      await body(undo);
+      await body(undo, t);
     } finally {
       for (const step of undo.reverse()) await step();
     }

@@ -113,10 +113,10 @@ export class Root {
 
 /** A test of the release; `body(undo)` adds to the list what is to be undone. */
 export function packageTest(name, body, options = {}) {
-  test(name, { skip, timeout: 300000 * patience, ...options }, async () => {
+  test(name, { skip, timeout: 300000 * patience, ...options }, async (t) => {
     const undo = [];
     try {
-      await body(undo);
+      await body(undo, t);
     } finally {
       for (const step of undo.reverse()) await step();
     }

@@ -42,12 +42,12 @@ async function boot(undo, debian) {
 
 const config = '/etc/sse-cluster/config.json';
 
-/** The package in a root whose systemd runs; undefined, with a note, where there can be none. */
-async function service(undo) {
+/** The package in a root whose systemd runs; undefined where there can be none, and the test is skipped. */
+async function service(undo, t) {
   const debian = root(undo, 'run');
   debian.install(node());
   const { run, why } = await boot(undo, debian);
-  if (why) return void console.log(`note: the service was not run under systemd: ${why}`);
+  if (why) return void t.skip(`systemd does not run here: ${why}`);
   const log = (...words) => run('journalctl', '--no-pager', '--unit', 'sse-cluster', ...words).output;
   const good = (...words) => {
     const { status, output } = run(...words);
@@ -64,8 +64,8 @@ async function service(undo) {
 const probe = ['sse-cluster', 'probe', 'http://127.0.0.1:8080/readyz'];
 const local = { http: { address: '127.0.0.1' } };
 
-packageTest('under systemd it runs sandboxed, reloads, drains, and stays down when misconfigured', async (undo) => {
-  const made = await service(undo);
+packageTest('under systemd it runs sandboxed, reloads, drains, and stays down when misconfigured', async (undo, t) => {
+  const made = await service(undo, t);
   if (!made) return;
   const { run, log, good, configure, show } = made;
   good('sse-cluster', 'probe', 'http://127.0.0.1:8080', '--round-trip', 'news');
@@ -93,8 +93,8 @@ packageTest('under systemd it runs sandboxed, reloads, drains, and stays down wh
   assert.equal(show('NRestarts'), '0');
 });
 
-packageTest('under systemd a node with transport disk keeps its events over a restart', async (undo) => {
-  const made = await service(undo);
+packageTest('under systemd a node with transport disk keeps its events over a restart', async (undo, t) => {
+  const made = await service(undo, t);
   if (!made) return;
   const { debian, run, good, configure } = made;
   configure({ ...local, discovery: ['hosts'], transport: 'disk' });
@@ -110,8 +110,8 @@ packageTest('under systemd a node with transport disk keeps its events over a re
   assert.ok(!existsSync(debian.file(folder)));
 });
 
-packageTest('under systemd it comes up once a port is free that was taken for long', async (undo) => {
-  const made = await service(undo);
+packageTest('under systemd it comes up once a port is free that was taken for long', async (undo, t) => {
+  const made = await service(undo, t);
   if (!made) return;
   const { run, good, show } = made;
   good('systemctl', 'stop', 'sse-cluster');
@@ -124,8 +124,8 @@ packageTest('under systemd it comes up once a port is free that was taken for lo
   await until('it runs', () => show('ActiveState') === 'active', 30000);
 });
 
-packageTest('an upgrade restarts the service, and leaves it alone where it would not start again', async (undo) => {
-  const made = await service(undo);
+packageTest('an upgrade restarts the service, and leaves it alone where it would not start again', async (undo, t) => {
+  const made = await service(undo, t);
   if (!made) return;
   const { debian, run, configure, show } = made;
   told('cp', [newer(undo), debian.file('newer.deb')]);

@@ -49,12 +49,9 @@ TEST_CASE("what is no URI Template is refused") {
   }
 }
 
-TEST_CASE("a URI Template fits all expansions of the public test data") {
+TEST_CASE("a URI Template fits all expansions of the public test data" *
+          doctest::skip(sse::folders::vectors().empty()) * doctest::description("SSE_VECTORS is not set")) {
   const auto folder = sse::folders::vectors();
-  if (folder.empty()) {
-    MESSAGE("SSE_VECTORS does not name the test data: left out");
-    return;
-  }
   int fitting = 0;
   for (const auto* name : {"spec-examples-by-section", "extended-tests"}) {
     std::ifstream file(folder + "/patterns/uritemplate-" + name + ".json");

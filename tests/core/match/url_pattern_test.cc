@@ -86,12 +86,9 @@ std::optional<Url> urlOf(const Json& inputs) {
 
 }  // namespace
 
-TEST_CASE("the cases of the URL Pattern standard") {
+TEST_CASE("the cases of the URL Pattern standard" * doctest::skip(folders::vectors().empty()) *
+          doctest::description("SSE_VECTORS is not set")) {
   const auto folder = folders::vectors();
-  if (folder.empty()) {
-    MESSAGE("SSE_VECTORS does not name the test data: left out");
-    return;
-  }
   std::ifstream file(folder + "/patterns/urlpattern.json");
   REQUIRE(file);
   int run = 0;

@@ -93,17 +93,10 @@ export async function readsGzip(stage, client) {
   assert.deepEqual(await packed(node), { stored: 1, compressed: 4 });
 }
 
-/** Why a client is left out, or false. scripts/test shows such notes. */
-function leftOut(name, client) {
-  const reason = client.missing?.() || false;
-  if (reason) console.log(`note: ${name} is not tested: ${reason}`);
-  return reason;
-}
-
 export function applicationCases(clients) {
   describe('applications', { concurrency: 6 }, () => {
     for (const [name, client] of Object.entries(clients)) {
-      const options = { seconds: 60, skip: leftOut(name, client) };
+      const options = { seconds: 60, skip: client.missing?.() || false };
       const resumes = keeps(client, client.told) ? 'resumes' : 'begins anew';
       if (!client.plain) {
         scenario(`${name} gets each event in gzip at once`, (stage) => readsGzip(stage, client), options);

@@ -108,12 +108,8 @@ export async function keptStreams(node) {
   };
 }
 
-const [major, minor] = process.versions.node.split('.').map(Number);
-const oldNode = major * 100 + minor < 2019 && 'the official suite of Durable Streams takes Node 20.19 or newer';
-
 /** Scenarios that run the official suite, with a balancer before several nodes. It has 6 tests of subscriptions. */
 export function officialSuite(only) {
-  if (oldNode) console.log(`note: ${oldNode}`);
   const body = async (stage, nodes, transport) => {
     const { port } = shared.includes(transport) ? await balancer(stage, nodes) : nodes[0];
     const here = join(root, 'tests/e2e');
@@ -130,6 +126,5 @@ export function officialSuite(only) {
   };
   // The suite asks for a Stream-TTL of 99999 s.
   const config = { http: { cors: { enabled: true } }, durable: { long_poll: '1500ms' } };
-  const skip = oldNode || noNginx;
-  everywhere('the official suite passes', body, { config, log: { max_age: '2d' }, only, skip, seconds: 250 });
+  everywhere('the official suite passes', body, { config, log: { max_age: '2d' }, only, skip: noNginx, seconds: 250 });
 }

@@ -28,6 +28,12 @@ class Release {
     this.options = { program: join(this.folder, 'bin/sse-cluster'), env: { PLUGINS_PATH: undefined } };
   }
 
+  /** Why this system does not start the build, or false: it needs the libraries of the one that it was built on. */
+  get cannotRun() {
+    const { stderr } = spawnSync(this.options.program, ['--version'], { encoding: 'utf8' });
+    return /error while loading shared libraries/.test(stderr) && `it is for another system: ${stderr.trim()}`;
+  }
+
   get hasStored() {
     return existsSync(this.#stored);
   }
@@ -67,14 +73,6 @@ function found(folder) {
 const releases = process.env.SSE_RELEASED ? found(process.env.SSE_RELEASED) : [];
 const noReleases = releases.length === 0 && 'SSE_RELEASED is not set: the folder with the archives of released builds';
 
-const told = new Set();
-
-/** Says once why tests are left out; scripts/test shows such notes. */
-function tell(reason) {
-  if (!told.has(reason)) console.log(`note: ${basename(process.argv[1])} leaves out tests: ${reason}`);
-  told.add(reason);
-}
-
 /**
  * A scenario for each released build that `only(release)` takes: `body(stage, release)`. With `sources` it needs those
  * of the build's commit.
@@ -83,8 +81,7 @@ export function released(name, body, { sources = false, only = () => true, skip 
   const wanted = releases.filter(only);
   const none = noReleases || (wanted.length === 0 && 'SSE_RELEASED has no build that they are about');
   for (const release of none ? [{ commit: 'no build' }] : wanted) {
-    const reason = none || (sources && release.noSources) || skip;
-    if (reason) tell(reason);
+    const reason = none || release.cannotRun || (sources && release.noSources) || skip;
     scenario(`${release.commit}: ${name}`, (stage) => body(stage, release), { ...options, skip: reason });
   }
 }

@@ -1,7 +1,6 @@
 #include <doctest/doctest.h>
 
 #include "plugins/discovery/gossip/simulation.h"
-#include "support/sanitizer.h"
 
 using namespace sse;
 using namespace sse::gossip;
@@ -35,7 +34,7 @@ bool allFindEachOther(Simulation& sim) {
 
 }  // namespace
 
-TEST_SUITE_BEGIN("simulation" * doctest::skip(sse::sanitizer::kThread));
+TEST_SUITE_BEGIN("simulation");
 
 TEST_CASE("a running node whose address changes is known there by all within seconds") {
   for (const std::size_t count : {2U, 5U, 100U}) {

@@ -117,7 +117,7 @@ TEST_CASE("third nodes that differ leave the name to the lower endpoint, until t
 
 constexpr std::uint64_t kSeeds = sse::sanitizer::kSlow ? 1 : 5;
 
-TEST_SUITE_BEGIN("simulation" * doctest::skip(sse::sanitizer::kThread));
+TEST_SUITE_BEGIN("simulation");
 
 TEST_CASE("a node that comes back after it was replaced is the newcomer, and goes without harm") {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {

@@ -52,7 +52,7 @@ constexpr Duration shortened(Duration time) { return sse::sanitizer::kSlow ? tim
 }  // namespace
 
 // One thread runs it all: ThreadSanitizer would find nothing, and take minutes to do so.
-TEST_SUITE_BEGIN("simulation" * doctest::skip(sse::sanitizer::kThread));
+TEST_SUITE_BEGIN("simulation");
 
 TEST_CASE("clusters of 3, 10 and 100 nodes that start at once converge") {
   for (const std::size_t count : {3U, 10U, 100U}) {

@@ -1,0 +1,73 @@
+# Turns what a program with tests has printed into rows of scripts/results.sh. It knows node's TAP, doctest and
+# sse-plugin-check, also behind ctest's numbers. A program that counts nothing is one test.
+#   file     its name for people
+#   status   its exit status; 77: it cannot run here, and its last line says why
+#   allowed  a file of patterns, or nothing: a test that is skipped for any other reason has failed
+
+function row(kind, count, text) { printf "%s\t%s\t%d\t%s\n", kind, file, count, text }
+
+function is_allowed(reason,    pattern, found) {
+  if (allowed == "") return 1
+  while ((getline pattern < allowed) > 0) {
+    if (pattern !~ /^(#|$)/ && reason ~ pattern) found = 1
+  }
+  close(allowed)
+  return found
+}
+
+function skip(test, reason) {
+  skipped++
+  if (reason == "") reason = "no reason was given"
+  if (is_allowed(reason)) row("skipped", 1, test ": " reason)
+  else row("failed", 1, test ": CI skips no test for this reason: " reason)
+}
+
+function name_failure(test) {
+  if (test in named || length(names) > 400) return
+  named[test] = 1
+  names = names (names == "" ? "" : "; ") test
+}
+
+{
+  sub(/^[0-9]+: /, "")
+  gsub(/\t/, " ")
+}
+
+/^ *ok .* # SKIP/ {
+  at = index($0, " # SKIP")
+  test = substr($0, 1, at - 1)
+  sub(/^ *ok [0-9]* *- /, "", test)
+  skip(test, substr($0, at + 8))
+}
+
+/^ *not ok |^TEST CASE: / {
+  test = $0
+  sub(/^ *not ok [0-9]* *- |^TEST CASE: */, "", test)
+  name_failure(test)
+}
+
+/^\[doctest\] test cases:|^[0-9]+ passed, [0-9]+ failed$/ {
+  counted = 1
+  for (i = 2; i <= NF; i++) {
+    if ($i ~ /^passed/) passed += $(i - 1)
+    if ($i == "failed") failed += $(i - 1)
+  }
+}
+
+/^# pass [0-9]+$/ {
+  counted = 1
+  passed += $3
+}
+
+/^# (fail|cancelled) [0-9]+$/ { failed += $3 }
+
+NF { last = $0 }
+
+END {
+  if (status == 77 && !skipped) skip("all its tests", last)
+  if (!counted && !skipped && status == 0) passed = 1
+  if (passed) row("passed", passed, "")
+  if (failed) row("failed", failed, names)
+  else if (status != 0 && !(status == 77 && skipped)) row("failed", 1, "it ended with status " status)
+  else if (!passed && !skipped) row("failed", 1, "no test ran")
+}

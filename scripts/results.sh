@@ -1,0 +1,35 @@
+# shellcheck shell=bash
+# What became of tests, for scripts/test. The file $results has rows of four fields with tabs between them:
+#   skipped  e2e/tls  1  no weak cipher is offered: no sslscan here
+# They say what became of the tests, of which file, how many, and for people which and why.
+
+# add_result passed|failed|skipped FILE COUNT [TEXT]
+add_result() { printf '%s\t%s\t%s\t%s\n' "$1" "$2" "$3" "${4:-}" >>"${results:?}"; }
+
+# totals RESULTS...
+totals() {
+  awk -F '\t' '{ sum[$1] += $3 }
+    END { printf "%d passed, %d failed, %d skipped\n", sum["passed"], sum["failed"], sum["skipped"] }' "$@"
+}
+
+has_failed() { grep -q '^failed' "$@"; }
+
+# list_results failed|skipped RESULTS...
+list_results() { awk -F '\t' -v kind="$1" '$1 == kind { print kind " in " $2 ": " $4 }' "${@:2}"; }
+
+# run_file NAME COMMAND...: runs a program with tests, adds its results, and shows one line about them. Its output goes
+# to the log in one piece, as others run beside it.
+run_file() {
+  local name=$1 begin=$SECONDS printed status rows
+  printed=$("${@:2}" 2>&1 3>&-)
+  status=$?
+  rows=$(awk -v file="$name" -v status="$status" -v allowed="${CI:+tests/skips.txt}" -f scripts/results.awk <<<"$printed")
+  {
+    flock 9
+    printf '%s\n' "$printed"
+    printf '%s\n' "$rows" >&9
+    echo "   $name: $(totals <<<"$rows") ($((SECONDS - begin)) s)" >&3
+  } 9>>"${results:?}"
+  ! has_failed <<<"$rows"
+}
+export -f run_file totals has_failed

@@ -1,0 +1,85 @@
+// What a green run means: scripts/test with suites that are made for the purpose.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import test from 'node:test';
+import { root } from './sources.mjs';
+
+/** Runs `scripts/test unit house` where these two are the shell's commands `first` and `second`. */
+function run(t, { first, second = 'run_file other true', files = {}, env = {} }) {
+  const folder = mkdtempSync(join(tmpdir(), 'sse-results-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  for (const path of ['scripts', 'tests/skips.txt']) cpSync(join(root, path), join(folder, path), { recursive: true });
+  writeFileSync(join(folder, 'scripts/suites.sh'), `suite_unit() { ${first}; }\nsuite_house() { ${second}; }\n`);
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  const options = { encoding: 'utf8', env: { PATH: process.env.PATH, ...env } };
+  const { status, stdout } = spawnSync(join(folder, 'scripts/test'), ['unit', 'house'], options);
+  return { status, stdout, last: stdout.trim().split('\n').at(-1) };
+}
+
+/** A suite of one file of node's with these tests. */
+const ofNode = (tests) => ({
+  first: 'run_file mine node --test --test-reporter=tap mine.mjs',
+  files: { 'mine.mjs': `import test, { describe } from 'node:test';\n${tests}` },
+});
+
+const skipping = (reason) =>
+  ofNode(`test('a', () => {});
+    test('b', { skip: '${reason}' }, () => {});
+    describe('c', { skip: '${reason}' }, () => test('d', () => {}));`);
+
+test('each file has a line, and skipped tests are counted and explained', (t) => {
+  const { status, stdout, last } = run(t, skipping('no sslscan here'));
+  assert.equal(status, 0, stdout);
+  assert.match(stdout, /^ {3}mine: 1 passed, 0 failed, 2 skipped \(\d+ s\)$/m);
+  assert.match(stdout, /^skipped in mine: b: no sslscan here\nskipped in mine: c: no sslscan here\n\d+ passed/m);
+  assert.equal(last, '2 passed, 0 failed, 2 skipped');
+});
+
+test('in CI a test that is skipped for a missing tool has failed', (t) => {
+  const { status, stdout, last } = run(t, { ...skipping('no sslscan here'), env: { CI: 'true' } });
+  assert.equal(status, 1);
+  assert.match(stdout, /^failed in mine: b: .*no sslscan here$/m);
+  assert.equal(last, '2 passed, 2 failed, 0 skipped');
+});
+
+test('in CI a test without the released builds is skipped', (t) => {
+  const { status, last } = run(t, { ...skipping('SSE_RELEASED is not set: the folder'), env: { CI: 'true' } });
+  assert.deepEqual([status, last], [0, '2 passed, 0 failed, 2 skipped']);
+});
+
+test('a failed test is named, and later suites still run', (t) => {
+  const { status, stdout, last } = run(t, ofNode(`test('a', () => {}); test('it holds', () => { throw 1; });`));
+  assert.deepEqual([status, last], [1, '2 passed, 1 failed, 0 skipped']);
+  assert.match(stdout, /^failed in mine: it holds$/m);
+});
+
+const doctest = (passed) => `echo '7: [doctest] test cases: ${passed} | ${passed} passed | 0 failed | 9 skipped'`;
+const outcomes = {
+  "what doctest's filters leave to another entry is not skipped": [`run_file a ${doctest(3)}`, '4 passed, 0 failed'],
+  'a program that fails after its last test has failed': [`f() { ${doctest(3)}; false; }; run_file a f`, '4 passed, 1 failed'],
+  'a program that finds no test has failed': [`run_file a ${doctest(0)}`, '1 passed, 1 failed'],
+  'a suite that runs no test has failed': ['true', '1 passed, 1 failed'],
+  'a suite whose build breaks has failed': ['run_file a true; false', '2 passed, 1 failed'],
+  'a failure counts though its suite ends well': ['run_file a false; run_file b true', '2 passed, 1 failed'],
+};
+for (const [name, [first, expected]] of Object.entries(outcomes)) {
+  test(name, (t) => {
+    const { status, last } = run(t, { first });
+    assert.deepEqual([status, last], [expected.endsWith(' 0 failed') ? 0 : 1, `${expected}, 0 skipped`]);
+  });
+}
+
+test('a suite that runs out of time has failed', (t) => {
+  const { status, stdout } = run(t, { first: 'run_file a true; tail -f /dev/null', env: { SSE_SUITE_SECONDS: '2' } });
+  assert.equal(status, 1);
+  assert.match(stdout, /^failed in unit: not at its end after 2 s$/m);
+});
+
+test('a program that cannot run here is skipped, and in CI has failed', (t) => {
+  const first = 'f() { echo it needs root; return 77; }; run_file a f';
+  assert.match(run(t, { first }).stdout, /^skipped in a: .*it needs root\n1 passed, 0 failed, 1 skipped$/m);
+  assert.equal(run(t, { first, env: { CI: 'true' } }).last, '1 passed, 1 failed, 0 skipped');
+});
