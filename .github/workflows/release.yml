@@ -11,8 +11,11 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
 
+  full:
+    uses: ./.github/workflows/full.yml
+
   packages:
-    needs: test
+    needs: [test, full]
     runs-on: ubuntu-24.04
     # The packages are for Debian 12, so they are built there.
     container: debian:12
@@ -21,7 +24,7 @@ jobs:
     steps:
       - name: Install git
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - name: Compare the tag with the version in CMakeLists.txt
@@ -30,7 +33,7 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           scripts/release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: dist
           path: build/dist
@@ -45,8 +48,8 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           name: dist
           path: build/dist

@@ -1,4 +1,4 @@
-# Runs .ci/run on each push and on pull requests from forks. release.yml calls it for tags.
+# Runs .ci/run on both systems, for each push and for pull requests from forks. release.yml calls it for tags.
 name: test
 on:
   push:
@@ -13,12 +13,16 @@ jobs:
   test:
     # A pull request from a branch of this repository was tested when the branch was pushed.
     if: github.event_name == 'push' || github.event.pull_request.head.repo.full_name != github.repository
+    strategy:
+      fail-fast: false
+      matrix:
+        debian: [12, 13]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      image: debian:12
+      image: debian:${{ matrix.debian }}
       # Some tests make networks of their own.
-      options: --privileged
+      options: --privileged --init
     env:
       LANG: C.UTF-8
       CCACHE_DIR: /ccache
@@ -26,15 +30,15 @@ jobs:
     steps:
       - name: Install git
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git zstd
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # scripts/lint compares with older commits.
           fetch-depth: 0
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: /ccache
-          key: ccache-${{ github.sha }}-${{ github.run_attempt }}
-          restore-keys: ccache-
+          key: ccache-${{ matrix.debian }}-${{ github.sha }}-${{ github.run_attempt }}
+          restore-keys: ccache-${{ matrix.debian }}-
       - name: Test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -1,0 +1,62 @@
+# Runs scripts/test --full, each suite on a machine of its own: every night, and for release.yml before it publishes.
+name: full
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  list:
+    runs-on: ubuntu-24.04
+    outputs:
+      suites: ${{ steps.list.outputs.suites }}
+    steps:
+      - uses: actions/checkout@v7
+      - id: list
+        run: echo "suites=$(scripts/test --list | jq --raw-input --null-input --compact-output '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  suite:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(needs.list.outputs.suites) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: debian:12
+      # Some tests make networks, containers and systems of their own, whose layers cannot lie on Docker's.
+      options: --privileged --init --volume /cache --volume /tmp
+    env:
+      LANG: C.UTF-8
+      XDG_CACHE_HOME: /cache
+    steps:
+      - name: Install git
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+      # Debian 12's is too old for the NATS servers that are cut apart.
+      - if: matrix.suite == 'long'
+        uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
+      - if: matrix.suite == 'kubernetes'
+        uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - name: Test
+        env:
+          SUITE: ${{ matrix.suite }}
+        run: |
+          git config --global --add safe.directory "*"
+          scripts/test "$SUITE"
+      - if: matrix.suite == 'image'
+        name: Test the image on Debian 13
+        run: SSE_DEBIAN=13 scripts/test image
