@@ -90,6 +90,11 @@ async function built(release) {
   return join(sources, 'work/build/plugins');
 }
 
+released("a file of tests compiles its plugins with today's SDK", async (_, { commit }) => {
+  const file = `tests/e2e/released_plugins_${commit}.test.mjs`;
+  assert.ok(existsSync(join(root, file)), `write ${file}, like the one of the release before`);
+});
+
 released("the released example plugin is built with today's SDK and runs in today's node", async (stage, release) => {
   const path = await built(release);
   const [port, other] = [await freePort(), await freePort()];

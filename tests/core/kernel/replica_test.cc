@@ -25,12 +25,12 @@ struct Replicated {
   kernel::Replica replica{{values, host.node(), host.bus(), loop, logs, host.metrics(), [](unsigned) {},
                            [](NodeCounts&) {}, [this] { return starting; }, [this] { ++settled; }}};
 
-  void receive(std::uint64_t number) {
+  void receive(std::uint64_t number, bool fill = false) {
     EventView event;
     event.id = {tagOf("hamburg"), number};
     event.channel = "news";
     event.body = "data: x\n";
-    host.bus().publish(PeerEvents{"hamburg", {{event}, nullptr}, std::nullopt, false});
+    host.bus().publish(PeerEvents{"hamburg", {{event}, nullptr}, std::nullopt, fill});
     loop.run();
   }
 };
@@ -63,6 +63,34 @@ TEST_CASE_FIXTURE(Replicated, "if the bus drops a part of a sync, all of that co
   loop.run();
   auto& journal = replica.journal();
   CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{tagOf("hamburg"), 8}}));
+}
+
+TEST_CASE_FIXTURE(Replicated, "floors behind the events of a deprecated fill are a gap in their channel") {
+  const Tag hamburg = tagOf("hamburg");
+  host.bus().publish(FillChanged{FillChanged::State::Begun, hamburg});
+  receive(9, true);
+  CHECK(replica.others().copying());
+  host.bus().publish(FloorsReceived{{{{hamburg, 9}}, {}, {{"news", {{hamburg, 8}}}}}});
+  host.bus().publish(FillChanged{FillChanged::State::Ended, hamburg});
+  loop.run();
+  CHECK_FALSE(replica.others().copying());
+  auto& journal = replica.journal();
+  CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{hamburg, 7}}));
+  CHECK_FALSE(journal.history().misses(journal.join("sport", 0, 0).log, {{hamburg, 7}}));
+}
+
+TEST_CASE_FIXTURE(Replicated, "if the bus drops a part of a deprecated fill, all of that counts as lost") {
+  const Tag hamburg = tagOf("hamburg");
+  // As the bus reports it: at the end of the turn, before SyncChanged has come.
+  const auto dropping = host.bus().subscribe<FillChanged>([this](const FillChanged& message) {
+    if (message.state == FillChanged::State::Begun) replica.reportDropped();
+  });
+  host.bus().publish(FillChanged{FillChanged::State::Begun, hamburg});
+  receive(9, true);
+  host.bus().publish(FillChanged{FillChanged::State::Ended, hamburg});
+  loop.run();
+  auto& journal = replica.journal();
+  CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{hamburg, 8}}));
 }
 
 TEST_CASE_FIXTURE(Replicated, "messages that the bus dropped are a lost range to subscribers") {
