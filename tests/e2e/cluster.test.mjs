@@ -1,10 +1,9 @@
 // Two nodes by discovery/hosts and transport/relay.
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync } from 'node:fs';
 import { assertAll, LoadPublisher, Watcher } from './support/checker.mjs';
+import { clockOff, noClock } from './support/clock.mjs';
 import { assertProblem, call, identity, json, publish, publishAll } from './support/http.mjs';
 import { freePort } from './support/node.mjs';
-import { binary } from './support/process.mjs';
 import { Proxy } from './support/proxy.mjs';
 import { linked, scenario } from './support/stage.mjs';
 import { until } from './support/wait.mjs';
@@ -356,16 +355,10 @@ scenario('of two nodes with one name the newcomer turns not ready and says why',
   assert.equal(await first.probe('/readyz'), 200);
 });
 
-const faketime = readdirSync('/usr/lib')
-  .map((folder) => `/usr/lib/${folder}/faketime/libfaketimeMT.so.1`)
-  .find(existsSync);
-const anHourAhead = { env: { LD_PRELOAD: faketime, FAKETIME: '+1h', DONT_FAKE_MONOTONIC: '1' } };
-const noClock = /\/(asan|tsan)\//.test(binary) && 'a preloaded clock and a sanitizer exclude each other';
-
 scenario(
   'clocks an hour apart break neither order, nor resume, nor expiry',
   async (stage) => {
-    const [a, b] = await stage.pair({ history: { max_age: '3s' } }, anHourAhead);
+    const [a, b] = await stage.pair({ history: { max_age: '3s' } }, clockOff('+1h'));
     const timeOf = async (node) => Date.parse((await call(node, 'GET', '/livez')).headers.date);
     assert.ok((await timeOf(b)) - (await timeOf(a)) > 3500_000, 'the second clock is ahead');
     const readers = [await stage.subscribe(a, '/subscribe/c'), await stage.subscribe(b, '/subscribe/c')];

@@ -60,6 +60,9 @@ scenario('a node whose disk is full at its start says so, and serves when there 
   await publish(node, '/publish/c', { data: 1 });
 }, { skip: noSmallDisk });
 
+/** Later releases delete their oldest events to make room, so they never fill a volume to the last byte. */
+const fillsUp = ({ commit }) => commit === '76c26de';
+
 released('a volume that a released node has filled to the last byte takes events again', async (stage, release) => {
   for (const bytes of [60000, 300]) {
     const path = smallDisk(stage, '24m');
@@ -85,4 +88,19 @@ released('a volume that a released node has filled to the last byte takes events
     assert.ok(kept > 150, `${kept} events are kept`);
     await node.stop();
   }
-}, { only: (release) => release.has('transport-disk'), skip: noSmallDisk, seconds: 60 });
+}, { only: fillsUp, skip: noSmallDisk, seconds: 60 });
+
+released('a volume on which a released node has had to make room goes on taking events', async (stage, release) => {
+  const disk = { path: smallDisk(stage, '24m') };
+  const before = await (await prepareDisk(stage, { disk }, release.options)).start();
+  for (let i = 0; i < 500; i += 1) assert.equal((await post(before, large)).status, 200, `event ${i}`);
+  const lastEventId = await publish(before, '/publish/c', { data: 1 });
+  await publish(before, '/publish/c', { data: 2 });
+  await before.kill();
+  const node = await diskNode(stage, { disk });
+  const reader = await stage.subscribe(node, '/subscribe/c', { lastEventId });
+  assert.deepEqual(await reader.take(1), ['2']);
+  reader.close();
+  for (let i = 0; i < 200; i += 1) assert.equal((await post(node, large)).status, 200, `event ${i}`);
+  assert.deepEqual(await warningsOf(node), []);
+}, { only: (release) => release.has('transport-disk') && !fillsUp(release), skip: noSmallDisk, seconds: 60 });

@@ -229,14 +229,16 @@ scenario('relay: a node that is cut off tells its readers `lost`, and ends the r
   assert.deepEqual(await late(stage, b), shown(readers[0]));
 });
 
-// Released nodes know no marks.
+// Beside released nodes, of which those before abd4bb8 know no marks.
 
 /** Writes at `node`, and compares what a reader at `old` gets. */
 async function assertPlain(stage, node, old) {
   const reader = await stage.subscribe(old, '/subscribe/run');
   const writer = new Put(stage, node, '/publish/run?writer_timeout=1s', ndjson).write('one\n');
   await reader.next();
-  await until('a sign of life', () => reader.blocks.length > 3);
+  const arrived = () => old.metric('sse_cluster_events_total');
+  const before = await arrived();
+  await until('two signs of life', async () => (await arrived()) >= before + 2);
   await writer.end('two\n');
   await reader.take(2);
   assert.deepEqual(reader.events.map(({ event, data }) => [event, data]), plain);

@@ -1,10 +1,14 @@
 // What a released build has stored: today's node serves every event of it, and goes on from there.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { publish } from './support/http.mjs';
+import { clockOff, noClock } from './support/clock.mjs';
+import { contentOf, durable, expect, producer } from './support/durable.mjs';
+import { readAll, shown } from './support/growth.mjs';
+import { call, json, publish } from './support/http.mjs';
 import { hub, hubConfig, signed, withToken } from './support/mercure.mjs';
 import { missing, NatsServer } from './support/nats.mjs';
+import { Postgres, reading, schema, skip as noPostgres } from './support/postgres.mjs';
 import { redisServer, safe } from './support/redis.mjs';
 import { released } from './support/released.mjs';
 
@@ -57,3 +61,67 @@ for (const [engine, settingsOf] of Object.entries(engines))
     const back = await stage.subscribe(node, '/subscribe/many', { headers, lastEventId });
     assert.deepEqual(await blocks(back, missed.length), missed);
   }, { only: ({ hasStored }) => hasStored, skip: engine === 'nats' && missing });
+
+/** Runs, Durable Streams and the input from PostgreSQL came in one release. */
+const hasRuns = (release) => release.hasStored && release.has('protocol-durable');
+
+/** A node on what `engine` has stored in the folder `data`. */
+async function nodeOn(stage, engine, data, options) {
+  const settings = await engines[engine](stage, join(data, engine));
+  return stage.node(durable({ transport: engine, [engine]: settings }), options);
+}
+
+async function assertStreamsAre(node, stored) {
+  assert.deepEqual(Object.keys(stored), ['open', 'closed', 'fork'].map((name) => `/v1/stream/${name}`));
+  for (const [path, { status, hex, ...expected }] of Object.entries(stored)) {
+    const answer = await fetch(`http://127.0.0.1:${node.port}${path}?offset=-1`);
+    assert.equal(answer.status, status, path);
+    assert.equal(Buffer.from(await answer.arrayBuffer()).toString('hex'), hex, path);
+    const found = Object.keys(expected).map((name) => [name, answer.headers.get(name)]);
+    assert.deepEqual(Object.fromEntries(found), expected, path);
+  }
+}
+
+for (const engine of Object.keys(engines)) {
+  const options = { only: hasRuns, skip: engine === 'nats' && missing };
+
+  released(`today's node goes on with the Durable Streams that ${engine} has stored`, async (stage, release) => {
+    const data = release.stored();
+    const stored = JSON.parse(readFileSync(join(data, `${engine}-durable.json`)));
+    const node = await nodeOn(stage, engine, data);
+    await assertStreamsAre(node, stored);
+    // The producer has sent 0 to 19.
+    await expect(204, node, 'POST', 'open', '"repeated"', { ...json, ...producer('p', 19) });
+    await expect(200, node, 'POST', 'open', '"next"', { ...json, ...producer('p', 20) });
+    await expect(204, node, 'POST', 'fork', '"more"', json);
+    await expect(409, node, 'POST', 'closed', 'more', { 'content-type': 'application/octet-stream' });
+    const added = (name) => contentOf(node, name, stored[`/v1/stream/${name}`]['Stream-Next-Offset']);
+    assert.deepEqual([await added('open'), await added('fork')], ['["next"]', '["more"]']);
+  }, options);
+
+  released(`today's node shows the run that ${engine} has stored, and its end`, async (stage, release) => {
+    const data = release.stored();
+    // Nodes forget the end after the run's ttl of one day, so this one lives on the day when it was stored.
+    const age = Math.floor((Date.now() - statSync(join(data, `${engine}.json`)).mtimeMs) / 1000);
+    const node = await nodeOn(stage, engine, data, clockOff(age < 0 ? `+${-age}` : `-${age}`));
+    const reader = await readAll(stage, node, '/subscribe/run-1', { lastEventId: 'earliest' });
+    assert.deepEqual(shown(reader), ['"a"', '"b"', '"c"', '[done]']);
+    const behindEnd = { 'last-event-id': reader.events.at(-1).id };
+    assert.equal((await call(node, 'GET', '/subscribe/run-1', { headers: behindEnd })).status, 204);
+  }, { ...options, skip: options.skip || noClock });
+}
+
+released("today's node reads the released tables, also after today's postgres.sql", async (stage, release) => {
+  const server = await Postgres.begin(stage);
+  const database = await server.database(readFileSync(join(release.stored(), 'postgres.sql'), 'utf8'));
+  await database.query("SELECT sse_publish('c', 'before')");
+  const node = await stage.node(reading(database));
+  const reader = await stage.subscribe(node, '/subscribe/c', { lastEventId: 'earliest' });
+  await database.query("SELECT sse_publish('c', '[1]'::jsonb), sse_publish('', 'of no channel')");
+  assert.deepEqual(await reader.take(2), ['before', '[1]']);
+  await database.emptied();
+  assert.deepEqual(await database.query('SELECT data FROM sse_refused'), [{ data: 'of no channel' }]);
+  await database.query(schema);
+  await database.query("SELECT sse_publish('c', 'after')");
+  assert.deepEqual(await reader.take(1), ['after']);
+}, { only: hasRuns, skip: noPostgres, seconds: 60 });

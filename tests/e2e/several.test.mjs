@@ -92,8 +92,10 @@ scenario(
   { skip: noNats },
 );
 
-released('a released node on the same NATS tells a gap in place of such events', async (stage, old) => {
-  if (!old.has('transport-nats')) return;
+/** What a reader without rights gets of the events 2 and 3. The NATS plugin of 76c26de does not know their kinds. */
+const shownBy = ({ commit }) => (commit === '76c26de' ? ['gap', 'gap'] : ['2']);
+
+released('a released node on the same NATS shows such events, or tells a gap in their place', async (stage, old) => {
   const server = await NatsServer.start(stage);
   const config = { history: { max_events: 5 } };
   const [now] = await natsNodes(stage, server, 1, config);
@@ -106,8 +108,10 @@ released('a released node on the same NATS tells a gap in place of such events',
   await publishAll(now, '/publish/a', range(4, 20));
   for (const reader of [live, await stage.subscribe(before, path('a'), { lastEventId: start })]) {
     if (reader === live) assert.deepEqual(await reader.take(1), ['1']);
-    assert.equal((await reader.next()).event, 'gap');
-    assert.equal((await reader.next()).event, 'gap');
+    for (const expected of shownBy(old)) {
+      const { event, data } = await reader.next();
+      assert.equal(event ?? data, expected);
+    }
     assert.deepEqual(await reader.take(17), numbers(4, 20));
   }
-}, { skip: noNats });
+}, { only: (release) => release.has('transport-nats'), skip: noNats });
