@@ -62,7 +62,8 @@ node_suite() {
 # Those that take longest come first, so that none of them is waited for alone.
 e2e_files() {
   local long
-  long=$(printf 'tests/e2e/%s.test.mjs\n' login growth_cluster presence_log released_files told gossip hosts proxies \
+  long=$(printf 'tests/e2e/%s.test.mjs\n' released_plugins_{abd4bb8,76c26de,b6a2ee9} \
+    login growth_cluster presence_log released_files told gossip hosts proxies \
     hosts_gossip chaos durable_suite durable_cluster faults_redis faults_nats syncs framing clients cluster)
   printf '%s\n' "$long"
   find tests/e2e -maxdepth 1 -name '*.test.mjs' | sort | grep -vxF "$long"
