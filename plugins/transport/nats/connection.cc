@@ -192,7 +192,7 @@ class Line {
   natsConnection* connection_ = nullptr;
   natsSubscription* feed_ = nullptr;
   natsSubscription* answers_ = nullptr;
-  int socket_ = -1;  ///< a descriptor of our own, as the library closes its one at any time
+  int socket_ = -1;  ///< open until this object closes it, whatever the library does
   std::string server_;
   std::string address_;
   std::optional<Watchdog> watchdog_;  ///< with TLS
@@ -270,10 +270,13 @@ natsStatus setLogin(natsOptions* options, const Access& access, const MemoryFile
   return outcome;
 }
 
+/// Since 3.9.2 the library leaves it to the owner of the loop to close the socket. Before, it does so at any time.
+constexpr bool kSocketIsOurs = NATS_VERSION_NUMBER >= 0x030902;
+
 /// The library calls this with the socket of the server that took us.
 natsStatus attach(void** data, void* loop, natsConnection* /*connection*/, natsSock socket) {
   *data = loop;
-  *static_cast<int*>(loop) = ::fcntl(socket, F_DUPFD_CLOEXEC, 0);
+  *static_cast<int*>(loop) = kSocketIsOurs ? socket : ::fcntl(socket, F_DUPFD_CLOEXEC, 0);
   return *static_cast<int*>(loop) < 0 ? NATS_SYS_ERROR : NATS_OK;
 }
 
@@ -418,6 +421,9 @@ Line::~Line() {
   if (connection_ != nullptr) {
     ::shutdown(socket_, SHUT_RDWR);
     while (!isClosed()) natsConnection_ProcessReadEvent(connection_);
+#if NATS_VERSION_NUMBER >= 0x030B00
+    natsConnection_ProcessDetachedEvent(connection_);  // gives back the reference that it has taken for the loop
+#endif
   }
   natsSubscription_Destroy(feed_);
   natsSubscription_Destroy(answers_);
