@@ -25,13 +25,19 @@ find_package(OpenSSL QUIET)
 find_package(ZLIB 1.2.12 QUIET)
 sse_find_library(NGHTTP2 nghttp2 nghttp2/nghttp2.h)
 sse_find_library(RE2 re2 re2/re2.h)
-# The headers of a newer RE2 call abseil, and only pkg-config knows which parts of it.
+# The headers of a newer RE2 call abseil, and only pkg-config knows which parts of it. It is asked once:
+# pkg_check_modules asks a dozen questions, which take 40 s with abseil's many parts.
 find_package(PkgConfig QUIET)
 if(PKG_CONFIG_FOUND)
-  pkg_check_modules(RE2_MODULE QUIET re2)
+  get_filename_component(re2_folder ${RE2_LIBRARY} DIRECTORY)
+  execute_process(
+    COMMAND ${CMAKE_COMMAND} -E env --modify PKG_CONFIG_PATH=path_list_prepend:${re2_folder}/pkgconfig
+      ${PKG_CONFIG_EXECUTABLE} --libs re2
+    OUTPUT_VARIABLE re2_flags ERROR_QUIET)
+  separate_arguments(RE2_DEPENDENCIES UNIX_COMMAND "${re2_flags}")
+  list(FILTER RE2_DEPENDENCIES INCLUDE REGEX "^-L|^-l(absl|icu)")
+  list(REMOVE_DUPLICATES RE2_DEPENDENCIES)
 endif()
-set(RE2_DEPENDENCIES ${RE2_MODULE_LINK_LIBRARIES})
-list(FILTER RE2_DEPENDENCIES EXCLUDE REGEX "/libre2\\.[^/]+$")
 
 set(missing "")
 foreach(row

@@ -1,2 +1,2 @@
 sse_room(match ROOMS base LIBRARIES ${RE2_LIBRARY} ${RE2_DEPENDENCIES})
-target_include_directories(sse_match SYSTEM PRIVATE ${RE2_INCLUDE_DIR} ${RE2_MODULE_INCLUDE_DIRS})
+target_include_directories(sse_match SYSTEM PRIVATE ${RE2_INCLUDE_DIR})
