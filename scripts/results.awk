@@ -40,9 +40,15 @@ function name_failure(test) {
   skip(test, substr($0, at + 8))
 }
 
-/^ *not ok |^TEST CASE: / {
+# sse-plugin-check: "skip  KIND: CHECK: REASON"
+/^skip  / {
+  at = match($0, /: [^:]*$/)
+  skip(substr($0, 7, at - 7), "it does not apply: " substr($0, at + 2))
+}
+
+/^ *not ok |^FAIL  |^TEST CASE: / {
   test = $0
-  sub(/^ *not ok [0-9]* *- |^TEST CASE: */, "", test)
+  sub(/^ *not ok [0-9]* *- |^FAIL  |^TEST CASE: */, "", test)
   name_failure(test)
 }
 

@@ -28,8 +28,8 @@ run_file() {
     flock 9
     printf '%s\n' "$printed"
     printf '%s\n' "$rows" >&9
-    echo "   $name: $(totals <<<"$rows") ($((SECONDS - begin)) s)" >&3
+    echo "   $name: $(totals - <<<"$rows") ($((SECONDS - begin)) s)" >&3
   } 9>>"${results:?}"
-  ! has_failed <<<"$rows"
+  ! has_failed - <<<"$rows"
 }
 export -f run_file totals has_failed

@@ -17,7 +17,9 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - id: list
-        run: echo "suites=$(scripts/test --list | jq --raw-input --null-input --compact-output '[inputs]')" >>"$GITHUB_OUTPUT"
+        run: |
+          names=$(bash scripts/test --list)
+          echo "suites=$(jq --raw-input --null-input --compact-output '[inputs]' <<<"$names")" >>"$GITHUB_OUTPUT"
 
   suite:
     needs: list

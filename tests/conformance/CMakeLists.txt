@@ -5,7 +5,7 @@
 # Most of its time the suite waits for what a broken plugin does not do, so half of it is an entry of its own.
 set(longest "a transport that spoils events is found")
 sse_tests(conformance ${CMAKE_CURRENT_SOURCE_DIR} LIBRARIES sse_config ARGUMENTS "--test-case-exclude=${longest}")
-add_test(NAME conformance_spoiled COMMAND test_conformance "--test-case=${longest}")
+add_test(NAME conformance_spoiled COMMAND test_conformance "--test-case=${longest}" --no-skipped-summary)
 set_tests_properties(conformance conformance_spoiled PROPERTIES COST 100) # they begin
 add_dependencies(test_conformance sse-plugin-check)
 

@@ -88,7 +88,8 @@ test('without apt and without the library of a plugin it goes on', async (t) => 
 
   await t.test('it builds the plugins that files and variables name', () => {
     assert.deepEqual(build(['config/single.json']).plugins, ['hosts', 'open', 'relay']);
-    assert.deepEqual(build(['config/single.json'], { AUTH: 'token,jwt' }).plugins, ['hosts', 'jwt', 'open', 'relay', 'token']);
+    const { plugins } = build(['config/single.json'], { AUTH: 'token,jwt' });
+    assert.deepEqual(plugins, ['hosts', 'jwt', 'open', 'relay', 'token']);
   });
 
   await t.test("for a file that names none it builds the node's defaults", () => {

@@ -59,7 +59,7 @@ test('a failed test is named, and later suites still run', (t) => {
 const doctest = (passed) => `echo '7: [doctest] test cases: ${passed} | ${passed} passed | 0 failed | 9 skipped'`;
 const outcomes = {
   "what doctest's filters leave to another entry is not skipped": [`run_file a ${doctest(3)}`, '4 passed, 0 failed'],
-  'a program that fails after its last test has failed': [`f() { ${doctest(3)}; false; }; run_file a f`, '4 passed, 1 failed'],
+  'a failure after the last test counts': [`f() { ${doctest(3)}; false; }; run_file a f`, '4 passed, 1 failed'],
   'a program that finds no test has failed': [`run_file a ${doctest(0)}`, '1 passed, 1 failed'],
   'a suite that runs no test has failed': ['true', '1 passed, 1 failed'],
   'a suite whose build breaks has failed': ['run_file a true; false', '2 passed, 1 failed'],

@@ -8,10 +8,10 @@ namespace {
 /// the tests that a filter leaves to another entry of ctest.
 class SkipListener final : public doctest::IReporter {
  public:
-  explicit SkipListener(const doctest::ContextOptions& /*options*/) {}
+  explicit SkipListener(const doctest::ContextOptions& options) : quiet_(options.no_skipped_summary) {}
 
   void test_case_skipped(const doctest::TestCaseData& test) override {
-    if (!test.m_skip) return;
+    if (!test.m_skip || quiet_) return;
     std::cout << "ok - " << test.m_name << " # SKIP " << (test.m_description == nullptr ? "" : test.m_description)
               << '\n';
   }
@@ -27,6 +27,9 @@ class SkipListener final : public doctest::IReporter {
   void subcase_end() override {}
   void log_assert(const doctest::AssertData& /*assertion*/) override {}
   void log_message(const doctest::MessageData& /*message*/) override {}
+
+ private:
+  const bool quiet_;  ///< for the second entry of a program, so that no test counts twice
 };
 
 }  // namespace
