@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
+#include <resolv.h>
 #include <sys/time.h>
 #include <utility>
 
@@ -52,6 +53,33 @@ Reply replyOf(Type type, int status, const unsigned char* message, int length) {
   reply.kind = holds(reply.answer, type) ? Reply::Kind::Records : Reply::Kind::Nothing;
   if (status == ARES_SUCCESS) reply.text = "no records of this type";
   return reply;
+}
+
+struct SearchList {
+  std::vector<std::string> domains;
+  int ndots = 1;
+};
+
+/// The C library tells only the first six domains.
+SearchList searchListOfLibc() {
+  SearchList list;
+  struct __res_state state{};
+  if (res_ninit(&state) != 0) return list;
+  for (int i = 0; i < MAXDNSRCH && state.dnsrch[i] != nullptr; ++i) list.domains.emplace_back(state.dnsrch[i]);
+  list.ndots = static_cast<int>(state.ndots);
+  res_nclose(&state);
+  return list;
+}
+
+/// c-ares 1.18 tells the system's settings. Newer ones tell only what they were given, so the C library is asked.
+SearchList searchListOf(ares_channel channel) {
+  ares_options options{};
+  int set = 0;
+  if (ares_save_options(channel, &options, &set) != ARES_SUCCESS) return searchListOfLibc();
+  SearchList list{{}, options.ndots};
+  for (int i = 0; i < std::min(options.ndomains, kMaxDomains); ++i) list.domains.emplace_back(options.domains[i]);
+  ares_destroy_options(&options);
+  return (set & ARES_OPT_DOMAINS) != 0 ? list : searchListOfLibc();
 }
 
 }  // namespace
@@ -108,16 +136,8 @@ void Resolver::ask(const std::string& name, Type type, Callback callback) {
 }
 
 std::vector<std::string> Resolver::candidates(const std::string& name) const {
-  std::vector<std::string> domains;
-  int ndots = 1;
-  ares_options options{};
-  int set = 0;
-  if (system_ && ares_save_options(channel_, &options, &set) == ARES_SUCCESS) {
-    for (int i = 0; i < std::min(options.ndomains, kMaxDomains); ++i) domains.emplace_back(options.domains[i]);
-    ndots = options.ndots;
-    ares_destroy_options(&options);
-  }
-  return searchNames(name, domains, ndots);
+  const auto list = system_ ? searchListOf(channel_) : SearchList();
+  return searchNames(name, list.domains, list.ndots);
 }
 
 void Resolver::onSocket(void* self, ares_socket_t fd, int readable, int writable) {
