@@ -93,9 +93,12 @@ test('without apt and without the library of a plugin it goes on', async (t) => 
   });
 
   await t.test("for a file that names none it builds the node's defaults", () => {
-    writeFileSync(join(folder, 'empty.json'), '{}');
     const rows = read('docs/options.md').matchAll(/^\| `(?:discovery|transport|auth)` \|.*?\| `([a-z]+)` \|/gm);
-    assert.deepEqual(build(['empty.json']).plugins, [...rows].map(([, name]) => name).sort());
+    const defaults = [...rows].map(([, name]) => name).sort();
+    for (const text of ['{}', '{"auth": {"cookie": "sid"}, /*\n"transport": "x",\n*/\n// "discovery": ["y"]\n}']) {
+      writeFileSync(join(folder, 'mine.json'), text);
+      assert.deepEqual(build(['mine.json']).plugins, defaults, text);
+    }
   });
 
   await t.test('a release insists on all plugins', () => {
