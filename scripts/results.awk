@@ -60,6 +60,10 @@ function name_failure(test) {
   }
 }
 
+# node counts these as passed, or not at all.
+/^ok [0-9]+ - .*\.mjs$/ { row("failed", 1, "it has no test, or ended before them") }
+/^ *not ok .* # [A-Z]+/ { failed++ }
+
 /^# pass [0-9]+$/ {
   counted = 1
   passed += $3

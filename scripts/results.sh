@@ -32,4 +32,22 @@ run_file() {
   } 9>>"${results:?}"
   ! has_failed - <<<"$rows"
 }
+
+# step COMMAND...: what tests depend on, such as a build. Its failure counts, whatever the suite does next.
+step() {
+  "$@" && return
+  add_result failed "${suite:?}" 1 "a step failed: $*"
+  return 1
+}
+
+# each_line CONCURRENCY COMMAND...: runs COMMAND, which calls run_file, with each line of the input, in their order.
+each_line() {
+  xargs -P "$1" -n 1 bash -c '"$@"' bash "${@:2}"
+  # 123: a file has failed, and has said so itself.
+  case $? in 0 | 123) ;; *) step false "some files did not run" ;; esac
+}
+
+# skip_file NAME REASON
+skip_file() { run_file "$1" echo "ok - all its tests # SKIP $2"; }
+
 export -f run_file totals has_failed

@@ -1,22 +1,49 @@
 # shellcheck shell=bash
-# The suites of scripts/test: `suite_NAME` installs what the suite needs, builds, and runs its tests by `run_file` of
+# The suites of scripts/test: `suite_NAME` builds what the suite needs, and runs its tests by `run_file` of
 # scripts/results.sh. Sourced by scripts/test, which sets $jobs and $logs.
 
 : "${jobs:?}" "${logs:?}"
 
-needs() { scripts/install-packages "$@"; }
+# packages_of SUITE: its groups of scripts/packages.
+packages_of() {
+  [ "$1" = lint ] || [ "$1" = machines ] || echo build unit
+  case $1 in
+    lint) echo lint node ;;
+    unit) echo nats redis ;;
+    house) echo node ;;
+    e2e) echo node e2e ;;
+    helm | image | kubernetes) echo node helm nats redis "$1" ;;
+    checked) echo clang nats redis ;;
+    tidy | tidy-new) echo clang tidy node ;;
+    long) echo node e2e timing ;;
+    machines) echo node machines ;;
+    packages) echo node e2e packages ;;
+    asan | tsan) echo clang node e2e ;;
+    fuzz | clang) echo clang ;;
+    bench) echo bench ;;
+  esac
+}
+
+# configure PRESET: the tests of a plugin that is left out are skipped.
+configure() {
+  local plugin reason
+  cmake --preset "$1" | tee "$logs/configure.log" || return 1
+  while read -r plugin reason; do
+    skip_file "$plugin" "$reason"
+  done < <(sed -n 's/^-- The plugin \(.*\) is left out:/\1/p' "$logs/configure.log")
+}
 
 # build PRESET [TARGET...]
 build() {
   local preset=$1 targets=() begin=$SECONDS
   shift
   [ $# -eq 0 ] || targets=(--target "$@")
-  cmake --preset "$preset" && cmake --build --preset "$preset" -j "$jobs" "${targets[@]}" -- -k 0 || return 1
+  step configure "$preset" && step cmake --build --preset "$preset" -j "$jobs" "${targets[@]}" -- -k 0 || return 1
   [ $((SECONDS - begin)) -lt 10 ] || echo "   built in build/$preset: ${*:-all} ($((SECONDS - begin)) s)" >&3
 }
 
 # The node, its plugins and the programs of the end-to-end tests.
-build_node() { needs build unit && build "${1:-test}" node; }
+build_node() { build "${1:-test}" node; }
 
 # ctest_entry BUILD NAME
 ctest_entry() { run_file "$2" ctest --test-dir "build/$1" -R "^$2\$" --verbose --no-tests=error --timeout 900; }
@@ -26,13 +53,12 @@ export -f ctest_entry
 ctest_suite() {
   local names
   names=$(ctest --test-dir "build/$1" --show-only "${@:3}" | sed -n 's/^ *Test *#[0-9]*: //p')
-  [ -n "$names" ] || { echo "error: build/$1 has no test for: ${*:3}"; return 1; }
-  { grep -E 'conformance|gossip' <<<"$names"; grep -vE 'conformance|gossip' <<<"$names"; } |
-    xargs -P "$2" -n 1 bash -c 'ctest_entry "$@"' bash "$1"
+  [ -n "$names" ] || step false "build/$1 has no test for ${*:3}" || return 1
+  { grep -E 'conformance|gossip' <<<"$names"; grep -vE 'conformance|gossip' <<<"$names"; } | each_line "$2" ctest_entry "$1"
 }
 
 # unit_of PRESET: many wait for more than they compute. The examples are built by the tests that use them.
-unit_of() { needs build unit nats redis && build "$1" unit && ctest_suite "$1" $((4 * jobs)) -E '^example_|_simulation$'; }
+unit_of() { build "$1" unit && ctest_suite "$1" $((4 * jobs)) -E '^example_|_simulation$'; }
 
 # node_packages [FOLDER]: also puts Node into PATH.
 node_packages() {
@@ -56,32 +82,41 @@ node_suite() {
   local build=$1 concurrency=$2 patience=$3
   shift 3
   printf '%s\n' "$@" | SSE_BINARY=$PWD/build/$build/bin/sse-cluster SSE_PATIENCE=$patience \
-    xargs -P "$concurrency" -I FILE bash -c 'node_file FILE'
+    each_line "$concurrency" node_file
 }
 
 # Those that take longest come first, so that none of them is waited for alone.
 e2e_files() {
   local long
-  long=$(printf 'tests/e2e/%s.test.mjs\n' released_plugins_{abd4bb8,76c26de,b6a2ee9} \
-    login growth_cluster presence_log released_files told gossip hosts proxies \
+  long=$(printf 'tests/e2e/%s.test.mjs\n' login growth_cluster presence_log released_files told gossip hosts proxies \
     hosts_gossip chaos durable_suite durable_cluster faults_redis faults_nats syncs framing clients cluster)
   printf '%s\n' "$long"
   find tests/e2e -maxdepth 1 -name '*.test.mjs' | sort | grep -vxF "$long"
 }
 
-# e2e_of BUILD CONCURRENCY PATIENCE [PATTERN]: all files but those that PATTERN names. Browsers come first and by
+# e2e_of BUILD CONCURRENCY PATIENCE [PATTERN]: all files; those that PATTERN names are skipped. Browsers run by
 # themselves, as they give up what they load whenever a network of the machine comes or goes, which some others make.
+# So do the files that compile the released plugins, which would get too small a share of the CPU beside the others.
 e2e_of() {
-  local build=$1 concurrency=$2 patience=$3 without=${4:-^$} browsers others status=0
-  mapfile -t browsers < <(e2e_files | grep /browsers | grep -vE "$without")
-  mapfile -t others < <(e2e_files | grep -v /browsers | grep -vE "$without")
-  [ ${#browsers[@]} -eq 0 ] || node_suite "$build" "$concurrency" "$patience" "${browsers[@]}" || status=1
-  node_suite "$build" "$concurrency" "$patience" "${others[@]}" || status=1
-  return "$status"
+  local without=${4:-^$} file browsers=() compilers=() others=()
+  for file in $(e2e_files); do
+    if [[ $file =~ $without ]]; then
+      skip_file "e2e/$(basename "$file" .test.mjs)" "another suite runs it, with another build"
+      continue
+    fi
+    case $file in
+      */browsers*) browsers+=("$file") ;;
+      */released_plugins*) compilers+=("$file") ;;
+      *) others+=("$file") ;;
+    esac
+  done
+  [ ${#compilers[@]} -eq 0 ] || node_suite "$1" 3 "$3" "${compilers[@]}"
+  [ ${#browsers[@]} -eq 0 ] || node_suite "${@:1:3}" "${browsers[@]}"
+  node_suite "${@:1:3}" "${others[@]}"
 }
 
 helm_tools() {
-  needs helm && build_node && node_packages && node_packages tests/helm && SSE_HELM=$(scripts/find-helm) && export SSE_HELM
+  build_node && node_packages && node_packages tests/helm && SSE_HELM=$(scripts/find-helm) && export SSE_HELM
 }
 
 suite_lint() {
@@ -94,21 +129,21 @@ suite_house() {
   ctest_suite test 2 -R '^example_(plugin|auth_fetched)$'
   node_suite test 2 1 tests/house/*.test.mjs
 }
-suite_e2e() { needs e2e && build_node && node_packages && e2e_of test 8 1; }
-suite_helm() { needs nats redis && helm_tools && node_suite test 3 1 tests/helm/*.test.mjs; }
+suite_e2e() { build_node && node_packages && e2e_of test 8 1; }
+suite_helm() { helm_tools && node_suite test 3 1 tests/helm/*.test.mjs; }
 
-suite_checked() { needs clang && unit_of checked; }
+suite_checked() { unit_of checked; }
 suite_tidy-new() { run_file lint/clang-tidy scripts/lint clang-tidy; }
 
 # The long forms of some tests. What compares times has the machine for itself.
 suite_long() {
-  needs e2e && build_node && build test unit && node_packages || return 1
+  build_node && build test unit && node_packages || return 1
   ctest_suite test 1 -R _simulation
   SSE_GOSSIP_SECONDS=60 SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{gossip,framing,client_ids}.test.mjs
   SSE_NATS_SERVER=$(scripts/find-nats) node_suite test 1 1 tests/e2e/timing/*.test.mjs
 }
 
-suite_machines() { needs machines && node_packages && node_suite test 1 6 tests/machines/*.test.mjs; }
+suite_machines() { node_packages && node_suite test 1 6 tests/machines/*.test.mjs; }
 
 # prepared NAME VARIABLE COMMAND...: takes the settings that COMMAND prints. Where it says by 77 that this machine
 # cannot do what it needs, VARIABLE holds the reason, for which the tests are skipped.
@@ -127,39 +162,38 @@ prepared() {
 
 # Builds the image and runs it, where containers can be made; else only what needs none.
 suite_image() {
-  needs image # what is missing is told by tests/image/prepare
   helm_tools && prepared image SSE_IMAGE_SKIP tests/image/prepare && node_suite test 1 2 tests/image/*.test.mjs
 }
 
 suite_kubernetes() {
   local file
-  needs kubernetes && helm_tools || return 1
+  helm_tools || return 1
   for file in tests/kubernetes/*.test.mjs; do node_file "$file" tests/kubernetes/cluster; done
 }
 
 # What scripts/release makes, in clean Debian roots where there can be some, and the executable with all plugins. Which
 # tests are left out with it, and why, is in docs/decisions/0010-packages.md.
 suite_packages() {
-  needs packages e2e && build_node && node_packages && JOBS=$jobs scripts/release || return 1
+  build_node && node_packages && JOBS=$jobs scripts/release || return 1
   prepared packages SSE_PACKAGES_SKIP tests/packages/prepare build/dist || return 1
   SSE_PACKAGES=$PWD/build/dist node_suite test 1 2 tests/packages/*.test.mjs
   rm -rf build/tarball && mkdir build/tarball && tar -xzf build/dist/*.tar.gz -C build/tarball --strip-components=1 &&
-    SSE_LINKED_IN=1 e2e_of tarball 8 1 '/(browsers|chaos)'
+    SSE_LINKED_IN=1 e2e_of tarball 8 1 '/(browsers|chaos|released_plugins)'
 }
 
-# The example plugins are built without sanitizers alone, so the files that have one of them are left out.
-suite_asan() { needs clang e2e && build_node asan && node_packages && e2e_of asan 8 4 '/(documents|login|webhooks)'; }
+# The files that build plugins of their own do so without sanitizers alone.
+suite_asan() { build_node asan && node_packages && e2e_of asan 8 4 '/(documents|login|webhooks|released_plugins)'; }
 suite_tsan() {
-  needs clang e2e && build_node tsan && node_packages || return 1
+  build_node tsan && node_packages || return 1
   unit_of tsan
-  e2e_of tsan 6 5 '/(browsers|documents|login|webhooks)'
+  e2e_of tsan 6 5 '/(browsers|documents|login|webhooks|released_plugins)'
 }
-suite_clang() { needs clang unit build && build clang && add_result passed clang 1; }
-suite_tidy() { needs tidy && node_packages && suite_clang && run_file tidy/all node scripts/tidy.mjs build/clang; }
+suite_clang() { build clang && add_result passed clang 1; }
+suite_tidy() { node_packages && suite_clang && run_file tidy/all node scripts/tidy.mjs build/clang; }
 suite_fuzz() {
   local harnesses
   mapfile -t harnesses < <(basename -s .cc tests/fuzz/*_fuzz.cc)
-  needs clang unit build && build fuzz "${harnesses[@]}" && ctest_suite fuzz "$jobs" -L fuzz
+  build fuzz "${harnesses[@]}" && ctest_suite fuzz "$jobs" -L fuzz
 }
 suite_bench() {
   run_file bench/quick timeout --kill-after=10 2400 scripts/bench --quick &&

@@ -165,7 +165,8 @@ scenario(
 const losses = {
   nats: async (server) => {
     reload(server, 'mappings { sse-presence: elsewhere }');
-    return () => reload(server, '');
+    // NATS 2.10 keeps a mapping that is only taken out of its file.
+    return () => reload(server, 'mappings { sse-presence: sse-presence }');
   },
   redis: async (server) => {
     const user = (...rights) => server.cli('acl', 'setuser', 'default', 'resetkeys', ...rights);
@@ -181,7 +182,7 @@ for (const [transport, { skip, begin }] of Object.entries(engines)) {
       const { nodes } = await sharing(stage, transport, server, 1);
       const mend = await losses[transport](server);
       await warns(nodes[0], unheard);
-      assert.match(nodes[0].log, /presence-unheard/);
+      await until('it is logged', () => nodes[0].log.includes('presence-unheard'));
       await mend();
       await calms(nodes[0], unheard);
     },

@@ -60,7 +60,7 @@ for (const [engine, settingsOf] of Object.entries(engines))
     const lastEventId = last.match(/^id: (.*)/)[1];
     const back = await stage.subscribe(node, '/subscribe/many', { headers, lastEventId });
     assert.deepEqual(await blocks(back, missed.length), missed);
-  }, { only: ({ hasStored }) => hasStored, skip: engine === 'nats' && missing });
+  }, { starts: false, only: ({ hasStored }) => hasStored, skip: engine === 'nats' && missing });
 
 /** Runs, Durable Streams and the input from PostgreSQL came in one release. */
 const hasRuns = (release) => release.hasStored && release.has('protocol-durable');
@@ -83,7 +83,7 @@ async function assertStreamsAre(node, stored) {
 }
 
 for (const engine of Object.keys(engines)) {
-  const options = { only: hasRuns, skip: engine === 'nats' && missing };
+  const options = { starts: false, only: hasRuns, skip: engine === 'nats' && missing };
 
   released(`today's node goes on with the Durable Streams that ${engine} has stored`, async (stage, release) => {
     const data = release.stored();
@@ -124,4 +124,4 @@ released("today's node reads the released tables, also after today's postgres.sq
   await database.query(schema);
   await database.query("SELECT sse_publish('c', 'after')");
   assert.deepEqual(await reader.take(1), ['after']);
-}, { only: hasRuns, skip: noPostgres, seconds: 60 });
+}, { starts: false, only: hasRuns, skip: noPostgres, seconds: 60 });

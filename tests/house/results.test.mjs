@@ -12,7 +12,8 @@ function run(t, { first, second = 'run_file other true', files = {}, env = {} })
   const folder = mkdtempSync(join(tmpdir(), 'sse-results-'));
   t.after(() => rmSync(folder, { recursive: true }));
   for (const path of ['scripts', 'tests/skips.txt']) cpSync(join(root, path), join(folder, path), { recursive: true });
-  writeFileSync(join(folder, 'scripts/suites.sh'), `suite_unit() { ${first}; }\nsuite_house() { ${second}; }\n`);
+  const suites = ['packages_of() { :; }', `suite_unit() { ${first}; }`, `suite_house() { ${second}; }`];
+  writeFileSync(join(folder, 'scripts/suites.sh'), `${suites.join('\n')}\n`);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   const options = { encoding: 'utf8', env: { PATH: process.env.PATH, ...env } };
   const { status, stdout } = spawnSync(join(folder, 'scripts/test'), ['unit', 'house'], options);
@@ -56,6 +57,16 @@ test('a failed test is named, and later suites still run', (t) => {
   assert.match(stdout, /^failed in mine: it holds$/m);
 });
 
+const unsound = {
+  'has no test': '',
+  'ends in the middle': `test('a', () => process.exit(0)); test('b', () => {});`,
+  'fails a test that it has skipped': `test('a', () => {}); test('b', (t) => { t.skip('why'); throw 1; });`,
+  'fails a test that is to do': `test('a', () => {}); test('b', { todo: true }, () => { throw 1; });`,
+};
+for (const [name, tests] of Object.entries(unsound)) {
+  test(`a file that ${name} has failed`, (t) => assert.match(run(t, ofNode(tests)).last, / 1 failed/));
+}
+
 const doctest = (passed) => `echo '7: [doctest] test cases: ${passed} | ${passed} passed | 0 failed | 9 skipped'`;
 const outcomes = {
   "what doctest's filters leave to another entry is not skipped": [`run_file a ${doctest(3)}`, '4 passed, 0 failed'],
@@ -63,6 +74,7 @@ const outcomes = {
   'a program that finds no test has failed': [`run_file a ${doctest(0)}`, '1 passed, 1 failed'],
   'a suite that runs no test has failed': ['true', '1 passed, 1 failed'],
   'a suite whose build breaks has failed': ['run_file a true; false', '2 passed, 1 failed'],
+  'a step that fails counts though the suite goes on': ['step false; run_file a true', '2 passed, 1 failed'],
   'a failure counts though its suite ends well': ['run_file a false; run_file b true', '2 passed, 1 failed'],
 };
 for (const [name, [first, expected]] of Object.entries(outcomes)) {

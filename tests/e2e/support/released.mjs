@@ -75,13 +75,13 @@ const noReleases = releases.length === 0 && 'SSE_RELEASED is not set: the folder
 
 /**
  * A scenario for each released build that `only(release)` takes: `body(stage, release)`. With `sources` it needs those
- * of the build's commit.
+ * of the build's commit. With `starts: false` it does not start the build, and so runs on any system.
  */
-export function released(name, body, { sources = false, only = () => true, skip = false, ...options } = {}) {
+export function released(name, body, { sources, starts = true, only = () => true, skip = false, ...options } = {}) {
   const wanted = releases.filter(only);
   const none = noReleases || (wanted.length === 0 && 'SSE_RELEASED has no build that they are about');
   for (const release of none ? [{ commit: 'no build' }] : wanted) {
-    const reason = none || release.cannotRun || (sources && release.noSources) || skip;
+    const reason = none || (starts && release.cannotRun) || (sources && release.noSources) || skip;
     scenario(`${release.commit}: ${name}`, (stage) => body(stage, release), { ...options, skip: reason });
   }
 }
