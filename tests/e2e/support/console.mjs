@@ -20,7 +20,8 @@ export class ConsolePage {
     const made = new ConsolePage();
     made.page = await by.page();
     stage.defer(() => made.page.close());
-    await made.page.setViewport(size);
+    // Puppeteer also turns the screen, by a command that Firefox 140 does not know.
+    if (by !== browsers.firefox) await made.page.setViewport(size);
     if (seen) {
       await made.page.evaluateOnNewDocument(() => Object.defineProperty(document, 'hidden', { get: () => false }));
     }

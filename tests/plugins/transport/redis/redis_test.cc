@@ -133,7 +133,7 @@ TEST_CASE("publishes that Redis refused in two calls are sent again in their ord
 }
 
 TEST_CASE("a publisher who waited behind others is told so, and not a problem that is over") {
-  World world({{"redis.timeout", 100}});
+  World world(nlohmann::json{{"redis.timeout", 100}});
   world.start();
   for (const auto ticket : {1U, 2U, 3U}) world.offer(ticket);
   std::string problem;
