@@ -90,6 +90,8 @@ scenario(
     for (const reader of readers) await reader.take(1);
     const takeOver = async (master, replica, data) => {
       await until('the replica has joined', () => says(replica, /master_link_status:up/));
+      const length = (server) => server.cli('xlen', '{sse}:log');
+      await until('the replica has all', async () => (await length(replica)) === (await length(master)));
       await master.kill();
       await replica.cli('replicaof', 'no', 'one');
       await publish(nodes[0], '/publish/c', { data });
