@@ -17,7 +17,7 @@ target_link_libraries(sse_bench PUBLIC nlohmann_json::nlohmann_json OpenSSL::SSL
 target_link_libraries(sse-bench-load PRIVATE sse_bench)
 target_link_libraries(sse-bench-compare PRIVATE sse_bench)
 
-sse_find_library(NATS_LIBRARY nats)
-sse_find_library(HIREDIS_LIBRARY hiredis)
+sse_find_library(NATS nats nats/nats.h)
+sse_find_library(HIREDIS hiredis hiredis/hiredis.h)
 target_sources(sse-bench-engine PRIVATE engine_client.cc)
 target_link_libraries(sse-bench-engine PRIVATE sse_bench ${NATS_LIBRARY} ${HIREDIS_LIBRARY})
