@@ -23,6 +23,7 @@
 #include "kernel/plugin_list.h"
 #include "kernel/plugin_set.h"
 #include "kernel/setup.h"
+#include "net/openssl_exit.h"
 #include "observe/log_sink.h"
 #include "observe/metric_registry.h"
 
@@ -268,6 +269,7 @@ int run(const std::vector<std::string>& arguments) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  sse::net::keepOpenSslAtExit();
   try {
     return run(std::vector<std::string>(argv + 1, argv + argc));
   } catch (const std::exception& error) {
