@@ -24,12 +24,14 @@ import {
 } from '../support/faults.mjs';
 import { scenes } from '../support/lab.mjs';
 import { tooOld } from '../support/nats.mjs';
+import { pause } from '../support/wait.mjs';
 
 const allNodes = ({ nodes }) => nodes;
 
 /** An operator leaves few events, when somebody lacks more than the nodes remember. */
 async function trim(lab) {
   await lab.goesOn(60);
+  await pause(4000); // a channel with readers keeps the events of three seconds, however many
   await lab.servers[0].cli('xtrim', '{sse}:log', 'maxlen', '20');
 }
 
@@ -44,6 +46,8 @@ scenes({
   'the clock jumps by an hour, also while the node is away': {
     engine: 'disk',
     env: ownClock,
+    // An Idempotency-Key ages by the clock, so a publish that is repeated across the jump is stored twice.
+    load: { insist: false },
     faults: ['+3600', '-3600'].flatMap((by) => [jump(by, 3000), together(jump(by, 4000), kill(node(0), 1000))]),
   },
   'its own events fill the disk': {
