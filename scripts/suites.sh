@@ -73,7 +73,8 @@ node_packages() {
 # node_file FILE [COMMAND...]: a file that does not end in time has failed. COMMAND gives it its surroundings.
 node_file() {
   local name=${1#tests/}
-  run_file "${name%.test.mjs}" "${@:2}" node --test --test-reporter=tap --test-timeout=$((600000 * ${SSE_PATIENCE:-1})) "$1"
+  run_file "${name%.test.mjs}" "${@:2}" node --import ./scripts/no-early-exit.mjs --test --test-reporter=tap \
+    --test-timeout=$((600000 * ${SSE_PATIENCE:-1})) "$1"
 }
 export -f node_file
 

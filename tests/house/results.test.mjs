@@ -22,7 +22,7 @@ function run(t, { first, second = 'run_file other true', files = {}, env = {} })
 
 /** A suite of one file of node's with these tests. */
 const ofNode = (tests) => ({
-  first: 'run_file mine node --test --test-reporter=tap mine.mjs',
+  first: 'run_file mine node --import ./scripts/no-early-exit.mjs --test --test-reporter=tap mine.mjs',
   files: { 'mine.mjs': `import test, { describe } from 'node:test';\n${tests}` },
 });
 
@@ -60,6 +60,8 @@ test('a failed test is named, and later suites still run', (t) => {
 const unsound = {
   'has no test': '',
   'ends in the middle': `test('a', () => process.exit(0)); test('b', () => {});`,
+  'ends behind a test that has passed': `test('a', () => {});
+    test('b', () => new Promise(() => setTimeout(() => process.exit(0), 200))); test('c', () => {});`,
   'fails a test that it has skipped': `test('a', () => {}); test('b', (t) => { t.skip('why'); throw 1; });`,
   'fails a test that is to do': `test('a', () => {}); test('b', { todo: true }, () => { throw 1; });`,
 };

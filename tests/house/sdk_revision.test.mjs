@@ -42,7 +42,9 @@ test('each revision has one row, in their order', () => {
 });
 
 test('no row has changed since it was committed', () => {
-  const history = execFileSync('git', ['log', '--format=', '--patch', '--', table], { cwd: root, encoding: 'utf8' });
+  // A row of a branch counts as it was merged: two branches may each have taken the same number.
+  const log = ['log', '--first-parent', '-m', '--format=', '--patch', '--', table];
+  const history = execFileSync('git', log, { cwd: root, encoding: 'utf8' });
   const now = new Map(rows);
   for (const [number, hash] of rowsOf(history.replace(/^\+/gm, ''))) {
     const advice = `${table}: plugins may have been built with "${number} ${hash}": keep that row, and add a new one`;
