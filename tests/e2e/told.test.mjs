@@ -42,7 +42,8 @@ for (const [what, secrets] of [
     );
     await Promise.all(nodes.map((node) => node.start()));
     for (const node of nodes) {
-      const { text } = await warns(node, /^relay-link-failed$/);
+      // Until the other one listens, the warning says that it cannot be reached.
+      const { text } = await warns(node, /^relay-link-failed$/, /^no link/);
       assert.match(text, /^no link with a peer: .*cluster\.secret .*: set the same one on both nodes$/);
       await node.logged(/relay-link-failed/);
     }

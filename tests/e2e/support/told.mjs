@@ -3,10 +3,10 @@ import { freePort } from './node.mjs';
 import { until } from './wait.mjs';
 
 /** Waits until /status has a warning whose id fits. */
-export const warns = (node, id) =>
+export const warns = (node, id, text = /^/) =>
   until(
     `${node.config.node.name} warns of ${id}`,
-    async () => (await node.status()).warnings.find((one) => id.test(one.id)),
+    async () => (await node.status()).warnings.find((one) => id.test(one.id) && text.test(one.text)),
     20000,
   );
 
