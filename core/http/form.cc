@@ -53,9 +53,11 @@ Result<PublishBody> Fields::finish(std::string_view charset, std::string& kept) 
   if (values_[kCharsetField]) charset = *values_[kCharsetField];
   for (const auto field : {kDataField, kEventField, kIdField, kRetryField}) {
     auto& value = values_[field];
-    if (value && value->empty()) value.reset();
-    if (!value) continue;
-    if (auto converted = convertField(field, *value, charset); !converted) return std::move(converted).error();
+    if (!value || value->empty()) {
+      value.reset();
+    } else if (auto converted = convertField(field, *value, charset); !converted) {
+      return std::move(converted).error();
+    }
   }
   if (values_[kDataField]) {
     kept = *std::move(values_[kDataField]);
