@@ -48,8 +48,9 @@ imageTest('its labels, user, ports and health check are set', async () => {
 imageTest('it has its licence and those of what it is made of, and nothing of how it was made', () => {
   const find = ['run', '--rm', ...confined, '--entrypoint', 'find', image];
   const files = told(...find, '/usr/local', '/usr/share/doc', '/usr/share/man', '-type', 'f').split('\n');
-  for (const name of ['sse-cluster', 'libssl3', 'libpoconet80', 'libnghttp2-14', 'libc6'])
-    assert.ok(files.some((file) => file.endsWith(`/share/doc/${name}/copyright`)), name);
+  // Each Debian puts other numbers behind the names.
+  for (const name of ['sse-cluster', 'libssl', 'libpoconet', 'libnghttp2-', 'libc'])
+    assert.ok(files.some((file) => new RegExp(`/share/doc/${name}(\\d\\w*)?/copyright$`).test(file)), name);
   const wanted = /^\/usr\/local\/(bin\/sse-cluster|lib\/sse-cluster\/|share\/sse-cluster\/)|\/copyright$/;
   assert.deepEqual(files.filter((file) => !wanted.test(file)), []);
 });
