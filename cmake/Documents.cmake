@@ -1,4 +1,4 @@
-# cmake -Dfolder=core/api -Dout=FILE.cc -P: makes the documents that the node serves as they are (core/api/documents.h),
+# cmake -Dfolder=core/web -Dout=FILE.cc -P: makes the documents that the node serves as they are (core/web/documents.h),
 # each one text from several files. Pages get a Content-Security-Policy that names the hashes of the very style and script
 # that are in them.
 
@@ -67,7 +67,7 @@ function(page name page style script)
   set(documents "${documents}" PARENT_SCOPE)
 endfunction()
 
-joined(reader events/reader.mjs)
+joined(reader ../api/events/reader.mjs)
 string(REPLACE "\nexport " "\n" reader "\n${reader}")
 
 joined(html console/page.html)
@@ -89,16 +89,16 @@ foreach(name StartPage StartPageWithConsole)
   page(${name} "${text}" "${style}" "")
 endforeach()
 
-joined(module events/events.mjs)
-joined(parts events/feed.mjs events/shared.mjs)
+joined(module ../api/events/events.mjs)
+joined(parts ../api/events/feed.mjs ../api/events/shared.mjs)
 string(REPLACE "\nexport " "\n" parts "\n${parts}")
 string(REGEX REPLACE "\nimport [^\n]*" "" module "${module}${parts}")
 document(EventsModule "text/javascript; charset=utf-8" "" "${module}${reader}")
 
 file(WRITE ${out} "// Made by cmake/Documents.cmake.
-#include \"api/documents.h\"
+#include \"web/documents.h\"
 
-namespace sse::api {
+namespace sse::web {
 ${documents}
-}  // namespace sse::api
+}  // namespace sse::web
 ")

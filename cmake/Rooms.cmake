@@ -1,7 +1,7 @@
 # A room is a folder, a target and a namespace of one name: core/<room>, sse_<room>, sse::<room>.
 
 # What a publish runs through. GCC inlines less where a room is one unit, which is 5 % of the instructions of a publish.
-set(SSE_HOT_ROOMS api channel http server CACHE STRING "rooms whose files are compiled apart in Release")
+set(SSE_HOT_ROOMS api publish channel http server CACHE STRING "rooms whose files are compiled apart in Release")
 
 # sse_room(<room> [ROOMS <room>...] [LIBRARIES <target>...]): a core room from all its *.cc.
 function(sse_room room)

@@ -1,5 +1,5 @@
 # The table of architecture.md, "who may include whom", as link dependencies. tests/house holds the includes to it.
-foreach(room base match presence observe config client http channel resume net server bus stream cluster api kernel command)
+foreach(room base match presence observe config client http channel resume net server bus stream cluster publish access web setup api kernel command)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cc)
   if(sources)
     add_subdirectory(${room})

@@ -19,13 +19,13 @@
 #include "config/man.h"
 #include "kernel/file_watch.h"
 #include "kernel/node.h"
-#include "kernel/node_summary.h"
 #include "kernel/plugin_list.h"
 #include "kernel/plugin_set.h"
 #include "kernel/setup.h"
 #include "net/openssl_exit.h"
 #include "observe/log_sink.h"
 #include "observe/metric_registry.h"
+#include "setup/node_summary.h"
 
 namespace {
 
@@ -190,7 +190,7 @@ int check(const config::CommandLine& line) {
   if (const auto checked = node.check(); !checked) return complain({checked.error().text});
   ready.sink.flush();  // its warnings come before the verdict
   std::puts("configuration and plugins are good");
-  std::puts(kernel::summaryOf(ready.setup.values).c_str());
+  std::puts(setup::summaryOf(ready.setup.values).c_str());
   return kOk;
 }
 

@@ -15,9 +15,10 @@ foreach(target sse_conformance sse-plugin-check)
   target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O0 -U_FORTIFY_SOURCE>)
 endforeach()
 
-foreach(room base match presence observe config client http channel resume net server bus stream cluster api kernel command)
+set(more_setup sse_kernel) # for the option tables of all rooms
+foreach(room base match presence observe config client http channel resume net server bus stream cluster publish access web setup api kernel command)
   if(TARGET sse_${room})
-    sse_tests(core_${room} ${CMAKE_CURRENT_SOURCE_DIR}/core/${room} LIBRARIES sse_${room})
+    sse_tests(core_${room} ${CMAKE_CURRENT_SOURCE_DIR}/core/${room} LIBRARIES sse_${room} ${more_${room}})
   endif()
 endforeach()
 sse_tests(core_sdk ${CMAKE_CURRENT_SOURCE_DIR}/core/sdk LIBRARIES sse_sdk)
@@ -39,7 +40,7 @@ if(TARGET test_plugin_discovery_gossip)
   set_tests_properties(plugin_discovery_gossip plugin_discovery_gossip_simulation PROPERTIES COST 100) # they begin
 endif()
 
-foreach(folder house conformance fixtures fuzz e2e)
+foreach(folder house judge conformance fixtures fuzz e2e)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

@@ -1,10 +1,3 @@
-sse_room(api ROOMS presence server net http stream resume channel match cluster observe config base LIBRARIES nlohmann_json::nlohmann_json)
-
-# Pages and scripts are made when one of their files has changed, and are a part of the room.
-file(GLOB parts CONFIGURE_DEPENDS colors.css console/* events/* start/*)
-set(made ${CMAKE_CURRENT_BINARY_DIR}/made_documents.cc)
-set(maker ${CMAKE_SOURCE_DIR}/cmake/Documents.cmake)
-add_custom_command(OUTPUT ${made}
-  COMMAND ${CMAKE_COMMAND} -Dfolder=${CMAKE_CURRENT_SOURCE_DIR} -Dout=${made} -P ${maker}
-  DEPENDS ${parts} ${maker} VERBATIM)
-target_sources(sse_api PRIVATE ${made})
+sse_room(api
+  ROOMS web access publish presence server net http stream resume channel match cluster observe config base
+  LIBRARIES nlohmann_json::nlohmann_json)

@@ -1,18 +1,21 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "api/admin_handler.h"
 #include "api/authorizer.h"
+#include "api/clients_handler.h"
 #include "api/error_responder.h"
 #include "api/grow_handler.h"
 #include "api/node.h"
 #include "api/pages_handler.h"
+#include "api/protocol_handler.h"
 #include "api/publish_handler.h"
 #include "api/publisher.h"
+#include "api/renew_handler.h"
 #include "api/request.h"
 #include "api/subscribe_handler.h"
 #include "api/waiting_requests.h"
@@ -25,7 +28,6 @@ namespace sse::api {
 class Api final : public server::Handler {
  public:
   Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& streamer);
-  ~Api();
   /// `server` calls this. Before the first request. [loop]
   void attach(server::HttpServer& server);
 
@@ -39,20 +41,15 @@ class Api final : public server::Handler {
     errors_.note(connection, status, type, body);
   }
 
-  /// All connected peers have this node's events up to `position`. [loop]
-  void acknowledged(std::uint64_t position) { publisher_.acknowledged(position); }
-  /// All connected peers have the events of each origin up to the number in `highest`, which is sorted by tag. [loop]
-  void held(std::shared_ptr<const std::vector<Identity>> highest) { publisher_.held(std::move(highest)); }
   /// Credentials count no more: their streams end, and requests that wait open none. [loop]
   void revoke(const std::vector<std::uint64_t>& credentials);
   /// The node is about to close its connections: writers are sent to another one. [loop]
   void drain() { grows_.drain(); }
 
  private:
-  struct Handlers;
-
   void dispatch(const Request& request);
   void channel(const Request& request);
+  void probe(const Request& request) const;
   void answerOptions(server::Exchange& connection, const http::Head& head, std::string_view allow) const;
   /// Hands a connection that changes to another protocol than HTTP to the plugin that speaks it, as peers do to link.
   /// False: no plugin does, and the request is to be answered as any other (RFC 9110 7.8).
@@ -64,6 +61,7 @@ class Api final : public server::Handler {
   std::string lines_;  ///< header lines for the answer to the request being handled; kept for its memory
 
   // What handlers share.
+  publish::Appender appender_;
   Publisher publisher_;
   ErrorResponder errors_;
   WaitingRequests waiting_;
@@ -77,7 +75,10 @@ class Api final : public server::Handler {
   SubscribeHandler subscribes_;
   PageMaker page_maker_;
   PagesHandler pages_;
-  const std::unique_ptr<Handlers> handlers_;
+  ProtocolHandler protocols_;
+  RenewHandler renewals_;
+  AdminHandler admin_;
+  ClientsHandler clients_;
 };
 
 }  // namespace sse::api

@@ -4,7 +4,7 @@
 #include <ranges>
 #include <vector>
 
-#include "api/forwarded.h"
+#include "access/forwarded.h"
 #include "sse/credentials.h"
 
 namespace sse::api {
@@ -35,9 +35,9 @@ struct Gathering {
 
 }  // namespace
 
-Decision Authorizer::ask(const Request& request, const Credentials& credentials, const Access& access,
+Decision Authorizer::ask(const Request& request, const access::Credentials& credentials, const Access& access,
                          Ticket question) {
-  const auto address = clientAddress(request.head, request.connection.origin().address, parts_.trusted_proxies);
+  const auto address = access::clientAddress(request.head, request.connection.origin().address, parts_.trusted_proxies);
   AuthRequest asked;
   asked.action = access.action;
   asked.method = request.head.method_text;
@@ -54,11 +54,11 @@ Decision Authorizer::ask(const Request& request, const Credentials& credentials,
   return parts_.plugins.check(asked, answer, &others);
 }
 
-AuthChain::Answer Authorizer::answerTo(Ticket question) {
+access::AuthChain::Answer Authorizer::answerTo(Ticket question) {
   // Two words fit into a std::function without memory of their own, of which each publish would need some.
   return [this, question](Decision decision) {
     // By the loop, as a plugin that says Later may answer before the request has been kept.
-    parts_.loop.post([this, question, decision = AuthChain::settled(std::move(decision))]() mutable {
+    parts_.loop.post([this, question, decision = access::AuthChain::settled(std::move(decision))]() mutable {
       answered(question, std::move(decision));
     });
   };
@@ -98,7 +98,7 @@ void Authorizer::answered(Ticket question, Decision decision) {
 bool Authorizer::decideEach(const Request& request, Action action, std::span<const std::string_view> channels,
                             std::function<void(const Request&, const Verdicts&)> next) {
   const auto ticket = parts_.waiting.ticket();
-  const auto credentials = credentialsOf(request.head, parts_.cookie);
+  const auto credentials = access::credentialsOf(request.head, parts_.cookie);
   const auto gathering = std::make_shared<Gathering>();
   for (const auto channel : channels) {
     auto& decision = gathering->verdicts[std::string(channel)];
@@ -137,14 +137,14 @@ void Authorizer::refuse(const Request& request, const Decision& decision) const 
     return parts_.errors.retryLater(request, 503, decision.reason);
   }
   const bool unknown = decision.verdict == Verdict::Unauthorized;
-  const auto missed = unknown ? missedCredentials(request.head) : std::string();
+  const auto missed = unknown ? access::missedCredentials(request.head) : std::string();
   const auto reason = decision.reason.empty() ? "refused by an auth plugin that gave no reason" : decision.reason;
   parts_.errors.problem(request, unknown ? 401 : 403, reason + (missed.empty() ? "" : "; ") + missed,
                         challengesOf(decision));
 }
 
 bool Authorizer::isAmbient(const Request& request) const {
-  const auto credentials = credentialsOf(request.head, parts_.cookie);
+  const auto credentials = access::credentialsOf(request.head, parts_.cookie);
   return credentials && credentials->ambient();
 }
 

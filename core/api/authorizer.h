@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "api/auth_chain.h"
-#include "api/credentials.h"
+#include "access/auth_chain.h"
+#include "access/credentials.h"
 #include "api/error_responder.h"
 #include "api/request.h"
 #include "api/waiting_requests.h"
@@ -39,8 +39,8 @@ class Authorizer {
  public:
   /// Its dependencies, which outlive it.
   struct Parts {
-    const AuthChain& plugins;   ///< complete before the first request
-    const std::string& cookie;  ///< name of the cookie that may hold a token
+    const access::AuthChain& plugins;  ///< complete before the first request
+    const std::string& cookie;         ///< name of the cookie that may hold a token
     const net::Networks& trusted_proxies;
     ErrorResponder& errors;
     WaitingRequests& waiting;
@@ -66,7 +66,7 @@ class Authorizer {
   template <typename Next>
   bool decide(const Request& request, const Access& access, Next next) {
     const auto ticket = parts_.waiting.ticket();
-    const auto credentials = credentialsOf(request.head, parts_.cookie);
+    const auto credentials = access::credentialsOf(request.head, parts_.cookie);
     if (!credentials) return parts_.errors.problem(request, 400, credentials.error().text), false;
     const auto decision = ask(request, *credentials, access, ticket);
     if (decision.verdict == Decision::Verdict::Later) return wait(request, ticket, std::move(next));
@@ -116,10 +116,10 @@ class Authorizer {
   };
 
   /// The decision, which may be Later: then `answered` is called with `question`.
-  Decision ask(const Request& request, const Credentials& credentials, const Access& access, Ticket question);
+  Decision ask(const Request& request, const access::Credentials& credentials, const Access& access, Ticket question);
   Decision identify(Action action, std::string_view token, Ticket question);
   /// What a plugin that says Later is to call. [loop]
-  AuthChain::Answer answerTo(Ticket question);
+  access::AuthChain::Answer answerTo(Ticket question);
   bool wait(const Request& request, Ticket ticket, Decided next);
   void answered(Ticket question, Decision decision);
   [[nodiscard]] bool isRevoked(const Decision& decision, Ticket since) const;

@@ -8,9 +8,9 @@
 #include "api/finder.h"
 #include "api/poll.h"
 #include "base/clock.h"
+#include "base/name.h"
 #include "base/tag.h"
-#include "channel/frame.h"
-#include "http/uri.h"
+#include "publish/edit.h"
 
 namespace sse::api {
 namespace {
@@ -80,50 +80,6 @@ bool waits(const Next& next) {
   return reading != nullptr && reading->wait > Duration();
 }
 
-/// Whether another Edit has come first.
-bool cameSecond(const channel::Submission& submission) {
-  using Outcome = channel::Submission::Outcome;
-  if (submission.outcome == Outcome::Appended) return false;
-  return submission.problem ? submission.problem->code == Code::AlreadyExists : submission.outcome != Outcome::Refused;
-}
-
-Result<void> checkEdit(const Edit& edit, const channel::Grown& grown, std::string_view values) {
-  const auto& run = grown.run;
-  const bool exists = run.begun() && run.edited;
-  if (grown.isTaken()) return Error{Code::AlreadyExists, "channel: it has events of publishers"};
-  if (!exists && !edit.makes) return Error{Code::NotFound, "channel: it has not been made"};
-  if (edit.erases) return {};
-  if (!edit.makes && run.ended() && edit.data) return Error{Code::AlreadyExists, "channel: it has ended"};
-  if (values.size() > Edit::kMostEdit) return Error{Code::TooLarge, "channel: too much is to be kept with it at once"};
-  return {};
-}
-
-/// Its first 16 bytes depend on the Edit before alone. So a log refuses the second of two that follow the same one.
-channel::EntryRef entryOf(std::string_view name, const Edit& edit, const channel::Grown& grown,
-                          std::string_view values) {
-  using channel::Step;
-  const auto& run = grown.run;
-  const bool ends = edit.ends && (edit.makes || !run.ended());
-  const auto keep = std::clamp<std::int64_t>(edit.keep.count(), 1000, UINT32_MAX);
-  const channel::Mark mark{
-      .step = ends && !edit.erases ? Step::End
-              : edit.data          ? Step::Piece
-                                   : Step::Alive,
-      .ending = ends || (run.ended() && !edit.makes) ? channel::Ending::Done : channel::Ending::None,
-      .run = edit.makes ? base::randomNumber() | 1U : run.id,
-      .count = edit.makes ? 1 : run.count + 1,
-      .key = run.begun() ? run.id * 0x9e3779b97f4a7c15 + run.count : base::randomNumber(),
-      .from = edit.makes ? 0 : run.edits.newest,
-      .to = edit.makes ? 0 : run.edits.first,
-      .digest = base::randomNumber(),
-      .ttl_ms = static_cast<std::uint32_t>(keep),
-      .after = grown.head,
-      .about = values,
-      .edits = edit.data ? channel::Edits::Event : channel::Edits::Values};
-  if (edit.erases) return channel::entryOf(name, mark, EventKind::DeleteChannel, {});
-  return channel::entryOf(name, mark, EventKind::Channel, edit.data ? channel::bodyOfBytes(*edit.data) : "");
-}
-
 }  // namespace
 
 /// What the steps of one request share.
@@ -147,7 +103,7 @@ void respond(server::Exchange& connection, const Reply& reply) {
 }
 
 void ChangeHandler::answer(const Request& request, const std::function<Next()>& first) {
-  if (parts_.node.state.load(std::memory_order_acquire) == NodeState::Starting) {
+  if (parts_.node.state.load(std::memory_order_acquire) == publish::NodeState::Starting) {
     return parts_.errors.retryLater(request, 503, "node: starting");
   }
   const auto now = parts_.loop.now();
@@ -173,18 +129,18 @@ void ChangeHandler::run(const Request& request, const Shared& task, const std::f
 }
 
 std::function<void(bool)> ChangeHandler::later(const Request& request, const Shared& task, Change change) {
-  auto go_on = [this, task, ticket = parts_.waiting.keep(request), change = std::move(change)](bool told) {
+  return [this, task, ticket = parts_.waiting.keep(request), change = std::move(change)](bool known) {
     parts_.waiting.goOn(ticket, [&](const Request& kept) {
-      if (!told) return parts_.errors.retryLater(kept, 503, "log: cannot be asked now what the channel is");
+      if (!known) return parts_.errors.retryLater(kept, 503, publish::kLogAway);
       run(kept, task, [&change] { return change; });
     });
   };
-  return [this, go_on = std::move(go_on)](bool told) { parts_.loop.post([go_on, told] { go_on(told); }); };
 }
 
 ChangeHandler::Step ChangeHandler::look(const Request& request, const Shared& task, Change change) {
-  if (const auto named = http::checkName(change.channel); !named) {
-    return parts_.errors.problem(request, 400, "channel: " + named.error().text), Step();
+  if (const auto named = base::checkName(change.channel); !named) {
+    parts_.errors.problem(request, 400, "channel: " + named.error().text);
+    return {};
   }
   if (change.rights.empty()) return decide(request, task, std::move(change));
   const std::string channel = change.channel;
@@ -201,20 +157,21 @@ ChangeHandler::Step ChangeHandler::look(const Request& request, const Shared& ta
 
 ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& task, Change change) {
   auto& node = parts_.node;
-  const auto& history = node.journal->history();
-  const auto grown = history.grown(change.channel);
+  const auto& runs = node.journal->runs();
+  const auto state = runs.state(change.channel);
   const auto name = change.channel;
-  if (grown.unknown && task->recalled != name) {
+  if (state.unknown && task->recalled != name) {
     task->recalled = name;
-    return node.log_outside->recall(name, false, later(request, task, std::move(change))), Step();
+    parts_.appender.recall(name, later(request, task, std::move(change)));
+    return {};
   }
-  const auto& run = grown.run;
-  const bool exists = run.begun() && !grown.isTaken();
+  const auto& run = state.run;
+  const bool exists = run.begun() && !state.isTaken();
   task->looked = true;
-  task->seen = node.journal->names().positionOf(grown.head).value_or(0);
-  auto next = change.decide({exists, grown.isTaken(), exists && run.ended(), run.edits.first, run.edits.newest,
-                             grown.head.origin, node.transport.max_age,
-                             [&](std::string_view key) { return history.value(name, key); }});
+  task->seen = node.journal->names().positionOf(state.head).value_or(0);
+  auto next = change.decide({exists, state.isTaken(), exists && run.ended(), state.first_edit,
+                             state.newest_edited_event, state.head.origin, node.transport.max_age,
+                             [&](std::string_view key) { return runs.value(name, key); }});
   // A request that is refused now may be right behind the Edit that is on its way.
   const bool reads = request.head.method == http::Method::Get || request.head.method == http::Method::Head;
   const auto busy = busy_.find(name);
@@ -225,19 +182,21 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
     return {};
   }
   if (auto* wanted = std::get_if<Edit>(&next)) {
-    const Duration rest((grown.pause_us - base::microseconds(parts_.loop.now())) / 1000);
-    if (rest > Duration() && !task->paused) return pause(request, task, std::move(change), rest), Step();
-    return edit(request, task, std::move(change), std::move(*wanted), grown);
+    const Duration rest((state.pause_us - base::microseconds(parts_.loop.now())) / 1000);
+    if (rest <= Duration() || task->paused) return edit(request, task, std::move(change), std::move(*wanted), state);
+    pause(request, task, std::move(change), rest);
+    return {};
   }
-  if (task->current || node.log_outside == nullptr || node.transport.one_node || waits(next)) return next;
+  if (task->current || parts_.appender.shared().log == nullptr || node.transport.one_node || waits(next)) return next;
   task->current = true;
-  return node.log_outside->catchUp(later(request, task, std::move(change))), Step();
+  parts_.appender.catchUp(later(request, task, std::move(change)));
+  return {};
 }
 
 void ChangeHandler::pause(const Request& request, const Shared& task, Change change, Duration time) {
   task->paused = true;
   paused_[task.get()] = parts_.loop.after(time, [this, task, go_on = later(request, task, std::move(change))] {
-    go_on(true);
+    parts_.loop.post([go_on] { go_on(true); });
     paused_.erase(task.get());
   });
 }
@@ -249,58 +208,60 @@ void ChangeHandler::askForPause(Task& task, const std::string& channel, Clock::d
   const auto time = std::clamp(std::chrono::ceil<Duration>(4 * trip), Duration(20), Duration(1000));
   task.asks_at = now + time + kLosing;
   task.paused = true;
-  const channel::Mark mark{.step = channel::Step::Alive,
-                           .run = 1,
-                           .key = base::randomNumber(),
-                           .ttl_ms = static_cast<std::uint32_t>(time.count()),
-                           .edits = channel::Edits::Values};
-  parts_.node.log_outside->append({{channel::entryOf(channel, mark, EventKind::Channel, "")}}, [](const auto&) {});
+  const channel::PauseMark pause{static_cast<std::uint32_t>(time.count()), base::randomNumber()};
+  parts_.appender.append({{channel::entryOf(channel, pause)}}, publish::Source::Edit, [](std::size_t, const auto&) {});
 }
 
 ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& task, Change change, Edit edit,
-                                        const channel::Grown& grown) {
+                                        const channel::ChannelState& state) {
   auto& node = parts_.node;
-  const auto values = channel::valuesText(edit.values);
   ++task->failed;  // until it is made
-  if (auto good = checkEdit(edit, grown, values); !good) return edit.then(good.error());
-  if (!node.alone.load(std::memory_order_relaxed)) return edit.then(Error{Code::Unavailable, kNotAlone});
-  if (node.state.load(std::memory_order_acquire) == NodeState::Leaving)
-    return edit.then(Error{Code::Unavailable, "node: leaving"});
-  const auto is_new = [&](const auto& each) {
-    return node.journal->history().value(change.channel, each.first).empty();
-  };
-  if (!edit.makes && grown.value_bytes > Edit::kMostValues && std::ranges::any_of(edit.values, is_new)) {
+  auto entry = publish::entryOfEdit(change.channel, edit, state);
+  if (!entry) return edit.then(entry.error());
+  if (!node.accepts_edits.load(std::memory_order_relaxed)) return edit.then(Error{Code::Unavailable, kNotAlone});
+  if (const auto open = parts_.appender.check(publish::Source::Edit); !open) return edit.then(open.error());
+  const auto is_new = [&](const auto& each) { return node.journal->runs().value(change.channel, each.first).empty(); };
+  if (!edit.makes && state.value_bytes > Edit::kMostValues && std::ranges::any_of(edit.values, is_new)) {
     node.counters->limited_values.add();
     return edit.then(
         Error{Code::LimitReached, "channel: no more can be kept with it, such as further producers or forks"});
   }
   const bool counts = edit.data && !std::exchange(task->counted, true);
   if (counts && !parts_.publishes.takes(request, task->decision, change.channel)) return {};
-  std::vector<channel::Submission> one{{entryOf(change.channel, edit, grown, values)}};
-  if (node.log_outside == nullptr) {
-    node.journal->append(one, base::microseconds(parts_.loop.now()));
-    return edited(task, std::move(change), edit, one.front());
+  if (!parts_.appender.isImmediate(publish::Source::Edit)) {
+    awaitEdit(request, task, std::move(change), std::move(edit), *std::move(entry));
+    return {};
   }
+  channel::Submission submission{*std::move(entry)};
+  parts_.appender.appendNow({&submission, 1}, publish::Source::Edit);
+  return edited(task, std::move(change), edit, submission);
+}
+
+void ChangeHandler::awaitEdit(const Request& request, const Shared& task, Change change, Edit edit,
+                              channel::EntryRef entry) {
   busy_.try_emplace(change.channel);
-  if (edit.data) edit.data.emplace();
+  edit.data.reset();
   auto done = [this, task, ticket = parts_.waiting.keep(request), change = std::move(change), edit = std::move(edit),
-               sent = parts_.loop.now()](std::vector<channel::Submission> outcomes) {
-    parts_.node.journal->review(outcomes);
+               sent = parts_.loop.now()](std::size_t /*index*/, const channel::Submission& outcome) {
     auto queue = busy_.extract(change.channel);
     parts_.waiting.goOn(ticket, [&](const Request& kept) {
-      if (cameSecond(outcomes.front())) askForPause(*task, change.channel, parts_.loop.now() - sent);
-      run(kept, task, [&] { return edited(task, change, edit, outcomes.front()); });
+      if (publish::cameSecond(outcome)) askForPause(*task, change.channel, parts_.loop.now() - sent);
+      run(kept, task, [&] { return edited(task, change, edit, outcome); });
     });
-    for (auto& waiting = queue.mapped(); !waiting.empty(); waiting.pop_front()) {
-      const auto next = busy_.find(change.channel);
-      if (next != busy_.end()) return std::ranges::move(waiting, std::back_inserter(next->second)), void();
-      waiting.front()();
-    }
+    resumeWaiting(change.channel, std::move(queue.mapped()));
   };
-  node.log_outside->append(std::move(one), [this, done = std::move(done)](auto outcomes) {
-    parts_.loop.post([done, outcomes = std::move(outcomes)] { done(outcomes); });
-  });
-  return {};
+  parts_.appender.append({{std::move(entry)}}, publish::Source::Edit, std::move(done));
+}
+
+/// Until one of them has an Edit on its way: the rest waits for that.
+void ChangeHandler::resumeWaiting(const std::string& channel, std::deque<std::function<void()>> waiting) {
+  for (; !waiting.empty(); waiting.pop_front()) {
+    if (const auto busy = busy_.find(channel); busy != busy_.end()) {
+      std::ranges::move(waiting, std::back_inserter(busy->second));
+      return;
+    }
+    waiting.front()();
+  }
 }
 
 ChangeHandler::Step ChangeHandler::edited(const Shared& task, Change change, const Edit& edit,
@@ -310,10 +271,9 @@ ChangeHandler::Step ChangeHandler::edited(const Shared& task, Change change, con
   if (outcome.outcome == Outcome::Appended) {
     task->current = true;
     --task->failed;
-    if (edit.data) counters.published.add();
     return edit.then(outcome.identity.number);
   }
-  const bool second = cameSecond(outcome);
+  const bool second = publish::cameSecond(outcome);
   if (second && parts_.loop.now() < task->until) {
     counters.edits_again.add();
     --task->failed;
@@ -321,12 +281,13 @@ ChangeHandler::Step ChangeHandler::edited(const Shared& task, Change change, con
   }
   counters.refused.add();
   if (second) return edit.then(Error{Code::Unavailable, "channel: others have changed it first for 10 s"});
-  return edit.then(outcome.problem ? *outcome.problem : Error{Code::Unavailable, kNoRoom});
+  return edit.then(publish::refusalOf(outcome));
 }
 
 void ChangeHandler::read(const Request& request, const Shared& task, Reading reading) {
   if (!task->looked) throw std::logic_error("a Reading that no Change has decided");
   if (reading.stretches.empty()) throw std::logic_error("a Reading without a stretch");
+  stream::StreamOptions options;
   SubscribeHandler::Tapped tapped;
   std::vector<std::string> channels;
   const auto base = parts_.node.journal->names().base();
@@ -340,17 +301,17 @@ void ChangeHandler::read(const Request& request, const Shared& task, Reading rea
   if (reading.more) {
     stream->head = [lines = reading.head.headers](bool /*complete*/) { return lines; };
     tapped.type = reading.head.type;
-    tapped.life = reading.wait;
-    tapped.tap = std::make_shared<ReadingTap>(std::move(reading));
+    options.life = reading.wait;
+    options.tap = std::make_shared<ReadingTap>(std::move(reading));
   } else {
     const auto then = [this, task, then = reading.then](const Request& kept, const Found& found) {
       run(kept, task, [&] { return then(found); });
     };
-    tapped.tap = tapped.poll =
+    options.tap = tapped.poll =
         std::make_shared<ReadingPoll>(Poll::Parts{parts_.waiting, parts_.streamer, parts_.loop}, reading, then);
   }
-  if (tapped.poll) tapped.life = tapped.poll->life();
-  parts_.subscribes.subscribe(request, stream, task->decision, std::move(tapped));
+  if (tapped.poll) options.life = tapped.poll->life();
+  parts_.subscribes.subscribe(request, stream, task->decision, std::move(options), std::move(tapped));
 }
 
 }  // namespace sse::api

@@ -30,6 +30,7 @@ class ChangeHandler {
     Authorizer& authorizer;
     const ErrorResponder& errors;
     const PublishHandler& publishes;
+    publish::Appender& appender;
     SubscribeHandler& subscribes;
     WaitingRequests& waiting;
     stream::Streamer& streamer;
@@ -51,9 +52,11 @@ class ChangeHandler {
   void run(const Request& request, const Shared& task, const std::function<Step()>& first);
   Step look(const Request& request, const Shared& task, Change change);
   Step decide(const Request& request, const Shared& task, Change change);
-  /// Keeps the request. What this returns goes on with `change`, from any thread; with false it refuses for now.
+  /// Keeps the request. What this returns goes on with `change`; with false it refuses for now.
   std::function<void(bool)> later(const Request& request, const Shared& task, Change change);
-  Step edit(const Request& request, const Shared& task, Change change, Edit edit, const channel::Grown& grown);
+  Step edit(const Request& request, const Shared& task, Change change, Edit edit, const channel::ChannelState& state);
+  void awaitEdit(const Request& request, const Shared& task, Change change, Edit edit, channel::EntryRef entry);
+  void resumeWaiting(const std::string& channel, std::deque<std::function<void()>> waiting);
   Step edited(const Shared& task, Change change, const Edit& edit, const channel::Submission& outcome) const;
   /// Call it when the request's Edit came second, after `trip`.
   void askForPause(Task& task, const std::string& channel, Clock::duration trip) const;

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "api/forwarded.h"
+#include "access/forwarded.h"
 #include "base/tag.h"
 #include "http/response.h"
 
@@ -66,8 +66,9 @@ void ErrorResponder::note(const server::Exchange& connection, int status, std::s
 
 void ErrorResponder::note(const server::Exchange& connection, const http::Head* head, int status,
                           std::string_view reason) const {
-  const auto address = head == nullptr ? connection.address()
-                                       : clientAddress(*head, connection.origin().address, parts_.trusted_proxies);
+  const auto address = head == nullptr
+                           ? connection.address()
+                           : access::clientAddress(*head, connection.origin().address, parts_.trusted_proxies);
   const auto path = head == nullptr ? std::string_view() : head->path;
   const bool known = head != nullptr && head->method != http::Method::Other;
   const auto method = known ? head->method_text : std::string_view();

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/cors.h"
+#include "access/cors.h"
 #include "api/publisher.h"
 #include "api/refusals.h"
 #include "api/request.h"
@@ -24,7 +24,7 @@ class ErrorResponder {
     Publisher& publisher;
     Refusals& refusals;
     Logger& log;
-    const Cors& cors;
+    const access::Cors& cors;
     const net::Networks& trusted_proxies;
     const Loop& loop;
   };

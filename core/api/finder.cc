@@ -27,14 +27,15 @@ void Finder::take(const channel::Entry& entry) {
   const bool open = index + 1 == stretches_.size();
   const auto number = entry.identity().number;
   if (number <= stretch->after || (!open && number > stretch->last)) return;
-  const auto mark = entry.step() != channel::Step::None ? channel::markOf(entry.idempotency()) : channel::Mark();
-  const bool edits = mark.edits != channel::Edits::No;
-  found.gone = entry.kind() == EventKind::DeleteChannel || (edits && mark.count == 1 && number > stretch->last);
-  if (found.gone || !edits) return;
-  found.lost = mark.from > stretch->after || lacks(index);
+  const auto mark = entry.step() != channel::Step::None ? channel::parseMark(entry.idempotency()) : channel::Mark();
+  const auto* edit = std::get_if<channel::EditMark>(&mark);
+  const bool made_anew = edit != nullptr && edit->count == 1 && number > stretch->last;
+  found.gone = entry.kind() == EventKind::DeleteChannel || made_anew;
+  if (found.gone || edit == nullptr) return;
+  found.lost = edit->previous_event > stretch->after || lacks(index);
   if (found.lost) return;
-  found.ended = open && mark.ending != channel::Ending::None;
-  if (mark.edits != channel::Edits::Event) return;
+  found.ended = open && edit->ended;
+  if (!edit->has_event) return;
   stretch->after = number;
   bytes += 1 + found.events.emplace_back(Found::Event{number, channel::bytesOf(entry.body())}).data.size();
 }

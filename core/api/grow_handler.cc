@@ -7,10 +7,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "api/forwarded.h"
+#include "access/forwarded.h"
 #include "api/http_status.h"
 #include "api/json_text.h"
-#include "api/writer.h"
+#include "api/upload.h"
 #include "channel/idempotency.h"
 #include "channel/position.h"
 #include "http/uri.h"
@@ -23,7 +23,7 @@ constexpr Duration kWriterTick{100};
 constexpr std::size_t kLongestShownName = 128;  ///< the relay carries marks of 1,024 bytes
 constexpr const char* kNotBegun = "channel: it has not begun to grow, so it cannot end; a PUT begins it";
 
-/// As Mark::key.
+/// As channel::WriterMark::key.
 std::uint64_t keyOf(const Request& request, const Decision& publisher) {
   const auto key = request.head.header("Idempotency-Key");
   if (key.empty()) return 0;
@@ -45,13 +45,11 @@ Result<void> readTime(std::string_view query, const std::string& name, const cha
 }
 
 /// What the request says by itself.
-Result<Writer::Terms> termsOf(const Request& request, const Decision& publisher) {
-  Writer::Terms terms;
+Result<publish::Writer::Terms> termsOf(const Request& request, const Decision& publisher) {
+  publish::Writer::Terms terms;
   terms.channel = request.channel;
   terms.key = keyOf(request, publisher);
-  terms.expires = publisher.expires;
-  terms.credential = publisher.credential;
-  const auto kind = BodyCutter::kindOf(request.head.header("Content-Type"));
+  const auto kind = bodyKindOf(request.head.header("Content-Type"));
   if (!kind) return kind.error();
   terms.kind = *kind;
   const auto query = request.head.query;
@@ -71,6 +69,11 @@ Result<Writer::Terms> termsOf(const Request& request, const Decision& publisher)
   }
   terms.from = *from;
   return terms;
+}
+
+/// `end` is that of a run of writers.
+std::uint64_t keyOfEnd(const channel::Entry& end) {
+  return std::get<channel::WriterMark>(channel::parseMark(end.idempotency())).key;
 }
 
 /// Whether a POST has an event. An empty one is sent as text/plain.
@@ -99,66 +102,81 @@ void GrowHandler::grow(const Request& request) {
 
 void GrowHandler::start(const Request& request, const Decision& publisher) {
   auto& node = parts_.node;
-  if (node.state.load(std::memory_order_acquire) >= NodeState::Closing) {
+  if (node.state.load(std::memory_order_acquire) >= publish::NodeState::Closing) {
     return parts_.errors.retryLater(request, 503, "node: draining; write at another one", "1");
   }
   auto terms = termsOf(request, publisher);
   if (!terms) return parts_.errors.problem(request, httpStatus(terms.error().code), terms.error().text);
-  const auto address = clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
-  terms->rate_name = publisher.identity.empty() ? RateLimit::address(address) : RateLimit::identity(publisher.identity);
+  const auto address = access::clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
+  terms->most_bytes = server_->settings().body;
+  auto rate_name = publisher.identity.empty() ? access::RateLimit::address(address)
+                                              : access::RateLimit::identity(publisher.identity);
   terms->about = jsonText({{"node", node.info->name.substr(0, kLongestShownName)},
                            {"address", address.substr(0, kLongestShownName / 2)},
                            {"identity", publisher.identity.substr(0, kLongestShownName)}});
   if (terms->about.size() > 4 * kLongestShownName) terms->about.clear();
-  const auto writer = std::make_shared<Writer>(Writer::Parts{node, parts_.publisher, *server_, parts_.loop},
-                                               *std::move(terms), request.connection.hold());
-  writers_.push_back(writer);
+  auto upload = std::make_unique<Upload>(Upload::Parts{node, *server_, parts_.loop}, request.connection.hold(),
+                                         terms->channel, std::move(rate_name));
+  Upload& client = *upload;
+  const auto writer = std::make_shared<publish::Writer>(parts_.appender, *std::move(terms), std::move(upload));
+  client.attach(*writer);
+  writers_.push_back({writer, publisher.expires, publisher.credential});
   node.counters->writers.add(1);
   if (writers_.size() == 1) ticker_ = parts_.loop.after(kWriterTick, [this] { tick(); });
   writer->begin();
 }
 
 void GrowHandler::tick() {
-  for (const auto& writer : writers_) writer->tick();
-  const auto over = std::erase_if(writers_, [](const auto& writer) { return writer->isOver(); });
+  const auto now = std::chrono::system_clock::now();
+  for (const auto& [writer, expires, credential] : writers_) {
+    if (expires && *expires <= now) {
+      writer->abort(
+          Error{Code::Unauthenticated, "credentials: expired; go on with fresh ones and the same Idempotency-Key"});
+    }
+    writer->tick();
+  }
+  const auto over = std::erase_if(writers_, [](const Writing& each) { return each.writer->isOver(); });
   parts_.node.counters->writers.add(-static_cast<std::int64_t>(over));
   if (!writers_.empty()) ticker_ = parts_.loop.after(kWriterTick, [this] { tick(); });
 }
 
 void GrowHandler::revoke(std::span<const std::uint64_t> credentials) {
-  for (const auto& writer : writers_) {
-    if (writer->credential() == 0 || std::ranges::find(credentials, writer->credential()) == credentials.end())
-      continue;
-    writer->refuse(401, "credentials: revoked; go on with fresh ones and the same Idempotency-Key");
+  for (const auto& [writer, expires, credential] : writers_) {
+    if (credential == 0 || std::ranges::find(credentials, credential) == credentials.end()) continue;
+    writer->abort(
+        Error{Code::Unauthenticated, "credentials: revoked; go on with fresh ones and the same Idempotency-Key"});
   }
 }
 
 void GrowHandler::drain() {
-  for (const auto& writer : writers_)
-    writer->refuse(503, "node: draining; go on at another one with the same Idempotency-Key");
+  for (const auto& each : writers_) {
+    each.writer->abort(Error{Code::Unavailable, "node: draining; go on at another one with the same Idempotency-Key"});
+  }
 }
 
-void GrowHandler::whenKnown(const Request& request, const std::function<void(const Request&)>& next) {
-  if (!parts_.node.journal->history().grown(request.channel).unknown) return next(request);
-  const auto go_on = [this, next, ticket = parts_.waiting.keep(request)](bool told) {
+std::function<void(bool)> GrowHandler::later(const Request& request, const Next& next) {
+  return [this, next, ticket = parts_.waiting.keep(request)](bool known) {
     parts_.waiting.goOn(ticket, [&](const Request& kept) {
-      told ? next(kept) : parts_.errors.retryLater(kept, 503, "log: cannot be asked now what the channel is");
+      known ? next(kept) : parts_.errors.retryLater(kept, 503, publish::kLogAway);
     });
   };
-  parts_.node.log_outside->recall(std::string(request.channel), false,
-                                  [this, go_on](bool told) { parts_.loop.post([go_on, told] { go_on(told); }); });
 }
 
-void GrowHandler::tell(const Request& request) {
+void GrowHandler::whenKnown(const Request& request, const Next& next) {
+  if (!parts_.node.journal->runs().state(request.channel).unknown) return next(request);
+  parts_.appender.recall(std::string(request.channel), later(request, next));
+}
+
+void GrowHandler::answerOffset(const Request& request) {
   if (!parts_.publishes.mayBegin(request)) return;
   const auto look = [this](const Request& asked, const Decision& publisher) {
-    whenKnown(asked, [this, key = keyOf(asked, publisher)](const Request& kept) { tellOffset(kept, key); });
+    whenKnown(asked, [this, key = keyOf(asked, publisher)](const Request& kept) { writeOffset(kept, key); });
   };
   parts_.authorizer.authorize(request, {Action::Publish, {&request.channel, 1}}, look);
 }
 
-void GrowHandler::tellOffset(const Request& request, std::uint64_t key) const {
-  const auto run = parts_.node.journal->history().grown(request.channel).run;
+void GrowHandler::writeOffset(const Request& request, std::uint64_t key) const {
+  const auto run = parts_.node.journal->runs().state(request.channel).run;
   if (!run.begun()) return parts_.errors.problem(request, 404, "channel: it has not begun to grow");
   const auto* body = run.find(key);
   const auto offset = std::to_string(body != nullptr ? body->bytes : 0);
@@ -173,8 +191,8 @@ bool GrowHandler::end(const Request& request) {
   const auto given = http::param(request.head.query, "end");
   const auto end = given ? given->value_or("false") : "false";
   if (end == "false") return false;
-  const auto grown = parts_.node.journal->history().grown(request.channel);
-  if (hasEvent(request) && !grown.run.begun() && !grown.unknown) return false;
+  const auto found = parts_.node.journal->runs().state(request.channel);
+  if (hasEvent(request) && !found.run.begun() && !found.unknown) return false;
   parts_.publisher.flush();
   if (!parts_.publishes.mayBegin(request)) return true;
   const auto ending = end == "true" || end == "done" ? channel::Ending::Done
@@ -183,15 +201,26 @@ bool GrowHandler::end(const Request& request) {
   const auto action = request.body.empty() ? Action::End : Action::Publish;
   parts_.authorizer.authorize(
       request, {action, {&request.channel, 1}}, [this, ending](const Request& asked, const Decision& publisher) {
-        whenKnown(asked, [this, ending, publisher](const Request& kept) { appendEnd(kept, publisher, ending); });
+        whenKnown(asked, [this, ending, publisher](const Request& kept) { endWhenCurrent(kept, publisher, ending); });
       });
   return true;
 }
 
+/// The run that is to end may have begun at another node a moment ago, or have got a body there.
+void GrowHandler::endWhenCurrent(const Request& request, const Decision& publisher, channel::Ending ending) {
+  const auto append = [this, ending, publisher](const Request& kept) { appendEnd(kept, publisher, ending); };
+  const bool growing = parts_.node.journal->runs().state(request.channel).run.growing();
+  const bool waits = parts_.appender.shared().log != nullptr
+                         ? !growing
+                         : ending == channel::Ending::Done && parts_.appender.hasPeers();
+  if (!waits) return append(request);
+  parts_.appender.catchUp(later(request, append), publish::kPatienceOfDone);
+}
+
 void GrowHandler::appendEnd(const Request& request, const Decision& publisher, channel::Ending ending) const {
   if (!parts_.publishes.mayBegin(request)) return;
-  const auto grown = parts_.node.journal->history().grown(request.channel);
-  const auto& run = grown.run;
+  const auto found = parts_.node.journal->runs().state(request.channel);
+  const auto& run = found.run;
   const auto key = keyOf(request, publisher);
   if (!run.begun() && hasEvent(request)) return parts_.publishes.publish(request);
   if (!run.begun()) return parts_.errors.problem(request, 409, kNotBegun);
@@ -199,7 +228,7 @@ void GrowHandler::appendEnd(const Request& request, const Decision& publisher, c
     return parts_.errors.problem(request, 409, "channel: a protocol plugin keeps it; end it by that protocol");
   if (ending == channel::Ending::None) return parts_.errors.problem(request, 400, "end: expected true or stopped");
   if (run.ended()) {
-    const bool same = request.body.empty() || (key != 0 && channel::markOf(run.end->idempotency()).key == key);
+    const bool same = request.body.empty() || (key != 0 && keyOfEnd(*run.end) == key);
     if (same && ending == run.ending) return request.connection.respondId(channel::identityText(run.last_id));
     auto problem = nlohmann::json::parse(http::problemJson(409, "channel: it has ended"));
     problem["ended"] = nameOf(run.ending);
@@ -214,7 +243,7 @@ void GrowHandler::appendEnd(const Request& request, const Decision& publisher, c
     event->more_channels.clear();
     entries.push_back(makeEntry(*event, EventKind::Channel, request.channel, {}, idempotency));
   }
-  entries.push_back(endOf(request.channel, grown, ending, key));
+  entries.push_back(publish::endOf(parts_.appender.shared(), request.channel, found, ending, key));
   const auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(reply->open = entries.size());
   reply->respond = answerEnd;

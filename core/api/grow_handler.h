@@ -1,8 +1,10 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -12,10 +14,9 @@
 #include "api/node.h"
 #include "api/publish_handler.h"
 #include "api/request.h"
+#include "publish/writer.h"
 
 namespace sse::api {
-
-class Writer;
 
 /// The requests that make a channel grow and end it. Owns the writers of its loop. Owned by the loop's Api, lives on
 /// its loop.
@@ -28,6 +29,7 @@ class GrowHandler {
     const ErrorResponder& errors;
     PublishHandler& publishes;
     Publisher& publisher;
+    publish::Appender& appender;
     WaitingRequests& waiting;
     net::EventLoop& loop;
   };
@@ -38,7 +40,7 @@ class GrowHandler {
   /// `PUT /publish/{channel}`, whose body has not been read. [loop]
   void grow(const Request& request);
   /// `HEAD /publish/{channel}`: how much the channel has of a body. [loop]
-  void tell(const Request& request);
+  void answerOffset(const Request& request);
   /// `POST /publish/{channel}?end=`. False: the request is an ordinary publish, and is not answered. [loop]
   bool end(const Request& request);
 
@@ -48,16 +50,26 @@ class GrowHandler {
   void drain();
 
  private:
+  struct Writing {
+    std::shared_ptr<publish::Writer> writer;
+    std::optional<std::chrono::system_clock::time_point> expires;  ///< of its credentials
+    std::uint64_t credential = 0;
+  };
+  using Next = std::function<void(const Request&)>;
+
   void start(const Request& request, const Decision& publisher);
   /// Calls `next` once the node knows what a log has of the request's channel.
-  void whenKnown(const Request& request, const std::function<void(const Request&)>& next);
-  void tellOffset(const Request& request, std::uint64_t key) const;
+  void whenKnown(const Request& request, const Next& next);
+  /// Keeps the request. What this returns goes on with `next`, or with false refuses for now.
+  [[nodiscard]] std::function<void(bool)> later(const Request& request, const Next& next);
+  void endWhenCurrent(const Request& request, const Decision& publisher, channel::Ending ending);
+  void writeOffset(const Request& request, std::uint64_t key) const;
   void appendEnd(const Request& request, const Decision& publisher, channel::Ending ending) const;
   void tick();
 
   const Parts parts_;
   server::HttpServer* server_ = nullptr;
-  std::vector<std::shared_ptr<Writer>> writers_;
+  std::vector<Writing> writers_;
   Registration ticker_;
 };
 

@@ -8,11 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "api/address_set.h"
-#include "api/auth_chain.h"
-#include "api/cors.h"
-#include "api/event_log.h"
-#include "api/rate_limit.h"
+#include "access/address_set.h"
+#include "access/auth_chain.h"
+#include "access/cors.h"
+#include "access/rate_limit.h"
 #include "api/refusals.h"
 #include "base/places.h"
 #include "channel/journal.h"
@@ -20,6 +19,7 @@
 #include "net/address.h"
 #include "net/event_loop.h"
 #include "presence/presence.h"
+#include "publish/shared.h"
 #include "resume/other_nodes.h"
 #include "sse/host.h"
 #include "sse/metrics.h"
@@ -29,15 +29,6 @@
 #include "stream/streamer.h"
 
 namespace sse::api {
-
-/// Where the node is in its life, as requests see it.
-enum class NodeState : std::uint8_t {
-  Starting,  ///< publishes get 503, streams are refused for now
-  Ready,
-  Draining,  ///< /readyz says so, and everything is served still: load balancers take a while to notice
-  Closing,   ///< publishes are accepted, streams are refused for now
-  Leaving,   ///< publishes get 503; peers take the events that they lack
-};
 
 /// One loop as the others see it: they post to `loop` what concerns `streamer`.
 struct LoopHandle {
@@ -74,13 +65,9 @@ class Protocols {
 };
 
 /// The counters of the HTTP interface, shared by all loops. Owned by the running node. [any]
-struct ApiMetrics {
-  explicit ApiMetrics(Metrics& metrics) : metrics(metrics) {}
+struct ApiMetrics : publish::Counters {
+  using Counters::Counters;
 
-  Metrics& metrics;
-  Counter& published = metrics.counter("sse_api_published_total", "events accepted from publishers");
-  Counter& repeated = metrics.counter("sse_api_repeated_total", "publishes whose idempotency key was known");
-  Counter& refused = metrics.counter("sse_api_refused_total", "publishes refused after parsing");
   Gauge& writers = metrics.gauge("sse_api_writers", "requests that write into a channel that grows");
   Counter& streams_deferred = metrics.counter("sse_api_streams_deferred_total", "streams refused for now");
   Counter& clients_waiting = metrics.counter("sse_api_client_id_waits_total",
@@ -97,49 +84,41 @@ struct ApiMetrics {
   Counter& pages_refused = metrics.counter("sse_api_pages_refused_total", "pages refused, as too many were being made");
   Counter& limited_rate = limited("limits.publish_rate");
   Counter& limited_channel_rate = limited("channels.publish_rate");
-  Counter& limited_channels = limited("limits.channels");
   Counter& limited_clients = limited("limits.clients_per_channel");
   Counter& limited_identity = limited("limits.streams_per_identity");
   Counter& limited_values = limited("values of a channel");
   Counter& edits_again = metrics.counter("sse_api_edits_again_total",
                                          "changes of protocol plugins that were decided again, as another came first");
   Counter& limited_stream = limited("stream.max_channels");
-
- private:
-  Counter& limited(const char* limit) {
-    return metrics.counter("sse_api_limited_total", "publishes and streams refused by a limit", {{"limit", limit}});
-  }
 };
 
 /// What the running node gives to the Api of each loop. Each Api hands on to its handlers only what they need. Owned by
-/// the running node, outlives every Api. Filled before the first Api is made, but for `auth`, `protocols`, `transport`,
-/// `log_outside` and `loops`, which follow before the first request; after that it is safe from any thread.
+/// the running node, outlives every Api. Filled before the first Api is made, but for `auth`, `protocols`, `transport`
+/// and `loops`, which follow before the first request; after that it is safe from any thread.
 struct Node {
   const NodeInfo* info = nullptr;
   channel::Journal* journal = nullptr;
+  publish::Shared* publishing = nullptr;
   stream::ClientRegistry* clients = nullptr;
   resume::OtherNodes* others = nullptr;
   cluster::PeerCounts* peer_counts = nullptr;
   presence::Presence* presence = nullptr;
   ApiMetrics* counters = nullptr;
   Logger* log = nullptr;
-  AuthChain auth{std::vector<Auth*>()};
-  Protocols protocols;              ///< of plugins
-  Guarantees transport;             ///< what the transport promises
-  EventLog* log_outside = nullptr;  ///< numbers the events, if there is one
+  access::AuthChain auth{std::vector<Auth*>()};
+  Protocols protocols;   ///< of plugins
+  Guarantees transport;  ///< what the transport promises
   Refusals refusals;
-  Cors cors;
+  access::Cors cors;
   std::string auth_cookie;  ///< name of the cookie that may hold a token
   net::Networks trusted_proxies;
-  bool wait_for_peers = false;
   bool console = false;  ///< GET /console is served
-  PublishRates publish_rates;
+  access::PublishRates publish_rates;
   std::vector<LoopHandle> loops;
-  AddressSet original_nodes;  ///< from where `been_to` counts
+  access::AddressSet original_nodes;  ///< from where `been_to` counts
 
-  std::atomic<NodeState> state{NodeState::Starting};
-  std::atomic<bool> alone{true};               ///< false: Edits need one order, and this node has a peer and no log
-  std::atomic<std::uint64_t> acknowledged{0};  ///< all connected peers have this node's events up to here
+  std::atomic<publish::NodeState> state{publish::NodeState::Starting};
+  std::atomic<bool> accepts_edits{true};  ///< false with a peer and no shared log: Edits need one order
 
   base::Places pages{64};        ///< for pages that are being made
   base::Places admin_pages{16};  ///< the same of admin.port, which other clients must not shut out
@@ -155,10 +134,10 @@ struct Node {
   /// plugins lack, or for the peers that a leaving node waits for. [any]
   [[nodiscard]] std::string notReady() const {
     const auto now = state.load(std::memory_order_acquire);
-    if (now == NodeState::Ready) return not_ready_reason();
-    if (now != NodeState::Starting && now != NodeState::Leaving) return "draining";
+    if (now == publish::NodeState::Ready) return not_ready_reason();
+    if (now != publish::NodeState::Starting && now != publish::NodeState::Leaving) return "draining";
     const auto awaited = not_ready_reason();
-    if (now == NodeState::Leaving) return awaited.empty() ? "draining" : awaited;
+    if (now == publish::NodeState::Leaving) return awaited.empty() ? "draining" : awaited;
     return awaited.empty() ? "starting" : "starting: " + awaited;
   }
   /// Connections that change to another protocol. [any]

@@ -3,8 +3,9 @@
 #include <utility>
 
 #include "api/json_text.h"
-#include "api/pages_handler.h"
+#include "api/page_maker.h"
 #include "channel/frame.h"
+#include "stream/gap.h"
 
 namespace sse::api {
 namespace {
@@ -23,6 +24,11 @@ class EventsPoll final : public Poll {
   using Poll::Poll;
 
  private:
+  std::optional<std::string> render(std::span<const channel::EntryRef> entries, bool /*current*/) override {
+    if (!entries.empty()) newest_ = entries.back();
+    return std::nullopt;
+  }
+
   void take(std::string_view bytes) override {
     for (std::size_t end = 0; (end = bytes.find("\n\n")) != std::string_view::npos; bytes.remove_prefix(end + 2)) {
       const auto block = bytes.substr(0, end + 1);
@@ -46,9 +52,12 @@ class EventsPoll final : public Poll {
     bytes_ += block.size();
   }
 
-  /// A position is newer than the id of an event. But only the id of an End gets 204 on every node at once.
+  /// A position is newer than the id of an event. But only the id of an End gets 204 on every node at once, and the id
+  /// of a piece says exactly where its client stands in the run. A client that is ahead of this node keeps its id.
   bool isOver(std::uint64_t cursor, bool current) override {
-    if (current && !at_end_) last_id_ = streamer().positionText(cursor);
+    const bool at_piece = newest_ && newest_->step() == channel::Step::Piece && stream::shownId(*newest_) == last_id_;
+    const bool knows_more = isAhead() && events_.empty();
+    if (current && !at_end_ && !at_piece && !knows_more) last_id_ = streamer().positionText(cursor);
     return hasEnough(bytes_, current);
   }
 
@@ -59,6 +68,7 @@ class EventsPoll final : public Poll {
 
   std::string events_;  ///< JSON objects, with commas between them
   std::string last_id_;
+  channel::EntryRef newest_;  ///< that the stream has read
   std::size_t bytes_ = 0;
   bool at_end_ = false;
 };

@@ -27,7 +27,10 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   Poll(const Parts& parts, Duration wait) : parts_(parts), wait_(wait) {}
 
   /// Keeps the request until the stream is over. Call it right before the stream opens. [loop]
-  void keep(const Request& request) { ticket_ = parts_.waiting.keep(request); }
+  void keep(const Request& request, const stream::Start& start) {
+    ticket_ = parts_.waiting.keep(request);
+    ahead_ = start.ahead;
+  }
 
   /// For Opening::life. A request that does not wait for events may still wait for a log.
   [[nodiscard]] Duration life() const { return wait_ == Duration() ? Duration(20'000) : wait_; }
@@ -51,11 +54,14 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
     return bytes >= kMostBytes || (current && (bytes > 0 || wait_ == Duration()));
   }
   [[nodiscard]] const stream::Streamer& streamer() const { return parts_.streamer; }
+  /// As resume::Baseline::ahead.
+  [[nodiscard]] bool isAhead() const { return ahead_; }
 
  private:
   const Parts parts_;
   const Duration wait_;
   WaitingRequests::Ticket ticket_ = 0;
+  bool ahead_ = false;
 };
 
 /// For `GET /events`: answers with the events and gaps of its stream, and where to go on. [loop]

@@ -4,37 +4,24 @@
 
 #include "api/been_to.h"
 #include "base/utf8.h"
-#include "channel/position.h"
 #include "http/charset.h"
 #include "http/form.h"
 #include "http/json_scanner.h"
 #include "http/uri.h"
+#include "publish/publication.h"
 
 namespace sse::api {
 namespace {
 
-constexpr std::size_t kMaxId = 128;
-constexpr std::size_t kMaxEvent = 256;
 constexpr const char* kTakenAsText =
     "published as text, as Content-Type is text/plain; for the event that the body describes, send application/json";
 constexpr const char* kTakenAsWhole =
     "published as text, as this form has no field data; to publish the text of one field, name that data";
 
-/// Other ids break real clients for good: browsers and libraries send them back in a header.
-Result<void> checkId(std::string_view id) {
-  const bool printable = std::ranges::all_of(id, [](char c) { return c >= 0x20 && c <= 0x7e; });
-  if (id.empty() || id.size() > kMaxId || !printable || id.front() == ' ' || id.back() == ' ') {
-    return invalid("id: expected 1 to 128 printable ASCII characters without a space at either end");
-  }
-  if (id == "earliest") return invalid("id: earliest is reserved: who resumes by it gets all that is kept");
-  if (channel::parsePosition(id)) return invalid("id: has the shape of this cluster's own ids; choose another");
-  return {};
-}
-
 /// Turns the body of an original node into that of any publisher. Its encoder writes null both for data that is null
 /// and for no data; beside a retry it means no data.
 void normalise(http::PublishBody& body) {
-  if (body.id && !checkId(*body.id)) body.id.reset();
+  if (body.id && !publish::checkId(*body.id)) body.id.reset();
   if (body.event && (body.event->empty() || *body.event == "message")) body.event.reset();
   if (body.retry_ms == 0) body.retry_ms.reset();
   if (body.retry_ms && body.data == "null") body.data.reset();
@@ -54,11 +41,11 @@ Result<void> takeBeenTo(http::PublishBody& body, PublishEvent& out) {
 /// Moves what was found into `out`, checked.
 Result<void> takeFound(http::PublishBody& found, PublishEvent& out) {
   if (found.id) {
-    if (auto checked = checkId(*found.id); !checked) return checked.error();
+    if (auto checked = publish::checkId(*found.id); !checked) return checked.error();
     out.id = std::move(*found.id);
   }
   if (found.event) {
-    if (auto checked = checkEvent(*found.event); !checked) return checked.error();
+    if (auto checked = publish::checkEvent(*found.event); !checked) return checked.error();
     out.event = std::move(*found.event);
   }
   out.data = found.data;
@@ -138,21 +125,7 @@ Result<PublishEvent> parseUtf8(http::MediaType type, std::string_view text, Send
 }
 
 /// As EventView::more_channels has them.
-std::string joinedNames(std::span<const std::string> names) {
-  std::string joined;
-  for (const auto& name : names) joined.append(name).append(1, '\n');
-  return joined;
-}
-
 }  // namespace
-
-Result<void> checkEvent(std::string_view event) {
-  if (event.size() > kMaxEvent || base::hasControl(event)) {
-    return invalid("event: expected at most 256 bytes without control characters");
-  }
-  if (event == "gap" || event == "token-expiring") return invalid("event: gap and token-expiring are reserved");
-  return {};
-}
 
 bool beginsObject(std::string_view text) {
   const auto first = text.find_first_not_of(" \t\r\n");
@@ -170,32 +143,9 @@ Result<PublishEvent> parsePublish(http::MediaType type, std::string_view body, S
   return event;
 }
 
-EventKind kindOf(std::size_t channels, bool restricted) {
-  if (restricted) return EventKind::Restricted;
-  return channels > 1 ? EventKind::Several : EventKind::Channel;
-}
-
-Result<void> checkPublication(const Publication& event) {
-  if (event.channels.empty()) return invalid("channels: expected at least one");
-  for (auto name = event.channels.begin(); name != event.channels.end(); ++name) {
-    if (const auto good = http::checkName(*name); !good) return invalid("channel: " + good.error().text);
-    if (std::find(event.channels.begin(), name, *name) != name) return invalid("channels: expected each once");
-  }
-  if (!base::validUtf8(event.data) || !base::validUtf8(event.event)) return invalid("data and event: expected UTF-8");
-  if (auto good = checkEvent(event.event); !good || event.id.empty()) return good;
-  return checkId(event.id);
-}
-
-channel::EntryRef makeEntry(const Publication& event, std::string_view idempotency) {
-  const auto more = joinedNames(std::span(event.channels).subspan(1));
-  const auto kind = kindOf(event.channels.size(), event.restricted);
-  return channel::Entry::make(channel::Draft{
-      kind, event.channels.front(), {}, event.id, idempotency, event.event, event.data, event.retry_ms, {}, more});
-}
-
 channel::EntryRef makeEntry(const PublishEvent& event, EventKind kind, std::string_view channel,
                             std::string_view client, std::string_view idempotency) {
-  const auto more = joinedNames(event.more_channels);
+  const auto more = publish::joinedNames(event.more_channels);
   return channel::Entry::make(channel::Draft{kind, channel, client, event.id, idempotency, event.event, event.data,
                                              event.retry_ms, event.been_to, more});
 }

@@ -47,20 +47,8 @@ enum class Sender : std::uint8_t { Client, OriginalNode };
 Result<PublishEvent> parsePublish(http::MediaType type, std::string_view body, Sender sender = Sender::Client,
                                   std::string_view charset = {});
 
-/// Whether a publisher may give an event this name. [any]
-Result<void> checkEvent(std::string_view event);
-
 /// Whether `text` begins like a JSON object, white space aside. [any]
 bool beginsObject(std::string_view text);
-
-/// The kind of an event for `channels` channels. [any]
-[[nodiscard]] EventKind kindOf(std::size_t channels, bool restricted);
-
-/// Whether a publisher could have published this by HTTP. [any]
-Result<void> checkPublication(const Publication& event);
-
-/// The entry for a plugin's event, which has a channel at least. [any]
-channel::EntryRef makeEntry(const Publication& event, std::string_view idempotency = {});
 
 /// The entry to append. [any]
 channel::EntryRef makeEntry(const PublishEvent& event, EventKind kind, std::string_view channel,

@@ -2,138 +2,20 @@
 
 #include <algorithm>
 #include <string>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
+#include "access/forwarded.h"
 #include "api/been_to.h"
-#include "api/forwarded.h"
 #include "api/http_status.h"
 #include "base/clock.h"
 #include "channel/idempotency.h"
 #include "channel/position.h"
-#include "http/charset.h"
 #include "http/media_type.h"
 #include "http/uri.h"
+#include "publish/publication.h"
 
 namespace sse::api {
-namespace {
-
-using Verdict = Decision::Verdict;
-
-constexpr std::size_t kMostChannels = 100;  ///< of one event
-
-std::vector<std::string_view> channelsOf(const PublishEvent& event) {
-  std::vector<std::string_view> names{event.channel};
-  names.insert(names.end(), event.more_channels.begin(), event.more_channels.end());
-  return names;
-}
-
-Result<Batch::Line> readLine(std::string_view text) {
-  auto event = parsePublish(http::MediaType::Json, text);
-  if (!event) return event.error();
-  if (event->names_client) {
-    return Error{Code::InvalidArgument,
-                 "client: a batch publishes to channels; post what is for one client to "
-                 "/channel/{channel}/client/{client}"};
-  }
-  if (event->more_channels.size() >= kMostChannels) {
-    return Error{Code::InvalidArgument, "channels: expected at most " + std::to_string(kMostChannels)};
-  }
-  std::unordered_set<std::string_view> seen;
-  for (const auto name : channelsOf(*event)) {
-    if (const auto named = http::checkName(name); !named) {
-      return Error{named.error().code, "channel: " + named.error().text};
-    }
-    if (!seen.insert(name).second) return Error{Code::InvalidArgument, "channels: expected each once"};
-  }
-  return Batch::Line{std::move(*event), text};
-}
-
-/// The decision that refuses the whole batch; nullptr: a channel is allowed.
-const Decision* refusalOf(const Verdicts& verdicts) {
-  const Decision* refusal = nullptr;
-  for (const auto& [channel, decision] : verdicts) {
-    if (decision.verdict == Verdict::Allow) return nullptr;
-    if (refusal == nullptr || decision.verdict == Verdict::Unavailable) refusal = &decision;
-  }
-  return refusal;
-}
-
-}  // namespace
-
-Result<void> Batch::read(const Request& request) {
-  const auto type = request.head.header("Content-Type");
-  const auto media = http::mediaType(type);
-  const auto charset = http::charsetOf(type);
-  text_ = request.body;
-  if (http::needsConversion(text_, charset)) {
-    auto converted = http::toUtf8(text_, charset);
-    if (!converted) return std::move(converted).error();
-    text_ = own_ = std::move(converted).value();
-  }
-  // One event may be written over several lines.
-  if (media == http::MediaType::Json) {
-    lines_.push_back(readLine(text_));
-    return {};
-  }
-  const bool unsaid = media == http::MediaType::None || media == http::MediaType::Form;
-  if (media != http::MediaType::Ndjson && !(unsaid && beginsObject(text_))) {
-    return Error{Code::Unsupported,
-                 "content-type: expected application/x-ndjson, one event per line with its channel; "
-                 "for one event post to /publish/{channel}"};
-  }
-  for (auto rest = text_; !rest.empty();) {
-    const auto end = rest.find('\n');
-    const auto text = rest.substr(0, end);
-    rest.remove_prefix(end == std::string_view::npos ? rest.size() : end + 1);
-    if (text.find_first_not_of(" \t\r") != std::string_view::npos) lines_.push_back(readLine(text));
-  }
-  return {};
-}
-
-void Batch::keepText() {
-  if (text_.data() == own_.data()) return;
-  own_ = text_;
-  const auto kept = [this](std::string_view part) {
-    return std::string_view(own_).substr(static_cast<std::size_t>(part.data() - text_.data()), part.size());
-  };
-  for (auto& line : lines_) {
-    if (!line) continue;
-    line->text = kept(line->text);
-    auto& event = line->event;
-    if (event.data && !event.kept) event.data = kept(*event.data);  // else it is in the event's own text
-  }
-  text_ = own_;
-}
-
-std::vector<std::string_view> Batch::channels() const {
-  std::vector<std::string_view> channels;
-  std::unordered_set<std::string_view> seen;
-  for (const auto& line : lines_) {
-    if (!line) continue;
-    for (const auto name : channelsOf(line->event)) {
-      if (seen.insert(name).second) channels.push_back(name);
-    }
-  }
-  return channels;
-}
-
-const Decision& Batch::divide(const Verdicts& verdicts) {
-  if (const auto* refusal = refusalOf(verdicts)) return *refusal;
-  const Decision* allowed = nullptr;
-  for (auto& line : lines_) {
-    if (!line) continue;
-    const Decision* refused = nullptr;
-    for (const auto name : channelsOf(line->event)) {
-      const auto& decision = verdicts.find(name)->second;
-      (decision.verdict == Verdict::Allow ? allowed : refused) = &decision;
-    }
-    if (refused != nullptr) line = errorOf(*refused);
-  }
-  return *allowed;
-}
-
 namespace {
 
 using Verdict = Decision::Verdict;
@@ -157,7 +39,7 @@ void ignoreOthers(const Request& request, PublishEvent& event) {
 constexpr const char* kNotCarried = "channels: this node's transport carries no such event; publish to one channel";
 
 std::string addressOf(const Request& request, const net::Networks& trusted_proxies) {
-  return clientAddress(request.head, request.connection.origin().address, trusted_proxies);
+  return access::clientAddress(request.head, request.connection.origin().address, trusted_proxies);
 }
 
 /// Whether the publisher wants to know how many read the channel.
@@ -189,11 +71,9 @@ bool PublishHandler::mayBegin(const Request& request) const {
 
 /// Asked again when the plugins have decided: what is appended after the node has left would be lost.
 bool PublishHandler::nodeAccepts(const Request& request) const {
-  const auto state = parts_.state.load(std::memory_order_acquire);
-  if (state != NodeState::Starting && state != NodeState::Leaving) return true;
-  const bool starting = state == NodeState::Starting;
-  parts_.errors.retryLater(request, 503, starting ? "node: starting" : "node: leaving; publish to another one");
-  return false;
+  const auto open = parts_.appender.check(publish::Source::Post);
+  if (!open) parts_.errors.retryLater(request, 503, open.error().text);
+  return static_cast<bool>(open);
 }
 
 /// Nobody could read what is published compressed. RFC 9110 15.5.16 has the header.
@@ -215,8 +95,9 @@ bool PublishHandler::isPlain(const Request& request) const {
 bool PublishHandler::underRate(const Request& request, const Decision& publisher, std::uint64_t events) const {
   auto& limit = parts_.rates.of_publisher;
   if (limit.perSecond() == 0) return true;
-  const std::string name = publisher.identity.empty() ? RateLimit::address(addressOf(request, parts_.trusted_proxies))
-                                                      : RateLimit::identity(publisher.identity);
+  const std::string name = publisher.identity.empty()
+                               ? access::RateLimit::address(addressOf(request, parts_.trusted_proxies))
+                               : access::RateLimit::identity(publisher.identity);
   const auto now = base::microseconds(parts_.loop.now());
   if (limit.take(name, events, now)) return true;
   parts_.counters.limited_rate.add();
@@ -229,7 +110,7 @@ bool PublishHandler::underRate(const Request& request, const Decision& publisher
   return false;
 }
 
-std::optional<ChannelRates::Refusal> PublishHandler::overRate(std::string_view channel) const {
+std::optional<access::ChannelRates::Refusal> PublishHandler::overRate(std::string_view channel) const {
   auto refusal = parts_.rates.of_channel.take(channel, base::microseconds(parts_.loop.now()));
   if (refusal) parts_.counters.limited_channel_rate.add();
   return refusal;
@@ -293,7 +174,7 @@ bool PublishHandler::hasReturned(const Request& request, const PublishEvent& eve
 void PublishHandler::publish(const Request& request, const Publication& event, const Decision& publisher,
                              Published answer) {
   if (!nodeAccepts(request) || !underRate(request, publisher, 1)) return;
-  const auto kind = kindOf(event.channels.size(), event.restricted);
+  const auto kind = publish::kindOf(event.channels.size(), event.restricted);
   if (!parts_.transport.carries(kind, event.channels.size() > 1)) {
     return answer(request.connection, Error{Code::Unsupported, kNotCarried});
   }
@@ -307,7 +188,7 @@ void PublishHandler::publish(const Request& request, const Publication& event, c
     const auto code = status == httpStatus(Code::TooLarge) ? Code::TooLarge : Code::Unavailable;
     answer(connection, status == 0 ? Result<std::string>(id) : Error{code, detail});
   };
-  parts_.publisher.add(makeEntry(event), request.connection, reply, 0);
+  parts_.publisher.add(publish::makeEntry(event), request.connection, reply, 0);
 }
 
 void PublishHandler::publishBatch(const Request& request) {
@@ -341,7 +222,7 @@ void PublishHandler::decided(const Request& request, const std::shared_ptr<Batch
 Result<void> PublishHandler::mayCarry(const Result<Batch::Line>& line) const {
   if (!line) return line.error();
   const auto& event = line->event;
-  const auto kind = kindOf(1 + event.more_channels.size(), event.restricted);
+  const auto kind = publish::kindOf(1 + event.more_channels.size(), event.restricted);
   if (parts_.transport.carries(kind, !event.more_channels.empty())) return {};
   return Error{Code::Unsupported, kNotCarried};
 }
@@ -378,7 +259,7 @@ void PublishHandler::appendBatch(const Request& request, const Batch& batch, con
     if (refused[i]) continue;
     const auto& [event, text] = *lines[i];
     reply->lines[i].ignored = event.ignored;
-    const auto kind = kindOf(1 + event.more_channels.size(), event.restricted);
+    const auto kind = publish::kindOf(1 + event.more_channels.size(), event.restricted);
     const auto key = idempotencyOf(request, publisher, event.channel, std::to_string(i), text);
     parts_.publisher.add(makeEntry(event, kind, event.channel, "", key), request.connection, reply, i);
   }

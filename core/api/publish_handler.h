@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -9,13 +8,14 @@
 #include <string_view>
 #include <vector>
 
-#include "api/address_set.h"
+#include "access/address_set.h"
+#include "access/rate_limit.h"
 #include "api/authorizer.h"
+#include "api/batch.h"
 #include "api/error_responder.h"
 #include "api/node.h"
 #include "api/publish_event.h"
 #include "api/publisher.h"
-#include "api/rate_limit.h"
 #include "api/request.h"
 #include "sse/host.h"
 #include "sse/protocol.h"
@@ -23,37 +23,6 @@
 #include "sse/transport.h"
 
 namespace sse::api {
-
-/// The events of `POST /publish`, one a line, read and checked. A line that cannot be published is an error by itself.
-/// Stays where it was made, as its lines point into its text.
-class Batch {
- public:
-  struct Line {
-    PublishEvent event;
-    std::string_view text;
-  };
-
-  Batch() = default;
-  Batch(const Batch&) = delete;
-  Batch& operator=(const Batch&) = delete;
-
-  /// Reads a request's body, into which the lines point until `keepText`. Code::Unsupported: it holds no lines of JSON.
-  /// [any]
-  Result<void> read(const Request& request);
-  /// Copies the text, for a batch that outlives its request. [any]
-  void keepText();
-  /// The channels that the lines name, each once, in the order of the lines. [any]
-  [[nodiscard]] std::vector<std::string_view> channels() const;
-  /// Makes errors of the lines whose channel is not allowed, and gives a decision that allows the others. If no channel
-  /// is allowed, it gives the decision that refuses the batch. `verdicts` has every channel. [any]
-  const Decision& divide(const Verdicts& verdicts);
-  [[nodiscard]] const std::vector<Result<Line>>& lines() const { return lines_; }
-
- private:
-  std::vector<Result<Line>> lines_;
-  std::string_view text_;  ///< the request's, or `own_`
-  std::string own_;
-};
 
 /// The key by which the journal knows a repeated publish of `content`; empty: the request has no Idempotency-Key. [any]
 std::string idempotencyOf(const Request& request, const Decision& publisher, std::string_view channel,
@@ -71,10 +40,10 @@ class PublishHandler {
     Publisher& publisher;
     ApiMetrics& counters;
     const NodeInfo& info;
-    const std::atomic<NodeState>& state;
-    PublishRates& rates;
+    const publish::Appender& appender;
+    access::PublishRates& rates;
     const Guarantees& transport;
-    const AddressSet& original_nodes;  ///< from where `been_to` counts
+    const access::AddressSet& original_nodes;  ///< from where `been_to` counts
     const net::Networks& trusted_proxies;
     const Loop& loop;
   };
@@ -104,7 +73,7 @@ class PublishHandler {
 
   [[nodiscard]] bool channelTakes(const Request& request, std::string_view channel) const;
   /// Why the channel takes no event now; none: it does, and the event counts.
-  [[nodiscard]] std::optional<ChannelRates::Refusal> overRate(std::string_view channel) const;
+  [[nodiscard]] std::optional<access::ChannelRates::Refusal> overRate(std::string_view channel) const;
 
   void append(const Request& request, const Decision& publisher);
   [[nodiscard]] Sender senderOf(const Request& request) const;

@@ -17,7 +17,7 @@ constexpr std::array kRoutes = {
     row(http::Method::Get, "/events", Verb::Poll),
     row(http::Method::Post, "/publish/{channel}*", Verb::Publish),
     row(http::Method::Put, "/publish/{channel}*", Verb::Grow),
-    row(http::Method::Head, "/publish/{channel}*", Verb::Grown),
+    row(http::Method::Head, "/publish/{channel}*", Verb::UploadOffset),
     row(http::Method::Post, "/channel/{channel}", Verb::Publish),
     row(http::Method::Post, "/channel/{channel}/client/{client}", Verb::PublishClient),
     row(http::Method::Post, "/channel", Verb::PublishAll),

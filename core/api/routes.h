@@ -15,7 +15,7 @@ enum class Verb : int {
   PublishAll,
   PublishBatch,
   Grow,
-  Grown,
+  UploadOffset,
   Renew,
   EventsModule,
   Protocol,  ///< of a plugin

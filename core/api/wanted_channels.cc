@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/name.h"
 #include "http/uri.h"
 #include "match/pattern.h"
 #include "sse/channel_pattern.h"
@@ -36,7 +37,7 @@ Result<std::vector<std::string>> channelsIn(std::string_view query) {
     auto values = http::params(query, parameter);
     if (!values) return values.error();
     for (auto& value : *values) {
-      auto name = http::checkName(value) ? read(std::move(value)) : http::checkName(value).error();
+      auto name = base::checkName(value) ? read(std::move(value)) : base::checkName(value).error();
       if (!name) return Error{Code::InvalidArgument, std::string(parameter) + ": " + name.error().text};
       if (std::ranges::find(channels, *name) == channels.end()) channels.push_back(*std::move(name));
     }
@@ -51,7 +52,7 @@ Result<void> checkChannels(const std::vector<std::string>& channels, bool may_be
   if (channels.empty()) return Error{Code::InvalidArgument, "channel: expected at least one"};
   for (const auto& channel : channels) {
     if (may_be_patterns && match::Pattern::read(channel)) continue;
-    if (const auto good = http::checkName(channel); !good) {
+    if (const auto good = base::checkName(channel); !good) {
       return Error{Code::InvalidArgument, "channel: " + good.error().text};
     }
   }

@@ -39,7 +39,15 @@ Arrivals::Taken Arrivals::take(std::span<const Loss> losses, std::span<const Eve
   lineUp(events, turn);
   passLines(turn);
   if (held_bytes_ > 0 && held_bytes_ > journal_.budget() / 4) release(now_us);
+  while (!held_calls_.empty() && (lines_.empty() || held_calls_.begin()->first <= now_us)) {
+    held_calls_.extract(held_calls_.begin()).mapped()();
+  }
   return turn.taken;
+}
+
+void Arrivals::whenInOrder(std::function<void()> done, std::int64_t deadline_us) {
+  if (lines_.empty()) return done();
+  held_calls_.emplace(deadline_us, std::move(done));
 }
 
 Arrivals::Taken Arrivals::tick(bool serving, std::int64_t now_us) { return take({}, {}, serving, now_us); }
@@ -59,7 +67,7 @@ void Arrivals::lineUp(std::span<const EventView> events, Turn& turn) {
   for (std::size_t i = 0; i < events.size(); ++i) {
     const auto& event = events[i];
     auto line = lines_.find(event.id.origin);
-    const auto after = stepOf(event.idempotency) == Step::None ? Identity() : markOf(event.idempotency).after;
+    const auto after = predecessorOf(event.idempotency);
     if (line == lines_.end() && (after.number == 0 || after.origin == event.id.origin)) continue;
     pass(events.subspan(begin, i - begin), turn);
     begin = i;
@@ -80,7 +88,7 @@ void Arrivals::passLines(Turn& turn) {
        due = std::ranges::find_if(lines_, is_due)) {
     const Tag epoch = due->first;
     const Line line = std::move(lines_.extract(due).mapped());
-    const Loss loss{std::string(line.entries.front()->channel()), line.awaited};
+    const Loss loss{std::string(line.entries.front()->channel()), line.awaited, 0, true};
     if (!hasCome(line.awaited)) turn.taken.gaps += journal_.appendLosses({&loss, 1}, !turn.serving, turn.now_us);
     std::vector<EventView> events;
     events.reserve(line.entries.size());

@@ -2,8 +2,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <map>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "channel/journal.h"
@@ -25,8 +28,8 @@ namespace sse::channel {
 /// history.budget.
 ///
 /// It also keeps the pieces of a writer in order that has moved from node a to node b. Its first mark at b names the
-/// newest event that b had of the channel (Mark::after). If that has not come here yet, the mark waits for it, and so
-/// do all later events of b. After kLongestWaitUs the channel's readers are told a `gap` instead.
+/// newest piece that b had of the channel (WriterMark::after). If that has not come here yet, the mark waits for it,
+/// and so do all later events of b. After kLongestWaitUs the channel's readers are told a `gap` instead.
 ///
 /// Owned by the node's replica; lives on the control thread.
 class Arrivals {
@@ -44,6 +47,8 @@ class Arrivals {
   void caught(const std::vector<Identity>& reached, std::int64_t now_us);
   /// Adds the events that have waited too long. Call it several times a second.
   Taken tick(bool serving, std::int64_t now_us);
+  /// Calls `done` as soon as no event waits for an earlier one, or at `deadline_us`.
+  void whenInOrder(std::function<void()> done, std::int64_t deadline_us);
   /// Events that wait for an earlier one.
   [[nodiscard]] std::size_t waiting() const;
 
@@ -79,6 +84,7 @@ class Arrivals {
   VersionVector held_epochs_;
   std::size_t held_bytes_ = 0;
   std::map<Tag, Line> lines_;
+  std::multimap<std::int64_t, std::function<void()>> held_calls_;  ///< of `whenInOrder`, by deadline
 };
 
 }  // namespace sse::channel

@@ -90,7 +90,9 @@ EntryRef Entry::make(const Loss& loss) {
   view.id = loss.upto;
   view.channel = loss.channel;
   view.age_ms = loss.age_ms;
-  return make(view);
+  auto entry = make(view);
+  if (loss.grown) entry->in_run_ = InRun::Break;
+  return entry;
 }
 
 EntryRef Entry::make(const EventView& event, std::uint64_t position) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "channel/merge.h"
-#include "sse/channel_pattern.h"
 
 namespace sse::channel {
 namespace {
@@ -17,35 +16,10 @@ bool hasRight(const Entry& entry, const ChannelSet* rights) {
   return found;
 }
 
-/// False if each log of the query that has the entry is read only from a later position on.
-bool isSince(const Entry& entry, const Query& query) {
-  if (query.since.empty()) return true;
-  if (entry.channel().empty()) return entry.position() > query.since.back();
-  for (std::size_t i = 0; i < query.logs.size(); ++i) {
-    const auto& name = query.logs[i]->name();
-    bool has = name == entry.channel() || ChannelPattern::isName(name);
-    forEachName(entry.moreChannels(), [&](std::string_view other) { has = has || other == name; });
-    if (has && entry.position() > query.since[i]) return true;
-  }
-  return false;
-}
-
-/// False if this node has seen the channel's run from its Begin on, or has asked the log for it.
-bool isUnknown(const StoredLog* log) {
-  if (log == nullptr) return true;
-  if (log->recalled) return false;
-  return log->growth ? log->run() != nullptr && !log->run()->whole : log->deletion() == 0;
-}
-
 }  // namespace
 
-bool isLeftOut(const Entry& entry, const Store& store) {
-  const StoredLog* log = store.find(entry.channel());
-  return log != nullptr && log->growth && log->growth->isLeftOut(entry.position());
-}
-
 bool visible(const Entry& entry, const Query& query) {
-  if (entry.step() >= Step::Begin) return false;
+  if (entry.step() >= Step::Begin || entry.hidden()) return false;
   if (entry.backfilled() && entry.position() > query.past_until) return false;
   if (entry.syncLoss()) return entry.position() > query.past_until && (query.resumed || !entry.hasAge());
   if (entry.kind() == EventKind::Restricted) return hasRight(entry, query.rights);
@@ -157,64 +131,6 @@ bool History::hasHad(const Identity& event) const {
   const auto highest =
       std::max(parts_.intake.arrived.numberOf(event.origin), parts_.retention.never_came.numberOf(event.origin));
   return event.origin == parts_.own || event.number <= highest;
-}
-
-Grown History::grown(std::string_view channel) const {
-  const base::Lock lock(parts_.mutex);
-  const StoredLog* log = parts_.store.find(channel);
-  const auto floor = log != nullptr ? log->floor() : parts_.retention.forgottenFloor();
-  Grown grown;
-  grown.head = parts_.names.nameOf(parts_.store.head());
-  grown.unknown = parts_.names.base() > 0 && floor > std::max(parts_.names.base(), parts_.log_lost) && isUnknown(log);
-  if (log == nullptr) return grown;
-  grown.plain = log->plain;
-  if (log->size() > 0 && log->newest()->kind() != EventKind::Hole) grown.newest = log->newest()->identity();
-  if (!log->growth) return grown;
-  grown.run = log->growth->run();
-  grown.turn = log->growth->turn;
-  grown.pause_us = log->growth->pause_us;
-  grown.value_bytes = log->growth->valueBytes();
-  return grown;
-}
-
-std::string History::value(std::string_view channel, std::string_view name) const {
-  const base::Lock lock(parts_.mutex);
-  const StoredLog* log = parts_.store.find(channel);
-  if (log == nullptr || !log->growth) return {};
-  const auto found = log->growth->values().find(std::string(name));
-  return found == log->growth->values().end() ? std::string() : found->second;
-}
-
-std::optional<std::uint64_t> History::digestAt(std::string_view channel, std::uint64_t to) const {
-  const base::Lock lock(parts_.mutex);
-  const StoredLog* log = parts_.store.find(channel);
-  if (log == nullptr || log->run() == nullptr) return std::nullopt;
-  for (std::uint32_t i = log->size(); i > 0 && log->size() - i < kMostBehind; --i) {
-    if (log->at(i - 1)->step() != Step::Piece) continue;
-    const Mark mark = markOf(log->at(i - 1)->idempotency());
-    if (mark.key != log->run()->body.key || mark.to < to) break;
-    if (mark.to == to) return mark.digest;
-  }
-  return std::nullopt;
-}
-
-std::uint64_t History::unknownUpto(const Log* log) const {
-  const base::Lock lock(parts_.mutex);
-  const auto upto = parts_.retention.unknown_upto;
-  const bool may = upto > std::max(parts_.names.base(), parts_.log_lost);
-  return may && !ChannelPattern::isName(log->name()) && isUnknown(&stored(*log)) ? upto : 0;
-}
-
-bool History::hasMarks() const {
-  const base::Lock lock(parts_.mutex);
-  return parts_.intake.has_marks;
-}
-
-bool History::showsOlder(const Entry& entry, const Query& query) const {
-  if (!visible(entry, query) || !isSince(entry, query)) return false;
-  if (entry.step() == Step::None) return true;
-  const base::Lock lock(parts_.mutex);
-  return !isLeftOut(entry, parts_.store);
 }
 
 }  // namespace sse::channel

@@ -42,27 +42,11 @@ class History {
   /// True if the event is here, or was, or is known to be lost.
   [[nodiscard]] bool hasHad(const Identity& event) const;
 
-  /// What the channel is for a writer.
-  [[nodiscard]] Grown grown(std::string_view channel) const;
-  /// What Edits have set in `channel` under this name; empty: nothing.
-  [[nodiscard]] std::string value(std::string_view channel, std::string_view name) const;
-  /// The digest of the newest body of `channel` up to byte `to`. None if no piece that is kept ends there.
-  [[nodiscard]] std::optional<std::uint64_t> digestAt(std::string_view channel, std::uint64_t to) const;
-  /// Up to which position a log may know of a run of `log` that this node does not know; 0: it does not.
-  [[nodiscard]] std::uint64_t unknownUpto(const Log* log) const;
-  /// Whether this node has seen any channel begin to grow.
-  [[nodiscard]] bool hasMarks() const;
-  /// Whether the query's client is shown an entry that was read from a log.
-  [[nodiscard]] bool showsOlder(const Entry& entry, const Query& query) const;
-
  private:
   const Parts& parts_;
 };
 
 /// Whether the query's client may see `entry`. [any]
 bool visible(const Entry& entry, const Query& query);
-
-/// Whether the mark of `entry` does not count. The caller holds the journal's lock.
-bool isLeftOut(const Entry& entry, const Store& store);
 
 }  // namespace sse::channel

@@ -1,14 +1,22 @@
 #include "channel/idempotency.h"
 
+#include <algorithm>
+
 #include "base/digest.h"
 #include "base/tag.h"
 
 namespace sse::channel {
+namespace {
+
+/// A peer may send fewer bytes than a key has.
+std::string_view contentOf(std::string_view key) { return key.substr(std::min(key.size(), IdempotencyIndex::kScope)); }
+
+}  // namespace
 
 std::optional<IdempotencyIndex::Known> IdempotencyIndex::find(std::string_view key, std::int64_t now_us) const {
   const auto found = records_.find(std::string(key.substr(0, kScope)));
   if (found == records_.end() || found->second.until <= now_us) return std::nullopt;
-  return Known{found->second.identity, found->second.content == key.substr(kScope)};
+  return Known{found->second.identity, found->second.content == contentOf(key)};
 }
 
 void IdempotencyIndex::remember(std::string_view key, const Identity& identity, std::int64_t now_us) {
@@ -16,7 +24,7 @@ void IdempotencyIndex::remember(std::string_view key, const Identity& identity, 
   expire(order, now_us);
   std::string scope(key.substr(0, kScope));
   const std::int64_t until = now_us + kLifeUs;
-  records_[scope] = {identity, std::string(key.substr(kScope)), until};
+  records_[scope] = {identity, std::string(contentOf(key)), until};
   order.emplace_back(until, std::move(scope));
 }
 

@@ -3,12 +3,13 @@
 #include <algorithm>
 #include <map>
 
-#include "channel/frame.h"
-
 namespace sse::channel {
 namespace {
 
 constexpr std::size_t kMostStretches = 64;  // of more, the oldest is forgotten: its readers are told the gap
+
+/// Its Idempotency-Key; empty: it has none.
+std::string_view keyOf(const Entry& entry) { return isMark(entry.idempotency()) ? "" : entry.idempotency(); }
 
 void refuseAsEnded(Submission& submission) {
   submission.outcome = Submission::Outcome::Refused;
@@ -16,26 +17,10 @@ void refuseAsEnded(Submission& submission) {
       std::make_shared<const Error>(Error{Code::AlreadyExists, "channel: it has ended, or a protocol plugin keeps it"});
 }
 
-/// `log` has an ordinary event. That keeps a run alive that has no writer.
-void notePlain(StoredLog& log, std::int64_t now_us) {
-  log.plain = true;
-  const Run* run = log.run();
-  if (run != nullptr && run->growing() && run->state == Run::Writer::None) log.growth->at_us = now_us;
-}
-
-/// A piece of text without the bytes before `have`. Null if its data is not the bytes of the body, as behind a CRLF.
-EntryRef trimmed(const Entry& piece, Mark mark, std::uint64_t have) {
-  const auto data = dataOf(piece.body());
-  if (data.size() != mark.to - mark.from) return {};
-  const auto rest = std::string_view(data).substr(have - mark.from);
-  mark.from = have;
-  return entryOf(piece.channel(), mark, {}, rest);
-}
-
 }  // namespace
 
 void Intake::publish(Submission& submission, std::int64_t now_us) {
-  const auto key = submission.entry->step() == Step::None ? submission.entry->idempotency() : std::string_view();
+  const auto key = keyOf(*submission.entry);
   if (!key.empty()) {
     if (const auto known = idempotency_.find(key, now_us)) {
       submission.outcome = known->same_content ? Submission::Outcome::Repeated : Submission::Outcome::Conflict;
@@ -43,124 +28,50 @@ void Intake::publish(Submission& submission, std::int64_t now_us) {
       return;
     }
   }
-  const Identity identity{own_, store_.head() + 1};
-  const bool ended = has_marks && isBehindEnd(*submission.entry, identity.number);
-  const auto linked = ended ? Linked::LeftOut : admit(submission.entry, {identity, now_us});
-  if (linked == Linked::LeftOut) return refuseAsEnded(submission);
-  if (linked == Linked::NoRoom) {
+  const Identity next{own_, store_.head() + 1};
+  const bool ended = marks.anyCame() && marks.isBehindEnd(*submission.entry, next.number);
+  const auto admitted = ended ? Admitted::LeftOut : admit(submission.entry, {next, now_us});
+  if (admitted == Admitted::LeftOut) return refuseAsEnded(submission);
+  if (admitted == Admitted::NoRoom) {
     submission.outcome = Submission::Outcome::Refused;
     return;
   }
-  own_head_ = identity.number;
+  own_head_ = store_.head();  // a mark may have got a gap before it
   submission.outcome = Submission::Outcome::Appended;
-  submission.identity = identity;
-  if (!key.empty()) idempotency_.remember(key, identity, now_us);
+  submission.identity = {own_, own_head_};
+  if (!key.empty()) idempotency_.remember(key, submission.identity, now_us);
 }
 
-/// Of ordinary events, and of an Edit that erases. Other marks are judged when they are added.
-bool Intake::isBehindEnd(const Entry& entry, std::uint64_t position) const {
-  if (entry.kind() == EventKind::DeleteChannel && stepOf(entry.idempotency()) != Step::None) {
-    const StoredLog* log = names_.base() == 0 ? store_.find(entry.channel()) : nullptr;
-    return log != nullptr && log->growth &&
-           log->growth->judge(markOf(entry.idempotency()), {true}) == Growth::Verdict::Leave;
-  }
-  if (!entry.deliverable() || entry.step() != Step::None) return false;
-  bool behind = false;
-  const auto look = [&](std::string_view channel) {
-    const StoredLog* log = store_.find(channel);
-    const Run* run = log != nullptr ? log->run() : nullptr;
-    behind = behind || (run != nullptr && (run->edited ? run->start < position : run->ended() && run->last < position));
-  };
-  look(entry.channel());
-  forEachName(entry.moreChannels(), look);
-  return behind;
+void Intake::review(std::span<Submission> submissions) {
+  if (!marks.anyCame()) return;
+  for (auto& submission : submissions) reviewOne(submission);
 }
 
-void Intake::review(Submission& submission) {
+void Intake::reviewOne(Submission& submission) {
   const Entry& entry = *submission.entry;
   const bool stored = submission.outcome == Submission::Outcome::Appended;
   const auto position = stored ? names_.positionOf(submission.identity).value_or(UINT64_MAX) : UINT64_MAX;
   const bool offered = submission.outcome != Submission::Outcome::Refused || submission.problem;
   if (offered && !stored) return;
-  const auto key = entry.idempotency().size() == IdempotencyIndex::kSize ? entry.idempotency() : std::string_view();
+  const auto key = keyOf(entry);
   // The log answers a repeat with the event from before the End.
   const bool repeats = !stored && !key.empty() && idempotency_.find(key, retention_.latest());
-  if (!repeats && isBehindEnd(entry, position)) return refuseAsEnded(submission);
+  if (!repeats && marks.isBehindEnd(entry, position)) return refuseAsEnded(submission);
   const StoredLog* log = stored ? store_.find(entry.channel()) : nullptr;
-  if (log != nullptr && log->growth && !key.empty())
-    idempotency_.remember(key, submission.identity, retention_.latest());
+  const KeptGrowth* growth = log != nullptr ? log->growth.get() : nullptr;
+  if (growth != nullptr && !key.empty()) idempotency_.remember(key, submission.identity, retention_.latest());
   if (!stored || entry.step() == Step::None) return;
-  if (position > store_.head()) {
+  if (position > store_.head() || (growth != nullptr && growth->skips)) {
     submission.outcome = Submission::Outcome::Refused;
     submission.problem = std::make_shared<const Error>(Error{Code::Unavailable, "log: this node is behind it"});
-  } else if (log == nullptr || !log->growth || log->growth->isLeftOut(position)) {
+  } else if (growth == nullptr || growth->left_out.contains(position)) {
     refuseAsEnded(submission);
   }
 }
 
-void Intake::recall(std::string_view channel, const Growth& growth, bool plain, std::uint64_t until,
-                    std::int64_t now_us) {
-  const bool found = plain || growth.run().begun();
-  StoredLog* log = found ? retention_.findOrMake(channel, now_us) : store_.find(channel);
-  if (log == nullptr || log->deletion() > until) return;
-  log->plain = log->plain || plain;
-  log->recalled = true;
-  const auto age_us = growth.run().end ? ageUsOf(markOf(growth.run().end->idempotency())) : 0;
-  if (!growth.run().begun() || age_us >= retention_.limits().ended_ms * 1000) return;
-  if (log->growth) {
-    log->growth->complete(growth, until);
-  } else {
-    log->growth = std::make_unique<Growth>(growth);
-    log->growth->at_us = now_us - age_us;
-  }
-  has_marks = true;
-  log->marked.store(true, std::memory_order_relaxed);
-  retention_.noteGrowth(*log);
-}
-
-Intake::Linked Intake::admit(const EntryRef& entry, const Arrival& arrival) {
-  if (entry->step() != Step::None) return admitMarked(entry, arrival);
-  return link(*entry, arrival) ? Linked::Yes : Linked::NoRoom;
-}
-
-Intake::Linked Intake::admitMarked(EntryRef entry, const Arrival& arrival) {
-  using Verdict = Growth::Verdict;
-  const std::uint64_t position = names_.base() > 0 ? names_.positionOf(arrival.identity).value_or(0) : 0;
-  const bool in_log = position != 0;
-  const EntryRef whole = entry;
-  const Mark mark = markOf(whole->idempotency());
-  if (asksForPause(mark)) {
-    const StoredLog* known = store_.find(entry->channel());
-    if (known != nullptr && known->growth) known->growth->pause_us = arrival.now_us + std::int64_t{mark.ttl_ms} * 1000;
-    if (in_log) store_.skipTo(position + 1);
-    return Linked::LeftOut;
-  }
-  StoredLog* log = retention_.findOrMake(entry->channel(), arrival.now_us);
-  if (log == nullptr) return Linked::NoRoom;
-  if (!log->growth) log->growth = std::make_unique<Growth>();
-  log->marked.store(has_marks = true, std::memory_order_relaxed);
-  Growth& growth = *log->growth;
-  const Run& run = growth.run();
-  const bool own = arrival.identity.origin == own_;
-  const auto verdict = growth.judge(mark, {own || in_log, !own && std::max(gap_at, growth.gap_at) >= run.placed});
-  if (verdict == Verdict::Leave) {
-    ++retention_.runs.left_out;
-    if (in_log) growth.leaveOut(position), store_.skipTo(position + 1);
-    return Linked::LeftOut;
-  }
-  const auto rest = verdict == Verdict::Trim ? trimmed(*entry, mark, run.body.bytes) : EntryRef();
-  if (rest) entry = rest;
-  if (verdict != Verdict::Take && !rest && !own && !in_log) {
-    const Identity before{arrival.identity.origin, arrival.identity.number - 1};
-    link(*Entry::make(Loss{log->name(), before}), {before, arrival.now_us});
-  }
-  const bool usual = mark.step == Step::Piece && run.state == Run::Writer::Here && mark.writer == run.writer;
-  growth.take(mark, entry, in_log ? position : store_.head() + 1, arrival.identity);
-  link(*entry, arrival);
-  growth.at_us = mark.step == Step::End ? entry->publishedAt() - (in_log ? ageUsOf(mark) : 0) : arrival.now_us;
-  if (mark.step == Step::End) ++retention_.runs.ends.at(static_cast<std::size_t>(mark.ending));
-  if (!usual) retention_.noteGrowth(*log);
-  return Linked::Yes;
+Admitted Intake::admit(const EntryRef& entry, const Arrival& arrival) {
+  if (entry->step() != Step::None) return marks.admit(entry, arrival);
+  return link(*entry, arrival) ? Admitted::Yes : Admitted::NoRoom;
 }
 
 bool Intake::addForeign(const EntryRef& entry, std::int64_t now_us) {
@@ -172,9 +83,9 @@ bool Intake::addEvent(const EntryRef& entry, const Arrival& arrival) {
   const bool first = arrived.numberOf(epoch) == 0;
   if (epoch == own_ || !arrived.raise(arrival.identity)) return false;
   if (first && !retention_.never_came.knows(epoch)) firsts.raise(arrival.identity);
-  if (admit(entry, arrival) == Linked::NoRoom) {
+  if (admit(entry, arrival) == Admitted::NoRoom) {
     dropUnkept(*entry, arrival.now_us);
-  } else if (const auto key = entry->idempotency(); key.size() == IdempotencyIndex::kSize) {
+  } else if (const auto key = keyOf(*entry); !key.empty()) {
     idempotency_.remember(key, arrival.identity, arrival.now_us);
   }
   return true;
@@ -274,11 +185,13 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
   if (entry.kind() == EventKind::DeleteChannel) retention_.clear(*log, arrival.identity);
   if ((isForViews(entry.kind()) && entry.deliverable()) || (is_loss && !to_all)) addViews(*log, more);
   store_.append(entry, *log, arrival, retention_.limits().backlog_bytes);
-  if (is_loss && to_all) gap_at = entry.position();
-  if (entry.step() == Step::None && entry.deliverable()) notePlain(*log, arrival.now_us);
+  if (is_loss && to_all) marks.noteLossAnywhere(entry.position());
+  if (entry.breaksRun() && !entry.syncLoss() && log->growth) log->growth->gap_position = entry.position();
+  const bool ordinary = entry.step() == Step::None && entry.deliverable();
+  if (ordinary) marks.noteOrdinary(*log, entry, arrival);
   for (StoredLog* each : more) {
     store_.addTo(entry, *each, retention_.limits().backlog_bytes);
-    notePlain(*each, arrival.now_us);
+    if (ordinary) marks.noteOrdinary(*each, entry, arrival);
   }
   tell(*log, entry, arrival.now_us);
   for (StoredLog* each : more) tell(*each, entry, arrival.now_us);
@@ -319,7 +232,7 @@ std::vector<StoredLog*> Intake::logsOf(const Entry& entry, std::int64_t now_us) 
 /// `log` has a new entry.
 void Intake::tell(StoredLog& log, const Entry& entry, std::int64_t now_us) {
   if (log.loops.readers != 0) {
-    if (!entry.backfilled()) wakes_.mark(log, entry.position());
+    if (!entry.backfilled() && !entry.hidden()) wakes_.mark(log, entry.position());
   } else if (&log != &store_.broadcasts()) {
     store_.idle.touch(log, now_us);
   }

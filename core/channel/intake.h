@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "channel/idempotency.h"
+#include "channel/mark_intake.h"
 #include "channel/position_names.h"
 #include "channel/retention.h"
 #include "channel/store.h"
@@ -19,15 +20,19 @@ namespace sse::channel {
 class Intake {
  public:
   Intake(const Tag& own, const PositionNames& names, Store& store, Retention& retention, WakeList& wakes)
-      : own_(own), names_(names), store_(store), retention_(retention), wakes_(wakes) {}
+      : marks(own, names, store, retention, wakes,
+              [this](Entry& entry, const Arrival& arrival) { link(entry, arrival); }),
+        own_(own),
+        names_(names),
+        store_(store),
+        retention_(retention),
+        wakes_(wakes) {}
 
   /// Adds an event that was published on this node. Sets `outcome` and `identity` of the submission.
   void publish(Submission& submission, std::int64_t now_us);
-  /// With a log: refuses a submission whose channel has ended. If the log has it already, it is refused if it stands
+  /// With a log: refuses submissions whose channel has ended. One that the log has already is refused if it stands
   /// behind the End, or if its mark was left out.
-  void review(Submission& submission);
-  /// Takes what a log has told of a channel up to the position `until`.
-  void recall(std::string_view channel, const Growth& growth, bool plain, std::uint64_t until, std::int64_t now_us);
+  void review(std::span<Submission> submissions);
   /// Adds an event of a peer, unless it is here already: then false.
   bool addForeign(const EntryRef& entry, std::int64_t now_us);
   /// Adds a lost range of a peer, unless it is known or later events have come. `quiet`: there are no readers yet, so
@@ -50,10 +55,7 @@ class Intake {
   VersionVector arrived;
   /// For each epoch of which nothing was lost before it, the number of the first event.
   VersionVector firsts;
-  /// Position at which all readers were last told a lost range.
-  std::uint64_t gap_at = 0;
-  /// Some channel has had a mark.
-  bool has_marks = false;
+  MarkIntake marks;
   /// Position of the newest event that was published on this node; 0: there was none.
   [[nodiscard]] std::uint64_t ownHead() const { return own_head_; }
 
@@ -69,10 +71,8 @@ class Intake {
   void dropUnkept(const Entry& entry, std::int64_t now_us);
   StoredLog* noteLoss(const Entry& loss, std::int64_t now_us);
   bool addOneLate(const EntryRef& entry, std::int64_t now_us);
-  enum class Linked : std::uint8_t { Yes, NoRoom, LeftOut };
-  Linked admit(const EntryRef& entry, const Arrival& arrival);
-  Linked admitMarked(EntryRef entry, const Arrival& arrival);
-  [[nodiscard]] bool isBehindEnd(const Entry& entry, std::uint64_t position) const;
+  void reviewOne(Submission& submission);
+  Admitted admit(const EntryRef& entry, const Arrival& arrival);
   bool link(Entry& entry, const Arrival& arrival);
   [[nodiscard]] std::vector<StoredLog*> logsOf(const Entry& entry, std::int64_t now_us);
   void addViews(StoredLog& channel, std::vector<StoredLog*>& more);

@@ -70,6 +70,12 @@ void noteLost(Answer& answer, const StoredLog& log, const Query& query, const Re
   answer.deletion = std::max(answer.deletion, log.deletion());
 }
 
+/// Whether an End counted at first, and its run has gone on since.
+bool isUndone(const Entry& end, const Store& store) {
+  const StoredLog* log = store.find(end.channel());
+  return log != nullptr && log->growth && log->growth->left_out.contains(end.position());
+}
+
 /// How the channels of a reader end. Those that tell who is there do not count.
 struct Ends {
   std::size_t channels = 0;   ///< 0 unless all have begun to grow
@@ -219,9 +225,11 @@ bool addLosses(Parts& parts, const Lacking& peer, std::int64_t now_us, JournalRe
     if (log == nullptr) return true;
     read.losses_next = log->extra().loss.stamp;
     if (ChannelPattern::isName(log->name())) continue;
+    const LossMark& loss = log->extra().loss;
+    const bool grown = log->run() != nullptr || loss.of_run_at != INT64_MIN;
     const auto add = [&](const VersionVector& lost) {
       for (const auto& id : lost.list()) {
-        if (lacks(id)) read.losses.push_back({log->name(), id, ageOf(log->extra().loss.published_at, now_us)});
+        if (lacks(id)) read.losses.push_back({log->name(), id, ageOf(loss.published_at, now_us), grown});
       }
     };
     add(log->extra().lost);
@@ -294,15 +302,7 @@ void Journal::append(std::span<Submission> submissions, std::int64_t now_us) {
 
 void Journal::review(std::span<Submission> submissions) const {
   const base::Lock lock(parts_.mutex);
-  if (!parts_.intake.has_marks) return;
-  for (auto& submission : submissions) parts_.intake.review(submission);
-}
-
-void Journal::recall(std::string_view channel, const Recalled& recalled, std::int64_t now_us) {
-  const Change change(parts_, callbacks_);
-  if (recalled.until < parts_.names.base()) return;
-  parts_.log_lost = std::max(parts_.log_lost, recalled.lost);
-  parts_.intake.recall(channel, recalled.growth, recalled.plain, recalled.until, now_us);
+  parts_.intake.review(submissions);
 }
 
 std::size_t Journal::appendForeign(std::span<const EventView> events, std::int64_t now_us) {
@@ -333,7 +333,7 @@ void Journal::appendHole(const Identity& lost, bool quiet, std::int64_t now_us) 
   const Change change(parts_, callbacks_);
   parts_.intake.arrived.raise(lost);
   parts_.retention.noteLoss(parts_.store.broadcasts(), *entry, now_us);
-  parts_.intake.gap_at = parts_.store.head();
+  parts_.intake.marks.noteLossAnywhere(parts_.store.head());
   if (!quiet) parts_.intake.addGap(lost, now_us);
 }
 
@@ -357,6 +357,7 @@ void Journal::follow(const Tag& log, std::uint64_t after, std::int64_t now_us) {
   parts_.names.follow(log, parts_.store.head() + 1, after);
   const auto start = parts_.names.start();
   parts_.retention.startAnew(start);
+  parts_.retention.log_begins = parts_.names.base();
   parts_.intake.arrived.raise({log, after});
   if (parts_.joined) return parts_.intake.addGap({log, after}, now_us);
   parts_.store.skipTo(start + 1);
@@ -365,11 +366,6 @@ void Journal::follow(const Tag& log, std::uint64_t after, std::int64_t now_us) {
 bool Journal::sweep(std::int64_t now_us, std::size_t max_entries) {
   const Change change(parts_, callbacks_);
   return parts_.retention.sweep(now_us, max_entries);
-}
-
-std::vector<EntryRef> Journal::takeOverdue() {
-  const base::Lock lock(parts_.mutex);
-  return std::exchange(parts_.retention.overdue, {});
 }
 
 Joined Journal::join(std::string_view channel, unsigned loop, std::int64_t now_us) {
@@ -410,7 +406,7 @@ std::uint64_t Journal::takeNews(unsigned loop, std::vector<Fresh>& fresh, std::v
     const std::uint32_t end = std::min<std::uint32_t>(log.size(), i + kMostNews);
     Fresh item{&log, first, log.floor(), entries.size(), 0};
     for (; i < end; ++i) {
-      if (!log.at(i)->backfilled()) entries.emplace_back(log.at(i));
+      if (!log.at(i)->backfilled() && !log.at(i)->hidden()) entries.emplace_back(log.at(i));
     }
     item.end = entries.size();
     fresh.push_back(item);
@@ -443,7 +439,7 @@ Answer Journal::read(const Query& query, std::vector<EntryRef>& out) const {
   while (Entry* entry = merged.next()) {
     if (entry->position() == answer.upto) continue;  // it came from another of its logs
     const bool is_end = entry->step() == Step::End;
-    const bool seen = visible(*entry, query) && !(is_end && isLeftOut(*entry, parts_.store)) &&
+    const bool seen = visible(*entry, query) && !(is_end && isUndone(*entry, parts_.store)) &&
                       !(query.slow && isOutdated(*entry, query, parts_.store, parts_.retention));
     const bool full = events >= query.max_events || (events > 0 && bytes + entry->footprint() > query.max_bytes);
     if (seen ? full : ++passed > kMostPassed) {
@@ -515,7 +511,7 @@ JournalRead Journal::feed(const Lacking& peer, bool with_losses, std::size_t max
     event.age_ms = ageOf(entry->publishedAt(), now_us);
     // The peer would remember the key for as long again, and take new events for repeats.
     const bool spent = entry->publishedAt() + IdempotencyIndex::kLifeUs <= now_us;
-    if (spent && event.idempotency.size() <= IdempotencyIndex::kSize) event.idempotency = {};
+    if (spent && !event.hasMark()) event.idempotency = {};
   }
   result.batch.storage = std::move(kept);
   return result;

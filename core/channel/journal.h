@@ -13,6 +13,7 @@
 #include "channel/listing.h"
 #include "channel/parts.h"
 #include "channel/reading.h"
+#include "channel/runs.h"
 #include "channel/submission.h"
 #include "sse/journal.h"
 
@@ -42,15 +43,6 @@ class Journal final : public sse::Journal {
   void append(std::span<Submission> submissions, std::int64_t now_us);
   /// With a log: see Intake::review. Call it before the log gets the submissions, and when it has answered. [any]
   void review(std::span<Submission> submissions) const;
-  /// What a log has of one channel.
-  struct Recalled {
-    Growth growth;
-    bool plain = false;       ///< ordinary events
-    std::uint64_t until = 0;  ///< it was read up to this position
-    std::uint64_t lost = 0;   ///< it has nothing up to this one
-  };
-  /// Takes that, unless the journal knows better. [any]
-  void recall(std::string_view channel, const Recalled& recalled, std::int64_t now_us);
   /// Appends events of peers. Returns the number of those that were here already. [any]
   std::size_t appendForeign(std::span<const EventView> events, std::int64_t now_us);
   /// Appends lost ranges that a peer has told. Readers of their channels get a `gap`. With `quiet` only clients that
@@ -70,8 +62,6 @@ class Journal final : public sse::Journal {
   void follow(const Tag& log, std::uint64_t after, std::int64_t now_us);
   /// Removes what is too old, at most `max_entries` entries and channels. True if there is more to do. [any]
   bool sweep(std::int64_t now_us, std::size_t max_entries);
-  /// The Ends of channels whose writers `sweep` has found lost. The caller appends them. [any]
-  [[nodiscard]] std::vector<EntryRef> takeOverdue();
   void setLimits(const Limits& limits);
 
   // Reading by loops.
@@ -102,6 +92,9 @@ class Journal final : public sse::Journal {
   [[nodiscard]] const PositionNames& names() const { return parts_.names; }
   /// What a client that resumes asks.
   [[nodiscard]] const History& history() const { return history_; }
+  /// Channels that grow.
+  [[nodiscard]] Runs& runs() { return runs_; }
+  [[nodiscard]] const Runs& runs() const { return runs_; }
   /// Channels and sums.
   [[nodiscard]] const Listing& listing() const { return listing_; }
 
@@ -135,6 +128,7 @@ class Journal final : public sse::Journal {
   const Log* const broadcasts_;
   const History history_{parts_};
   const Listing listing_{parts_};
+  Runs runs_{parts_};
 };
 
 }  // namespace sse::channel

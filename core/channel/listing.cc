@@ -69,7 +69,7 @@ std::vector<EntryRef> Listing::newest(std::string_view channel, std::uint32_t ma
   const StoredLog* log = parts_.store.find(channel);
   const std::uint32_t size = log == nullptr ? 0 : log->size();
   for (std::uint32_t i = size - std::min(size, max); i < size; ++i) {
-    if (log->at(i)->step() < Step::Begin) entries.emplace_back(log->at(i));
+    if (log->at(i)->step() < Step::Begin && !log->at(i)->hidden()) entries.emplace_back(log->at(i));
   }
   return entries;
 }

@@ -19,7 +19,7 @@ class Log {
   std::atomic<std::uint32_t> subscribers{0};
   /// Those of them that are in gzip. [any]
   std::atomic<std::uint32_t> gzipped{0};
-  /// False if the channel has never begun to grow. [any]
+  /// False if the channel has never begun to grow, as far as this node knows. [any]
   std::atomic<bool> marked{false};
 
  protected:

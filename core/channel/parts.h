@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+
 #include "base/mutex.h"
 #include "channel/intake.h"
 #include "channel/position_names.h"
@@ -10,7 +12,7 @@
 namespace sse::channel {
 
 /// The parts of the journal and the one lock that guards them all. Clang refuses code that touches a part without the
-/// lock. Owned by the journal; History and Listing read from it.
+/// lock. Owned by the journal; History, Listing and Runs read from it.
 struct Parts {
   Parts(const Tag& tag, const Limits& limits)
       : own(tag),
@@ -21,7 +23,7 @@ struct Parts {
 
   /// How far this node is, and what it has of each epoch, if nothing but its own events came after `position`.
   [[nodiscard]] Checkpoint checkpoint(std::uint64_t position) const SSE_REQUIRES(mutex) {
-    Checkpoint checkpoint{own, position, intake.arrived.heard()};
+    Checkpoint checkpoint{own, position, intake.arrived.heard(), std::min(position, intake.ownHead())};
     checkpoint.highest.insert(checkpoint.highest.begin(), {own, position});
     return checkpoint;
   }
@@ -33,8 +35,7 @@ struct Parts {
   Retention retention SSE_GUARDED_BY(mutex);
   WakeList wakes SSE_GUARDED_BY(mutex);
   Intake intake SSE_GUARDED_BY(mutex);
-  bool joined SSE_GUARDED_BY(mutex) = false;         ///< somebody has read here
-  std::uint64_t log_lost SSE_GUARDED_BY(mutex) = 0;  ///< a log has said that it has nothing up to this position
+  bool joined SSE_GUARDED_BY(mutex) = false;  ///< somebody has read here
 };
 
 }  // namespace sse::channel

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "channel/entry.h"
-#include "channel/growth.h"
+#include "channel/run.h"
 #include "sse/channel_set.h"
 
 /// The questions that readers ask the journal, and its answers. All are plain values.
@@ -130,8 +130,9 @@ struct Listed {
 };
 
 /// Channels that have begun to grow.
-struct Runs {
+struct RunCounts {
   std::size_t growing = 0;
+  std::size_t written = 0;  ///< of these, those that are not made of Edits, and so may be lost
   std::size_t ended = 0;
   std::array<std::uint64_t, 4> ends{};  ///< since the start, by Ending
   std::uint64_t left_out = 0;           ///< marks that did not count, since the start
@@ -142,7 +143,7 @@ struct Totals {
   std::size_t channels = 0, events = 0, bytes = 0;
   std::size_t budget = 0;  ///< most bytes, as the limits say now
   Losses lost;
-  Runs runs = {};
+  RunCounts runs = {};
 };
 
 }  // namespace sse::channel

@@ -15,11 +15,28 @@ constexpr std::int64_t kLeastTtlMs = 600'000;
 constexpr std::int64_t kMarkWayMs = 500;
 constexpr std::int64_t kTellAgainUs = 1'000'000;
 
-/// It counts only if no mark has come since.
+/// It counts only if nothing has come since that restarts the writer's time.
 EntryRef lostEnd(const StoredLog& log) {
   const Run& run = *log.run();
-  const Mark mark{Step::End, Ending::Lost, run.id, run.writer, run.count, run.body.key};
-  return entryOf(log.name(), mark);
+  return entryOf(log.name(), WriterMark{.step = Step::End,
+                                        .ending = Ending::Lost,
+                                        .run = run.id,
+                                        .writer = run.writer,
+                                        .count = run.count,
+                                        .key = run.body.key,
+                                        .after = run.touched_id,
+                                        .basis = {.body = run.body.name, .bytes = run.body.bytes}});
+}
+
+/// An event for one live stream only is missed by nobody after a minute, except by a stream that has been behind ever
+/// since. Such a stream finds `StoredLog::silentFloor`.
+bool missedByNobody(const Entry& entry, std::int64_t now_us) {
+  return entry.ephemeral() && entry.appendedAt() + kLeastIdleUs <= now_us;
+}
+
+std::int64_t ttlOf(const StoredLog& log, const Policies& policies) {
+  const std::int64_t named = log.run()->ttl_ms;
+  return 1000 * (named != 0 ? named : std::max(policies.ofName(log).age_ms, kLeastTtlMs));
 }
 
 }  // namespace
@@ -80,7 +97,7 @@ std::size_t Retention::enforce(StoredLog& log, std::size_t most) {
 
 void Retention::evictOldest(StoredLog& log) {
   const Entry& entry = *log.at(0);
-  if (entry.identity().origin == own_ && !entry.syncLoss() && !store_.isInSeveralLogs(entry)) {
+  if (entry.identity().origin == own_ && entry.kind() != EventKind::Hole && !store_.isInSeveralLogs(entry)) {
     own_lost_ = std::max(own_lost_, entry.position());
     if (unread(&entry)) losses_.leaveOut(entry.position(), feeding.linked, latest_us_);
   }
@@ -88,11 +105,11 @@ void Retention::evictOldest(StoredLog& log) {
 }
 
 void Retention::dropOldest(StoredLog& log) {
-  const bool missed = !missedByNobody(*log.at(0));
+  const bool missed = !missedByNobody(*log.at(0), latest_us_);
   const bool stays = store_.isInSeveralLogs(*log.at(0));
   const Entry& entry = store_.removeOldest(log, missed);
   if (!stays) any_lost_ = std::max(any_lost_, entry.position());
-  if (!missed || entry.syncLoss()) return;
+  if (!missed || entry.syncLoss() || entry.breaksRun()) return;
   log.extras().lost.raise(entry.identity());
   loss_order.touch(log, entry.publishedAt());
 }
@@ -115,7 +132,12 @@ void Retention::clear(StoredLog& log, const Identity& deletion) {
   }
   for (Entry* entry : kept) log.push(entry, limits_.backlog_bytes);
   log.plain = false;
-  if (log.growth) log.growth->erase(deletion.number), noteGrowth(log);
+  log.extras().loss.of_run_at = INT64_MIN;
+  if (log.growth) {
+    log.growth->erase(deletion.number);
+    log.growth->notePast();
+    noteGrowth(log);
+  }
   log.raiseFloor(store_.head() + 1);
   log.extras().lost.raise(deletion);
   loss_order.touch(log, latest_us_);
@@ -123,7 +145,7 @@ void Retention::clear(StoredLog& log, const Identity& deletion) {
 
 void Retention::startAnew(std::uint64_t position) {
   while (store_.oldest() != nullptr) dropOldest(Store::logOf(*store_.oldest()));
-  any_lost_ = forgotten_floor_ = unknown_upto = position;
+  any_lost_ = forgotten_floor_ = unknown_upto_ = position;
   store_.channels().each([&](StoredLog& log) {
     log.raiseFloor(position);
     forgetRun(log);
@@ -146,29 +168,35 @@ void Retention::noteUnkept(const Identity& event) {
 
 bool Retention::noteLoss(StoredLog& log, const Entry& loss, std::int64_t now_us) {
   never_came.raise(loss.identity());
-  if (log.growth) log.growth->gap_at = store_.head();
   if (!log.extras().lost.raise(loss.identity())) return false;
   // The entry is not appended yet, so its time counts from 0.
-  loss_order.touch(log, now_us + loss.publishedAt());
+  const auto published_at = now_us + loss.publishedAt();
+  loss_order.touch(log, published_at);
+  if (log.growth) log.growth->relay.noteFork(store_.head());
+  if (loss.breaksRun()) {
+    log.extras().loss.of_run_at = std::max(log.extra().loss.of_run_at, published_at);
+    log.marked.store(true, std::memory_order_relaxed);
+  }
   if (&log == &store_.broadcasts()) return true;
   for (StoredLog* view : store_.views.of(log)) view->extras().lost.raise(loss.identity());
   return true;
 }
 
-bool Retention::unread(const Entry* entry) const { return entry != nullptr && feeding.unread(entry->position()); }
-
-/// An event for one live stream only is missed by nobody after a minute, except by a stream that has been behind ever
-/// since. Such a stream finds `StoredLog::silentFloor`.
-bool Retention::missedByNobody(const Entry& entry) const {
-  return entry.ephemeral() && entry.appendedAt() + kLeastIdleUs <= latest_us_;
+void Retention::noteSkipped(StoredLog& log, std::uint64_t position) {
+  log.raiseFloor(position);
+  for (StoredLog* view : store_.views.of(log)) view->raiseFloor(position);
+  any_lost_ = position;
 }
+
+bool Retention::unread(const Entry* entry) const { return entry != nullptr && feeding.unread(entry->position()); }
 
 bool Retention::awaited(const Entry& entry, const StoredLog& log) const {
   return unread(&entry) || (log.loops.readers != 0 && entry.appendedAt() + limits_.burst_us > latest_us_);
 }
 
 void Retention::forgetForRoom() {
-  if (const Run* run = store_.idle.oldest()->run()) unknown_upto = std::max(unknown_upto, run->last);
+  const StoredLog& oldest = *store_.idle.oldest();
+  if (oldest.growth) unknown_upto_ = std::max({unknown_upto_, oldest.growth->run.last, oldest.floor()});
   forget(*store_.idle.oldest());
   ++losses_.channels;
 }
@@ -187,7 +215,8 @@ void Retention::forget(StoredLog& log) {
 
 /// A channel that was only read leaves nothing: made anew, it would be the same.
 bool Retention::blank(const StoredLog& log) const {
-  return log.size() == 0 && log.extra().lost.empty() && log.fullFloor() == forgotten_floor_ && !log.growth;
+  return log.size() == 0 && log.extra().lost.empty() && log.fullFloor() == forgotten_floor_ && !log.growth &&
+         !log.recalled && log.extra().doubt_until <= latest_us_;
 }
 
 bool Retention::sweep(std::int64_t now_us, std::size_t max) {
@@ -215,7 +244,7 @@ std::size_t Retention::sweepEphemeral(std::size_t max) {
   std::size_t done = 0;
   for (; done < max; ++done) {
     Entry* entry = store_.oldestEphemeral();
-    if (entry == nullptr || feeding.lacking(entry->position()) || !missedByNobody(*entry)) break;
+    if (entry == nullptr || feeding.lacking(entry->position()) || !missedByNobody(*entry, latest_us_)) break;
     store_.remove(*entry);
   }
   return done;
@@ -273,7 +302,7 @@ std::size_t Retention::sweepByPolicy(std::int64_t now_us, std::size_t max) {
 
 /// Whether the channel still has events when others of its age are forgotten.
 bool Retention::outlives(const StoredLog& log, std::int64_t now_us) const {
-  if (log.run() != nullptr) return true;
+  if (log.run() != nullptr || (log.growth && log.growth->skips)) return true;
   return policies_.agesDiffer() && log.size() > 0 &&
          log.newest()->appendedAt() + policies_.of(log).age_ms * 1000 > now_us;
 }
@@ -302,18 +331,23 @@ std::size_t Retention::sweepIdle(std::int64_t now_us, std::size_t max) {
 // Channels that have begun to grow.
 
 void Retention::noteGrowth(StoredLog& log) {
-  auto& counted = log.growth->counted;
-  runs.growing -= counted == 1 ? 1 : 0;
-  ended_.erase(counted);
+  KeptGrowth& growth = *log.growth;
   const Run* run = log.run();
-  counted = run == nullptr ? 0 : run->growing() ? 1 : run->edited ? 0 : std::max<std::uint64_t>(run->last, 1) + 1;
-  runs.growing += counted == 1 ? 1 : 0;
-  if (counted > 1) ended_.emplace(counted, &log);
+  const bool growing = run != nullptr && run->growing();
+  runs.growing += growing ? 1 : 0;
+  runs.growing -= std::exchange(growth.counts_as_growing, growing) ? 1 : 0;
+  const bool written = growing && !run->edited;
+  runs.written += written ? 1 : 0;
+  runs.written -= std::exchange(growth.counts_as_written, written) ? 1 : 0;
+  growth.turn->store(growing ? run->writer : 0, std::memory_order_relaxed);
+  ended_.erase(growth.end_order);
+  growth.end_order = run != nullptr && run->ended() && !run->edited ? run->last + 1 : 0;
+  if (growth.end_order != 0) ended_.emplace(growth.end_order, &log);
   ages_.remove(log);
   if (run != nullptr) ages_.add(log, runDueAt(log));
-  if (counted > 1 && ended_.size() > limits_.ended_names && ended_.begin()->second != &log) {
+  if (growth.end_order != 0 && ended_.size() > limits_.ended_names && ended_.begin()->second != &log) {
     StoredLog& oldest = *ended_.begin()->second;
-    unknown_upto = std::max(unknown_upto, oldest.run()->last);
+    unknown_upto_ = std::max(unknown_upto_, oldest.run()->last);
     ++losses_.names;
     forgetRun(oldest);
   }
@@ -325,14 +359,10 @@ void Retention::forgetRun(StoredLog& log) {
   log.plain = log.recalled = false;
   if (!log.growth) return;
   while (log.size() > 0) evictOldest(log);
-  log.growth->erase();
+  log.extras().loss.of_run_at = INT64_MIN;
+  log.growth->erase(0);
   noteGrowth(log);
   log.growth.reset();
-}
-
-std::int64_t Retention::ttlOf(const StoredLog& log) const {
-  const std::int64_t named = log.run()->ttl_ms;
-  return 1000 * (named != 0 ? named : std::max(policies_.ofName(log).age_ms, kLeastTtlMs));
 }
 
 /// When the writer is lost, or the events of an ended channel go, or its name does. Before that, the run before goes:
@@ -340,20 +370,21 @@ std::int64_t Retention::ttlOf(const StoredLog& log) const {
 std::int64_t Retention::runDueAt(const StoredLog& log) const {
   const Run& run = *log.run();
   const std::int64_t timeout = run.timeout_ms;
-  std::int64_t wait = ttlOf(log);
+  std::int64_t wait = ttlOf(log, policies_);
   if (run.state == Run::Writer::Here) wait = (timeout + timeout / 3 + kMarkWayMs) * 1000;
   if (run.state == Run::Writer::Away) wait = timeout * 1000;
   const bool has_events = log.size() > 0 && log.at(0)->position() < run.last;
   if (run.ended() && !has_events && !run.edited) wait = std::max(wait, limits_.ended_ms * 1000);
   const bool has_dropped = log.size() > 0 && log.at(0)->position() <= run.dropped;
   const auto begun = has_dropped ? log.at(std::min(log.after(run.dropped), log.size() - 1))->appendedAt() : 0;
-  return std::min(log.growth->at_us + wait, has_dropped ? begun + limits_.burst_us : INT64_MAX);
+  const auto since = std::max(log.growth->active_us, run.growing() && !run.edited ? silence_from_us : INT64_MIN);
+  return std::min(since + wait, has_dropped ? begun + limits_.burst_us : INT64_MAX);
 }
 
 /// The End stays as long as the name, so that a node that starts later learns of it.
 std::size_t Retention::sweepRun(StoredLog& log, std::size_t max) {
   const Run& run = *log.run();
-  const bool spent = run.ended() && !run.edited && log.growth->at_us + ttlOf(log) <= latest_us_;
+  const bool spent = run.ended() && !run.edited && log.growth->active_us + ttlOf(log, policies_) <= latest_us_;
   const std::uint64_t upto = spent ? run.last - 1 : runDueAt(log) <= latest_us_ ? run.dropped : 0;
   std::size_t done = 1;
   const auto goes = [&] { return log.size() > 0 && log.at(0)->position() <= upto; };

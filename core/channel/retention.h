@@ -105,6 +105,8 @@ class Retention {
   void noteUnkept(const Identity& event);
   /// Notes a lost range that a peer has told, in `log` and in the views of that. False if it was noted before.
   bool noteLoss(StoredLog& log, const Entry& loss, std::int64_t now_us);
+  /// The event at `position` is not kept in `log`, or in its views. Readers get it from the transport's log.
+  void noteSkipped(StoredLog& log, std::uint64_t position);
   /// Call it after the Growth of `log` has changed, other than by a piece: counts it and sets its deadline.
   void noteGrowth(StoredLog& log);
   /// Removes what is too old, at most `max` entries and channels. True if there is more to do.
@@ -120,12 +122,16 @@ class Retention {
   VersionVector never_came;
   /// The log of broadcasts stands for `lost_anywhere`, too.
   LossOrder loss_order;
-  Runs runs;
+  RunCounts runs;
   /// The Ends of channels whose writers are lost. `sweep` adds them each second until they have ended.
   std::vector<EntryRef> overdue;
-  /// Channels may have grown up to this position, and this node does not know it. 0: they have not.
-  std::uint64_t unknown_upto = 0;
+  /// The silence of writers counts from this time on at the earliest.
+  std::int64_t silence_from_us = 0;
+  /// The log that this node follows has nothing up to this position.
+  std::uint64_t log_begins = 0;
 
+  /// Up to this position the log may have runs that this node does not know. 0: it has none.
+  [[nodiscard]] std::uint64_t unknownUpto() const { return unknown_upto_ > log_begins ? unknown_upto_ : 0; }
   /// Position of the newest of this node's own events that fell away, other than by a deletion.
   [[nodiscard]] std::uint64_t ownLost() const { return own_lost_; }
   /// The same of every event.
@@ -145,7 +151,6 @@ class Retention {
   [[nodiscard]] bool blank(const StoredLog& log) const;
   [[nodiscard]] bool unread(const Entry* entry) const;
   [[nodiscard]] bool awaited(const Entry& entry, const StoredLog& log) const;
-  [[nodiscard]] bool missedByNobody(const Entry& entry) const;
   std::size_t sweepSwollen(std::size_t max);
   std::size_t sweepEphemeral(std::size_t max);
   std::size_t sweepOld(std::int64_t now_us, std::size_t max);
@@ -155,7 +160,6 @@ class Retention {
   std::size_t sweepIdle(std::int64_t now_us, std::size_t max);
   std::size_t sweepRun(StoredLog& log, std::size_t max);
   [[nodiscard]] std::int64_t runDueAt(const StoredLog& log) const;
-  [[nodiscard]] std::int64_t ttlOf(const StoredLog& log) const;
   void forgetRun(StoredLog& log);
 
   const Tag own_;
@@ -167,10 +171,11 @@ class Retention {
   std::uint64_t own_lost_ = 0;
   std::uint64_t any_lost_ = 0;
   std::uint64_t forgotten_floor_ = 0;  ///< of channels that are not known any more
-  std::set<StoredLog*> swollen_;       ///< channels that keep more than their history until readers and peers have it
+  std::uint64_t unknown_upto_ = 0;
+  std::set<StoredLog*> swollen_;  ///< channels that keep more than their history until readers and peers have it
   Losses losses_;
   std::uint64_t aged_ = 0;                     ///< entries up to this position are too old, or in channels that grow
-  std::map<std::uint64_t, StoredLog*> ended_;  ///< by Growth::counted
+  std::map<std::uint64_t, StoredLog*> ended_;  ///< by KeptGrowth::end_order
 
  public:
   Lookahead lookahead{store_, policies_};  ///< behind the members that it is made of

@@ -157,14 +157,15 @@ void Store::append(Entry& entry, StoredLog& log, const Arrival& arrival, std::si
   entry.number(head_, arrival.identity, names_.nameOf(head_));
   entry.appended_at_ = arrival.now_us;
   entry.from_sync_ = arrival.from_sync;
+  if (arrival.hidden) entry.in_run_ = Entry::InRun::Hidden;
+  if (entry.kind_ == EventKind::Hole && log.run() != nullptr) entry.in_run_ = Entry::InRun::Break;
   entry.log_ = &log;
   entry.references_.fetch_add(1, std::memory_order_relaxed);
   entry.older_ = newest_;
   entry.newer_ = nullptr;
   (newest_ != nullptr ? newest_->newer_ : oldest_) = &entry;
   newest_ = &entry;
-  entry.marked_ = head_ % kMarkEvery == 0;
-  if (entry.marked_) marks_.emplace_hint(marks_.end(), head_, &entry);
+  if (head_ % kMarkEvery == 0) marks_.emplace_hint(marks_.end(), head_, &entry);
   if (entry.ephemeral_) ephemeral_.emplace_hint(ephemeral_.end(), head_, &entry);
   log.push(&entry, recent_bytes);
   bytes_ += entry.footprint();
@@ -193,7 +194,7 @@ EntryRef Store::letGo(Entry& entry, StoredLog& log) {
 }
 
 EntryRef Store::unlink(Entry& entry) {
-  if (entry.marked_) marks_.erase(entry.position_);
+  if (entry.position_ % kMarkEvery == 0) marks_.erase(entry.position_);
   if (entry.ephemeral_) ephemeral_.erase(entry.position_);
   (entry.older_ != nullptr ? entry.older_->newer_ : oldest_) = entry.newer_;
   (entry.newer_ != nullptr ? entry.newer_->older_ : newest_) = entry.older_;

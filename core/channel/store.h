@@ -97,6 +97,7 @@ struct Arrival {
   Identity identity;
   std::int64_t now_us = 0;
   bool from_sync = false;  ///< late history, or the `gap` behind it: see Arrivals
+  bool hidden = false;     ///< as Entry::hidden
 };
 
 /// All entries of the node by position, and all channels by name. An entry is an event, a deletion or a lost range. The

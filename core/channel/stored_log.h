@@ -40,6 +40,7 @@ struct LossMark {
   std::uint64_t stamp = 0;                ///< 0: it has lost nothing
   std::int64_t published_at = INT64_MIN;  ///< of the newest event that it has lost
   std::int64_t unplaced_at = INT64_MIN;   ///< the same among those that were gone before this node had its history
+  std::int64_t of_run_at = INT64_MIN;     ///< the same among those of a run that never came here
 };
 
 /// Sets of loops, one bit each.
@@ -53,7 +54,8 @@ struct LogExtra {
   VersionVector lost;  ///< for each epoch, the newest event that was dropped here or never came
   LossMark loss;
   KnownViews views;
-  std::int64_t due = 0;  ///< when AgeOrder looks at it; 0: it is not there
+  std::int64_t due = 0;          ///< when AgeOrder looks at it; 0: it is not there
+  std::int64_t doubt_until = 0;  ///< as Runs::noteDoubt says
   // Only the log itself writes these.
   std::uint64_t backfill_floor = 0;
   std::uint64_t silent_floor = 0;
@@ -113,13 +115,13 @@ class StoredLog final : public Log {
 
   LoopBits loops;
   IdleLink idle;
-  std::unique_ptr<Growth> growth;  ///< null: it has had no mark
+  std::unique_ptr<KeptGrowth> growth;  ///< null: it has had no mark
   mutable KnownGroup group;
   bool plain = false;     ///< it has had an ordinary event since it was made or deleted
   bool recalled = false;  ///< a log has told what the channel was before this node knew it
 
   /// The run that it has begun; null: it is an ordinary channel.
-  [[nodiscard]] const Run* run() const { return growth && growth->run().begun() ? &growth->run() : nullptr; }
+  [[nodiscard]] const Run* run() const { return growth && growth->run.begun() ? &growth->run : nullptr; }
 
  private:
   void uncount(const Entry& entry, std::uint32_t index);

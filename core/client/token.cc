@@ -10,7 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/check.h"
-#include "client/base64_url.h"
+#include "sse/base64.h"
 #include "sse/units.h"
 
 namespace sse::client {
@@ -53,7 +53,7 @@ std::string timeAfter(const std::string& text, std::time_t now) {
 std::string newToken() {
   std::array<unsigned char, 32> secret{};
   SSE_CHECK(::getrandom(secret.data(), secret.size(), 0) == static_cast<ssize_t>(secret.size()));
-  return "sse_" + base64Url({reinterpret_cast<const char*>(secret.data()), secret.size()});
+  return "sse_" + base64::encodeUrl({reinterpret_cast<const char*>(secret.data()), secret.size()});
 }
 
 }  // namespace

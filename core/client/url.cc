@@ -1,11 +1,12 @@
 #include "client/url.h"
 
-#include <Poco/Exception.h>
 #include <Poco/NumberFormatter.h>
 #include <Poco/URI.h>
 #include <algorithm>
 #include <array>
 #include <string_view>
+
+#include "sse/url.h"
 
 namespace sse::client {
 namespace {
@@ -42,17 +43,10 @@ Result<Url> parseUrl(const std::string& text) {
   const std::string authority(rest.substr(0, end));
   if (!std::ranges::all_of(authority, plain)) return urlError("a host with blanks or characters beyond ASCII");
   if (authority.find('@') != std::string::npos) return urlError("a user name; give a token by --token");
-  try {
-    Poco::URI uri;
-    uri.setScheme(name);
-    uri.setAuthority(authority);
-    if (uri.getHost().empty()) return urlError("no host");
-    if (uri.getPort() == 0) return urlError("port 0");
-    const auto target = rest.substr(end, rest.find('#', end) - end);
-    return Url{uri.getHost(), uri.getPort(), name == "https", encoded(target)};
-  } catch (const Poco::Exception& problem) {
-    return urlError("\"" + authority + "\": " + problem.displayText());
-  }
+  sse::Url place{.port = static_cast<std::uint16_t>(name == "https" ? 443 : 80)};
+  if (!takeHostAndPort(authority, place)) return urlError("\"" + authority + "\": no host, or no port from 1 to 65535");
+  const auto target = rest.substr(end, rest.find('#', end) - end);
+  return Url{place.host, place.port, name == "https", encoded(target)};
 }
 
 bool meansUrl(std::string_view text) {

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/digest.h"
-#include "client/base64_url.h"
+#include "sse/base64.h"
 
 namespace sse::client {
 namespace {
@@ -34,7 +34,9 @@ void place(json& claims, const std::string& at, json value) {
   }
 }
 
-std::string part(const json& value) { return base64Url(value.dump(-1, ' ', false, json::error_handler_t::replace)); }
+std::string part(const json& value) {
+  return base64::encodeUrl(value.dump(-1, ' ', false, json::error_handler_t::replace));
+}
 
 json claimsOf(const TokenCommand& command, const WebTokenTerms& terms, std::time_t now) {
   json claims{{"iat", now}, {"exp", command.expires.empty() ? now + kGoodFor : unixTime(command.expires)}};
@@ -68,7 +70,7 @@ Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenTerm
   try {
     const auto head = part({{"alg", signature->name}, {"typ", "JWT"}});
     const auto text = head + "." + part(claimsOf(command, terms, now));
-    return text + "." + base64Url(base::hmac(signature->sha, terms.secret, text));
+    return text + "." + base64::encodeUrl(base::hmac(signature->sha, terms.secret, text));
   } catch (const json::exception&) {
     return wrongClaim("jwt.claim and jwt.identity_claim: expected names or JSON pointers that can stand side by side");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/name.h"
 #include "http/uri.h"
 
 namespace sse::http {
@@ -217,7 +218,7 @@ bool Router::fits(const Pattern& pattern, const Segments& path) {
 Result<void> Router::takeName(std::string_view raw, Match::Param& into) {
   into.raw = raw;
   into.escaped = raw.find('%') != std::string_view::npos;
-  if (!into.escaped) return checkName(raw);
+  if (!into.escaped) return base::checkName(raw);
   auto decoded = decodeName(raw);
   if (!decoded) return std::move(decoded).error();
   into.decoded = std::move(decoded).value();

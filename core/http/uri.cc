@@ -1,11 +1,9 @@
 #include "http/uri.h"
 
-#include "base/utf8.h"
+#include "base/name.h"
 
 namespace sse::http {
 namespace {
-
-constexpr std::size_t kMaxName = 256;
 
 Result<std::string> strictly(std::string_view text, bool plus_is_space) {
   std::string out;
@@ -19,22 +17,10 @@ Result<std::string> percentDecode(std::string_view text) { return strictly(text,
 
 Result<std::string> queryDecode(std::string_view text) { return strictly(text, true); }
 
-Result<void> checkName(std::string_view name) {
-  const auto bad = [](std::string_view found) {
-    return Error{Code::InvalidArgument,
-                 "name: expected 1 to 256 bytes of UTF-8 without control characters, got " + std::string(found)};
-  };
-  if (name.empty()) return bad("none");
-  if (name.size() > kMaxName) return bad(std::to_string(name.size()) + " bytes");
-  if (!base::validUtf8(name)) return bad("bytes that are no UTF-8");
-  if (base::hasControl(name)) return bad("a control character");
-  return {};
-}
-
 Result<std::string> decodeName(std::string_view segment) {
   auto name = percentDecode(segment);
   if (!name) return name;
-  if (auto checked = checkName(*name); !checked) return std::move(checked).error();
+  if (auto checked = base::checkName(*name); !checked) return std::move(checked).error();
   return name;
 }
 

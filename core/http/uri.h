@@ -19,10 +19,7 @@ namespace sse::http {
 using sse::forEachParam;
 using sse::formDecode;
 
-/// Whether `name` (decoded) may name a channel or a client: 1 to 256 bytes of UTF-8 without control characters.
-[[nodiscard]] Result<void> checkName(std::string_view name);
-
-/// A path segment as the name of a channel or a client: percentDecode, then checkName. "a%2Fb" is the name "a/b".
+/// A path segment as the name of a channel or a client: percentDecode, then base::checkName. "a%2Fb" is the name "a/b".
 [[nodiscard]] Result<std::string> decodeName(std::string_view segment);
 
 /// The decoded values of every parameter called `name`, in order. A bad escape in one of them, or in any name, is an

@@ -21,7 +21,7 @@ Drain::Settings Drain::Settings::from(const config::Values& values) {
 void Drain::begin(std::function<void()> gone) {
   if (gone_) return;
   gone_ = std::move(gone);
-  parts_.state.store(api::NodeState::Draining);
+  parts_.state.store(publish::NodeState::Draining);
   missing_peers_ =
       parts_.bus.subscribe<PeersMissing>([this](const PeersMissing& message) { peer_missing_ = message.any; });
   parts_.bus.publish(NodeStateChanged{NodeStateChanged::State::Draining});
@@ -37,7 +37,7 @@ void Drain::cancel() {
 }
 
 void Drain::closePort() {
-  parts_.state.store(api::NodeState::Closing);
+  parts_.state.store(publish::NodeState::Closing);
   parts_.plugins.drain();
   parts_.log.write(Level::Info, "closing", "the port is closed, streams end over drain.window",
                    {{"streams", std::to_string(parts_.streams.value())}});
@@ -58,7 +58,7 @@ void Drain::keepPort() {
 
 /// A loop may have taken a publish before it saw the new state. That is in the journal at the end of the loop's turn.
 void Drain::refusePublishes() {
-  parts_.state.store(api::NodeState::Leaving);
+  parts_.state.store(publish::NodeState::Leaving);
   parts_.http.end_turns([this] { waitForPeers(); });
 }
 

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "api/node.h"
+#include "cluster/append_notifier.h"
 #include "cluster/cluster_view.h"
+#include "cluster/peer_flush.h"
 #include "config/values.h"
-#include "kernel/append_notifier.h"
-#include "kernel/peer_flush.h"
 #include "kernel/plugin_set.h"
 #include "kernel/readiness_check.h"
 #include "sse/bus.h"
@@ -43,8 +43,8 @@ class Drain {
     Logger& log;
     PluginSet& plugins;
     ReadinessCheck& readiness;
-    const AppendNotifier& appends;
-    std::atomic<api::NodeState>& state;
+    const cluster::AppendNotifier& appends;
+    std::atomic<publish::NodeState>& state;
     const std::atomic<std::uint64_t>& acknowledged;  ///< all connected peers have this node's events up to here
     std::function<std::shared_ptr<const cluster::ClusterView>()> cluster;
     const Gauge& streams;
@@ -76,7 +76,7 @@ class Drain {
 
   const Parts parts_;
   Settings settings_;
-  PeerFlush flush_;
+  cluster::PeerFlush flush_;
   std::function<void()> gone_;
   bool port_open_ = true;
   bool peer_missing_ = false;  ///< a peer's link is broken, and the peer lacks events of this node

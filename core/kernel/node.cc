@@ -7,192 +7,37 @@
 #include <utility>
 
 #include "api/node.h"
-#include "api/present_clients.h"
-#include "api/publish_event.h"
-#include "base/clock.h"
+#include "api/presence_events.h"
 #include "base/joined.h"
 #include "base/tag.h"
 #include "channel/journal.h"
 #include "channel/position.h"
-#include "kernel/advice.h"
 #include "kernel/bus_wiring.h"
-#include "kernel/channel_groups.h"
-#include "kernel/exposure.h"
 #include "kernel/host.h"
-#include "kernel/input_events.h"
-#include "kernel/log_appends.h"
-#include "kernel/log_pages.h"
-#include "kernel/public_access.h"
 #include "kernel/setup.h"
+#include "publish/input_events.h"
+#include "publish/ordered_log.h"
+#include "setup/advice.h"
+#include "setup/channel_groups.h"
+#include "setup/exposure.h"
+#include "setup/public_access.h"
 #include "sse/bus.h"
+#include "sse/config.h"
 #include "sse/log.h"
 #include "sse/loop.h"
 #include "sse/messages.h"
 #include "sse/metrics.h"
 
 namespace sse::kernel {
-
-/// Lets requests wait until the journal has all that the log had when they came. All that come during one question to
-/// the log share the next one. Owned by OrderedLog. [control]
-class CatchUps {
- public:
-  using Done = std::function<void(bool told)>;
-  CatchUps(const channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control)
-      : journal_(journal),
-        pages_(pages),
-        control_(control),
-        on_events_(bus.subscribe<PeerEvents>([this](const PeerEvents& /*message*/) { look(); })) {}
-
-  void add(Done done) {
-    next_.push_back(std::move(done));
-    if (round_.empty()) begin();
-  }
-
- private:
-  void begin() {
-    round_ = std::exchange(next_, {});
-    if (round_.empty()) return;
-    const auto until = control_.now() + LogPages::kCatchUpPatience;
-    pages_.newest(journal_.head(), [this, until](std::optional<std::uint64_t> position) {
-      if (!position) return end(false);
-      awaited_ = position;
-      timer_ = control_.after(std::chrono::ceil<Duration>(until - control_.now()), [this] { end(false); });
-      look();
-    });
-  }
-
-  void look() {
-    if (awaited_ && journal_.head() >= *awaited_) end(true);
-  }
-
-  void end(bool told) {
-    awaited_.reset();
-    timer_.cancel();
-    for (const auto& done : round_) done(told);
-    begin();
-  }
-
-  const channel::Journal& journal_;
-  LogPages& pages_;
-  Loop& control_;
-  std::vector<Done> round_;  ///< came before the question that is on its way
-  std::vector<Done> next_;
-  std::optional<std::uint64_t> awaited_;  ///< a position
-  Registration timer_;
-  const Registration on_events_;
-};
-
-/// The node's side of a transport that keeps one log for all nodes (Guarantees::log). Publishes go into that log, the
-/// journal follows it, and streams read from it what has left the journal. Owned by the node, which has one only with
-/// such a transport. What EventLog has may be called on any thread; the rest happens on the control thread.
-class OrderedLog final : public api::EventLog {
- public:
-  struct Parts {
-    channel::Journal& journal;
-    Bus& bus;
-    Loop& control;  ///< the control thread's
-    Logger& log;
-    Metrics& metrics;
-    std::function<void()> current;  ///< the newest events are here, so the node may serve. Called once. [control]
-  };
-
-  explicit OrderedLog(Parts parts)
-      : parts_(std::move(parts)),
-        appends_(parts_.bus, parts_.control, parts_.metrics),
-        pages_(parts_.journal.names(), parts_.bus, parts_.control, parts_.metrics),
-        catch_ups_(parts_.journal, pages_, parts_.bus, parts_.control),
-        subscription_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { take(message); })) {}
-
-  void append(std::vector<channel::Submission> submissions, Done done) override {
-    appends_.append(std::move(submissions), std::move(done));
-  }
-  void beforeLast(std::vector<std::string> channels, std::size_t count,
-                  std::function<void(std::uint64_t position)> done) override {
-    pages_.beforeLast(std::move(channels), count, parts_.journal.head(), std::move(done));
-  }
-  void reaches(std::uint64_t position, std::function<void(bool reaches)> done) override {
-    pages_.reaches(position, std::move(done));
-  }
-  void recall(std::string channel, bool hurried, std::function<void(bool told)> done) override {
-    pages_.recall(channel, parts_.journal.head(), hurried, [this, channel, done](const LogPages::Recalled* found) {
-      if (found != nullptr) parts_.journal.recall(channel, *found, base::microseconds(parts_.control.now()));
-      done(found != nullptr);
-    });
-  }
-  void catchUp(std::function<void(bool told)> done) override {
-    parts_.control.post([this, done = std::move(done)] { catch_ups_.add(done); });
-  }
-
-  [[nodiscard]] LogAppends& appends() { return appends_; }
-  [[nodiscard]] stream::OlderEvents& pages() { return pages_; }
-  /// False while the journal is filled for the first time. [control]
-  [[nodiscard]] bool isCurrent() const { return current_; }
-
- private:
-  void take(const LogChanged& message) {
-    if (message.state == LogChanged::State::Entered) {
-      parts_.log.write(Level::Info, "log-entered", "events are numbered by the transport's log",
-                       {{"log", std::string(text(message.log))}, {"after", std::to_string(message.after)}});
-      return parts_.journal.follow(message.log, message.after, base::microseconds(parts_.control.now()));
-    }
-    if (!std::exchange(current_, true)) parts_.current();
-  }
-
-  const Parts parts_;
-  LogAppends appends_;
-  LogPages pages_;
-  CatchUps catch_ups_;
-  bool current_ = false;
-  Registration subscription_;
-};
-
 namespace {
-
-channel::EntryRef ownEvent(const presence::Move& move) {
-  const auto channel = std::string(kPresenceOf) + move.client.channel;
-  const auto data = api::moveText(move.client);
-  // A kind that nodes of older versions are not sent: they would list its channel.
-  channel::Draft draft;
-  draft.kind = EventKind::Several;
-  draft.channel = channel;
-  draft.event = move.here ? "client-joined" : "client-left";
-  draft.data = data;
-  return channel::Entry::make(draft);
-}
-
-channel::EntryRef eventOf(const presence::Move& move, const api::Node& node) {
-  if (move.client.about.empty()) return ownEvent(move);
-  const auto* protocol = node.protocols.find(move.client.channel);
-  const auto told = protocol == nullptr ? std::nullopt : protocol->plugin->told(move.client, move.here);
-  if (!told || told->channels.empty()) return {};
-  return api::makeEntry(
-      {.channels = told->channels, .event = told->event, .data = told->data, .restricted = told->restricted});
-}
-
-/// Publishes joins and leaves as events of this node. `node` has the journal and the protocols. [control]
-void publishMoves(const std::vector<presence::Move>& moves, const api::Node& node, const Loop& control) {
-  std::vector<channel::Submission> events;
-  std::vector<presence::Move> told;
-  for (const auto& move : moves) {
-    auto entry = eventOf(move, node);
-    if (!entry) continue;
-    events.push_back({.entry = std::move(entry)});
-    told.push_back(move);
-  }
-  if (events.empty()) return;
-  if (node.log_outside == nullptr) return void(node.journal->append(events, base::microseconds(control.now())));
-  node.log_outside->append(std::move(events), [told = std::move(told), &node](const auto& outcomes) {
-    std::vector<presence::Move> lost;
-    for (std::size_t i = 0; i < told.size(); ++i) {
-      const auto& problem = outcomes[i].problem;
-      if (problem && problem->code != Code::TooLarge) lost.push_back(told[i]);
-    }
-    if (!lost.empty()) node.presence->tellAgain(std::move(lost));
-  });
-}
 
 // How a node is put together: what each part gets of the others. A callback may reach a part that is built later, as it
 // is called only once the node has been started.
+
+/// `started`: the configuration at the start, whose groups of channels stay.
+channel::Limits limitsOf(const config::Values& values, const config::Values& started) {
+  return setup::ChannelGroups(started).in(channel::Limits::from(Settings(values.settingsJson("channel"))));
+}
 
 bool keepChannels(const std::vector<Protocol*>& protocols) {
   return std::ranges::any_of(protocols, [](Protocol* each) { return each->withChannels() != nullptr; });
@@ -209,7 +54,7 @@ NodeInfo infoOf(const config::Values& values, const std::string& version) {
   info.tag = base::randomTag();
   info.version = version;
   info.cluster_secret = values.string("cluster.secret");
-  info.guarded = !PublicAccess::of(values).everywhere();
+  info.guarded = !setup::PublicAccess::of(values).everywhere();
   info.http_tls = values.has("tls.certificate");
   return info;
 }
@@ -228,6 +73,8 @@ Node::Node(Parts parts)
       replica_(replicaParts()),
       presence_(presenceParts()),
       api_(apiParts()),
+      appender_(api_.publishing(), control_.loop(), [this] { replica_.appends().notify(); }),
+      lost_writers_(appender_),
       workers_(control_.loop(), api_.shared().pages.limit() + api_.shared().admin_pages.limit(), parts_.metrics),
       loops_({parts_.values, control_.loop(), replica_.journal(), api_.clients(), api_.shared(), api_.log(),
               parts_.metrics, [this] { replica_.appends().notify(); }}),
@@ -235,13 +82,18 @@ Node::Node(Parts parts)
       status_(statusParts()),
       drain_(drainParts(), Drain::Settings::from(parts_.values)),
       reload_(reloadParts()) {
+  api_.publishing().await_arrivals = std::bind_front(&cluster::Replica::awaitArrivals, &replica_);
   parts_.logs.watch(
       [board = warnings_](std::string_view id, std::string_view text) { board->note(id, text, Clock::now()); });
   parts_.metrics.gauge("sse_node_build_info", "1, with the version", {{"version", info_.version}}).set(1);
 }
 
-Replica::Parts Node::replicaParts() {
-  return {.values = parts_.values,
+cluster::Replica::Parts Node::replicaParts() {
+  const auto& values = parts_.values;
+  return {.limits = limitsOf(values, values),
+          .discovery = values.list("discovery"),
+          .start_timeout = values.duration("cluster.start_timeout"),
+          .peer_timeout = values.duration("history.peer_timeout"),
           .node = info_,
           .bus = bus_,
           .control = control_.loop(),
@@ -249,7 +101,7 @@ Replica::Parts Node::replicaParts() {
           .metrics = parts_.metrics,
           .wake = [this](unsigned loop) { loops_.wake(loop); },
           .count = [this](NodeCounts& counts) { count(counts); },
-          .starting = [this] { return api_.shared().state.load() == api::NodeState::Starting; },
+          .starting = [this] { return api_.shared().state.load() == publish::NodeState::Starting; },
           .settled = [this] { becomeReady(); }};
 }
 
@@ -260,14 +112,14 @@ void Node::count(NodeCounts& counts) {
 }
 
 presence::Presence::Parts Node::presenceParts() {
-  const auto groups = std::make_shared<const ChannelGroups>(parts_.values);
+  const auto groups = std::make_shared<const setup::ChannelGroups>(parts_.values);
   return {.own = info_.tag,
           .bus = bus_,
           .control = control_.loop(),
           .metrics = parts_.metrics,
           .channels = parts_.values.list("presence.channels"),
           .most_told = static_cast<std::size_t>(parts_.values.integer("presence.events")),
-          .tell = [this](const auto& moves) { publishMoves(moves, api_.shared(), control_.loop()); },
+          .tell = [this](const auto& moves) { api::publishMoves(moves, api_.shared(), appender_); },
           .groups = groups->withPresence(),
           .in_groups = [groups](std::string_view channel) { return groups->tellsPresence(channel); }};
 }
@@ -326,7 +178,7 @@ Drain::Parts Node::drainParts() {
           .readiness = readiness_,
           .appends = replica_.appends(),
           .state = api_.shared().state,
-          .acknowledged = api_.shared().acknowledged,
+          .acknowledged = api_.publishing().peers.acknowledged(),
           .cluster = [this] { return replica_.cluster().view(); },
           .streams = loops_.streams().subscribers,
           .http = drainOfHttp()};
@@ -438,7 +290,8 @@ Result<void> Node::start() {
       Level::Info, "listening", "listening",
       {{"http_port", std::to_string(info_.http_port)}, {"node", info_.name}, {"tag", std::string(text(info_.tag))}});
   warnIfOpen();
-  tellAdvice(parts_.values, *log_);
+  setup::tellAdvice(parts_.values, *log_);
+  warnOfEmptyFolders(parts_.values, *log_);
   warnings_->started();
   control_.run([this] {
     bus_.publish(NodeStateChanged{NodeStateChanged::State::Starting});
@@ -457,6 +310,7 @@ void Node::stop() {
     exchange_.reset();
     parts_.plugins.stop();
     subscriptions_.clear();
+    api_.publishing().peers.stop();
     drain_.cancel();
     ticker_.cancel();
   });
@@ -474,7 +328,8 @@ Result<void> Node::check() {
   auto problems = configurePlugins();
   parts_.plugins.stop();
   for (auto& problem : ports_.problems()) problems.push_back(std::move(problem));
-  tellAdvice(parts_.values, *log_, problems.empty());
+  setup::tellAdvice(parts_.values, *log_, problems.empty());
+  warnOfEmptyFolders(parts_.values, *log_);
   return outcomeOf(problems);
 }
 
@@ -491,24 +346,24 @@ PluginSet::Problems Node::configurePlugins() {
                                            pluginSettings(parts_.values));
   if (const auto made = makeHook(); !made) problems.push_back(made.error().text);
   if (!problems.empty()) return problems;
-  for (const auto& each : adviceOnTransport(parts_.values, parts_.plugins.guarantees())) {
+  for (const auto& each : setup::adviceOnTransport(parts_.values, parts_.plugins.guarantees())) {
     log_->write(each.level, each.id, each.text);
   }
   const auto protocols = parts_.plugins.protocols();
   const bool needed = std::ranges::any_of(protocols, [](const Protocol* each) { return each->claim().presence; });
-  asking_for_presence_ = askingForPresence(parts_.values, needed);
-  if (auto problem = whyNoPresence(parts_.values, parts_.plugins.guarantees(), asking_for_presence_);
+  asking_for_presence_ = setup::askingForPresence(parts_.values, needed);
+  if (auto problem = setup::whyNoPresence(parts_.values, parts_.plugins.guarantees(), asking_for_presence_);
       !problem.empty()) {
     problems.push_back(std::move(problem));
   }
   if (keepChannels(protocols)) {
-    if (auto problem = whyNoEdits(parts_.values, parts_.plugins.guarantees()); !problem.empty())
+    if (auto problem = setup::whyNoEdits(parts_.values, parts_.plugins.guarantees()); !problem.empty())
       problems.push_back(std::move(problem));
-    const auto limit = adviceOnKeeping(parts_.values, parts_.plugins.guarantees());
+    const auto limit = setup::adviceOnKeeping(parts_.values, parts_.plugins.guarantees());
     log_->write(limit.level, limit.id, limit.text);
   }
   if (!parts_.plugins.guarantees().one_node) return problems;
-  if (auto problem = whyNotAlone(parts_.values); !problem.empty()) problems.push_back(std::move(problem));
+  if (auto problem = setup::whyNotAlone(parts_.values); !problem.empty()) problems.push_back(std::move(problem));
   return problems;
 }
 
@@ -531,13 +386,15 @@ Result<void> Node::startPlugins() {
   Result<void> outcome;
   control_.run([&] {
     subscriptions_ = wireBus(bus_, {control_.loop(), *warnings_, api_.shared(), loops_});
+    const bool has_inputs = !parts_.values.list("input").empty();
+    api_.publishing().peers.follow(bus_, has_inputs || api_.publishing().wait_for_peers);
     outcome = outcomeOf(configurePlugins());
     if (!outcome) return;
     api_.usePlugins();
     if (parts_.plugins.guarantees().log) useLog();
-    if (!parts_.values.list("input").empty()) {
-      inputs_ = std::make_unique<InputEvents>(InputEvents::Parts{api_.shared(), replica_.appends(), bus_,
-                                                                 control_.loop(), parts_.values.size("limits.body")});
+    if (has_inputs) {
+      inputs_ = std::make_unique<publish::InputEvents>(
+          publish::InputEvents::Parts{appender_, parts_.plugins.guarantees(), parts_.values.size("limits.body")});
     }
     outcome = parts_.plugins.start();
     if (!asking_for_presence_.empty() && bus_.wanted(NoticeSent::kTopic)) {
@@ -549,17 +406,17 @@ Result<void> Node::startPlugins() {
 }
 
 void Node::useLog() {
-  ordered_log_ = std::make_unique<OrderedLog>(
-      OrderedLog::Parts{replica_.journal(), bus_, control_.loop(), *log_, parts_.metrics, [this] { becomeReady(); }});
-  api_.shared().log_outside = ordered_log_.get();
-  loops_.onEach([this](NodeLoop& each) { each.streamer.useOlderEvents(ordered_log_->pages()); });
+  ordered_log_ = std::make_unique<publish::OrderedLog>(publish::OrderedLog::Parts{
+      replica_.journal(), bus_, control_.loop(), *log_, parts_.metrics, [this] { becomeReady(); }});
+  api_.publishing().log = ordered_log_.get();
+  loops_.onEach([this](NodeLoop& each) { each.streamer.useOlderEvents(*ordered_log_); });
 }
 
 /// Without a secret every host that reaches the port may take part as a node. Transports refuse that where clients need
 /// credentials.
 void Node::warnIfOpen() {
   if (!info_.cluster_secret.empty() || info_.guarded) return;
-  const auto address = publicAddress(parts_.values.string("http.address"));
+  const auto address = setup::publicAddress(parts_.values.string("http.address"));
   if (!address) return;
   log_->write(Level::Warning, "cluster-open",
               "reachable at a public address without a cluster.secret: any host may take part as a node",
@@ -570,7 +427,7 @@ void Node::warnIfOpen() {
 void Node::tick() {
   ticker_ = control_.loop().after(kTick, [this] { tick(); });
   replica_.sweep();
-  replica_.endLost(ordered_log_.get());
+  lost_writers_.tick(replica_.marksWait());
   if (!ordered_log_ && keepChannels(parts_.plugins.protocols())) notePeers();
   ports_.countConnections();
   api_.shared().refusals.tell(api_.log(), control_.loop().now());
@@ -586,7 +443,7 @@ void Node::notePeers() {
            node.state != Member::State::Dead;
   });
   const bool alone = peer == view->nodes.end();
-  if (!api_.shared().alone.exchange(alone) || alone) return;
+  if (!api_.shared().accepts_edits.exchange(alone) || alone) return;
   log_->write(Level::Error, "protocol-needs-order",
               "another node has appeared, so the channels of protocol plugins take no changes; for a cluster use "
               "transport nats or redis",
@@ -596,8 +453,8 @@ void Node::notePeers() {
 void Node::becomeReady() {
   if (!replica_.cluster().isSettled() || (ordered_log_ && !ordered_log_->isCurrent())) return;
   if (exchange_ && !exchange_->isSettled()) return;
-  auto expected = api::NodeState::Starting;
-  if (!api_.shared().state.compare_exchange_strong(expected, api::NodeState::Ready)) return;
+  auto expected = publish::NodeState::Starting;
+  if (!api_.shared().state.compare_exchange_strong(expected, publish::NodeState::Ready)) return;
   bus_.publish(NodeStateChanged{NodeStateChanged::State::Ready});
   readiness_.run();
 }
@@ -618,7 +475,7 @@ void Node::refuseReload(std::vector<std::string> problems) {
 void Node::apply(const config::Values& values, const std::shared_ptr<const net::TlsContext>& tls) {
   drain_.setSettings(Drain::Settings::from(values));
   parts_.logs.setLevel(observe::levelOf(values.string("log.level")));
-  replica_.setLimits(values);
+  replica_.journal().setLimits(limitsOf(values, parts_.values));
   api_.setPublishRate(values);
   loops_.setStreams(values);
   if (tls) loops_.setTls(tls);

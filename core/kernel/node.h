@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "bus/message_bus.h"
+#include "cluster/replica.h"
 #include "config/values.h"
 #include "kernel/control_thread.h"
 #include "kernel/drain.h"
@@ -17,7 +18,6 @@
 #include "kernel/plugin_set.h"
 #include "kernel/readiness_check.h"
 #include "kernel/reload.h"
-#include "kernel/replica.h"
 #include "kernel/status_report.h"
 #include "kernel/warning_board.h"
 #include "kernel/workers.h"
@@ -26,18 +26,21 @@
 #include "presence/exchange.h"
 #include "presence/hook.h"
 #include "presence/presence.h"
+#include "publish/lost_writers.h"
 
-namespace sse::kernel {
-
+namespace sse::publish {
 class InputEvents;
 class OrderedLog;
+}  // namespace sse::publish
+
+namespace sse::kernel {
 
 /// One node: builds its parts, ties them together, starts and stops them. Made and driven by main.
 ///
 /// The order of everything:
 ///   built      the fields below, from top to bottom
-///   started    ports open, control thread, loops, plugins (auth, transport, discovery), connections, cluster
-///   stopped    plugins (transport, discovery, auth), loops, control thread, workers
+///   started    ports, control thread, loops, plugins (auth, protocol, transport, discovery, input), connections
+///   stopped    plugins (transports first), loops, control thread, workers
 ///   destroyed  the fields below, from bottom to top
 class Node {
  public:
@@ -78,7 +81,7 @@ class Node {
 
  private:
   // What each part gets of the others
-  Replica::Parts replicaParts();
+  cluster::Replica::Parts replicaParts();
   presence::Presence::Parts presenceParts();
   NodeApi::Parts apiParts();
   ReadinessCheck::Parts readinessParts();
@@ -110,19 +113,21 @@ class Node {
   ControlThread control_;
   bus::MessageBus bus_;
   HttpPorts ports_;
-  Replica replica_;
+  cluster::Replica replica_;
   presence::Presence presence_;
   NodeApi api_;
+  publish::Appender appender_;  ///< of the control thread
+  publish::LostWriters lost_writers_;
   Workers workers_;
   HttpLoops loops_;
   ReadinessCheck readiness_;
   StatusReport status_;
   Drain drain_;
   Reload reload_;
-  std::unique_ptr<OrderedLog> ordered_log_;       ///< only with a transport that keeps one
-  std::string asking_for_presence_;               ///< empty: nothing does
-  std::unique_ptr<presence::Exchange> exchange_;  ///< only with a transport that carries notices
-  std::unique_ptr<InputEvents> inputs_;           ///< only with an input plugin
+  std::unique_ptr<publish::OrderedLog> ordered_log_;  ///< only with a transport that keeps one
+  std::string asking_for_presence_;                   ///< empty: nothing does
+  std::unique_ptr<presence::Exchange> exchange_;      ///< only with a transport that carries notices
+  std::unique_ptr<publish::InputEvents> inputs_;      ///< only with an input plugin
   std::unique_ptr<Host> hook_host_;
   std::unique_ptr<presence::Hook> hook_;     ///< only with presence.hook.url
   std::vector<Registration> subscriptions_;  ///< from the start of the plugins to their stop

@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "kernel/channel_groups.h"
-#include "kernel/public_access.h"
 #include "net/address.h"
 #include "net/socket_stream.h"
+#include "setup/channel_groups.h"
+#include "setup/public_access.h"
 #include "sse/transport.h"
 
 namespace sse::kernel {
@@ -20,6 +20,7 @@ void NodeApi::fill() {
   const auto& values = parts_.values;
   shared_.info = &parts_.node;
   shared_.journal = &parts_.journal;
+  shared_.publishing = &publishing_;
   shared_.clients = &clients_;
   shared_.others = &parts_.others;
   shared_.peer_counts = &parts_.peer_counts;
@@ -30,8 +31,8 @@ void NodeApi::fill() {
   shared_.auth_cookie = values.string("auth.cookie");
   shared_.console = values.boolean("console.enabled");
   shared_.trusted_proxies = net::Networks::parse(values.list("http.trusted_proxies")).value();
-  shared_.wait_for_peers = values.string("publish.wait") == "peers";
-  const ChannelGroups groups(values);
+  publishing_.wait_for_peers = values.string("publish.wait") == "peers";
+  const setup::ChannelGroups groups(values);
   shared_.publish_rates.of_channel.set(groups.patterns(), groups.rates());
   shared_.offload = parts_.offload;
   shared_.render_metrics = [this] { return parts_.metrics.render(); };
@@ -46,7 +47,7 @@ void NodeApi::fill() {
 
 void NodeApi::usePlugins() {
   const auto auths = parts_.plugins.auths();
-  shared_.auth = api::AuthChain(auths, limitedOpen(parts_.values, auths));
+  shared_.auth = access::AuthChain(auths, setup::limitedOpen(parts_.values, auths));
   shared_.protocols = api::Protocols(parts_.plugins.protocols());
   shared_.transport = parts_.plugins.guarantees();
   upgrades_ = parts_.plugins.upgrades();

@@ -42,6 +42,7 @@ class NodeApi {
   explicit NodeApi(Parts parts);
 
   [[nodiscard]] api::Node& shared() { return shared_; }
+  [[nodiscard]] publish::Shared& publishing() { return publishing_; }
   [[nodiscard]] const api::ApiMetrics& counters() const { return counters_; }
   [[nodiscard]] stream::ClientRegistry& clients() { return clients_; }
   [[nodiscard]] Logger& log() { return *log_; }
@@ -67,6 +68,7 @@ class NodeApi {
   stream::ClientRegistry clients_;
   std::vector<std::string> upgrades_;  ///< protocols that transports take connections of
   api::Node shared_;
+  publish::Shared publishing_{parts_.journal, counters_, shared_.state};
 };
 
 }  // namespace sse::kernel

@@ -6,7 +6,7 @@
 
 namespace sse::kernel {
 
-using api::NodeState;
+using publish::NodeState;
 
 void ReadinessCheck::run() {
   const auto readiness = parts_.ask();

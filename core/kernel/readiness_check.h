@@ -23,7 +23,7 @@ class ReadinessCheck {
  public:
   struct Parts {
     std::function<Readiness()> ask;  ///< plugins and cluster, now
-    const std::atomic<api::NodeState>& state;
+    const std::atomic<publish::NodeState>& state;
     const NodeInfo& node;
     const Loop& loop;
     Logger& log;

@@ -6,19 +6,19 @@
 #include <tuple>
 #include <unistd.h>
 
-#include "api/cors.h"
+#include "access/cors.h"
 #include "api/options.h"
 #include "base/utf8.h"
 #include "channel/options.h"
 #include "cluster/options.h"
 #include "config/file.h"
-#include "kernel/channel_groups.h"
-#include "kernel/derived.h"
-#include "kernel/public_access.h"
 #include "net/address.h"
 #include "observe/options.h"
 #include "presence/options.h"
 #include "server/options.h"
+#include "setup/channel_groups.h"
+#include "setup/derived.h"
+#include "setup/public_access.h"
 #include "sse/file.h"
 #include "sse/option.h"
 #include "stream/gzip.h"
@@ -81,7 +81,7 @@ void addCoreTables(config::Registry& registry) {
   registry.add("api", api::kOptions);
   registry.add("stream", stream::kOptions);
   registry.add("channel", channel::kOptions);
-  registry.addObjects("channel", kChannelGroups, kChannelGroupMembers);
+  registry.addObjects("channel", setup::kChannelGroups, setup::kChannelGroupMembers);
   registry.add("cluster", cluster::kOptions);
   registry.add("presence", presence::kOptions);
   registry.add("observe", observe::kOptions);
@@ -127,13 +127,13 @@ Setup readSetup(const config::Input& input, const PluginCatalogue& catalogue) {
   addCoreTables(registry);
   addPluginTables(registry, catalogue);
   auto loaded = config::load(registry, input, config::Unknown::Error);
-  for (const auto& problem : api::wrongOrigins(loaded.values.list("http.cors.origins"))) {
+  for (const auto& problem : access::wrongOrigins(loaded.values.list("http.cors.origins"))) {
     loaded.errors.push_back(std::string(loaded.values.source("http.cors.origins")) + ": " + problem);
   }
-  for (const auto& problem : wrongGroups(loaded.values)) {
+  for (const auto& problem : setup::wrongGroups(loaded.values)) {
     loaded.errors.push_back(std::string(loaded.values.source("channels")) + ": " + problem);
   }
-  for (auto& problem : emptyOpenLists(input, loaded.values)) loaded.errors.push_back(std::move(problem));
+  for (auto& problem : setup::emptyOpenLists(input, loaded.values)) loaded.errors.push_back(std::move(problem));
   const auto name = loaded.values.has("node.name") ? wrongName(loaded.values.string("node.name")) : "";
   if (!name.empty()) {
     loaded.errors.push_back(std::string(loaded.values.source("node.name")) +
@@ -149,8 +149,17 @@ Setup readSetup(const config::Input& input, const PluginCatalogue& catalogue) {
     loaded.errors.push_back(std::string(loaded.values.source("stream.dictionary")) +
                             ": stream.dictionary: " + examples.error().text);
   }
-  derive(loaded.values);
+  setup::derive(loaded.values);
   return {std::move(loaded.values), std::move(loaded.errors), std::move(loaded.warnings)};
+}
+
+void warnOfEmptyFolders(const config::Values& values, Logger& log) {
+  for (const auto& folder : values.list("plugins.path")) {
+    if (!PluginCatalogue({folder}, {}).available().empty()) continue;
+    log.write(Level::Warning, "plugins-missing",
+              "plugins.path: expected a folder with plugins, such as auth-mine.so, found none in " + folder +
+                  "; correct the name, or remove it");
+  }
 }
 
 PluginChoice choiceOf(const config::Values& values) {

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "api/status_document.h"
 #include "observe/log_format.h"
+#include "web/status_document.h"
 
 namespace sse::kernel {
 namespace {
@@ -29,7 +29,7 @@ void StatusReport::noteReload() {
 
 std::string StatusReport::json() const {
   const auto now = Clock::now();
-  api::StatusFacts facts;
+  web::StatusFacts facts;
   facts.info = &parts_.node;
   facts.view = parts_.cluster();
   {
@@ -48,7 +48,7 @@ std::string StatusReport::json() const {
   facts.published = parts_.published.value();
   facts.delivered = parts_.delivered.value();
   if (parts_.log) facts.log = parts_.log();
-  return api::statusJson(facts);
+  return web::statusJson(facts);
 }
 
 }  // namespace sse::kernel

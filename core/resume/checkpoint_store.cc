@@ -44,6 +44,12 @@ const Checkpoint* CheckpointLog::find(std::uint64_t position) const {
   return behind == entries_.begin() ? nullptr : &std::prev(behind)->checkpoint;
 }
 
+const Checkpoint* CheckpointLog::findFrom(std::uint64_t position) const {
+  const auto found =
+      std::ranges::lower_bound(entries_, position, {}, [](const Entry& entry) { return entry.checkpoint.position; });
+  return found == entries_.end() ? nullptr : &found->checkpoint;
+}
+
 const Checkpoint* CheckpointLog::covered(const Seen& seen) const {
   const auto behind = std::partition_point(entries_.begin(), entries_.end(),
                                            [&](const Entry& entry) { return seen.covers(entry.checkpoint); });
@@ -78,6 +84,13 @@ std::optional<Checkpoint> CheckpointStore::find(const Tag& node, std::uint64_t p
   return checkpoint == nullptr ? std::nullopt : std::optional(*checkpoint);
 }
 
+std::optional<Checkpoint> CheckpointStore::findFrom(const Tag& node, std::uint64_t position) const {
+  const std::lock_guard lock(mutex_);
+  const auto log = others_.find(node);
+  const Checkpoint* found = log == others_.end() ? nullptr : log->second.findFrom(position);
+  return found == nullptr ? std::nullopt : std::optional(*found);
+}
+
 void CheckpointStore::each(const std::function<void(const Checkpoint&)>& look) const {
   const std::lock_guard lock(mutex_);
   local_.each(look);
@@ -91,8 +104,15 @@ std::uint64_t CheckpointStore::covered(const Seen& seen, const Checkpoint& now) 
   return checkpoint == nullptr ? 0 : checkpoint->position;
 }
 
+bool CheckpointStore::isRecent(const Tag& node) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = others_.find(node);
+  return found != others_.end() && now_ - found->second.newest() < std::chrono::minutes(1);
+}
+
 void CheckpointStore::expire(Clock::time_point now) {
   const std::lock_guard lock(mutex_);
+  now_ = now;
   local_.expire(now, max_age_);
   for (auto it = others_.begin(); it != others_.end();) {
     it->second.expire(now, max_age_);

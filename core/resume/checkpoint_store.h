@@ -32,6 +32,9 @@ class CheckpointLog {
   /// The newest at or before `position`, or null.
   [[nodiscard]] const Checkpoint* find(std::uint64_t position) const;
 
+  /// The oldest at or behind `position`, or null.
+  [[nodiscard]] const Checkpoint* findFrom(std::uint64_t position) const;
+
   /// The newest of which `seen` has everything. A journal only grows, so this is one search.
   [[nodiscard]] const Checkpoint* covered(const Seen& seen) const;
 
@@ -73,6 +76,12 @@ class CheckpointStore {
   /// The newest of `node`, which may be this one, at or before `position`. [any]
   [[nodiscard]] std::optional<Checkpoint> find(const Tag& node, std::uint64_t position) const;
 
+  /// True if a checkpoint of another `node` has come within the last minute. [any]
+  [[nodiscard]] bool isRecent(const Tag& node) const;
+
+  /// The oldest of another `node` at or behind `position`. [any]
+  [[nodiscard]] std::optional<Checkpoint> findFrom(const Tag& node, std::uint64_t position) const;
+
   /// Shows all to `look`, this node's own too, each node's oldest first. Holds the lock meanwhile. [any]
   void each(const std::function<void(const Checkpoint&)>& look) const;
 
@@ -89,6 +98,7 @@ class CheckpointStore {
   mutable std::mutex mutex_;
   CheckpointLog local_;
   std::map<Tag, CheckpointLog> others_;
+  Clock::time_point now_;  ///< of the last `expire`
 };
 
 }  // namespace sse::resume

@@ -50,12 +50,13 @@ std::optional<std::uint64_t> JoinedChannels::oldestWith(std::string_view publish
 std::optional<channel::Run> JoinedChannels::run(std::size_t channel) const {
   const auto& log = *query_.logs[channel];
   if (!log.marked.load(std::memory_order_relaxed)) return std::nullopt;
-  auto run = journal_.history().grown(log.name()).run;
+  auto run = journal_.runs().state(log.name()).run;
   return run.begun() ? std::optional(std::move(run)) : std::nullopt;
 }
 
-std::uint64_t JoinedChannels::unknownUpto() const {
-  return size() == 1 ? journal_.history().unknownUpto(query_.logs[0]) : 0;
+bool JoinedChannels::missesRun(std::size_t channel) const {
+  const auto& log = *query_.logs[channel];
+  return log.marked.load(std::memory_order_relaxed) && journal_.runs().missesRun(&log);
 }
 
 bool JoinedChannels::isPresence(std::size_t channel) const { return isPresenceChannel(query_.logs[channel]->name()); }

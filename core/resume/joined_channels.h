@@ -21,6 +21,7 @@ class JoinedChannels final : public Channels {
   [[nodiscard]] std::uint64_t first() const override { return journal_.names().base(); }
   [[nodiscard]] std::uint64_t head() const override { return query_.past_until; }
   [[nodiscard]] std::size_t size() const override { return query_.logs.size(); }
+  [[nodiscard]] std::string name(std::size_t channel) const override { return query_.logs[channel]->name(); }
   [[nodiscard]] channel::Extent extent(std::size_t channel) const override;
   [[nodiscard]] channel::Extent broadcasts() const override;
   [[nodiscard]] bool misses(std::size_t channel, const Seen& seen) const override;
@@ -31,7 +32,13 @@ class JoinedChannels final : public Channels {
   [[nodiscard]] channel::Newest newest(std::size_t count) const override;
   [[nodiscard]] std::optional<std::uint64_t> oldestWith(std::string_view publisher_id) const override;
   [[nodiscard]] std::optional<channel::Run> run(std::size_t channel) const override;
-  [[nodiscard]] std::uint64_t unknownUpto() const override;
+  [[nodiscard]] std::uint64_t unknownUpto(std::size_t channel, bool resumes) const override {
+    return journal_.runs().unknownUpto(query_.logs[channel], resumes);
+  }
+  [[nodiscard]] channel::Placement place(std::size_t channel, const channel::Received& client) const override {
+    return journal_.runs().place(query_.logs[channel], client);
+  }
+  [[nodiscard]] bool missesRun(std::size_t channel) const override;
   [[nodiscard]] bool isPresence(std::size_t channel) const override;
 
  private:

@@ -10,7 +10,7 @@ namespace sse::resume {
 CheckpointFinder::CheckpointFinder(Bus& bus, Loop& control, CheckpointStore& store, Duration timeout)
     : bus_(bus), control_(control), store_(store), timeout_(timeout) {
   subscriptions_.push_back(
-      bus.subscribe<CheckpointReceived>([this](const CheckpointReceived& message) { received(message.checkpoint); }));
+      bus.subscribe<CheckpointReceived>([this](const CheckpointReceived& message) { received(message); }));
   subscriptions_.push_back(bus.subscribe<CheckpointUnknown>(
       [this](const CheckpointUnknown& message) { nobodyKnows({message.node, message.position}); }));
 }
@@ -34,13 +34,14 @@ void CheckpointFinder::ask(const Identity& position, Done done) {
   bus_.publish(CheckpointWanted{position.origin, position.number});
 }
 
-void CheckpointFinder::received(const Checkpoint& checkpoint) {
+void CheckpointFinder::received(const CheckpointReceived& message) {
+  const Checkpoint& checkpoint = message.checkpoint;
   const Tag& node = checkpoint.node;
   store_.keep(checkpoint, control_.now());
   unknown_.erase(node);
   std::vector<Identity> answered;
   for (auto it = open_.lower_bound({node, checkpoint.position}); it != open_.end() && it->first.origin == node; ++it) {
-    answered.push_back(it->first);
+    if (it->first.number <= message.answers_upto) answered.push_back(it->first);
   }
   for (const auto& position : answered) finish(position);
 }
@@ -75,9 +76,8 @@ OtherNodes::OtherNodes(Parts parts, Duration timeout)
     lookSoon();
   }));
   subscriptions_.push_back(parts_.bus.subscribe<LinkChanged>([this](const LinkChanged&) { lookSoon(); }));
-  subscriptions_.push_back(parts_.bus.subscribe<PeerEvents>([this](const PeerEvents&) {
-    if (parts_.journal.names().base() > 0) lookSoon();
-  }));
+  subscriptions_.push_back(parts_.bus.subscribe<PeerEvents>([this](const PeerEvents&) { lookSoon(); }));
+  subscriptions_.push_back(parts_.bus.subscribe<PeerCaught>([this](const PeerCaught&) { lookSoon(); }));
   record();
 }
 
@@ -113,13 +113,17 @@ void OtherNodes::ask(const channel::Position& position, std::function<void()> an
   finder_.find(position.deliverer,
                [this, position, answered = std::move(answered)](const std::optional<Checkpoint>& found) mutable {
                  if (!found) return answered();
-                 wait(Seen::at(position, *found), std::move(answered));
+                 wait(Seen::at(position, *found), newestEvents(position, *found), std::move(answered));
                });
 }
 
-void OtherNodes::wait(const Seen& seen, std::function<void()> answered) {
-  if ((!copying() && knows(seen.numbers())) || waiting_.size() >= kMostWaiting) return answered();
+void OtherNodes::wait(const Seen& seen, std::vector<Identity> events, std::function<void()> answered) {
+  std::erase_if(events, [this](const Identity& event) { return hasHad(event); });
+  const auto on_its_way = [this](const Identity& event) { return isOnItsWay(event); };
+  const bool served = !copying() && knows(seen.numbers()) && std::ranges::none_of(events, on_its_way);
+  if (served || waiting_.size() >= kMostWaiting) return answered();
   auto& one = add(std::move(answered));
+  one.events = std::move(events);
   for (const auto& epoch : parts_.journal.history().strangers(seen.numbers())) one.strangers.push_back({epoch, 1});
 }
 
@@ -144,14 +148,21 @@ OtherNodes::Waiting& OtherNodes::add(std::function<void()> answered) {
 
 /// The journal and the cluster hear of the same message, maybe behind this object: they come first.
 void OtherNodes::lookSoon() {
-  if (!waiting_.empty()) parts_.control.post([this] { look(); });
+  if (!waiting_.empty() && !std::exchange(looks_soon_, true)) parts_.control.post([this] { look(); });
+}
+
+bool OtherNodes::isServed(const Waiting& one) const {
+  if (one.name) return isHere(*one.name);
+  return knows(one.strangers) &&
+         std::ranges::none_of(one.events, [this](const Identity& id) { return isOnItsWay(id); });
 }
 
 void OtherNodes::look() {
+  looks_soon_ = false;
   if (copying()) return;
   std::vector<std::uint64_t> known;
   for (const auto& [number, one] : waiting_) {
-    if (one.name ? isHere(*one.name) : knows(one.strangers)) known.push_back(number);
+    if (isServed(one)) known.push_back(number);
   }
   for (const auto number : known) answer(number);
 }

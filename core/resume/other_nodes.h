@@ -48,7 +48,7 @@ class CheckpointFinder {
   };
 
   void ask(const Identity& position, Done done);
-  void received(const Checkpoint& checkpoint);
+  void received(const CheckpointReceived& message);
   void nobodyKnows(const Identity& position);
   void finish(const Identity& position);
   [[nodiscard]] bool wasUnknown(const Identity& position) const;
@@ -64,7 +64,7 @@ class CheckpointFinder {
 
 /// What this node knows about positions of other nodes, and how it learns more. Owned by the running node, which ends
 /// its threads first. Questions of the planner and `ask` may come from any thread, everything else happens on the
-/// control thread. Nothing is polled: messages of the bus tell when a checkpoint, a link or copied history has come.
+/// control thread. Nothing is polled: messages of the bus tell when a checkpoint, a link or events have come.
 class OtherNodes final : public Checkpoints {
  public:
   static constexpr std::size_t kMostWaiting = 4096;  ///< further ones are answered without waiting
@@ -83,6 +83,11 @@ class OtherNodes final : public Checkpoints {
 
   [[nodiscard]] bool copying() const override { return copying_.load(std::memory_order_acquire); }
   [[nodiscard]] std::optional<Checkpoint> find(const Tag& node, std::uint64_t position) const override;
+  [[nodiscard]] std::optional<Checkpoint> findFrom(const Tag& node, std::uint64_t position) const override {
+    return parts_.store.findFrom(node, position);
+  }
+  [[nodiscard]] bool isRecent(const Tag& node) const override { return parts_.store.isRecent(node); }
+  [[nodiscard]] bool hasHad(const Identity& event) const override { return parts_.journal.history().hasHad(event); }
   [[nodiscard]] bool linked(const Tag& node) const override { return parts_.linked(node); }
   [[nodiscard]] bool knows(const std::vector<Identity>& epochs) const override;
   [[nodiscard]] std::uint64_t covered(const Seen& seen) const override;
@@ -96,13 +101,16 @@ class OtherNodes final : public Checkpoints {
   /// A client that has events which this node may still get.
   struct Waiting {
     std::vector<Identity> strangers;  ///< epochs of which nothing was known when it came
+    std::vector<Identity> events;     ///< that it has, and that were on their way here
     std::optional<Identity> name;     ///< a position of the log that this node follows
     std::function<void()> answered;
     Registration timer;
   };
 
   void record();
-  void wait(const Seen& seen, std::function<void()> answered);
+  void wait(const Seen& seen, std::vector<Identity> events, std::function<void()> answered);
+  [[nodiscard]] bool isOnItsWay(const Identity& event) const { return !hasHad(event) && linked(event.origin); }
+  [[nodiscard]] bool isServed(const Waiting& one) const;
   void await(const Identity& name, std::function<void()> answered);
   [[nodiscard]] bool isHere(const Identity& name) const;
   Waiting& add(std::function<void()> answered);
@@ -117,6 +125,7 @@ class OtherNodes final : public Checkpoints {
   CheckpointFinder finder_;
   std::map<std::uint64_t, Waiting> waiting_;  // in the order of coming
   std::uint64_t asked_ = 0;
+  bool looks_soon_ = false;
   std::atomic<bool> copying_{false};
   std::vector<Registration> subscriptions_;
 };

@@ -85,27 +85,66 @@ Plan startOnThisNode(std::uint64_t position, const channel::Position& name, std:
 }
 
 struct SeenElsewhere : Seen {
-  bool exact = false;  ///< false: it may have more events, which came between the checkpoint and the position
+  bool exact = false;            ///< false: it may have more events, which came between the checkpoint and the position
+  std::vector<Identity> newest;  ///< as `newestEvents` gives them
 };
 
 /// What a client has that was on another node; none: this node cannot tell.
 std::optional<SeenElsewhere> seenElsewhere(const channel::Position& id, const Checkpoints& checkpoints) {
   const auto checkpoint = checkpoints.find(id.deliverer.origin, id.deliverer.number);
   if (!checkpoint) return std::nullopt;
-  SeenElsewhere seen{Seen::at(id, *checkpoint), checkpoint->position == id.deliverer.number};
+  SeenElsewhere seen{Seen::at(id, *checkpoint), checkpoint->position == id.deliverer.number,
+                     newestEvents(id, *checkpoint)};
   return checkpoints.knows(seen.numbers()) ? std::optional(std::move(seen)) : std::nullopt;
 }
 
-/// Whether some events may come twice, and the client's node can tell which.
-bool mayRepeat(const SeenElsewhere& seen, const Tag& node, const Channels& channels, const Checkpoints& checkpoints) {
-  return !seen.exact && checkpoints.covered(seen) < channels.head() && checkpoints.linked(node);
+/// Whether the client has events that are on their way here. Until these have come, an id of this node would say that
+/// it lacks them.
+bool isAhead(const SeenElsewhere& seen, const Checkpoints& checkpoints) {
+  const auto on_its_way = [&](const Identity& id) { return !checkpoints.hasHad(id) && checkpoints.linked(id.origin); };
+  return std::ranges::any_of(seen.newest, on_its_way);
+}
+
+/// Between two checkpoints of its node, if there is none of its very position.
+channel::Received receivedAt(const channel::Position& id, const Seen& seen, const Checkpoints& checkpoints) {
+  channel::Received client{id.identity, seen.numbers(), {}, false};
+  auto later = checkpoints.findFrom(id.deliverer.origin, id.deliverer.number);
+  if (!later) return client;
+  const auto newest = newestEvents(id, *later);
+  client.all_here = std::ranges::all_of(newest, [&](const Identity& each) { return checkpoints.hasHad(each); });
+  std::erase_if(later->highest, [&](const Identity& each) { return each.origin == later->node; });
+  client.at_most = Seen::at(id, *later).numbers();
+  return client;
+}
+
+void addGapOnce(Start& start, std::size_t channel, const Channels& channels) {
+  if (std::ranges::find(start.gaps, channel, &Gap::channel) != start.gaps.end()) return;
+  start.gaps.insert(start.gaps.begin(), {channel, "history", channels.extent(channel)});
+}
+
+/// Two nodes may show other pieces for the same bytes, so a version vector does not say where a client stands in a run.
+void placeInRuns(Start& start, const channel::Received& client, const Channels& channels) {
+  for (std::size_t i = 0; i < channels.size(); ++i) {
+    const auto run = channels.run(i);
+    if (run ? run->edited : client.all_here && !channels.missesRun(i)) continue;
+    if (!run) {
+      start.doubted.push_back(i);
+      start.placed.push_back({channels.name(i), 0});
+      continue;
+    }
+    const auto [position, gap] = channels.place(i, client);
+    start.placed.push_back({channels.name(i), position});
+    start.after = std::min(*start.after, position);
+    if (gap) addGapOnce(start, i, channels);
+  }
 }
 
 Plan startFromOtherNode(const channel::Position& position, std::string_view id, const Wish& wish,
                         const Channels& channels, const Checkpoints& checkpoints) {
   const auto seen = channels.hasLog() ? std::nullopt : seenElsewhere(position, checkpoints);
   const auto unsure = [&] {
-    return !seen || checkpoints.copying() || mayRepeat(*seen, position.deliverer.origin, channels, checkpoints);
+    if (!seen || checkpoints.copying()) return true;
+    return (!seen->exact && checkpoints.linked(position.deliverer.origin)) || isAhead(*seen, checkpoints);
   };
   if (!wish.peers_asked && unsure()) return AskPeers{position};
   if (!seen) return startUnknown(id, "unknown-position", channels);
@@ -113,6 +152,9 @@ Plan startFromOtherNode(const channel::Position& position, std::string_view id, 
   start.had = seen->numbers();
   start.had_until = channels.head();
   tellChannels(start, channels, "history", [&](std::size_t channel) { return channels.misses(channel, *seen); });
+  const auto client = receivedAt(position, *seen, checkpoints);
+  start.ahead = isAhead(*seen, checkpoints) || (!client.all_here && checkpoints.isRecent(position.deliverer.origin));
+  placeInRuns(start, client, channels);
   return start;
 }
 
@@ -148,8 +190,10 @@ Plan planStart(const Wish& wish, const Channels& channels, const Checkpoints& ch
 
 // Channels that have begun to grow.
 
-/// Whether a client that resumes has the event with this position and id.
-bool hasEvent(const Start& start, std::uint64_t position, const Identity& id) {
+/// Whether a client that resumes has the mark of `channel` with this position and id.
+bool hasMark(const Start& start, const std::string& channel, std::uint64_t position, const Identity& id) {
+  const auto placed = std::ranges::find(start.placed, channel, &Baseline::Placed::channel);
+  if (placed != start.placed.end()) return placed->position >= position;
   if (start.after.value_or(0) >= position) return true;
   const auto named = channel::parsePosition(start.last_event_id);
   return (named && named->identity == id) || highestOf(start.had, id.origin) >= id.number;
@@ -158,15 +202,26 @@ bool hasEvent(const Start& start, std::uint64_t position, const Identity& id) {
 /// The client gets the run from its Begin, or from where it stands, and nothing of the run before.
 void enterRun(Start& start, std::size_t i, const channel::Run& run, const Wish& wish, const Channels& channels) {
   start.since[i] = wish.resumes() ? run.dropped : run.start - 1;
-  auto extent = channels.extent(i);
+  const auto floor = channels.extent(i).floor;
   const bool from_begin = !wish.resumes() && start.basis != Start::Basis::Last;
-  const bool cut = from_begin && (!run.whole || (!channels.hasLog() && extent.floor >= run.start));
-  const bool dropped = wish.resumes() && run.dropped != 0 && !hasEvent(start, run.dropped, run.dropped_id);
+  const bool gone_here = !channels.hasLog() && (floor >= run.start || channels.missesRun(i));
+  const bool cut = from_begin && (!run.whole || gone_here);
+  const bool dropped =
+      wish.resumes() && run.dropped != 0 && !hasMark(start, channels.name(i), run.dropped, run.dropped_id);
   if (!start.after) start.told[i] = 0;
-  if (cut && !channels.hasLog()) start.told[i] = extent.floor;
+  if (cut && !channels.hasLog()) start.told[i] = floor;
   start.told[i] = std::max(start.told[i], start.since[i]);
-  const bool told = std::ranges::find(start.gaps, i, &Gap::channel) != start.gaps.end();
-  if ((cut || dropped) && !told) start.gaps.insert(start.gaps.begin(), {i, "history", std::move(extent)});
+  if (cut || dropped) addGapOnce(start, i, channels);
+}
+
+/// Whether the client's id is that of the End of one of its channels.
+bool namesEnd(const Start& start, const Channels& channels) {
+  const auto named = channel::parsePosition(start.last_event_id);
+  for (std::size_t i = 0; named && i < channels.size(); ++i) {
+    const auto run = channels.run(i);
+    if (run && run->ended() && run->last_id == named->identity) return true;
+  }
+  return false;
 }
 
 void followRuns(Start& start, const Wish& wish, const Channels& channels) {
@@ -177,19 +232,33 @@ void followRuns(Start& start, const Wish& wish, const Channels& channels) {
     const auto run = channels.run(i);
     if (!run) {
       over = over && channels.isPresence(i);
+      if (!wish.resumes() && channels.missesRun(i)) addGapOnce(start, i, channels);
       continue;
     }
     if (start.since.empty()) start.since.assign(channels.size() + 1, live ? channels.head() : 0);
     start.told.resize(channels.size(), start.since.back());
     growing = growing || run->growing();
-    over = over && run->ended() && hasEvent(start, run->last, run->last_id);
+    over = over && run->ended() && hasMark(start, channels.name(i), run->last, run->last_id);
     enterRun(start, i, *run, wish, channels);
   }
-  start.nothing = (over && !start.since.empty()) || (wish.growing && !wish.resumes() && !growing);
+  // A client from another node may stand at the End and lack something before it.
+  const bool lacks = start.basis == Start::Basis::OtherNode && !start.gaps.empty() && !namesEnd(start, channels);
+  start.nothing = (over && !lacks && !start.since.empty()) || (wish.growing && !wish.resumes() && !growing);
   if (!live || start.since.empty()) return;
   start.after = std::ranges::min(start.since);
   start.told_broadcasts = channels.head();
   start.as_kept = false;
+}
+
+/// The channels whose runs this node has to read from the log before the stream can start.
+std::vector<std::string> unknownChannels(const Start& start, const Wish& wish, const Channels& channels) {
+  std::vector<std::string> unknown;
+  for (std::size_t i = 0; i < channels.size() && channels.hasLog(); ++i) {
+    const auto upto = channels.unknownUpto(i, wish.resumes());
+    const bool needed = wish.recalled ? upto == UINT64_MAX : upto != 0 && start.after.value_or(0) <= upto;
+    if (needed) unknown.push_back(channels.name(i));
+  }
+  return unknown;
 }
 
 }  // namespace
@@ -198,8 +267,9 @@ Plan plan(const Wish& wish, const Channels& channels, const Checkpoints& checkpo
   auto planned = planStart(wish, channels, checkpoints);
   auto* start = std::get_if<Start>(&planned);
   if (start == nullptr) return planned;
-  const auto unknown = wish.recalled || !channels.hasLog() ? 0 : channels.unknownUpto();
-  if (unknown != 0 && start->after.value_or(0) <= unknown) return AskLog{.recall = true};
+  if (auto unknown = unknownChannels(*start, wish, channels); !unknown.empty()) {
+    return AskLog{.recall = std::move(unknown)};
+  }
   followRuns(*start, wish, channels);
   return planned;
 }

@@ -10,6 +10,8 @@
 
 #include "channel/position.h"
 #include "channel/reading.h"
+#include "channel/runs.h"
+#include "resume/baseline.h"
 #include "resume/seen.h"
 #include "sse/event.h"
 
@@ -18,17 +20,6 @@ namespace sse::resume {
 
 /// A gap repeats at most so many bytes of the client's Last-Event-ID. The ids that nodes give are shorter.
 inline constexpr std::size_t kMaxLastEventId = 256;
-
-/// What a client has, or knows to be gone, when its stream starts: none of it is sent or told again.
-struct Baseline {
-  std::vector<std::uint64_t> told;    ///< for each channel: the client knows what is gone up to this position
-  std::uint64_t told_broadcasts = 0;  ///< the same for events to all channels
-  std::vector<std::uint64_t> since;   ///< as channel::Query::since
-  std::vector<Identity> had;          ///< for each epoch, events up to this number are skipped…
-  std::uint64_t had_until = 0;        ///< …if they stand at or before this position of the journal
-  std::uint64_t past_until = 0;       ///< late history (channel::Arrivals) is sent up to here
-  bool as_kept = false;               ///< the client asked for what there is: what is gone is no loss
-};
 
 /// What the planner asks about positions of other nodes. [any]
 class Checkpoints {
@@ -39,6 +30,12 @@ class Checkpoints {
   [[nodiscard]] virtual bool copying() const = 0;
   /// The newest checkpoint of the process `node` at or before `position`.
   [[nodiscard]] virtual std::optional<Checkpoint> find(const Tag& node, std::uint64_t position) const = 0;
+  /// The oldest one at or behind it.
+  [[nodiscard]] virtual std::optional<Checkpoint> findFrom(const Tag& node, std::uint64_t position) const = 0;
+  /// True if the process `node` was heard of lately, so that events which it had may still come.
+  [[nodiscard]] virtual bool isRecent(const Tag& node) const = 0;
+  /// True if the event has come here, or is known to be lost.
+  [[nodiscard]] virtual bool hasHad(const Identity& event) const = 0;
   /// True if the process `node` can be asked for the exact checkpoint of a position: there is a link to it.
   [[nodiscard]] virtual bool linked(const Tag& node) const = 0;
   /// True if this node knows what it has of each of these epochs. False if no event of one of them ever arrived and
@@ -68,6 +65,7 @@ class Channels {
   /// The newest position when the stream joined its channels.
   [[nodiscard]] virtual std::uint64_t head() const = 0;
   [[nodiscard]] virtual std::size_t size() const = 0;
+  [[nodiscard]] virtual std::string name(std::size_t channel) const = 0;
   /// What is kept of a channel, and up to which position something of it is gone.
   [[nodiscard]] virtual channel::Extent extent(std::size_t channel) const = 0;
   /// The same for events to all channels.
@@ -84,8 +82,10 @@ class Channels {
   [[nodiscard]] virtual std::optional<std::uint64_t> oldestWith(std::string_view publisher_id) const = 0;
   /// The run that a channel has begun; none: it is an ordinary channel.
   [[nodiscard]] virtual std::optional<channel::Run> run(std::size_t /*channel*/) const { return std::nullopt; }
-  /// As channel::History::unknownUpto, for a stream of one channel.
-  [[nodiscard]] virtual std::uint64_t unknownUpto() const { return 0; }
+  /// The next three are as in channel::Runs.
+  [[nodiscard]] virtual std::uint64_t unknownUpto(std::size_t /*channel*/, bool /*resumes*/) const { return 0; }
+  [[nodiscard]] virtual channel::Placement place(std::size_t channel, const channel::Received& client) const = 0;
+  [[nodiscard]] virtual bool missesRun(std::size_t /*channel*/) const { return false; }
   /// True for a channel that tells who reads another one.
   [[nodiscard]] virtual bool isPresence(std::size_t /*channel*/) const { return false; }
 };
@@ -97,8 +97,8 @@ struct Wish {
   bool peers_asked = false;                 ///< the peers have answered already, or not in time
   std::optional<std::uint64_t> log_says;    ///< to AskLog::last: the position before the first of the events
   std::optional<bool> log_reaches;          ///< to AskLog::position
-  bool recalled = false;                    ///< AskLog::recall is done, or has failed
-  bool undecided = false;                   ///< it has failed, and the stream cannot do without
+  bool recalled = false;                    ///< AskLog::recall is done
+  bool undecided = false;                   ///< it has failed, so the client has to come back
   bool growing = false;                     ///< `?growing=true`: counts only without an id
 
   /// True if the client had a stream before.
@@ -123,6 +123,7 @@ struct Start : Baseline {
   std::string last_event_id;           ///< the one that counted
   std::vector<Gap> gaps;               ///< by position
   bool nothing = false;                ///< there is no stream: the client has the End, or wants what grows now
+  std::vector<std::size_t> doubted;    ///< channels for channel::Runs::noteDoubt
 };
 
 /// Ask the peers about this position, then plan again with `Wish::peers_asked`.
@@ -132,9 +133,9 @@ struct AskPeers {
 
 /// Ask the log of the transport, then plan again with its answer.
 struct AskLog {
-  std::size_t last = 0;        ///< where its last events begin, as there are fewer in memory
-  std::uint64_t position = 0;  ///< above 0: whether it has events from there on, as this node has none yet
-  bool recall = false;         ///< whether the channel has begun to grow before this node knew it
+  std::size_t last = 0;                  ///< where its last events begin, as there are fewer in memory
+  std::uint64_t position = 0;            ///< above 0: whether it has events from there on, as this node has none yet
+  std::vector<std::string> recall = {};  ///< channels that may have begun to grow before this node knew them
 };
 
 using Plan = std::variant<Start, AskPeers, AskLog>;

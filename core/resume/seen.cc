@@ -26,4 +26,12 @@ bool Seen::covers(const Checkpoint& checkpoint) const {
                      [this](const Identity& id) { return has(id); });
 }
 
+std::vector<Identity> newestEvents(const channel::Position& id, const Checkpoint& checkpoint) {
+  auto events = checkpoint.highest;
+  std::erase_if(events, [&](const Identity& each) { return each.origin == checkpoint.node; });
+  if (checkpoint.own_number) events.push_back({checkpoint.node, std::min(*checkpoint.own_number, id.deliverer.number)});
+  if (id.identity != id.deliverer) events.push_back(id.identity);
+  return events;
+}
+
 }  // namespace sse::resume

@@ -38,4 +38,8 @@ class Seen {
   std::vector<Identity> numbers_;
 };
 
+/// For each epoch, an event that a node must have to have all that the client of `id` had by `checkpoint`, which is one
+/// of the node that gave the id. Unlike a position, each of them comes to every peer. [any]
+[[nodiscard]] std::vector<Identity> newestEvents(const channel::Position& id, const Checkpoint& checkpoint);
+
 }  // namespace sse::resume

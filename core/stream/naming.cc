@@ -5,7 +5,6 @@
 
 #include "channel/position.h"
 #include "sse/presence.h"
-#include "stream/streamer.h"
 
 namespace sse::stream {
 namespace {
@@ -20,30 +19,31 @@ std::string vectorLine(std::string_view word, const std::vector<Identity>& ids) 
 
 std::string channelLine(std::string_view channel) { return ": channel " + std::string(channel) + "\n"; }
 
-std::string Naming::linesOf(const channel::Entry& entry) const {
+std::string namingLines(const StreamOptions& options, const channel::Entry& entry) {
   std::string lines;
   const auto name = [&](std::string_view channel) {
     if (isPresenceChannel(channel)) channel.remove_prefix(kPresenceOf.size());
-    if (entry.moreChannels().empty() || channels->has(channel)) lines += channelLine(channel);
+    if (entry.moreChannels().empty() || options.named->has(channel)) lines += channelLine(channel);
   };
-  if (channels && !entry.channel().empty()) {
+  if (options.named && !entry.channel().empty()) {
     name(entry.channel());
     forEachName(entry.moreChannels(), name);
   }
-  if (identities) lines.append(": identity ").append(channel::identityText(entry.identity())).append("\n");
+  if (options.identities) lines.append(": identity ").append(channel::identityText(entry.identity())).append("\n");
   return lines;
 }
 
-std::string Naming::begin(const channel::Journal& journal, const Start& start) {
+std::string hadLine(const std::vector<Identity>& had) { return had.empty() ? "" : vectorLine("had", had); }
+
+std::string currentLine(const channel::Journal& journal, std::uint64_t after) {
   auto now = journal.checkpoint();
   if (journal.names().base() > 0) {
-    now.highest = {journal.names().nameOf(std::max(now.position, start.after.value_or(0)))};
+    now.highest = {journal.names().nameOf(std::max(now.position, after))};
   } else {
     // Other nodes know the number of this node's newest event, and not its position.
     for (auto& id : now.highest) id.number = id.origin == journal.tag() ? journal.ownHead() : id.number;
   }
-  current = vectorLine("current", now.highest);
-  return start.had.empty() ? "" : vectorLine("had", start.had);
+  return vectorLine("current", now.highest);
 }
 
 }  // namespace sse::stream

@@ -1,31 +1,27 @@
 #pragma once
 
-#include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "channel/entry.h"
 #include "channel/journal.h"
-#include "sse/channel_set.h"
-
-namespace sse::stream {
-
-struct Start;
+#include "stream/stream_options.h"
 
 /// The comments by which a client tells events apart: `?names=true` and `?identities=true`. No publisher can write
-/// them. Owned by its session, which then always goes by the pump.
-struct Naming {
-  std::shared_ptr<const ChannelSet> channels;  ///< those that the stream reads; null: it wants no names
-  bool identities = false;
-  std::string current = {};  ///< told once, when the stream has caught up
+/// them. A stream that has them always goes by the pump. All functions: [any]
+namespace sse::stream {
 
-  /// `: channel news`, for each channel of `entry` that the stream reads, and `: identity 42-0a1b2c3d`. [loop]
-  [[nodiscard]] std::string linesOf(const channel::Entry& entry) const;
-  /// For a stream with identities: sets `current`, and returns the line that the stream begins with. [loop]
-  [[nodiscard]] std::string begin(const channel::Journal& journal, const Start& start);
-};
+/// `: channel news`, for each channel of `entry` that the stream reads, and `: identity 42-0a1b2c3d`.
+[[nodiscard]] std::string namingLines(const StreamOptions& options, const channel::Entry& entry);
 
-/// `: channel news` [any]
+/// `: channel news`
 [[nodiscard]] std::string channelLine(std::string_view channel);
+
+/// What a stream with identities begins with, if its client has these events from another node.
+[[nodiscard]] std::string hadLine(const std::vector<Identity>& had);
+
+/// What such a stream is told when it has caught up. `after`: where it starts.
+[[nodiscard]] std::string currentLine(const channel::Journal& journal, std::uint64_t after);
 
 }  // namespace sse::stream

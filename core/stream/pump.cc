@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <map>
 #include <utility>
 
 #include "base/clock.h"
 #include "stream/gap.h"
+#include "stream/naming.h"
 #include "stream/readers.h"
 #include "stream/streamer.h"
 
@@ -17,11 +19,11 @@ constexpr int kMostLooks = 8;           ///< at a history that goes on falling a
 
 }  // namespace
 
-void Pump::run(Session& session, const OlderEvents::Page* older) {
+void Pump::run(Session& session, const channel::OlderEvents::Page* older) {
   if (session.closed() || session.blocked()) return;
   if (session.extra() != nullptr && session.extra()->awaits_peers) return;
   older_ = older;
-  wary_ = session.wary(owner_.seconds_);
+  skips_duplicates_ = session.skipsDuplicates(owner_.seconds_);
   iov_.clear();
   parts_.clear();
   entries_.clear();
@@ -145,14 +147,21 @@ void Pump::readPage(Session& session, const channel::Query& query) {
   auto& told = session.extras().told_older;
   const auto before = std::max(told, session.cursor());
   const bool lost = older_->lost > before;
+  std::map<std::string_view, std::uint64_t> forgotten;  // by channel, the last such mark
   for (const auto& entry : older_->entries) {
-    if (entry->position() <= session.cursor() || !owner_.journal_.history().showsOlder(*entry, query)) continue;
+    if (entry->position() <= session.cursor()) continue;
+    const auto older = owner_.journal_.runs().judgeOlder(*entry, query);
+    if (older == channel::Runs::Older::Forgotten) forgotten[entry->channel()] = entry->position();
+    if (older != channel::Runs::Older::Shown) continue;
     entries_.push_back(entry);
     if (entry->kind() != EventKind::DeleteChannel || entry->position() <= before) continue;
     if (!lost) tellGone(session, entry->channel(), entry->position());
     told = std::max(told, entry->position());
   }
-  if (!lost) return;
+  if (!lost) {
+    for (const auto& [channel, last] : forgotten) tellGone(session, channel, last);
+    return;
+  }
   for (const auto* log : query.logs) tellGone(session, log->name(), session.cursor());
   told = std::max(told, older_->lost);
 }
@@ -178,16 +187,23 @@ void Pump::addEntries(Session& session, std::size_t first) {
     if (!text->empty()) add(framed(session, *text), {What::Rest, answer_.upto});
     return;
   }
+  bool gave_id = false;
   for (std::size_t i = first; i < entries_.size(); ++i) {
     const auto& entry = *entries_[i];
     const bool ends = closes(session, entry);
-    if (!ends && !isDue(session, entry)) continue;
+    if (!ends && !isDue(session, entry)) {
+      // The id of the event before says that the client lacks this one.
+      if (gave_id && entry.deliverable()) session.extras().owes_position = true;
+      continue;
+    }
+    gave_id = true;
     if (!addGaps(session, entry.position() - 1)) return;
     if (ends) {
       end_ = true;
       answer_ = {entry.position(), false, false};
       return;
     }
+    if (session.extra() != nullptr) session.extras().owes_position = entry.position() < session.extra()->placedUntil();
     if (entry.kind() == EventKind::Hole) {
       addHole(session, entry, i > first ? entries_[i - 1]->position() : session.cursor());
     } else {
@@ -211,7 +227,7 @@ std::string_view Pump::frameOf(const Session& session, const channel::Entry& ent
 
 void Pump::addEvent(const Session& session, const channel::EntryRef& entry) {
   const Part part{What::Entry, entry->position(), entry.get()};
-  if (session.extra() != nullptr && session.extra()->naming) return addNamed(session, entry, part);
+  if (session.extra() != nullptr && session.extra()->hasNaming()) return addNamed(session, entry, part);
   if (!session.gzipped()) return add(frameOf(session, *entry), part);
   Packer& packer = *owner_.settings_.packer;
   const auto packed = packer.pack(entry, takesPlainBlocks(session.kind()), gzipReaders(session, *entry));
@@ -223,7 +239,7 @@ void Pump::addEvent(const Session& session, const channel::EntryRef& entry) {
 void Pump::addNamed(const Session& session, const channel::EntryRef& entry, Part part) {
   const bool plain = takesPlainBlocks(session.kind());
   const auto block = plain ? entry->plainBlock() : entry->block();
-  std::string bytes = block.ends_with("\n\n") ? session.extra()->naming->linesOf(*entry) : "";
+  std::string bytes = block.ends_with("\n\n") ? namingLines(*session.extra(), *entry) : "";
   if (session.gzipped()) {
     Packer& packer = *owner_.settings_.packer;
     const auto packed = packer.pack(entry, plain, gzipReaders(session, *entry));
@@ -309,19 +325,8 @@ std::string_view Pump::shownTo(const Session& session, std::string_view gaps) {
 }
 
 bool Pump::isDue(const Session& session, const channel::Entry& entry) const {
-  return (entry.deliverable() || entry.kind() == EventKind::Hole) && !had(session, entry);
-}
-
-bool Pump::had(const Session& session, const channel::Entry& entry) const {
-  if (session.extra() == nullptr) return false;
-  // Nobody has an event of this node's own before it is here.
-  const bool late = entry.position() > session.extra()->had_until;
-  // The stream has begun with a gap for each lost range that was known then, if the client lacks something of it.
-  if (!late && entry.kind() == EventKind::Hole) return true;
-  if (late && (!wary_ || entry.identity().origin == owner_.journal_.tag())) return false;
-  return std::ranges::any_of(session.extra()->had, [&](const Identity& had) {
-    return had.origin == entry.identity().origin && entry.identity().number <= had.number;
-  });
+  if (!entry.deliverable() && entry.kind() != EventKind::Hole) return false;
+  return session.extra() == nullptr || !session.extra()->has(entry, skips_duplicates_, owner_.journal_.tag());
 }
 
 std::string_view Pump::framed(const Session& session, std::string_view block) {
@@ -416,15 +421,23 @@ void Pump::finish(Session& session) {
   session.reach(answer_.upto, answer_.more);
   const bool waits = session.extra() != nullptr && session.extra()->awaits_older;
   if (answer_.more && !waits) owner_.pumpSoon(session);
-  if (!answer_.more && session.extra() != nullptr && session.extra()->naming) tellCurrent(session);
+  if (session.extra() == nullptr) return;
+  if (session.extra()->owes_position && session.cursor() >= session.extra()->placedUntil()) {
+    session.extras().owes_position = false;
+    tellPosition(session, {});
+  }
+  if (!answer_.more) tellCurrent(session);
 }
 
 /// With the position, as a client that changes its channels often would never be told one by a heartbeat.
 void Pump::tellCurrent(Session& session) {
-  const auto current = std::exchange(session.extras().naming->current, {});
-  if (current.empty()) return;
+  const auto current = std::exchange(session.extras().current_line, {});
+  if (!current.empty()) tellPosition(session, current);
+}
+
+void Pump::tellPosition(Session& session, const std::string& lines_behind) {
   const auto id = idLine(owner_.journal_.names().nameOf(session.cursor()));
-  owner_.own_lines_.tell(session, id + (takesPlainBlocks(session.kind()) ? "" : "\n") + current);
+  owner_.own_lines_.tell(session, id + (takesPlainBlocks(session.kind()) ? "" : "\n") + lines_behind);
   owner_.pumpSoon(session);
 }
 

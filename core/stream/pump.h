@@ -7,8 +7,8 @@
 #include <sys/uio.h>
 #include <vector>
 
+#include "channel/older_events.h"
 #include "stream/gzip.h"
-#include "stream/older_events.h"
 #include "stream/session.h"
 
 namespace sse::stream {
@@ -24,7 +24,7 @@ class Pump {
 
   /// One round; queues the session again where there is more and the socket takes it. With `older`, the round sends
   /// that page, and forgets what the socket does not take: the session asks again.
-  void run(Session& session, const OlderEvents::Page* older = nullptr);
+  void run(Session& session, const channel::OlderEvents::Page* older = nullptr);
 
  private:
   enum class What : std::uint8_t { Rest, Entry, Partial, Gap, Hole, Dictionary };
@@ -54,7 +54,6 @@ class Pump {
   [[nodiscard]] static std::string_view shownTo(const Session& session, std::string_view gaps);
   /// Whether the client gets something for this entry.
   [[nodiscard]] bool isDue(const Session& session, const channel::Entry& entry) const;
-  [[nodiscard]] bool had(const Session& session, const channel::Entry& entry) const;
   /// Alive until the next `run`.
   [[nodiscard]] std::string_view frameOf(const Session& session, const channel::Entry& entry);
   [[nodiscard]] std::string_view framed(const Session& session, std::string_view block);
@@ -64,6 +63,7 @@ class Pump {
   void account(const Session& session, std::size_t delivered, const channel::Entry* oldest);
   void finish(Session& session);
   void tellCurrent(Session& session);
+  void tellPosition(Session& session, const std::string& lines_behind);
 
   Streamer& owner_;
   std::vector<channel::EntryRef> entries_;
@@ -75,10 +75,10 @@ class Pump {
   std::vector<channel::EntryRef> frames_;            ///< and packed ones
   GzipState gzip_;                                   ///< of a stream in gzip, behind what was collected
   channel::Answer answer_;
-  const OlderEvents::Page* older_ = nullptr;  ///< of this round
-  std::size_t gaps_ = 0;                      ///< of the session's, how many were collected
-  bool wary_ = false;                         ///< as Session::wary
-  bool end_ = false;                          ///< the stream ends behind what was collected
+  const channel::OlderEvents::Page* older_ = nullptr;  ///< of this round
+  std::size_t gaps_ = 0;                               ///< of the session's, how many were collected
+  bool skips_duplicates_ = false;                      ///< as Session::wary
+  bool end_ = false;                                   ///< the stream ends behind what was collected
 };
 
 }  // namespace sse::stream

@@ -48,13 +48,14 @@ const net::Keeper kEntryKeeper{
 Session::Session(Streamer& owner, Parts parts)
     : socket_(std::move(parts.socket)),
       cursor_(parts.cursor),
-      wary_(!parts.replay.had.empty() && !(parts.naming && parts.naming->identities)),
+      skips_duplicates_(!parts.replay.had.empty() && !parts.options.identities),
       old_id_(parts.resumed),
       kind_(parts.kind),
       framing_(parts.framing),
       resumed_(parts.resumed),
-      tapped_(parts.tap != nullptr || parts.naming != nullptr),
+      tapped_(parts.options.tap != nullptr || parts.options.hasNaming()),
       gzipped_(parts.gzip),
+      ahead_(parts.replay.ahead),
       told_at_(static_cast<std::uint16_t>(parts.now_s)),
       outlet_(parts.outlet),
       owner_(owner),
@@ -63,9 +64,7 @@ Session::Session(Streamer& owner, Parts parts)
       opened_at_(parts.now_s),
       places_(parts.channels > 1 ? std::make_unique<Place[]>(parts.channels - 1) : nullptr) {
   static_cast<Replay&>(extras()) = std::move(parts.replay);
-  extras().client = std::move(parts.client);
-  extras().tap = std::move(parts.tap);
-  extras().naming = std::move(parts.naming);
+  static_cast<StreamOptions&>(extras()) = std::move(parts.options);
   client_hash_ = channel::hashOfClient(client());
 }
 
@@ -164,18 +163,19 @@ SessionExtra& Session::extras() {
   return *extra_;
 }
 
-bool Session::wary(std::uint32_t now_s) {
+bool Session::skipsDuplicates(std::uint32_t now_s) {
   constexpr std::uint32_t kLongEnough = 5;
-  wary_ = wary_ && now_s - opened_at_ < kLongEnough;
-  return wary_;
+  skips_duplicates_ = skips_duplicates_ && now_s - opened_at_ < kLongEnough;
+  return skips_duplicates_;
 }
 
 void Session::slim() {
   if (!extra_ || blocked()) return;
   const auto& extra = *extra_;
-  const bool needed = wary_ || tapped_ || !extra.client.empty() || !extra.identity.empty() || extra.credential != 0 ||
-                      extra.rights != nullptr || !extra.present.empty() || extra.partial || !extra.pending.empty() ||
-                      !extra.gaps.empty() || extra.awaits_older || cursor_ < extra.opened_at_head ||
+  const bool needed = skips_duplicates_ || tapped_ || !extra.client.empty() || !extra.identity.empty() ||
+                      extra.credential != 0 || extra.rights != nullptr || !extra.present.empty() || extra.partial ||
+                      !extra.pending.empty() || !extra.gaps.empty() || extra.awaits_older ||
+                      cursor_ < extra.opened_at_head ||
                       std::ranges::any_of(extra.told, [this](std::uint64_t told) { return told > cursor_; });
   if (!needed) extra_.reset();
 }

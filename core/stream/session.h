@@ -20,7 +20,7 @@
 #include "sse/channel_set.h"
 #include "sse/presence.h"
 #include "stream/client_kind.h"
-#include "stream/naming.h"
+#include "stream/stream_options.h"
 #include "stream/tap.h"
 
 namespace sse::stream {
@@ -59,20 +59,18 @@ struct Partial {
 };
 
 /// What only some streams need.
-struct SessionExtra : Replay {
-  std::string client;                        ///< id that the client chose; empty: generated
-  std::string identity;                      ///< the user that the credential names
-  std::string pending;                       ///< bytes to be sent before anything else
-  std::uint64_t credential = 0;              ///< as the auth plugin named it; 0: it cannot be revoked
-  std::vector<PresentClient> present;        ///< as what the client is there, where that is told
-  channel::EntryRef partial;                 ///< the entry that is half written
-  std::uint32_t partial_sent = 0;            ///< its bytes that are out
-  bool awaits_peers = false;                 ///< nothing is sent before other nodes know `present`
-  bool awaits_older = false;                 ///< a page of OlderEvents is on its way
-  std::uint64_t told_older = 0;              ///< what is gone from the log up to here was told
-  std::shared_ptr<const ChannelSet> rights;  ///< channels whose restricted events the client gets; null: none
-  std::shared_ptr<Tap> tap;                  ///< null: it has none
-  std::unique_ptr<Naming> naming;            ///< likewise
+struct SessionExtra : Replay, StreamOptions {
+  std::string identity;                ///< the user that the credential names
+  std::string pending;                 ///< bytes to be sent before anything else
+  std::uint64_t credential = 0;        ///< as the auth plugin named it; 0: it cannot be revoked
+  std::vector<PresentClient> present;  ///< its presence entries
+  channel::EntryRef partial;           ///< the entry that is half written
+  std::uint32_t partial_sent = 0;      ///< its bytes that are out
+  bool awaits_peers = false;           ///< nothing is sent before other nodes know `present`
+  bool awaits_older = false;           ///< a page of channel::OlderEvents is on its way
+  bool owes_position = false;          ///< the client's id stands before events that it has
+  std::uint64_t told_older = 0;        ///< what is gone from the log up to here was told
+  std::string current_line;            ///< with identities: told once, when the stream has caught up
   /// Position of the journal when the stream was opened. "Close client bob" at 7 closes bob's stream that was opened at
   /// 5, and not the one that he opened at 8 and that reads 7 as history.
   std::uint64_t opened_at_head = 0;
@@ -120,9 +118,7 @@ class alignas(64) Session final : public net::Pollable {
     std::uint64_t cursor = 0;
     std::size_t channels = 1;  ///< how many it joins
     bool resumed = false;
-    std::string client = {};  ///< id that the client chose; empty: generated
-    std::shared_ptr<Tap> tap = {};
-    std::unique_ptr<Naming> naming = {};
+    StreamOptions options = {};
     Replay replay = {};  ///< what lies between the start and being live
   };
   Session(Streamer& owner, Parts parts);
@@ -143,7 +139,7 @@ class alignas(64) Session final : public net::Pollable {
   [[nodiscard]] Pace pace() const { return pace_; }
   /// Whether a fan-out may write to it: live, with one channel, and chunked or data.
   [[nodiscard]] bool simple() const {
-    return live() && !wary_ && !tapped_ && extra_places_ == 0 && framing_ != Framing::Plain;
+    return live() && !skips_duplicates_ && !tapped_ && extra_places_ == 0 && framing_ != Framing::Plain;
   }
   /// The entry that is half written.
   [[nodiscard]] Partial partial() const { return extra_ ? extra_->halfWritten() : Partial(); }
@@ -212,7 +208,9 @@ class alignas(64) Session final : public net::Pollable {
   [[nodiscard]] bool resumed() const { return resumed_; }
   /// True for some seconds after the client came from another node. Events that it has from there may reach this node
   /// only now: they are not sent to it again.
-  bool wary(std::uint32_t now_s);
+  bool skipsDuplicates(std::uint32_t now_s);
+  /// True for a minute if the client began as resume::Baseline::ahead. It is told no position meanwhile.
+  [[nodiscard]] bool keepsId(std::uint32_t now_s) const { return ahead_ && now_s - opened_at_ < 60; }
   /// Gives back what it needed only to begin.
   void slim();
 
@@ -230,13 +228,14 @@ class alignas(64) Session final : public net::Pollable {
   Progress progress_ = Progress::Behind;
   bool queued_ = false;  ///< is in the Streamer's list of sessions to pump
   Pace pace_ = Pace::Catching;
-  bool wary_;
+  bool skips_duplicates_;
   bool old_id_ = false;  ///< resumed from a position that may be old by now, and has had no event since
   ClientKind kind_ : 2;
   Framing framing_ : 2;
   bool resumed_ : 1;
   bool tapped_ : 1;  ///< it has a tap or a naming
   bool gzipped_ : 1;
+  bool ahead_ : 1;
   std::uint16_t told_at_ = 0;  ///< the low bits of the second at which it last got an id together with data
   std::uint16_t ignored_ = 0;  ///< bytes of the subscriber's
   net::Outlet* const outlet_;  ///< of Data

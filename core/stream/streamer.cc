@@ -8,6 +8,7 @@
 #include "channel/position.h"
 #include "stream/client_kind.h"
 #include "stream/fan_out.h"
+#include "stream/naming.h"
 #include "stream/pump.h"
 
 namespace sse::stream {
@@ -53,7 +54,7 @@ constexpr std::size_t kGreetedTogether = 7;
 constexpr std::size_t kMostOwn = 200;  ///< bytes that most of these lines need, so that they are allocated once
 
 void addId(std::string& lines, ClientKind kind, std::string_view id) {
-  if (kind == ClientKind::EventsOnly) return;
+  if (kind == ClientKind::EventsOnly || id.empty()) return;
   lines.append("id: ").append(id).append(kind == ClientKind::Plain ? "\n" : "\n\n");
 }
 
@@ -171,7 +172,9 @@ std::uint32_t Streamer::freeSlot() {
 
 Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) {
   const std::uint32_t slot = freeSlot();
-  if (opening.naming && opening.naming->identities) opening.greeting += opening.naming->begin(journal_, start);
+  const bool identities = opening.options.identities;
+  if (identities) opening.greeting += hadLine(start.had);
+  auto current_line = identities ? currentLine(journal_, start.after.value_or(0)) : std::string();
   const std::string shown_id = std::move(start.shown_id);
   seconds_ = static_cast<std::uint32_t>(nowUs() / 1'000'000);
   auto* session = new Session(*this, {.socket = std::move(opening.socket),
@@ -185,10 +188,9 @@ Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) 
                                       .cursor = start.after.value_or(joined.head),
                                       .channels = joined.logs.size(),
                                       .resumed = start.after.has_value(),
-                                      .client = opening.client,
-                                      .tap = opening.tap,
-                                      .naming = std::move(opening.naming),
+                                      .options = opening.options,
                                       .replay = std::move(start)});
+  session->extras().current_line = std::move(current_line);
   slots_[slot] = session;
   ++live_;
   if (opening.outlet != nullptr) {
@@ -221,7 +223,7 @@ void Streamer::greetOpened() {
   opened_.clear();
 }
 
-void Streamer::pumpNow(Session& session, const OlderEvents::Page* older) {
+void Streamer::pumpNow(Session& session, const channel::OlderEvents::Page* older) {
   pump_->run(session, older);
   if (!session.closed()) session.slim();
 }
@@ -232,17 +234,17 @@ void Streamer::place(Session& session, Opening& opening, const Joined& joined) {
     log->subscribers.fetch_add(1, std::memory_order_relaxed);
     if (opening.gzip) log->gzipped.fetch_add(1, std::memory_order_relaxed);
   }
-  if (!opening.client.empty()) {
-    clients_.settle(opening.channels[0], opening.client,
+  if (!opening.options.client.empty()) {
+    clients_.settle(opening.channels[0], opening.options.client,
                     {number_, session.slot(), session.generation(), opening.identity});
   }
-  if (opening.tap && opening.life > Duration()) {
-    opening.tap->timer = loop_.after(opening.life, [this, slot = session.slot(), generation = session.generation()] {
-      closeAt(slot, generation, settings_.retry_ms);
-    });
+  if (opening.options.tap && opening.options.life > Duration()) {
+    opening.options.tap->timer =
+        loop_.after(opening.options.life, [this, slot = session.slot(), generation = session.generation()] {
+          closeAt(slot, generation, settings_.retry_ms);
+        });
   }
   if (opening.credential != 0) session.extras().credential = opening.credential;
-  if (opening.rights) session.extras().rights = std::move(opening.rights);
   if (!opening.identity.empty()) session.extras().identity = std::move(opening.identity);
 }
 
@@ -323,7 +325,12 @@ void Streamer::end(Session& session, CloseReason reason) {
 }
 
 void Streamer::farewell(Session& session, std::int64_t retry_ms) {
-  own_lines_.end(session, closingLines(session.kind(), retry_ms, positionText(reached(session))));
+  own_lines_.end(session, closingLines(session.kind(), retry_ms, newIdOf(session)));
+}
+
+/// Empty: its client is better off with the id that it has.
+std::string Streamer::newIdOf(const Session& session) const {
+  return session.keepsId(seconds_) ? std::string() : positionText(reached(session));
 }
 
 /// Up to where the session has everything.
@@ -361,11 +368,11 @@ bool Streamer::pumpQueued() {
 }
 
 void Streamer::askOlder(Session& session, std::uint64_t until) {
-  OlderEvents::Wanted wanted{{}, session.cursor(), until};
+  channel::OlderEvents::Wanted wanted{{}, session.cursor(), until};
   for (const auto* log : session.logs()) wanted.channels.push_back(log->name());
   session.extras().awaits_older = true;
   older_->read(std::move(wanted),
-               [this, slot = session.slot(), generation = session.generation()](OlderEvents::Page page) {
+               [this, slot = session.slot(), generation = session.generation()](channel::OlderEvents::Page page) {
                  loop_.post([this, slot, generation, page = std::move(page)] {
                    if (Session* waiting = find(slot, generation); waiting != nullptr) takeOlder(*waiting, page);
                  });
@@ -373,7 +380,7 @@ void Streamer::askOlder(Session& session, std::uint64_t until) {
 }
 
 /// A client that is sent away comes back by itself, from where it stands.
-void Streamer::takeOlder(Session& session, const OlderEvents::Page& page) {
+void Streamer::takeOlder(Session& session, const channel::OlderEvents::Page& page) {
   session.extras().awaits_older = false;
   if (page.failed) return close(session, CloseReason::Node);
   pumpNow(session, &page);
@@ -415,8 +422,8 @@ void Streamer::heartbeat(Session& session) {
 }
 
 void Streamer::sayPosition(Session& session) {
-  const std::string id = positionText(reached(session));
-  const bool event = session.kind() == ClientKind::EventSource &&
+  const std::string id = newIdOf(session);
+  const bool event = !id.empty() && session.kind() == ClientKind::EventSource &&
                      (session.renewPosition(seconds_, grew_at_, settings_.position_s) || searches(session));
   own_lines_.tell(session, event ? positionEvent(id) : heartbeatLines(session.kind(), id));
   metrics_.heartbeats.add();

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "channel/journal.h"
+#include "channel/older_events.h"
 #include "net/connected.h"
 #include "net/event_loop.h"
 #include "net/peer_probe.h"
@@ -19,7 +20,6 @@
 #include "sse/loop.h"
 #include "stream/clients.h"
 #include "stream/expiry.h"
-#include "stream/older_events.h"
 #include "stream/own_lines.h"
 #include "stream/readers.h"
 #include "stream/session.h"
@@ -81,16 +81,12 @@ struct Opening {
   bool gzip = false;  ///< needs StreamSettings::packer
   std::string head;   ///< status line and headers, with their empty line; none where they are sent already
   std::vector<std::string> channels;  ///< at least one, no two equal
-  std::string client;                 ///< empty: generated
+  StreamOptions options;
   std::string identity;
   std::uint64_t credential = 0;              ///< what it may be revoked by
   std::optional<Clock::time_point> expires;  ///< it ends then
-  std::shared_ptr<const ChannelSet> rights;  ///< channels whose restricted events it gets; null: none
-  std::vector<PresentClient> present;        ///< as what the client is there; an empty `client` stands for its id
+  std::vector<PresentClient> present;        ///< its presence entries; an empty `client` stands for its id
   std::string greeting;                      ///< comments and blocks before the first event
-  std::shared_ptr<Tap> tap;                  ///< null: it has none
-  std::unique_ptr<Naming> naming;            ///< likewise
-  Duration life{};                           ///< with a tap: the stream ends after so long; 0: it does not
 };
 
 /// The channels of an opening joined, before it is known where to start: what a resume is measured against.
@@ -139,7 +135,7 @@ class Streamer {
   /// Appends `id: <position>` of a session that has everything up to `position`. [any]
   [[nodiscard]] std::string positionText(std::uint64_t position) const;
   /// Where streams read what has left the journal. Before the first stream. [loop]
-  void useOlderEvents(OlderEvents& older) { older_ = &older; }
+  void useOlderEvents(channel::OlderEvents& older) { older_ = &older; }
   void setSettings(const StreamSettings& settings) { settings_ = settings; }
   [[nodiscard]] const StreamSettings& settings() const { return settings_; }
 
@@ -169,12 +165,12 @@ class Streamer {
   /// The open session with that place and generation, or null.
   [[nodiscard]] Session* find(std::uint32_t slot, std::uint32_t generation) const;
   void greetOpened();
-  void pumpNow(Session& session, const OlderEvents::Page* older = nullptr);
+  void pumpNow(Session& session, const channel::OlderEvents::Page* older = nullptr);
   void pumpSoon(Session& session);
   bool pumpQueued();
   /// Asks for events up to `until` that the journal has no more. The stream goes on when they come.
   void askOlder(Session& session, std::uint64_t until);
-  void takeOlder(Session& session, const OlderEvents::Page& page);
+  void takeOlder(Session& session, const channel::OlderEvents::Page& page);
   Readers& readersOf(channel::Log* log);
   void leave(Readers* readers, std::uint32_t place, bool gzipped);
   void dropReaders(Readers* readers);
@@ -187,13 +183,14 @@ class Streamer {
   void farewell(Session& session, std::int64_t retry_ms);
   void end(Session& session, CloseReason reason);
   [[nodiscard]] std::uint64_t reached(const Session& session) const;
+  [[nodiscard]] std::string newIdOf(const Session& session) const;
   [[nodiscard]] std::int64_t nowUs() const;
 
   net::EventLoop& loop_;
   const unsigned number_;
   channel::Journal& journal_;
   ClientRegistry& clients_;
-  OlderEvents* older_ = nullptr;
+  channel::OlderEvents* older_ = nullptr;
   presence::Presence* const presence_;  ///< null: no stream has Opening::present
   StreamSettings settings_;
   OwnLines own_lines_{settings_};

@@ -1,5 +1,5 @@
 // A writer in the lab: faults befall its nodes and their engine, and it moves on with its key. Each reader gets the
-// text once and in order.
+// text once and in order. With the relay, one that changes nodes or loses its own may be told a gap instead.
 import assert from 'node:assert/strict';
 import { cut, freeze, kill, node, server } from './support/faults.mjs';
 import { Follower, Put, key, shown } from './support/growth.mjs';
@@ -49,6 +49,16 @@ class MovingWriter {
   }
 }
 
+/** Between two gaps `reader` has a part of `text` without a hole or an overlap. Each word occurs once in that. */
+function assertWholeBetweenGaps(reader, text) {
+  const events = shown(reader);
+  const parts = events.map((event) => (event === 'gap' ? '\0' : event)).join('').split('\0');
+  const whole = `${text}[done]`;
+  assert.ok(whole.startsWith(parts[0]) && whole.endsWith(parts.at(-1)), 'the beginning and the end');
+  assert.equal(events.at(-1), '[done]');
+  for (const part of parts) assert.ok(whole.includes(part), `a hole or an overlap in: ${part}`);
+}
+
 const itsNode = (lab) => lab.nodes[lab.writer.at];
 const nextNode = (lab) => lab.nodes[(lab.writer.at + 2) % 3];
 /** The writer moves in the middle of `fault`. */
@@ -66,16 +76,23 @@ for (const [engine, faults] of Object.entries({
     await lab.start();
     const follow = (at) => new Follower(stage, '/subscribe/run', () => at);
     const staying = lab.nodes.map(follow);
+    let turn = 0;
+    const hopping = [1, 2].map(() => new Follower(stage, '/subscribe/run', () => lab.nodes[turn++ % lab.nodes.length]));
+    const hops = setInterval(() => hopping[turn % 2].hop(), 400);
+    stage.defer(() => clearInterval(hops));
     lab.writer = new MovingWriter(stage, lab.nodes);
     for (const fault of faults) {
       await pause(500); // while the writer writes
       await fault(lab);
     }
     await lab.writer.stop();
+    clearInterval(hops);
     assert.ok(lab.writer.requests > faults.length / 2, 'the faults were felt');
-    for (const [i, reader] of [...staying, ...lab.nodes.map(follow)].entries()) {
+    const late = lab.nodes.map(follow);
+    for (const [i, reader] of [...late, ...staying, ...hopping].entries()) {
       await within(`reader ${i} has the end`, reader.done, 60_000);
-      assert.equal(shown(reader).join(''), `${lab.writer.text}[done]`, `reader ${i}`);
+      assertWholeBetweenGaps(reader, lab.writer.text);
+      if (lab.oneLog || late.includes(reader)) assert.ok(!shown(reader).includes('gap'), `reader ${i} has a gap`);
     }
   }, { seconds: 180, skip: missing() ?? (engine === 'nats' && noNats) });
 }

@@ -34,7 +34,7 @@ withEach('a writer moves with its key: nothing twice, nothing missing', async (s
   assertRefused(await put(b, '/publish/run', 'x', from(9)), 409, /at most 8/);
   assertRefused(await put(b, '/publish/run', 'TWO x', from(4)), 422, /another body/);
   const second = new Put(stage, b, '/publish/run', key()).write('one two three ');
-  assertRefused(await first.answer(), 409, /another request/);
+  assertRefused(await first.answer(), 503, /another request/);
   await has(c, 'run', 14);
   second.break();
   const { id, ...done } = await put(c, '/publish/run', 'three four', from(8));
@@ -97,12 +97,16 @@ withEach('a POST from before the end may be repeated after it', async (stage, [n
   assert.equal(await publish(node, '/publish/run', { data: 1 }, key()), id);
 });
 
-withEach('of writers that begin at the same time, all nodes show the same one', async (stage, nodes) => {
+withEach('of writers that begin at the same time, all nodes show the same one', async (stage, nodes, transport) => {
   const writers = nodes.map((node, i) => new Put(stage, node, '/publish/run').write(`w${i}`));
   await until('two are refused', () => writers.filter(({ answered }) => answered?.status === 409).length === 2);
   const winner = writers.findIndex(({ answered }) => !answered);
   assert.equal((await writers[winner].end()).status, 200);
-  for (const node of nodes) assert.deepEqual(await late(stage, node), [`w${winner}`, '[done]']);
+  for (const node of nodes) {
+    // A node of the relay that has shown another writer first tells a gap.
+    const events = (await late(stage, node)).filter((event, i) => transport !== 'relay' || i > 0 || event !== 'gap');
+    assert.deepEqual(events, [`w${winner}`, '[done]']);
+  }
 });
 
 withEach('a run that has left the memory is read from the log', async (stage, [a, b]) => {
@@ -142,11 +146,13 @@ scenario('redis: a node that cannot ask the log for a channel lets its reader co
   const server = await redisServer(stage);
   const [node] = await redisNodes(stage, 1, { redis: { servers: [server.address] }, grow: { max_ended: 1 } });
   for (const name of ['run', 'next']) await put(node, `/publish/${name}`, 'x');
+  await server.kill();
+  assert.equal((await call(node, 'GET', '/subscribe/run', { timeout: 30_000 })).status, 503);
+  await server.start();
+  await publish(node, '/publish/news', { data: 1 });
   await server.cli('client', 'pause', '1500');
-  assert.equal((await call(node, 'GET', '/subscribe/run')).status, 503);
-  await server.cli('ping');
   assert.deepEqual(await late(stage, node), ['x', '[done]']);
-});
+}, { seconds: 60 });
 
 scenario('redis: a log that stands still holds the writer back', async (stage) => {
   const server = await redisServer(stage);

@@ -2,11 +2,11 @@
 #include <string>
 #include <string_view>
 
-#include "auth/jwt/base64url.h"
 #include "auth/jwt/claims.h"
 #include "auth/jwt/judge.h"
 #include "auth/jwt/token.h"
 #include "base/check.h"
+#include "sse/base64.h"
 
 // Tokens and JWKS documents of strangers: whatever comes is refused or understood; none is ever found good, as no
 // fuzzer can sign. The first byte of the input chooses what the rest is.

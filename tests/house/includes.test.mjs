@@ -19,10 +19,14 @@ const allowed = {
   bus: below('bus', 'net', 'observe', 'base'),
   server: below('server', 'net', 'http', 'observe', 'base'),
   stream: below('stream', 'resume', 'presence', 'net', 'http', 'channel', 'observe', 'base'),
-  cluster: below('cluster', 'bus', 'observe', 'base'),
+  cluster: below('cluster', 'resume', 'channel', 'bus', 'observe', 'base'),
+  publish: below('publish', 'channel', 'base'),
+  access: below('access', 'net', 'http', 'match', 'config', 'base'),
+  web: below('web', 'server', 'http', 'cluster', 'base'),
+  setup: below('setup', 'net', 'channel', 'match', 'config', 'base'),
   api: below(
     ...['api', 'server', 'net', 'http', 'stream', 'resume', 'presence', 'channel', 'match', 'cluster'],
-    ...['observe', 'config', 'base'],
+    ...['publish', 'access', 'web', 'observe', 'config', 'base'],
   ),
 };
 const rooms = [...Object.keys(allowed), 'kernel', 'command'];
@@ -39,7 +43,7 @@ const fences = [
   [/^iconv\.h/, /^core\/(http\/charset|sdk\/sse\/file)/],
   [/^openssl\//, /^core\/(net\/|base\/digest)|^plugins\/\w+\/(gossip|jwt|mercure|nats|relay|webhook)\//],
   [/^Poco\//, /^(core\/(observe|client)|plugins)\//],
-  [/^nlohmann\//, /^(core\/(config|api|client|presence)|plugins)\/|^core\/sdk\/sse\/(config|rights)\.h$/],
+  [/^nlohmann\//, /^(core\/(config|api|web|client|presence)|plugins)\/|^core\/sdk\/sse\/(config|rights)\.h$/],
   [/^prometheus\//, /^core\/observe\//],
   [/^ares/, /^plugins\/discovery\/dns\//],
   [/^nats\//, /^plugins\/transport\/nats\//],

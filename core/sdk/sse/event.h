@@ -5,6 +5,7 @@
 #include <compare>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -52,6 +53,9 @@ inline constexpr std::uint32_t kUnknownAge = UINT32_MAX;
 /// The EventView::idempotency of an event that an Input has published begins so.
 inline constexpr std::string_view kInputKey = "\xfeinp";
 
+/// Whether an EventView::idempotency is the mark of a channel that grows, and not a key. [any]
+[[nodiscard]] constexpr bool isMark(std::string_view idempotency) { return idempotency.size() > 24; }
+
 /// One event as transports carry it. All views point into the batch that holds it.
 struct EventView {
   EventKind kind = EventKind::Channel;
@@ -74,7 +78,13 @@ struct EventView {
   std::uint32_t age_ms = 0;  ///< how long ago it was published; each node adds the time that it has had the event
 
   /// Whether `idempotency` is a mark. [any]
-  [[nodiscard]] bool hasMark() const { return idempotency.size() > 24; }
+  [[nodiscard]] bool hasMark() const { return isMark(idempotency); }
+  /// Whether it is a piece of a writer's body. No piece is offered twice, so a log need not remember its key. [any]
+  [[nodiscard]] bool isPiece() const {
+    constexpr std::size_t kStepAt = 16;
+    constexpr std::size_t kEditAt = 18;
+    return hasMark() && idempotency[kStepAt] == 1 && idempotency[kEditAt] == 0;
+  }
   /// Whether an Input has published it with a key. [any]
   [[nodiscard]] bool isOfInput() const { return !hasMark() && idempotency.starts_with(kInputKey); }
 };
@@ -85,6 +95,7 @@ struct Loss {
   std::string channel;  ///< empty: the events may have been in any channel
   Identity upto;
   std::uint32_t age_ms = 0;  ///< of the newest event that the channel has lost
+  bool grown = false;        ///< the channel has begun to grow, so even a new reader needs what is lost
   bool operator==(const Loss&) const = default;
 };
 
@@ -118,6 +129,9 @@ struct Checkpoint {
   Tag node{};
   std::uint64_t position = 0;
   std::vector<Identity> highest;
+  /// No event that was published on `node` has a number above this one and up to `position`. So a peer that has this
+  /// number has them all. None: the node does not say.
+  std::optional<std::uint64_t> own_number = {};
 };
 
 /// What one node counts, for pages that show the whole cluster.

@@ -73,6 +73,9 @@ struct FloorsReceived {
 struct CheckpointReceived {
   static constexpr std::string_view kTopic = "transport.checkpoint/1";
   Checkpoint checkpoint;
+  /// It answers the open CheckpointWanted from its own position up to this one. Later ones wait for a nearer
+  /// checkpoint.
+  std::uint64_t answers_upto = UINT64_MAX;
 };
 
 /// Somebody resumes from a position of a node of which no checkpoint is known here: ask the peers.
@@ -322,7 +325,7 @@ struct PresenceHeld {
   std::uint64_t ticket = 0;
 };
 
-/// The same of another node. Published by: transports. For: kernel.
+/// Clients joined or left on another node. Published by: transports. For: kernel.
 struct PeerPresence {
   static constexpr std::string_view kTopic = "transport.presence/1";
   Tag node{};

@@ -104,7 +104,7 @@ struct Subscription {
   /// are refused, as a client may have sent them.
   bool patterns = false;
   std::string last_event_id = {};  ///< where the client stands; "earliest": all that is kept; empty: from now on
-  /// As what the client is there while the stream is open. Each has an `about`. Protocol::told makes events of it.
+  /// Presence entries for this client while its stream is open. Each has an `about`. Protocol::told makes events of it.
   std::vector<PresentClient> present = {};
   /// Headers of the answer. `complete`: no event after `last_event_id` is missing. [loop]
   std::function<HeaderLines(bool complete)> head = {};
@@ -126,7 +126,7 @@ class SSE_PUBLIC Protocol : public Plugin {
     (void)client, (void)here;
     return std::nullopt;
   }
-  /// Null, unless the plugin is one of those. [any]
+  /// This plugin as a ChannelProtocol, or null. [any]
   virtual ChannelProtocol* withChannels() { return nullptr; }
 };
 

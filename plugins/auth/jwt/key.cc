@@ -15,8 +15,8 @@
 #include <openssl/rsa.h>
 #include <openssl/x509.h>
 
-#include "auth/jwt/base64url.h"
 #include "auth/jwt/json_object.h"
+#include "sse/base64.h"
 
 namespace sse::jwt {
 namespace {
@@ -177,7 +177,7 @@ using PublicKey = Result<std::shared_ptr<EVP_PKEY>>;
 
 Result<std::string> bytesMember(const Json& jwk, const char* name) {
   const auto text = stringMember(jwk, name);
-  auto bytes = text ? decodeBase64Url(*text) : std::nullopt;
+  auto bytes = text ? base64::decodeUrl(*text) : std::nullopt;
   if (!bytes || bytes->empty()) return invalid(std::string(name) + ": expected bytes in base64url");
   return std::move(*bytes);
 }

@@ -1,13 +1,13 @@
 #include "auth/jwt/token.h"
 
-#include "auth/jwt/base64url.h"
 #include "auth/jwt/json_object.h"
+#include "sse/base64.h"
 
 namespace sse::jwt {
 namespace {
 
 Result<void> readHeader(std::string_view encoded, Token& token) {
-  const auto bytes = decodeBase64Url(encoded);
+  const auto bytes = base64::decodeUrl(encoded);
   if (!bytes) return invalid("token header: expected base64url without padding");
   const auto header = parseObject(*bytes);
   if (!header) return invalid("token header: expected a JSON object that names no member twice");
@@ -35,9 +35,9 @@ Result<Token> parseToken(std::string_view text) {
   Token token;
   const auto header = readHeader(text.substr(0, first), token);
   if (!header.ok()) return header.error();
-  auto payload = decodeBase64Url(text.substr(first + 1, second - first - 1));
+  auto payload = base64::decodeUrl(text.substr(first + 1, second - first - 1));
   if (!payload) return invalid("token payload: expected base64url without padding");
-  auto signature = decodeBase64Url(text.substr(second + 1));
+  auto signature = base64::decodeUrl(text.substr(second + 1));
   if (!signature || signature->empty()) return invalid("token signature: expected base64url without padding");
   token.signed_text = text.substr(0, second);
   token.payload = std::move(*payload);

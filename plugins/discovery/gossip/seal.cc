@@ -6,6 +6,8 @@
 #include <openssl/rand.h>
 #include <optional>
 
+#include "sse/base64.h"
+
 namespace sse::gossip {
 
 namespace {
@@ -43,32 +45,11 @@ bool crypt(bool encrypt, const std::string& key, std::string_view nonce, std::st
   return !encrypt || EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_GCM_GET_TAG, kTagSize, tag) == 1;
 }
 
-std::optional<unsigned> sextet(char c) {
-  if (c >= 'A' && c <= 'Z') return c - 'A';
-  if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-  if (c >= '0' && c <= '9') return c - '0' + 52;
-  if (c == '+') return 62;
-  if (c == '/') return 63;
-  return std::nullopt;
-}
-
 /// The bytes of base64 with padding; nothing where it is not that.
 std::optional<std::string> fromBase64(std::string_view text) {
   if (text.size() % 4 != 0) return std::nullopt;
   for (int i = 0; i < 2 && text.ends_with('='); ++i) text.remove_suffix(1);
-  std::string bytes;
-  unsigned bits = 0;
-  unsigned count = 0;
-  for (const char c : text) {
-    const auto six = sextet(c);
-    if (!six) return std::nullopt;
-    bits = bits << 6U | *six;
-    count += 6;
-    if (count < 8) continue;
-    count -= 8;
-    bytes += static_cast<char>(bits >> count & 0xffU);
-  }
-  return bytes;
+  return base64::kStandard.decode(text);
 }
 
 std::optional<std::string> keyOf(std::string_view text) {

@@ -10,6 +10,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "sse/base64.h"
+
 namespace sse::nats {
 namespace {
 
@@ -83,16 +85,6 @@ Tag tagOf(const std::string& text) {
   Tag tag{};
   for (std::size_t i = 0; i < tag.size(); ++i) tag[i] = kTagDigits[digest[i] % kTagDigits.size()];
   return tag;
-}
-
-std::string decoded(const std::string& base64) {
-  std::string bytes(base64.size() / 4 * 3, '\0');
-  const int size =
-      EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
-                      reinterpret_cast<const unsigned char*>(base64.data()), static_cast<int>(base64.size()));
-  const auto padding = std::count(base64.end() - std::min<std::ptrdiff_t>(2, std::ssize(base64)), base64.end(), '=');
-  bytes.resize(size < padding ? 0 : static_cast<std::size_t>(size - padding));
-  return bytes;
 }
 
 /// `text`: "NATS/1.0", then lines with a name and a value.
@@ -290,8 +282,8 @@ std::string messageAt(std::uint64_t number) { return Json{{"seq", number}}.dump(
 Result<Found> readFound(const Message& answer) {
   return reading(answer, [](const Json& json) {
     const auto& found = json.at("message");
-    Message message(found.at("subject").get<std::string>(), "", decoded(found.value("data", std::string())));
-    setHeaders(message, decoded(found.value("hdrs", std::string())));
+    Message message(found.at("subject").get<std::string>(), "", base64::decode(found.value("data", std::string())));
+    setHeaders(message, base64::decode(found.value("hdrs", std::string())));
     return Found{found.at("seq").get<std::uint64_t>(), std::move(message)};
   });
 }

@@ -346,9 +346,10 @@ bool Appender::sendGroup() {
                                       keep(std::to_string(terms_.max_bytes))};
   for (std::size_t bytes = 0; next; next = outbox_.next(host_.loop().now())) {
     const auto& [ticket, event] = *next;
-    const auto key = event.idempotency.substr(0, kKeyName);
+    const auto key = event.isPiece() ? std::string_view() : event.idempotency;
+    const auto name = key.substr(0, kKeyName);
     const auto count = words.size();
-    words.insert(words.end(), {"", keep(hexOf(key)), keep(hexOf(event.idempotency.substr(key.size())))});
+    words.insert(words.end(), {"", keep(hexOf(name)), keep(hexOf(key.substr(name.size())))});
     appendTexts(event, keep(self_ + std::to_string(ticket)), words);
     words[count] = keep(std::to_string(words.size() - count - 3));
     bytes += event.body.size() + event.idempotency.size();

@@ -1,1 +1,1 @@
-sse_plugin(transport relay LIBRARIES OpenSSL::Crypto)
+sse_plugin(transport relay LIBRARIES sse_http_client OpenSSL::Crypto)

@@ -3,8 +3,8 @@
 #include <array>
 #include <utility>
 
+#include "sse/units.h"
 #include "transport/relay/address.h"
-#include "transport/relay/original/answer_reader.h"
 
 namespace sse::relay {
 namespace {
@@ -21,8 +21,8 @@ Error ended(const Error& error) {
 
 Result<Answerer> judgeUpgradeAnswer(std::string_view head) {
   const auto line = head.substr(0, head.find("\r\n"));
-  const auto status = statusOf(line);
-  if (!status || !line.starts_with("HTTP/1.1 ")) return Error{Code::Unsupported, "no HTTP/1.1 answer to the upgrade"};
+  const auto status = line.starts_with("HTTP/1.1 ") ? parseNumber<int>(line.substr(9, 3)) : std::nullopt;
+  if (!status || *status < 100 || *status > 599) return Error{Code::Unsupported, "no HTTP/1.1 answer to the upgrade"};
   if (*status == 101) return Answerer::Relay;
   const bool ours = head.find("application/problem+json") != std::string_view::npos;
   if (*status >= 200 && *status < 500 && !ours) return Answerer::Original;

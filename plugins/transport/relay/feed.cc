@@ -18,15 +18,16 @@ void raiseIn(std::vector<Identity>& ids, const Identity& id) {
 
 }  // namespace
 
-void Feed::encodeSome(std::string& frames, std::deque<Checkpoint>& checkpoints) {
+void Feed::encodeSome(std::string& frames, std::deque<Checkpoint>& checkpoints) const {
   for (; !checkpoints.empty() && frames.size() < kBatchBytes; checkpoints.pop_front()) {
-    encode(frames, CheckpointFrame{std::move(checkpoints.front())});
+    encode(frames, CheckpointFrame{std::move(checkpoints.front())}, runs_);
   }
 }
 
-bool VectorFeed::want(const Frame& frame, Hello& /*theirs*/) {
+bool VectorFeed::want(const Frame& frame, Hello& theirs) {
   const auto* want = std::get_if<Want>(&frame);
   if (want == nullptr || answering_) return false;
+  runs_ = theirs.runs;
   const Tag own = journal_.tag();
   // In this order: an own event that comes between the two is beyond `now`, and among `versions`.
   auto now = journal_.checkpoint();
@@ -92,8 +93,9 @@ std::optional<Batch> VectorFeed::read() {
   cursor_ = std::max(cursor_, peer_.after);
   at_target_ = !more_losses && peer_.after >= target_;
   if (peer_.after == after && !more_losses && got.losses.empty()) return std::nullopt;
+  const bool same_for_all = !got.hole && got.losses.empty();
   auto batch = encodeRead(got);
-  if (!answering_ && !got.hole && own_lost_ == 0) last_ = {after, cursor_, batch};
+  if (!answering_ && same_for_all && own_lost_ == 0) last_ = {after, cursor_, batch};
   return batch;
 }
 
@@ -114,7 +116,7 @@ Batch VectorFeed::encodeRead(JournalRead& got) {
   if (peer_.scope == Scope::Own) counters_.holes.add(got.losses.size());
   const auto count = events.size();
   std::string frames;
-  if (!got.losses.empty()) encode(frames, Lost{std::move(got.losses)});
+  if (!got.losses.empty()) encode(frames, Lost{std::move(got.losses)}, runs_);
   if (count > 0) encode(frames, Events{cursor_, std::move(events)});
   return Batch(std::move(frames), count);
 }

@@ -51,10 +51,11 @@ class Feed {
 
  protected:
   /// Encodes the first of `checkpoints`, about one batch of them, and removes those.
-  static void encodeSome(std::string& frames, std::deque<Checkpoint>& checkpoints);
+  void encodeSome(std::string& frames, std::deque<Checkpoint>& checkpoints) const;
 
   std::uint64_t cursor_ = 0;
   bool answering_ = false;
+  bool runs_ = false;  ///< as in the peer's Hello
 };
 
 /// The feed of sse-relay/2.

@@ -23,6 +23,7 @@ Hello Hub::hello(std::uint64_t version) const {
   hello.version = version;
   hello.starting = starting() || first_sync;
   hello.secret = !node.cluster_secret.empty();
+  hello.runs = version != kReleasedVersion;
   hello.tag = node.tag;
   hello.head = host.journal().ownHead();
   hello.name = node.name;
@@ -75,7 +76,7 @@ bool Hub::take(Link& link, const Frame& frame) {
   const bool known = checkpoint && checkpoint->node == node && checkpoint->position <= position;
   if (!asks_.answered({node, position}, &link, known)) return true;
   if (known) {
-    host.bus().publish(CheckpointReceived{*checkpoint});
+    host.bus().publish(CheckpointReceived{*checkpoint, position});
   } else {
     tellUnknown({{node, position}});
   }

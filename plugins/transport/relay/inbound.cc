@@ -42,6 +42,7 @@ void Inbound::greeted(Hello hello) {
     if (!link_.open()) return;
   }
   theirs_ = std::move(hello);
+  link_.peer_reads_runs = theirs_.runs;
   older_by_ = hub_.olderBy(theirs_.age);
   accepted_ = true;
   link_.trust(kOfSender);
@@ -104,7 +105,8 @@ void Inbound::takeCheckpoint(Checkpoint checkpoint) {
     held_ = checkpoint;
     std::ranges::sort(held_.highest);
   }
-  hub_.host.bus().publish(CheckpointReceived{std::move(checkpoint)});
+  const auto position = checkpoint.position;
+  hub_.host.bus().publish(CheckpointReceived{std::move(checkpoint), position});
 }
 
 void Inbound::takeCaught(const Caught& caught) {

@@ -40,7 +40,7 @@ void Link::trust(const FrameLimits& limits) {
 void Link::send(const Frame& frame) {
   if (!open()) return;
   const auto before = own_out_.size();
-  encode(own_out_, frame);
+  encode(own_out_, frame, peer_reads_runs);
   pending_ += own_out_.size() - before;
 }
 

@@ -85,6 +85,8 @@ class Link {
   /// Closes and tells the owner why. [control]
   void fail(const std::string& reason);
 
+  bool peer_reads_runs = false;  ///< as Hello::runs
+
  private:
   using Buffer = std::vector<char>;
 

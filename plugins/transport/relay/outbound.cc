@@ -62,6 +62,7 @@ bool Outbound::take(const Frame& frame) {
 
 void Outbound::greeted(Hello hello) {
   theirs_ = std::move(hello);
+  link_.peer_reads_runs = theirs_.runs;
   auto refusal = hub_.tls.refusalOf(certificate_ ? &*certificate_ : nullptr);
   if (refusal.empty()) refusal = hub_.refusalOf(theirs_, version_);
   if (!refusal.empty()) return end(refusal);

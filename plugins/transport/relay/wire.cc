@@ -59,6 +59,7 @@ Hello readHello(Input& in) {
   const auto features = in.number();
   hello.starting = (features & 1) != 0;
   hello.secret = (features & 2) != 0;
+  hello.runs = (features & 4) != 0;
   hello.tag = in.tag();
   hello.head = in.number();
   hello.age = in.number();
@@ -80,12 +81,19 @@ Events readEvents(Input& in) {
   return events;
 }
 
-Lost readLost(Input& in) {
+/// At the end of a frame.
+Checkpoint readCheckpoint(Input& in) {
+  auto checkpoint = in.checkpoint();
+  if (in.good() && !in.done()) checkpoint.own_number = in.number();
+  return checkpoint;
+}
+
+Lost readLost(Input& in, bool with_runs) {
   Lost lost;
   const auto count = in.number();
   if (count > kMaxLost) in.fail();
   for (std::size_t i = 0; i < count && in.good(); ++i) {
-    lost.losses.push_back({std::string(in.text(kMaxName)), in.identity(), readAge(in)});
+    lost.losses.push_back({std::string(in.text(kMaxName)), in.identity(), readAge(in), with_runs && in.flag()});
   }
   return lost;
 }
@@ -146,7 +154,7 @@ Answer readAnswer(Input& in) {
   Answer answer;
   answer.node = in.tag();
   answer.position = in.number();
-  if (in.flag()) answer.checkpoint = in.checkpoint();
+  if (in.flag()) answer.checkpoint = readCheckpoint(in);
   return answer;
 }
 
@@ -157,9 +165,10 @@ Frame readFrame(FrameType type, Input& in) {
     case FrameType::Refuse: return Refuse{std::string(in.text(kMaxReason))};
     case FrameType::Want: return readWant(in);
     case FrameType::Events: return readEvents(in);
-    case FrameType::Lost: return readLost(in);
+    case FrameType::Lost: return readLost(in, false);
+    case FrameType::LostWithRuns: return readLost(in, true);
     case FrameType::Caught: return Caught{in.flag(), in.identities()};
-    case FrameType::Checkpoint: return CheckpointFrame{in.checkpoint()};
+    case FrameType::Checkpoint: return CheckpointFrame{readCheckpoint(in)};
     case FrameType::Ack: return Ack{in.number(), in.number()};
     case FrameType::Ping: return Ping{};
     case FrameType::Ask: {
@@ -183,12 +192,18 @@ Frame readFrame(FrameType type, Input& in) {
 
 struct Encoder {
   std::string& out;
+  bool runs;
+
+  void writeCheckpoint(Output& to, const Checkpoint& checkpoint) const {
+    to.checkpoint(checkpoint);
+    if (runs && checkpoint.own_number) to.number(*checkpoint.own_number);
+  }
 
   void operator()(const Hello& hello) const {
     frame(out, FrameType::Hello, [&](Output& to) {
       to.number(hello.version);
       if (hello.version == kReleasedVersion) return released::writeHello(to, hello);
-      to.number((hello.starting ? 1U : 0U) | (hello.secret ? 2U : 0U));
+      to.number((hello.starting ? 1U : 0U) | (hello.secret ? 2U : 0U) | (hello.runs ? 4U : 0U));
       to.array(hello.tag);
       to.number(hello.head);
       to.number(hello.age.value_or(0));
@@ -223,12 +238,13 @@ struct Encoder {
     });
   }
   void operator()(const Lost& lost) const {
-    frame(out, FrameType::Lost, [&](Output& to) {
+    frame(out, runs ? FrameType::LostWithRuns : FrameType::Lost, [&](Output& to) {
       to.number(lost.losses.size());
       for (const auto& loss : lost.losses) {
         to.text(std::string_view(loss.channel).substr(0, kMaxName));
         to.identity(loss.upto);
         to.number(loss.age_ms);
+        if (runs) to.byte(loss.grown ? 1 : 0);
       }
     });
   }
@@ -242,7 +258,7 @@ struct Encoder {
     frame(out, released.type, [&](Output&) { out.append(released.body); });
   }
   void operator()(const CheckpointFrame& checkpoint) const {
-    frame(out, FrameType::Checkpoint, [&](Output& to) { to.checkpoint(checkpoint.checkpoint); });
+    frame(out, FrameType::Checkpoint, [&](Output& to) { writeCheckpoint(to, checkpoint.checkpoint); });
   }
   void operator()(const Ack& ack) const {
     frame(out, FrameType::Ack, [&](Output& to) {
@@ -296,7 +312,7 @@ struct Encoder {
     frame(out, FrameType::Answer, [&](Output& to) {
       to.identity({answer.node, answer.position});
       to.byte(answer.checkpoint.has_value() ? 1 : 0);
-      if (answer.checkpoint) to.checkpoint(*answer.checkpoint);
+      if (answer.checkpoint) writeCheckpoint(to, *answer.checkpoint);
     });
   }
 };
@@ -344,8 +360,8 @@ Result<std::optional<FrameHead>> decodeHead(std::string_view bytes, const FrameL
   std::size_t size = 0;
   for (std::size_t i = 0; i < 4; ++i) size |= static_cast<std::size_t>(static_cast<unsigned char>(bytes[i])) << (8 * i);
   const auto type = static_cast<std::uint8_t>(bytes[4]);
-  if (type < static_cast<std::uint8_t>(FrameType::Hello) || type > static_cast<std::uint8_t>(FrameType::Caught)) {
-    return Error{Code::InvalidArgument, "frame: expected a type from 1 to 21, got " + std::to_string(type)};
+  if (type < static_cast<std::uint8_t>(FrameType::Hello) || type > static_cast<std::uint8_t>(FrameType::LostWithRuns)) {
+    return Error{Code::InvalidArgument, "frame: expected a type from 1 to 22, got " + std::to_string(type)};
   }
   if ((limits.never & bitsOf({static_cast<FrameType>(type)})) != 0) {
     return Error{Code::InvalidArgument, "frame: expected none of type " + std::to_string(type) + " from this side"};
@@ -365,6 +381,6 @@ Result<Frame> decodeBody(FrameType type, std::string_view body) {
                                           std::to_string(body.size()) + " bytes is malformed"};
 }
 
-void encode(std::string& out, const Frame& frame) { std::visit(Encoder{out}, frame); }
+void encode(std::string& out, const Frame& frame, bool runs) { std::visit(Encoder{out, runs}, frame); }
 
 }  // namespace sse::relay

@@ -56,6 +56,7 @@ enum class FrameType : std::uint8_t {
   Events = 19,
   Lost = 20,
   Caught = 21,
+  LostWithRuns = 22,
 };
 
 using Nonce = std::array<char, 16>;
@@ -77,6 +78,7 @@ struct Hello {
   std::uint64_t version = kVersion;
   bool starting = false;  ///< a poor source: it does not serve yet, or is in its own first sync
   bool secret = false;    ///< has a cluster.secret
+  bool runs = false;      ///< reads Loss::grown and Checkpoint::own_number
   Tag tag{};
   std::uint64_t head = 0;  ///< number of its newest own event; 0: it has published nothing
   std::string name;
@@ -193,9 +195,9 @@ constexpr std::uint32_t bitsOf(std::initializer_list<FrameType> types) {
 
 /// What the two sides of an accepted link send.
 inline constexpr FrameLimits kOfReceiver{
-    kMaxFromReceiver, bitsOf({FrameType::Events, FrameType::Lost, FrameType::Caught, FrameType::Checkpoint,
-                              FrameType::Counts, FrameType::Present, FrameType::ReleasedEvents, FrameType::ReleasedHole,
-                              FrameType::ReleasedFilled, FrameType::ReleasedFloors})};
+    kMaxFromReceiver, bitsOf({FrameType::Events, FrameType::Lost, FrameType::LostWithRuns, FrameType::Caught,
+                              FrameType::Checkpoint, FrameType::Counts, FrameType::Present, FrameType::ReleasedEvents,
+                              FrameType::ReleasedHole, FrameType::ReleasedFilled, FrameType::ReleasedFloors})};
 inline constexpr FrameLimits kOfSender{
     kMaxFrame, bitsOf({FrameType::Proof, FrameType::Want, FrameType::Ack, FrameType::Count, FrameType::Taken,
                        FrameType::ReleasedWant})};
@@ -213,8 +215,8 @@ Result<std::optional<FrameHead>> decodeHead(std::string_view bytes, const FrameL
 /// One frame's body. Text of the error is fit for a log line.
 Result<Frame> decodeBody(FrameType type, std::string_view body);
 
-/// Appends one whole frame to `out`.
-void encode(std::string& out, const Frame& frame);
+/// Appends one whole frame to `out`. `runs`: as in the Hello of the node that is to read it.
+void encode(std::string& out, const Frame& frame, bool runs = false);
 
 /// Whether the decoder of a peer takes this event. `labels`: as Hello::Released::labels.
 bool isRelayable(const EventView& event, bool labels);

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "api/address_set.h"
+#include "access/address_set.h"
 #include "channel/entry.h"
 
 using namespace sse;
@@ -39,7 +39,7 @@ TEST_CASE("a been_to that is no array of names, or too long, is refused") {
 }
 
 TEST_CASE("a set of addresses holds what was put last") {
-  AddressSet set;
+  access::AddressSet set;
   CHECK(set.empty());
   CHECK_FALSE(set.contains("10.0.0.1"));
   set.replace({"10.0.0.2", "10.0.0.1"});

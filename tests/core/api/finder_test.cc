@@ -15,11 +15,7 @@ namespace {
 channel::EntryRef editOf(std::string_view name, std::uint64_t number, std::uint64_t previous, bool ends = false,
                          std::uint64_t count = 2) {
   using namespace channel;
-  const Mark mark{.step = ends ? Step::End : Step::Piece,
-                  .ending = ends ? Ending::Done : Ending::None,
-                  .count = count,
-                  .from = previous,
-                  .edits = Edits::Event};
+  const EditMark mark{.has_event = true, .ends = ends, .ended = ends, .count = count, .previous_event = previous};
   const auto entry = entryOf(name, mark, EventKind::Channel, bodyOfBytes(std::to_string(number)));
   auto event = entry->view();
   event.id.number = number;

@@ -53,7 +53,7 @@ struct ApiWorld {
     book.wake = [this] { loop.wake(); };
     api.attach(server);
     node.loops.push_back({&loop, &streamer});
-    node.state = api::NodeState::Ready;
+    node.state = publish::NodeState::Ready;
     net::ListenSettings settings;
     settings.address = "127.0.0.1";
     auto listener = net::listenOn(settings);
@@ -124,6 +124,7 @@ struct ApiWorld {
   net::Admission admission{net::Admission::Limits{}};
   presence::Presence presence{{kHere, bus, loop, cells, {"room/*"}, 1000, [](const auto&) {}}};
   api::Node node;
+  publish::Shared publishing{book.journal, counters, node.state};
   stream::Streamer streamer;
   api::Api api;
   server::HttpServer server{loop, api, {}, server_metrics, log};
@@ -135,8 +136,9 @@ struct ApiWorld {
     info.tag = kHere;
     node.info = &info;
     node.journal = &book.journal;
+    node.publishing = &publishing;
     node.clients = &clients;
-    node.auth = api::AuthChain({&auth});
+    node.auth = access::AuthChain({&auth});
     node.others = &others;
     node.peer_counts = &peer_counts;
     node.presence = &presence;

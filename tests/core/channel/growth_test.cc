@@ -37,11 +37,12 @@ struct Pen {
     mark.step = Step::Piece;
     mark.from = from;
     mark.to = to;
+    mark.digest = digestOn(kEmptyDigest, std::string_view(text).substr(0, to));
     return entryOf("run", mark, {}, std::string_view(text).substr(from, to - from));
   }
 
   std::string text;
-  Mark mark;
+  WriterMark mark;
 };
 
 /// A node that gets marks from its peers.
@@ -73,7 +74,7 @@ struct Listener {
     book.journal.leave(logs[0], 0, book.now);
     return got;
   }
-  [[nodiscard]] Run run() const { return book.journal.history().grown("run").run; }
+  [[nodiscard]] Run run() const { return book.journal.runs().state("run").run; }
 
   Book book;
   Arrivals arrivals{book.journal, 0};
@@ -81,26 +82,6 @@ struct Listener {
 };
 
 }  // namespace
-
-TEST_CASE("the bytes of a mark are those that nodes have stored") {
-  const Mark mark{Step::Open, Ending::None, 1, 2, 3, 4, 5, 6, 7, 8, 9, {kPeer, 10}, "{}"};
-  const auto entry = entryOf("run", mark);
-  std::string expected("\x04\0\0", 3);
-  for (const char number : {1, 2, 3, 4, 5, 6, 7}) expected.append(1, number).append(7, '\0');
-  expected.append("\x08\0\0\0\x09\0\0\0peer0000\x0a\0\0\0\0\0\0\0{}", 26);
-  CHECK(entry->idempotency().substr(16) == expected);
-  const auto back = markOf(entry->idempotency());
-  CHECK((back.digest == 7 && back.ttl_ms == 9 && back.after == mark.after && back.about == "{}"));
-  CHECK(digestOn(digestOn(kEmptyDigest, "foo"), "bar") == 0x85944171f73967e8);
-}
-
-TEST_CASE("a mark of a later version, or a short one, is an ordinary event") {
-  std::string bytes(entryOf("run", {Step::Piece})->idempotency());
-  CHECK(stepOf(bytes) == Step::Piece);
-  CHECK(stepOf(bytes.substr(0, kLeastMark - 1)) == Step::None);
-  bytes[16] = 99;
-  CHECK(stepOf(bytes) == Step::None);
-}
 
 TEST_CASE("a log that refuses a piece and takes the next shows neither, until the writer sends both again") {
   Listener node;
@@ -137,7 +118,7 @@ TEST_CASE("with a log, no mark undoes a `lost`, whenever a node has begun to rea
   Pen pen(1, "a");
   node.get(kFar, pen.step(Step::Alive));
   node.wait(5 * kSecondUs);
-  node.get(kFar, node.book.journal.takeOverdue().at(0));
+  node.get(kFar, node.book.journal.runs().takeOverdue().at(0));
   node.get(kFar, pen.piece(0, 1));
   CHECK(node.run().ending == Ending::Lost);
 }
@@ -145,8 +126,7 @@ TEST_CASE("with a log, no mark undoes a `lost`, whenever a node has begun to rea
 TEST_CASE("an End that a log has had for longer than grow.remember closes its channel no more") {
   Listener node;
   node.book.journal.follow(kFar, 0, node.book.now);
-  node.get(kFar, entryOf("run", {.step = Step::End, .ending = Ending::Done, .run = 1, .about = "1000"},
-                         EventKind::Channel, {}));
+  node.get(kFar, entryOf("run", {.step = Step::End, .ending = Ending::Done, .run = 1, .ended_ms = 1000}));
   CHECK(node.run().ended());
   node.wait(0);
   CHECK(!node.run().begun());
@@ -166,7 +146,7 @@ TEST_CASE("the text is whole and once, however the events of a writer's two node
     write(first, 0, random() % 20, of_first);
     // The second node has only some of these when the writer comes.
     const std::size_t known = 1 + random() % of_first.size();
-    second.mark.to = markOf(of_first[known - 1]->idempotency()).to;
+    second.mark.to = std::get<WriterMark>(parseMark(of_first[known - 1]->idempotency())).to;
     std::vector<EntryRef> of_second{second.step(Step::Open, {kPeer, known})};
     write(second, second.mark.to, text.size(), of_second);
     of_second.push_back(second.step(Step::End));
@@ -210,15 +190,15 @@ TEST_CASE("a writer is lost after its timeout, and a little later if its node sa
   Pen pen(1, "a");
   node.get(kPeer, pen.step(Step::Begin));
   node.wait(4 * kSecondUs);
-  CHECK(node.book.journal.takeOverdue().empty());
+  CHECK(node.book.journal.runs().takeOverdue().empty());
   node.wait(kSecondUs);
-  const auto early = node.book.journal.takeOverdue();
+  const auto early = node.book.journal.runs().takeOverdue();
   REQUIRE(early.size() == 1);
   node.get(kPeer, pen.step(Step::Away));
   node.get(kFar, early[0]);
   CHECK(node.run().growing());
   node.wait(3 * kSecondUs);
-  node.get(kFar, node.book.journal.takeOverdue().at(0));
+  node.get(kFar, node.book.journal.runs().takeOverdue().at(0));
   CHECK(node.run().ending == Ending::Lost);
 }
 
@@ -240,4 +220,41 @@ TEST_CASE("an End outlives the history for a day, and holds up no other event") 
   CHECK(node.book.publish("run") == 0);
   node.wait(1'000 * kSecondUs);
   CHECK(node.book.publish("run") != 0);
+}
+
+TEST_CASE("a node that begins to read a log inside a run judges no mark until it has recalled the channel") {
+  Listener node;
+  node.book.journal.follow(kFar, 5, node.book.now);
+  node.numbers[kFar] = 5;
+  Pen pen(1, "ab");
+  const auto begin = pen.step(Step::Begin);
+  node.get(kFar, pen.piece(0, 1));
+  auto& runs = node.book.journal.runs();
+  CHECK((!node.run().begun() && runs.takeSkipped() == std::vector<std::string>{"run"}));
+  Recalled found;
+  found.growth.addFromLog(parseMark(begin->idempotency()), {begin, 2, {kFar, 1}}, false, 1);
+  runs.recall("run", found, node.book.now);
+  CHECK((node.run().whole && !runs.isSkipped("run")));
+}
+
+TEST_CASE("marks that are left out one after the other take one place, and the oldest place is forgotten") {
+  LeftOut left_out;
+  for (std::uint64_t position = 10; position < 50'000; ++position) left_out.add(position, 2);
+  left_out.endRange();
+  left_out.add(50'001, 2);
+  CHECK((left_out.contains(10) && !left_out.contains(50'000) && left_out.forgotten() == 0));
+  left_out.endRange();
+  left_out.add(50'003, 2);
+  CHECK((left_out.forgotten() == 49'999 && left_out.contains(50'001)));
+}
+
+TEST_CASE("other bytes under one key are told as a gap") {
+  Listener node;
+  Pen first(1, "abc");
+  Pen second(2, "aXc");
+  node.get(kPeer, first.step(Step::Begin));
+  node.get(kPeer, first.piece(0, 2));
+  node.get(kFar, second.step(Step::Open, {kPeer, 1}));
+  node.get(kFar, second.piece(0, 3));
+  CHECK(node.read() == "ab|aXc");
 }

@@ -3,8 +3,8 @@
 #include <doctest/doctest.h>
 #include <sstream>
 
-#include "client/base64_url.h"
 #include "client/web_token.h"
+#include "sse/base64.h"
 
 namespace sse::client {
 namespace {
@@ -47,7 +47,7 @@ TEST_CASE("a token is new or jwt") {
 
 TEST_CASE("the right to end is enough for a token, and is written only if it is given") {
   const auto stopper = parseToken({"jwt"}, {{"end", "a,b"}}, kNow).value();
-  const auto claims = base64Url(
+  const auto claims = sse::base64::encodeUrl(
       R"({"exp":1800003600,"iat":1800000000,"sse":{"admin":[],"end":["a","b"],"publish":[],"subscribe":[]}})");
   CHECK(makeWebToken(stopper, {.secret = std::string(64, 's')}, kNow).value().find(claims) != std::string::npos);
   std::ostringstream with;
@@ -58,20 +58,20 @@ TEST_CASE("the right to end is enough for a token, and is written only if it is 
 }
 
 TEST_CASE("Base64 for URLs has no padding") {
-  CHECK(base64Url("").empty());
-  CHECK(base64Url("f") == "Zg");
-  CHECK(base64Url("fo") == "Zm8");
-  CHECK(base64Url("foobar") == "Zm9vYmFy");
-  CHECK(base64Url("\xff\xfe\xfd") == "__79");
+  CHECK(sse::base64::encodeUrl("").empty());
+  CHECK(sse::base64::encodeUrl("f") == "Zg");
+  CHECK(sse::base64::encodeUrl("fo") == "Zm8");
+  CHECK(sse::base64::encodeUrl("foobar") == "Zm9vYmFy");
+  CHECK(sse::base64::encodeUrl("\xff\xfe\xfd") == "__79");
 }
 
 TEST_CASE("a JSON Web Token has the claims that the node looks for") {
   const std::string secret(64, 's');
   const auto token = makeWebToken(reader(), {.secret = secret}, kNow);
   REQUIRE(token.ok());
-  const auto claims = base64Url(
+  const auto claims = sse::base64::encodeUrl(
       R"({"exp":1800003600,"iat":1800000000,"sse":{"admin":[],"publish":[],"subscribe":["news"]},"sub":"me"})");
-  CHECK(token->starts_with(base64Url(R"({"alg":"HS256","typ":"JWT"})") + "." + claims + "."));
+  CHECK(token->starts_with(sse::base64::encodeUrl(R"({"alg":"HS256","typ":"JWT"})") + "." + claims + "."));
   auto until = reader();
   until.expires = "2027-01-15T08:00:10Z";
   const auto other = makeWebToken(until,
@@ -83,9 +83,9 @@ TEST_CASE("a JSON Web Token has the claims that the node looks for") {
                                    .audience = "w"},
                                   kNow);
   REQUIRE(other.ok());
-  const auto moved = base64Url(
+  const auto moved = sse::base64::encodeUrl(
       R"({"a":{"b":{"admin":[],"publish":[],"subscribe":["news"]}},"aud":"w","exp":1800000010,"iat":1800000000,"iss":"i","user":"me"})");
-  CHECK(other->starts_with(base64Url(R"({"alg":"HS512","typ":"JWT"})") + "." + moved + "."));
+  CHECK(other->starts_with(sse::base64::encodeUrl(R"({"alg":"HS512","typ":"JWT"})") + "." + moved + "."));
 }
 
 TEST_CASE("a JSON Web Token that the node would refuse is not made") {

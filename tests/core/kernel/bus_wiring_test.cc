@@ -32,12 +32,3 @@ TEST_CASE_FIXTURE(Wired, "warnings of plugins come to the board, and go") {
   say(WarningEnded{"peer-lost", "hamburg"});
   CHECK(warnings.rows(control.now()).empty());
 }
-
-TEST_CASE_FIXTURE(Wired, "acknowledgements of peers are wanted only if publishers wait for them") {
-  wire();
-  CHECK_FALSE(bus.wanted(PeersAcknowledged::kTopic));
-  api.wait_for_peers = true;
-  wire();
-  say(PeersAcknowledged{7});
-  CHECK(api.acknowledged == 7);
-}

@@ -10,7 +10,7 @@
 
 using namespace sse;
 using namespace std::chrono_literals;
-using api::NodeState;
+using publish::NodeState;
 using Steps = std::vector<std::string>;
 
 namespace {
@@ -28,7 +28,7 @@ struct Leaving {
   std::atomic<std::uint64_t> acknowledged{0};
   std::shared_ptr<cluster::ClusterView> cluster = std::make_shared<cluster::ClusterView>();
   Gauge streams;
-  kernel::AppendNotifier appends{bus, loop};
+  cluster::AppendNotifier appends{bus, loop};
   kernel::ReadinessCheck readiness{{[] { return Readiness(); }, state, info, loop, log, warnings, metrics, 2s}};
   Steps steps;
   std::function<void()> done;

@@ -22,11 +22,13 @@ struct HttpWorld {
   conformance::FakeBus bus{control};
   presence::Presence presence{{{}, bus, control, metrics, {}, 0, [](const auto&) {}}};
   api::Node api;  ///< without plugins: no request comes
+  publish::Shared publishing{journal, counters, api.state};
   kernel::HttpLoops loops{{values, control, journal, clients, filled(), log, metrics, [] {}}};
 
   api::Node& filled() {
     api.info = &info;
     api.journal = &journal;
+    api.publishing = &publishing;
     api.clients = &clients;
     api.counters = &counters;
     api.presence = &presence;

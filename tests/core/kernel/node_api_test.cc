@@ -5,8 +5,8 @@
 #include <sstream>
 #include <sys/socket.h>
 
+#include "cluster/replica.h"
 #include "core/kernel/sample_values.h"
-#include "kernel/replica.h"
 #include "support/plugin_node.h"
 
 using namespace sse;
@@ -43,8 +43,19 @@ struct SharedApi : test::Node {
   observe::MetricRegistry registry;
   observe::LogSink logs{out, observe::LogFormat::Text, Level::Info, registry};
   config::Values values = test::Sample{}.values();
-  kernel::Replica replica{
-      {values, info, bus, loop, logs, registry, [](unsigned) {}, [](NodeCounts&) {}, [] { return true; }, [] {}}};
+  cluster::Replica replica{{{},
+                            {},
+                            Duration(1000),
+                            Duration(1000),
+                            info,
+                            bus,
+                            loop,
+                            logs,
+                            registry,
+                            [](unsigned) {},
+                            [](NodeCounts&) {},
+                            [] { return true; },
+                            [] {}}};
   presence::Presence presence{{info.tag, bus, loop, registry, {}, 0, [](const auto&) {}}};
   kernel::NodeApi api{{values, info, replica.journal(), replica.others(), replica.cluster().peerCounts(), presence,
                        plugins, loop, logs, registry, [](const auto& work) { work(); },
@@ -69,6 +80,6 @@ TEST_CASE_FIXTURE(SharedApi, "a connection goes to the transport that takes its 
 
 TEST_CASE_FIXTURE(SharedApi, "a node that is not ready tells the reason, also while it starts") {
   CHECK(api.shared().notReady() == "starting: no keys");
-  api.shared().state = api::NodeState::Ready;
+  api.shared().state = publish::NodeState::Ready;
   CHECK(api.shared().notReady() == "no keys");
 }

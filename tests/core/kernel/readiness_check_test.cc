@@ -8,7 +8,7 @@
 
 using namespace sse;
 using namespace std::chrono_literals;
-using api::NodeState;
+using publish::NodeState;
 
 namespace {
 

@@ -139,7 +139,7 @@ TEST_CASE("a client is answered when the copy of the history that it needs is co
   CHECK_FALSE(world.others.copying());
 }
 
-TEST_CASE("a client is answered when there is a link to the node whose events it has") {
+TEST_CASE("a client is answered when the events that it has have come by a link") {
   World world;
   world.linked = {kPeer};
   world.say(CheckpointReceived{{kPeer, 40, {{kPeer, 40}}}});
@@ -149,6 +149,9 @@ TEST_CASE("a client is answered when there is a link to the node whose events it
   CHECK(world.answers == 0);
   world.linked = {kPeer, kFar};
   world.say(LinkChanged{});
+  CHECK(world.answers == 0);
+  world.book.fromPeer(kFar, 3, "c", "data: x\n");
+  world.say(PeerCaught{});
   CHECK(world.answers == 1);
 }
 

@@ -36,6 +36,9 @@ struct NodeB final : Channels, Checkpoints {
   bool log = false;  ///< a transport's log numbers the events
   std::size_t in_memory = 9;
   std::set<Tag> strangers;
+  std::set<Tag> behind_with;  ///< epochs whose newest events have not come
+  std::uint64_t unknown_in_orders = 0;
+  bool misses_run = false;
   std::array<std::optional<channel::Run>, 2> runs;
 
   channel::Run& begins(std::size_t channel, std::uint64_t position) {
@@ -47,6 +50,15 @@ struct NodeB final : Channels, Checkpoints {
     return run;
   }
   [[nodiscard]] std::optional<channel::Run> run(std::size_t channel) const override { return runs.at(channel); }
+
+  [[nodiscard]] std::string name(std::size_t channel) const override { return channel == 0 ? "news" : "orders"; }
+  [[nodiscard]] channel::Placement place(std::size_t /*channel*/, const channel::Received& client) const override {
+    return {6, !client.all_here};
+  }
+  [[nodiscard]] std::uint64_t unknownUpto(std::size_t channel, bool /*resumes*/) const override {
+    return channel == 1 ? unknown_in_orders : 0;
+  }
+  [[nodiscard]] bool missesRun(std::size_t channel) const override { return channel == 0 && misses_run; }
 
   void gone(std::size_t channel, std::uint64_t upto) { logs[channel].floor = logs[channel].live_floor = upto; }
 
@@ -81,6 +93,12 @@ struct NodeB final : Channels, Checkpoints {
     }
     return std::nullopt;
   }
+  [[nodiscard]] std::optional<Checkpoint> findFrom(const Tag& node, std::uint64_t position) const override {
+    const auto found = find(node, position);
+    return found && found->position == position ? found : std::nullopt;
+  }
+  [[nodiscard]] bool isRecent(const Tag& /*node*/) const override { return true; }
+  [[nodiscard]] bool hasHad(const Identity& event) const override { return !behind_with.contains(event.origin); }
   [[nodiscard]] bool linked(const Tag& node) const override { return linked_to.contains(node); }
   [[nodiscard]] bool knows(const std::vector<Identity>& epochs) const override {
     return std::ranges::none_of(epochs, [this](const Identity& id) { return strangers.contains(id.origin); });
@@ -105,6 +123,7 @@ std::string shown(const Plan& plan) {
     return "ask peers about " + std::to_string(question->position.deliverer.number);
   }
   if (const auto* question = std::get_if<AskLog>(&plan)) {
+    if (!question->recall.empty()) return "recall " + question->recall.front();
     return question->last > 0 ? "ask the log for the last " + std::to_string(question->last)
                               : "ask the log for " + std::to_string(question->position);
   }
@@ -115,6 +134,9 @@ std::string shown(const Plan& plan) {
   for (const auto& had : start.had) text += ", not " + std::string(1, had.origin[0]) + ":" + std::to_string(had.number);
   for (std::size_t i = 0; i < 2 && !start.since.empty(); ++i) {
     text += ", since " + std::to_string(start.since[i]) + " told " + std::to_string(start.told[i]);
+  }
+  for (const auto& [channel, position] : start.placed) {
+    if (position > 0) text += ", " + channel + " behind " + std::to_string(position);
   }
   for (const auto& gap : start.gaps) {
     text += std::string(", gap in ") + (gap.channel == 0 ? "news" : "orders") +
@@ -183,6 +205,13 @@ const Case kCases[] = {
      unchanged,
      "after 0, backfilled to 9, gap in news: unknown-id, gap in orders: unknown-id"},
     {"another node", {{"40-c~107-a"}}, knowsA, "after 5, backfilled to 9, not a:107, not b:5, not c:40"},
+    {"another node, events are on their way",
+     {{"100-a"}},
+     [](NodeB& b) {
+       knowsA(b);
+       b.linked_to = b.behind_with = {kEpochC};
+     },
+     "ask peers about 100"},
     {"another node, with a link to it",
      {{"107-a"}},
      [](NodeB& b) {
@@ -264,6 +293,30 @@ const Case kCases[] = {
      {{"2-b"}},
      [](NodeB& b) { b.begins(0, 4).dropped = 3, b.runs[0]->dropped_id = {kEpochB, 3}; },
      "after 2, since 3 told 3, since 0 told 0, gap in news: history"},
+    {"a run, another node",
+     {{"100-a"}},
+     [](NodeB& b) {
+       knowsA(b);
+       b.begins(0, 4);
+     },
+     "after 5, backfilled to 9, not a:100, not b:5, not c:30, since 0 told 0, since 0 told 0, news behind 6"},
+    {"a run, another node that has died",
+     {{"100-a"}},
+     [](NodeB& b) {
+       knowsA(b);
+       b.behind_with = {kEpochC};
+       b.begins(0, 4);
+     },
+     "after 5, backfilled to 9, not a:100, not b:5, not c:30, since 0 told 0, since 0 told 0, news behind 6, gap in "
+     "news: history"},
+    {"a run that never came", {}, [](NodeB& b) { b.misses_run = true; }, "new events, gap in news: history"},
+    {"a run that may be in a log",
+     {},
+     [](NodeB& b) {
+       b.log = true;
+       b.unknown_in_orders = 4;
+     },
+     "recall orders"},
     {"runs that have ended",
      {{"9-b"}},
      [](NodeB& b) { b.begins(0, 4).ending = b.begins(1, 9).ending = channel::Ending::Done; },

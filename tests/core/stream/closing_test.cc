@@ -187,7 +187,7 @@ TEST_CASE("deleting a channel ends its streams with a farewell") {
 
 namespace {
 
-struct AskedLog final : stream::OlderEvents {
+struct AskedLog final : channel::OlderEvents {
   void read(Wanted, std::function<void(Page)> done) override { asked.push_back(std::move(done)); }
   std::vector<std::function<void(Page)>> asked;
 };

@@ -201,7 +201,7 @@ TEST_CASE("a stream that comes from another node is spared what it had there") {
   world.book.fromPeer(test::kFar, 2, "a", "data: far\n");
   World::Wish wish;
   wish.start.after = 0;
-  wish.start.had = {{test::kPeer, 5}, {test::kHere, 100}};
+  wish.start.had = {{test::kHere, 100}, {test::kPeer, 5}};
   wish.start.had_until = 3;
   const auto reader = world.open(wish);
   CHECK(reader->data() == Texts{"new", "far"});
@@ -216,7 +216,7 @@ TEST_CASE("what a stream had elsewhere before it was here is dropped when it com
   world.book.fromPeer(test::kPeer, 5, "a", "data: had\n");
   World::Wish wish;
   wish.start.after = 0;
-  wish.start.had = {{test::kPeer, 7}, {test::kHere, 100}};
+  wish.start.had = {{test::kHere, 100}, {test::kPeer, 7}};
   wish.start.had_until = 1;
   const auto reader = world.open(wish);
   world.on([&] {

@@ -180,7 +180,7 @@ struct World {
     if (wish.gzip) reader.gzip = std::make_unique<Inflater>();
     opening.head = "HTTP/1.1 200 OK\r\n\r\n";
     opening.channels = wish.channels;
-    opening.client = wish.client;
+    opening.options.client = wish.client;
     opening.identity = wish.identity;
     opening.credential = wish.credential;
     if (wish.expires) opening.expires = loop.now() + *wish.expires;

@@ -74,6 +74,13 @@ export class Proxy {
     return () => pairs.forEach(([from, to]) => to.pipe(from));
   }
 
+  /** The same with what clients send. */
+  delayRequests() {
+    const pairs = [...this.#pairs];
+    for (const [from, to] of pairs) from.unpipe(to).pause();
+    return () => pairs.forEach(([from, to]) => from.pipe(to));
+  }
+
   restore() {
     this.#open = true;
     this.#obstacle = undefined;

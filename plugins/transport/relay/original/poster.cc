@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::size_t kPostEvents = 64;
 constexpr std::size_t kPostBytes = std::size_t{256} << 10;
+constexpr std::size_t kLongestAnswer = std::size_t{1} << 20;
 constexpr int kEmptyReadsPerTurn = 16;  // of the journal, where nothing in it is for the node
 
 }  // namespace
@@ -37,19 +38,27 @@ std::uint64_t Poster::reached() const {
 
 void Poster::connect(std::unique_ptr<Stream> stream, std::optional<std::string> received) {
   stream_ = std::move(stream);
-  answers_.reset();
+  answer_.reset();
   request_.clear();
   written_ = 0;
   last_ = posted_ = false;
-  awaiting_ = received.has_value();
   closed_idle_ = false;
   if (received) asked_at_ = hub_.host.loop().now();
   watch();
   if (!received) return pump();
+  awaitAnswer();
+  onAnswerBytes(*received);
+}
+
+void Poster::awaitAnswer() {
+  answer_.emplace(kLongestAnswer);
   limit_ = hub_.host.loop().after(hub_.timeout, [this] { end(PosterOwner::End::Broken, "no answer in time"); });
-  const auto answer = answers_.take(*received);
+}
+
+void Poster::onAnswerBytes(std::string_view bytes) {
+  const auto answer = answer_->take(bytes);
   if (!answer.ok()) return end(PosterOwner::End::Broken, answer.error().text);
-  if (*answer) answered(**answer);
+  if (*answer) answered((*answer)->status, answer_->reusable());
 }
 
 bool Poster::wanted(const EventView& event) const {
@@ -112,8 +121,8 @@ void Poster::post(const EventView& event) {
              std::to_string(peer_.http_port) +
              "\r\nContent-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
   written_ = 0;
-  awaiting_ = posted_ = true;
-  limit_ = hub_.host.loop().after(hub_.timeout, [this] { end(PosterOwner::End::Broken, "no answer in time"); });
+  posted_ = true;
+  awaitAnswer();
   write();
 }
 
@@ -147,26 +156,25 @@ void Poster::read() {
   std::array<char, 4096> buffer;
   const auto got = stream_->read(buffer);
   if (!got.ok()) {
-    if (!awaiting_) return end(PosterOwner::End::Idle, "the node closed the connection");
+    if (!answer_) return end(PosterOwner::End::Idle, "the node closed the connection");
+    if (const auto answer = answer_->end()) return answered(answer->status, false);
     return end(PosterOwner::End::Broken, "the connection ended before the answer: " + got.error().text);
   }
   if (*got == 0) return;
-  if (!awaiting_) return end(PosterOwner::End::Idle, "the node said something that was not asked for");
-  const auto answer = answers_.take(std::string_view(buffer.data(), *got));
-  if (!answer.ok()) return end(PosterOwner::End::Broken, answer.error().text);
-  if (*answer) answered(**answer);
+  if (!answer_) return end(PosterOwner::End::Idle, "the node said something that was not asked for");
+  onAnswerBytes({buffer.data(), *got});
 }
 
 /// An answer before the request was written whole leaves the connection useless.
-void Poster::answered(const HttpAnswer& answer) {
-  const bool over = last_ || !answer.reusable || writing();
+void Poster::answered(int status, bool reusable) {
+  const bool over = last_ || !reusable || writing();
   limit_.cancel();
-  awaiting_ = false;
+  answer_.reset();
   request_.clear();
   written_ = 0;
   if (std::exchange(posted_, false)) {
     unanswered_ = 0;
-    judge(answer.status);
+    judge(status);
     owner_.onAnswered();
   }
   if (over) return end(PosterOwner::End::Used, "the node closes after an answer");
@@ -243,7 +251,7 @@ void Poster::close() {
   stream_.reset();
   request_.clear();
   written_ = 0;
-  awaiting_ = false;
+  answer_.reset();
 }
 
 void Poster::end(PosterOwner::End how, const std::string& reason) {

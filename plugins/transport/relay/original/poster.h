@@ -6,11 +6,11 @@
 #include <random>
 #include <string>
 
+#include "sse/http_client/answer_reader.h"
 #include "sse/journal.h"
 #include "sse/messages.h"
 #include "sse/transport.h"
 #include "transport/relay/hub.h"
-#include "transport/relay/original/answer_reader.h"
 #include "transport/relay/original/post_body.h"
 
 namespace sse::relay {
@@ -77,7 +77,7 @@ class Poster {
   /// A request is not written whole. [control]
   [[nodiscard]] bool writing() const { return written_ < request_.size(); }
   /// A request or its answer is under way. [control]
-  [[nodiscard]] bool busy() const { return connected() && (writing() || awaiting_); }
+  [[nodiscard]] bool busy() const { return connected() && (writing() || answer_); }
   /// Nothing more will be posted soon, for want of events, of a connection or of time. Reads the journal. [control]
   [[nodiscard]] bool settled();
   [[nodiscard]] int fd() const { return stream_ ? stream_->fd() : -1; }
@@ -94,7 +94,9 @@ class Poster {
   void post(const EventView& event);
   void write();
   void read();
-  void answered(const HttpAnswer& answer);
+  void awaitAnswer();
+  void onAnswerBytes(std::string_view bytes);
+  void answered(int status, bool reusable);
   void judge(int status);
   void tryLater();
   void drop(const char* reason, Counter& counter);
@@ -110,9 +112,9 @@ class Poster {
   bool watching_writable_ = false;
   Registration limit_;
   Registration pause_;
-  AnswerReader answers_;
-  Clock::time_point asked_at_;  // when the node last answered the upgrade
-  bool closed_idle_ = false;    // another process may answer by now
+  std::optional<http_client::AnswerReader> answer_;  // the one that is due
+  Clock::time_point asked_at_;                       // when the node last answered the upgrade
+  bool closed_idle_ = false;                         // another process may answer by now
 
   std::uint64_t cursor_ = 0;  // done up to here
   EventBatch batch_;
@@ -122,9 +124,8 @@ class Poster {
 
   std::string request_;
   std::size_t written_ = 0;
-  bool awaiting_ = false;  // an answer is due
-  bool posted_ = false;    // the answer due is to a POST
-  bool last_ = false;      // the connection ends with it
+  bool posted_ = false;  // the answer due is to a POST
+  bool last_ = false;    // the connection ends with it
   Paths paths_ = Paths::Late;
   bool other_paths_tried_ = false;
   int tries_ = 0;

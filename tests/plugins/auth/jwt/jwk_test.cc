@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
-#include "auth/jwt/base64url.h"
 #include "plugins/auth/jwt/cases.h"
+#include "sse/base64.h"
 
 // JSON Web Keys, each with a token that its owner signed: where the key is taken, the token is accepted.
 
@@ -35,7 +35,7 @@ void checkKeys(const Signer& signer, const std::vector<Members>& changes) {
   test::check(cases);
 }
 
-std::string decoded(const Json& text) { return jwt::decodeBase64Url(text.get<std::string>()).value(); }
+std::string decoded(const Json& text) { return base64::decodeUrl(text.get<std::string>()).value(); }
 
 /// 65537 to the power of 128: like the moduli of a flawed chip generation it is a power of 65537 modulo every prime.
 std::string brokenModulus() {

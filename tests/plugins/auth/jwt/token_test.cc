@@ -2,9 +2,9 @@
 
 #include <doctest/doctest.h>
 
-#include "auth/jwt/base64url.h"
 #include "auth/jwt/key_set.h"
 #include "plugins/auth/jwt/signer.h"
+#include "sse/base64.h"
 #include "support/terminal.h"
 
 using namespace sse;
@@ -33,13 +33,13 @@ bool verified(const Key& key, const std::string& text) {
 }  // namespace
 
 TEST_CASE("base64url has one text for each value") {
-  CHECK(jwt::decodeBase64Url("").value() == "");
-  CHECK(jwt::decodeBase64Url("Zg").value() == "f");
-  CHECK(jwt::decodeBase64Url("Zm9v").value() == "foo");
-  CHECK(jwt::decodeBase64Url("-_-_").has_value());
+  CHECK(base64::decodeUrl("").value() == "");
+  CHECK(base64::decodeUrl("Zg").value() == "f");
+  CHECK(base64::decodeUrl("Zm9v").value() == "foo");
+  CHECK(base64::decodeUrl("-_-_").has_value());
   for (const char* bad : {"Z", "Zh", "Zg==", "Zm9v=", "Zm9v Zm9v", "Zm9\n", "+/+/", "Zm9v\xc3"}) {
     CAPTURE(bad);
-    CHECK_FALSE(jwt::decodeBase64Url(bad).has_value());
+    CHECK_FALSE(base64::decodeUrl(bad).has_value());
   }
 }
 

@@ -12,6 +12,11 @@ using sse::conformance::tagOf;
 
 namespace {
 
+bool endsWithCheckpoint(const Frame& frame) {
+  const auto* answer = std::get_if<Answer>(&frame);
+  return answer != nullptr ? answer->checkpoint.has_value() : std::holds_alternative<CheckpointFrame>(frame);
+}
+
 std::string bytesOf(const Frame& frame) {
   std::string bytes;
   encode(bytes, frame);
@@ -168,7 +173,7 @@ TEST_CASE("a head is awaited, and refused by type and size") {
   CHECK(!*decodeHead(std::string_view("\1\0\0\0", 4), {10}));
   CHECK((*decodeHead(std::string_view("\7\0\0\0\12", 5), {10}))->size == 7);
   CHECK(!decodeHead(std::string_view("\7\0\0\0\0", 5), {10}).ok());
-  CHECK(!decodeHead(std::string_view("\7\0\0\0\26", 5), {10}).ok());
+  CHECK(!decodeHead(std::string_view("\7\0\0\0\27", 5), {10}).ok());
   const auto large = decodeHead(std::string_view("\13\0\0\0\12", 5), {10});
   REQUIRE(!large.ok());
   CHECK(large.error().code == Code::TooLarge);
@@ -180,7 +185,22 @@ TEST_CASE("no frame reads when it is cut short or has a byte too many") {
     const auto head = **decodeHead(bytes, {kMaxFrame});
     const auto body = std::string_view(bytes).substr(kFrameHead);
     for (std::size_t size = 0; size < body.size(); ++size) CHECK(!decodeBody(head.type, body.substr(0, size)).ok());
-    CHECK(!decodeBody(head.type, std::string(body) + '\0').ok());
+    // One number may follow a checkpoint.
+    CHECK(!decodeBody(head.type, std::string(body) + std::string(endsWithCheckpoint(frame) ? 2 : 1, '\0')).ok());
+  }
+}
+
+TEST_CASE("what runs need is sent only to a node that reads it") {
+  const auto passed = [](const Frame& frame, bool runs) {
+    std::string bytes;
+    encode(bytes, frame, runs);
+    return *decodeBody((*decodeHead(bytes, {kMaxFrame}))->type, std::string_view(bytes).substr(kFrameHead));
+  };
+  const Lost lost{{{"run", {tagOf("a"), 7}, 0, true}}};
+  const CheckpointFrame checkpoint{{tagOf("a"), 9, {}, 7}};
+  for (const bool runs : {false, true}) {
+    CHECK(std::get<Lost>(passed(lost, runs)).losses.at(0).grown == runs);
+    CHECK(std::get<CheckpointFrame>(passed(checkpoint, runs)).checkpoint.own_number.has_value() == runs);
   }
 }
 

@@ -1,0 +1,1 @@
+sse_room(access ROOMS net http match config base)

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "api/authorizer.h"
+#include "api/request.h"
+#include "channel/journal.h"
+#include "presence/presence.h"
+
+namespace sse::api {
+
+/// The list of who is in a channel. Owned by the loop's Api, lives on its loop.
+class ClientsHandler {
+ public:
+  /// Its dependencies, which outlive it.
+  struct Parts {
+    Authorizer& authorizer;
+    const presence::Presence& presence;
+    const channel::Journal& journal;
+  };
+  explicit ClientsHandler(const Parts& parts) : parts_(parts) {}
+
+  /// `GET /channels/{channel}/clients`, for clients that may read the channel. [loop]
+  void list(const Request& request);
+
+ private:
+  void answer(const Request& request) const;
+
+  const Parts parts_;
+};
+
+}  // namespace sse::api

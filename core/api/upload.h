@@ -1,0 +1,55 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/node.h"
+#include "publish/writer.h"
+#include "server/http_server.h"
+
+namespace sse::api {
+
+/// The HTTP side of one `PUT /publish/{channel}`: hands its body to a publish::Writer, and writes that one's reply.
+/// Owned by the writer, lives on its loop.
+class Upload final : public server::BodyReader, public publish::Writer::Client {
+ public:
+  /// Its dependencies, which outlive it.
+  struct Parts {
+    Node& node;
+    server::HttpServer& server;
+    const Loop& loop;
+  };
+  /// `connection` is held. `rate_name`: of the publisher, for limits.publish_rate.
+  Upload(const Parts& parts, const server::ConnectionId& connection, std::string channel, std::string rate_name)
+      : parts_(parts), connection_(connection), channel_(std::move(channel)), rate_name_(std::move(rate_name)) {}
+  /// Before the writer begins.
+  void attach(publish::Writer& writer) { writer_ = &writer; }
+
+  void onBody(std::string_view bytes) override { writer_->onBody(bytes); }
+  void onBodyEnd() override { writer_->onBodyEnd(); }
+  void onBodyLost(Lost why) override;
+
+  bool setReading(bool reading) override;
+  bool mayPublish() override;
+  void reply(const publish::Writer::Reply& reply) override;
+
+ private:
+  void refuse(server::Exchange& connection, const publish::Writer::Reply& reply) const;
+
+  const Parts parts_;
+  const server::ConnectionId connection_;
+  const std::string channel_;
+  const std::string rate_name_;
+  publish::Writer* writer_ = nullptr;
+  bool body_lost_ = false;
+  bool held_back_ = false;  ///< by a rate
+};
+
+/// How a body of this type is cut into events. Code::Unsupported for a type or a charset that cannot be. [any]
+Result<publish::BodyCutter::Kind> bodyKindOf(std::string_view content_type);
+
+}  // namespace sse::api

@@ -1,0 +1,1 @@
+sse_room(publish ROOMS channel base)

@@ -1,0 +1,134 @@
+#include "publish/appender.h"
+
+#include <memory>
+#include <utility>
+
+namespace sse::publish {
+namespace {
+
+using Outcome = channel::Submission::Outcome;
+
+/// For an entry with a mark. An Edit may have its event and the End in one entry.
+bool hasPublishersEvent(const channel::Entry& entry) {
+  if (entry.step() != channel::Step::End) return entry.step() == channel::Step::Piece;
+  const auto mark = channel::parseMark(entry.idempotency());
+  const auto* edit = std::get_if<channel::EditMark>(&mark);
+  return edit != nullptr && edit->has_event;
+}
+
+}  // namespace
+
+Result<void> Appender::check(Source source) const {
+  if (!policyOf(source).needs_serving) return {};
+  const auto state = shared_.state.load(std::memory_order_acquire);
+  if (state == NodeState::Starting) return Error{Code::Unavailable, "node: starting"};
+  if (state == NodeState::Leaving) return Error{Code::Unavailable, "node: leaving; publish to another one"};
+  return {};
+}
+
+bool Appender::waitsForPeers(Source source) const {
+  const auto wait = policyOf(source).wait;
+  if (shared_.log != nullptr || wait == Policy::Wait::Never) return false;
+  if (wait == Policy::Wait::Always || shared_.wait_for_peers) return true;
+  return wait == Policy::Wait::WithPeers && hasPeers();
+}
+
+bool Appender::admit(std::span<channel::Submission> submissions, Source source) const {
+  const auto open = check(source);
+  if (open) return true;
+  const auto problem = std::make_shared<const Error>(open.error());
+  for (auto& submission : submissions) submission.problem = problem;
+  return false;
+}
+
+void Appender::append(Submissions submissions, Source source, Done done) {
+  if (shared_.log != nullptr) return appendToLog(std::move(submissions), source, std::move(done));
+  const bool waits = waitsForPeers(source);
+  appendNow(submissions, source);
+  if (waits) return awaitPeers(std::move(submissions), std::move(done));
+  for (std::size_t i = 0; i < submissions.size(); ++i) done(i, submissions[i]);
+}
+
+void Appender::appendNow(std::span<channel::Submission> submissions, Source source) {
+  if (admit(submissions, source)) shared_.journal.append(submissions, base::microseconds(loop_.now()));
+  count(submissions, source);
+  if (appended_) appended_();
+}
+
+void Appender::appendToLog(Submissions submissions, Source source, Done done) {
+  if (admit(submissions, source)) shared_.journal.review(submissions);
+  shared_.log->append(std::move(submissions), [this, source, done = std::move(done)](Submissions stored) mutable {
+    loop_.post([this, source, done = std::move(done), outcomes = std::move(stored)]() mutable {
+      shared_.journal.review(outcomes);
+      count(outcomes, source);
+      for (std::size_t i = 0; i < outcomes.size(); ++i) done(i, outcomes[i]);
+    });
+  });
+}
+
+void Appender::awaitPeers(Submissions submissions, Done done) {
+  struct Batch {
+    Submissions outcomes;
+    Done done;
+  };
+  const auto batch = std::make_shared<Batch>(Batch{std::move(submissions), std::move(done)});
+  for (std::size_t i = 0; i < batch->outcomes.size(); ++i) {
+    if (!batch->outcomes[i].accepted()) {
+      loop_.post([batch, i] { batch->done(i, batch->outcomes[i]); });
+      continue;
+    }
+    waits_.add(batch->outcomes[i].identity, [batch, i](const Result<void>& confirmed) {
+      auto outcome = std::move(batch->outcomes[i]);
+      if (!confirmed) {
+        outcome.outcome = Outcome::Unconfirmed;
+        outcome.problem = std::make_shared<const Error>(confirmed.error());
+      }
+      batch->done(i, outcome);
+    });
+  }
+}
+
+void Appender::confirm(const Identity& event, Source source, PeerWaits::Done done) {
+  if (waitsForPeers(source)) return waits_.add(event, std::move(done));
+  if (isImmediate(source)) return done({});
+  loop_.post([done = std::move(done)] { done({}); });
+}
+
+void Appender::count(std::span<const channel::Submission> outcomes, Source source) const {
+  const auto counts = policyOf(source).counts;
+  if (counts == Policy::Counts::Nothing) return;
+  auto& counters = shared_.counters;
+  std::uint64_t published = 0;
+  for (const auto& each : outcomes) {
+    if (each.outcome == Outcome::Appended) {
+      published += counts == Policy::Counts::All || hasPublishersEvent(*each.entry) ? 1 : 0;
+      continue;
+    }
+    if (each.outcome == Outcome::Refused && !each.problem) counters.limited_channels.add();
+    if (counts == Policy::Counts::All) (each.accepted() ? counters.repeated : counters.refused).add();
+  }
+  counters.published.add(published);
+}
+
+std::function<void(bool)> Appender::onThisThread(std::function<void(bool)> done) const {
+  return [&loop = loop_, done = std::move(done)](bool good) { loop.post([done, good] { done(good); }); };
+}
+
+void Appender::recall(std::string channel, std::function<void(bool known)> done) {
+  shared_.log->recall({std::move(channel)}, onThisThread(std::move(done)));
+}
+
+void Appender::catchUp(std::function<void(bool current)> done, Duration for_peers) {
+  if (shared_.log != nullptr) return shared_.log->catchUp(onThisThread(std::move(done)));
+  shared_.await_arrivals([done = onThisThread(std::move(done))] { done(true); }, for_peers);
+}
+
+Error refusalOf(const channel::Submission& submission) {
+  if (submission.outcome == Outcome::Conflict) {
+    return {Code::Conflict, "Idempotency-Key: used within two minutes for another event"};
+  }
+  if (submission.problem) return *submission.problem;
+  return {Code::Unavailable, "channel: limits.channels is reached and every channel is in use"};
+}
+
+}  // namespace sse::publish

@@ -1,0 +1,52 @@
+#include "publish/edit.h"
+
+#include <algorithm>
+
+#include "base/tag.h"
+#include "channel/frame.h"
+
+namespace sse::publish {
+namespace {
+
+Result<void> checkEdit(const Edit& edit, const channel::ChannelState& state, std::string_view values) {
+  const auto& run = state.run;
+  const bool exists = run.begun() && run.edited;
+  if (state.isTaken()) return Error{Code::AlreadyExists, "channel: it has events of publishers"};
+  if (!exists && !edit.makes) return Error{Code::NotFound, "channel: it has not been made"};
+  if (edit.erases) return {};
+  if (!edit.makes && run.ended() && edit.data) return Error{Code::AlreadyExists, "channel: it has ended"};
+  if (values.size() > Edit::kMostEdit) return Error{Code::TooLarge, "channel: too much is to be kept with it at once"};
+  return {};
+}
+
+}  // namespace
+
+Result<channel::EntryRef> entryOfEdit(std::string_view channel, const Edit& edit, const channel::ChannelState& state) {
+  constexpr std::uint64_t kSpread = 0x9e3779b97f4a7c15;
+  const auto values = channel::valuesText(edit.values);
+  if (auto good = checkEdit(edit, state, values); !good) return good.error();
+  const auto& run = state.run;
+  const bool ends = edit.ends && (edit.makes || !run.ended());
+  const auto keep_ms = std::clamp<std::int64_t>(edit.keep.count(), 1000, UINT32_MAX);
+  const channel::EditMark mark{.has_event = edit.data.has_value(),
+                               .ends = ends && !edit.erases,
+                               .ended = ends || (run.ended() && !edit.makes),
+                               .run = edit.makes ? base::randomNumber() | 1U : run.id,
+                               .count = edit.makes ? 1 : run.count + 1,
+                               .follows = run.begun() ? run.id * kSpread + run.count : base::randomNumber(),
+                               .previous_event = edit.makes ? 0 : state.newest_edited_event,
+                               .first_edit = edit.makes ? 0 : state.first_edit,
+                               .nonce = base::randomNumber(),
+                               .keep_ms = static_cast<std::uint32_t>(keep_ms),
+                               .read = state.head,
+                               .values = values};
+  if (edit.erases) return channel::entryOf(channel, mark, EventKind::DeleteChannel, {});
+  return channel::entryOf(channel, mark, EventKind::Channel, edit.data ? channel::bodyOfBytes(*edit.data) : "");
+}
+
+bool cameSecond(const channel::Submission& outcome) {
+  using Outcome = channel::Submission::Outcome;
+  return outcome.isLeftOut() || outcome.outcome == Outcome::Conflict || outcome.outcome == Outcome::Repeated;
+}
+
+}  // namespace sse::publish

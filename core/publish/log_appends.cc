@@ -1,0 +1,116 @@
+#include "publish/log_appends.h"
+
+#include <string>
+#include <utility>
+
+namespace sse::publish {
+namespace {
+
+using Outcome = channel::Submission::Outcome;
+
+constexpr Duration kLook{1'000};  ///< between two looks for publishes without an answer
+
+std::shared_ptr<const Error> unavailable(std::string text) {
+  return std::make_shared<const Error>(Error{Code::Unavailable, std::move(text)});
+}
+
+}  // namespace
+
+LogAppends::LogAppends(Bus& bus, Loop& control, Metrics& metrics)
+    : bus_(bus),
+      control_(control),
+      waiting_(metrics.gauge("sse_log_waiting", "publishes on their way into the transport's log")),
+      refused_(metrics.counter("sse_log_refused_total", "publishes refused because too many were on their way")),
+      failed_(metrics.counter("sse_log_failed_total", "publishes that the transport could not store")),
+      late_(metrics.counter("sse_log_unanswered_total", "publishes of which the transport said nothing in time")),
+      subscription_(bus.subscribe<EventsTaken>([this](const EventsTaken& message) { take(message); })) {}
+
+void LogAppends::append(std::vector<channel::Submission> submissions, Done done) {
+  auto batch = std::make_shared<Batch>();
+  batch->submissions = std::move(submissions);
+  batch->done = std::move(done);
+  for (const auto& submission : batch->submissions) {
+    batch->open += submission.problem ? 0 : 1;
+    batch->bytes += submission.entry->footprint();
+  }
+  if (batch->open == 0) return batch->done(std::move(batch->submissions));
+  control_.post([this, batch] { offer(batch); });
+}
+
+void LogAppends::offer(const std::shared_ptr<Batch>& batch) {
+  if (open_.size() >= kMostEvents || bytes_ >= kMostBytes) {
+    refused_.add(batch->submissions.size());
+    const auto problem = unavailable("log: too many publishes are on their way into it");
+    for (auto& submission : batch->submissions) {
+      if (!submission.problem) submission.problem = problem;
+    }
+    return batch->done(std::move(batch->submissions));
+  }
+  batch->until = control_.now() + kPatience;
+  bytes_ += batch->bytes;
+  EventsOffered message;
+  message.first = last_ticket_ + 1;
+  message.batch.storage = batch;
+  for (std::size_t i = 0; i < batch->submissions.size(); ++i) {
+    if (batch->submissions[i].problem) continue;
+    open_.emplace_hint(open_.end(), ++last_ticket_, Place{batch, i});
+    message.batch.events.push_back(batch->submissions[i].entry->view());
+  }
+  waiting_.set(static_cast<std::int64_t>(open_.size()));
+  if (!timer_.active()) timer_ = control_.after(kLook, [this] { expire(); });
+  bus_.publish(std::move(message));
+}
+
+void LogAppends::take(const EventsTaken& message) {
+  for (const auto& outcome : message.outcomes) settle(outcome);
+  waiting_.set(static_cast<std::int64_t>(open_.size()));
+  if (open_.empty()) tellSettled();
+}
+
+void LogAppends::whenSettled(Duration limit, std::function<void()> done) {
+  settled_ = std::move(done);
+  if (open_.empty()) return tellSettled();
+  settled_timer_ = control_.after(limit, [this] { tellSettled(); });
+}
+
+void LogAppends::tellSettled() {
+  if (const auto settled = std::exchange(settled_, nullptr)) settled();
+  settled_timer_.cancel();
+}
+
+void LogAppends::settle(const EventsTaken::Outcome& outcome) {
+  const auto found = open_.extract(outcome.ticket);
+  if (!found) return;
+  auto& [batch, index] = found.mapped();
+  auto& submission = batch->submissions[index];
+  if (outcome.id.number != 0) {
+    submission.identity = outcome.id;
+    submission.outcome = outcome.repeated ? Outcome::Repeated : Outcome::Appended;
+  } else if (outcome.problem.code == Code::Conflict) {
+    submission.outcome = Outcome::Conflict;
+  } else {
+    if (outcome.problem.code != Code::TooLarge) failed_.add();
+    submission.problem = std::make_shared<const Error>(outcome.problem);
+  }
+  if (--batch->open == 0) finish(*batch);
+}
+
+void LogAppends::finish(Batch& batch) {
+  bytes_ -= batch.bytes;
+  // The offered events point into the entries until the transport lets go of them: so these are shared, not moved.
+  batch.done(batch.submissions);
+}
+
+/// Tickets grow with time, so the first ones are the oldest.
+void LogAppends::expire() {
+  const Error silence{Code::Unavailable,
+                      "log: no answer in time; the event may be in it, so repeat it with the same Idempotency-Key"};
+  while (!open_.empty() && open_.begin()->second.batch->until <= control_.now()) {
+    late_.add();
+    settle({.ticket = open_.begin()->first, .problem = silence});
+  }
+  waiting_.set(static_cast<std::int64_t>(open_.size()));
+  timer_ = open_.empty() ? Registration() : control_.after(kLook, [this] { expire(); });
+}
+
+}  // namespace sse::publish

@@ -1,0 +1,184 @@
+#include "publish/log_pages.h"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include "channel/entry.h"
+#include "channel/selection.h"
+#include "sse/channel_pattern.h"
+
+namespace sse::publish {
+namespace {
+
+/// Whether the events of all channels have to be looked through.
+bool isSearch(const std::vector<std::string>& channels) {
+  return std::ranges::any_of(channels, ChannelPattern::isName);
+}
+
+/// What a transport is asked for: it knows kEveryChannel, and no other pattern.
+std::vector<std::string> withoutPatterns(const std::vector<std::string>& channels) {
+  if (!isSearch(channels)) return channels;
+  return {std::string(kEveryChannel)};
+}
+
+/// Whether a stream that reads by patterns gets an event of all channels. One for a single client does not come by a
+/// pattern.
+bool passes(const channel::Selection& channels, const EventView& event) {
+  if (!channels.hasPatterns() || event.channel.empty()) return true;
+  if (!channel::isForViews(event.kind)) return channels.hasByName(event.channel);
+  bool found = channels.has(event.channel);
+  forEachName(event.more_channels, [&](std::string_view name) { found = found || channels.has(name); });
+  return found;
+}
+
+}  // namespace
+
+LogPages::LogPages(const channel::PositionNames& names, Bus& bus, Loop& control, Metrics& metrics)
+    : names_(names),
+      bus_(bus),
+      control_(control),
+      pages_(
+          metrics.counter("sse_log_pages_total", "pages of older events that streams read from the transport's log")),
+      failed_(metrics.counter("sse_log_pages_failed_total", "of these, pages that could not be read")) {
+  subscriptions_.push_back(bus.subscribe<OlderEventsRead>([this](const OlderEventsRead& message) { take(message); }));
+  subscriptions_.push_back(bus.subscribe<LogChanged>([this](const LogChanged&) { searches_.clear(); }));
+  // What was found in a channel that is deleted must not be sent any more.
+  subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) {
+    const auto deletes = [](const EventView& event) { return event.kind == EventKind::DeleteChannel; };
+    if ((searches_.empty() && asked_.empty()) || std::ranges::none_of(message.batch.events, deletes)) return;
+    searches_.clear();
+    for (auto& [ticket, question] : asked_) question.outdated = true;
+  }));
+}
+
+void LogPages::beforeLast(std::vector<std::string> channels, std::size_t count, std::uint64_t head,
+                          std::function<void(std::uint64_t position)> done) {
+  const auto base = names_.base();
+  auto first = [start = names_.start(), done = std::move(done)](const Page& page) {
+    done(page.failed ? start : page.upto);
+  };
+  add({{std::move(channels), base, head}, {std::move(first)}, count});
+}
+
+/// A log tells the number before the event, and 0 also if there is none. Only an empty journal needs to know which.
+void LogPages::newest(std::uint64_t head, std::function<void(std::optional<std::uint64_t> position)> done) {
+  auto tell = [this, head, done = std::move(done)](const Page& page) {
+    if (page.failed) return done(std::nullopt);
+    if (page.upto > names_.base()) return done(page.upto + 1);
+    if (head > names_.base()) return done(head);
+    reaches(head + 1, [head, done](bool reached) { done(reached ? head + 1 : head); });
+  };
+  add({{{std::string(kEveryChannel)}, head, kNever}, {std::move(tell)}, 1, kCatchUpPatience});
+}
+
+void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {
+  if (position >= kNever) return done(false);
+  auto look = [done = std::move(done)](const Page& page) { done(page.failed || !page.entries.empty()); };
+  add({.wanted = {{std::string(kEveryChannel)}, position - 1, kNever},
+       .done = {std::move(look)},
+       .patience = kShortPatience,
+       .unfiltered = true});
+}
+
+void LogPages::add(Question question) {
+  const auto kept = std::make_shared<Question>(std::move(question));
+  control_.post([this, kept] {
+    kept->added = control_.now();
+    if (!share(*kept)) waiting_.push_back(std::move(*kept));
+    ask();
+  });
+}
+
+bool LogPages::share(Question& question) {
+  const auto& [channels, after, until] = question.wanted;
+  if (question.last > 0 || question.unfiltered || !isSearch(channels)) return false;
+  for (const auto& [found_in, found_after, found, bytes] : searches_) {
+    if (found_in != channels || after < found_after || after >= found.upto) continue;
+    Page page{.upto = found.upto, .lost = found.lost > after ? found.lost : 0};
+    std::ranges::copy_if(found.entries, std::back_inserter(page.entries),
+                         [&](const auto& entry) { return entry->position() > after; });
+    question.done.front()(page);
+    return true;
+  }
+  const auto join = [&](Question& other) {
+    const bool same = other.last == 0 && !other.unfiltered && other.wanted.after == after;
+    if (!same || other.wanted.channels != channels) return false;
+    other.done.push_back(std::move(question.done.front()));
+    return true;
+  };
+  return std::ranges::any_of(waiting_, join) ||
+         std::ranges::any_of(asked_, [&](auto& asked) { return join(asked.second); });
+}
+
+void LogPages::remember(const Wanted& wanted, const Page& page) {
+  std::size_t bytes = 0;
+  for (const auto& entry : page.entries) bytes += entry->footprint();
+  const auto goes_on = [&](const Search& search) {
+    return search.channels == wanted.channels && search.found.upto == wanted.after;
+  };
+  const auto known = std::ranges::find_if(searches_, goes_on);
+  if (known != searches_.end() && known->bytes + bytes <= kMostFound) {
+    known->found.entries.insert(known->found.entries.end(), page.entries.begin(), page.entries.end());
+    known->found.upto = page.upto;
+    known->found.lost = std::max(known->found.lost, page.lost);
+    known->bytes += bytes;
+    searches_.splice(searches_.begin(), searches_, known);
+  } else {
+    if (known != searches_.end()) searches_.erase(known);
+    searches_.push_front({wanted.channels, wanted.after, page, bytes});
+  }
+  if (searches_.size() > kMostSearches) searches_.pop_back();
+  forget_ = control_.after(kRemembered, [this] { searches_.clear(); });
+}
+
+void LogPages::ask() {
+  while (!waiting_.empty() && asked_.size() < kMost) {
+    auto next = std::move(waiting_.front());
+    waiting_.pop_front();
+    // A stream that is open can wait for its turn, and a request cannot.
+    if (next.patience < kPatience && control_.now() - next.added >= next.patience) {
+      failed_.add();
+      for (const auto& done : next.done) done({.failed = true});
+      continue;
+    }
+    const auto ticket = ++last_ticket_;
+    auto& question = asked_[ticket] = std::move(next);
+    question.timer = control_.after(question.patience, [this, ticket] { answer(ticket, {.failed = true}); });
+    const auto after = names_.nameOf(question.wanted.after).number;
+    const auto until = names_.nameOf(question.wanted.until).number;
+    bus_.publish(OlderEventsWanted{ticket, withoutPatterns(question.wanted.channels), after, until, question.last});
+  }
+}
+
+/// Another log may have begun since the question: then its numbers name nothing here.
+void LogPages::take(const OlderEventsRead& message) {
+  const auto asked = asked_.find(message.ticket);
+  if (asked == asked_.end()) return;
+  const auto& question = asked->second;
+  Page page;
+  page.failed = message.failed || question.wanted.after < names_.base();
+  page.upto = std::min(names_.base() + message.upto, question.wanted.until);
+  page.lost = message.lost > 0 ? std::min(names_.base() + message.lost, page.upto) : 0;
+  const channel::Selection channels(question.wanted.channels);
+  for (const auto& event : message.batch.events) {
+    if (!question.unfiltered && !passes(channels, event)) continue;
+    const auto position = names_.positionOf(event.id);
+    page.failed = page.failed || !position;
+    if (position) page.entries.push_back(channel::Entry::make(event, *position));
+  }
+  const bool plain = question.last == 0 && !question.unfiltered && !question.outdated;
+  if (plain && !page.failed && isSearch(question.wanted.channels)) remember(question.wanted, page);
+  answer(message.ticket, page);
+}
+
+void LogPages::answer(std::uint64_t ticket, const Page& page) {
+  const auto question = asked_.extract(ticket);
+  if (!question) return;
+  (page.failed ? failed_ : pages_).add();
+  for (const auto& done : question.mapped().done) done(page);
+  ask();
+}
+
+}  // namespace sse::publish

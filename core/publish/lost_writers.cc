@@ -1,0 +1,61 @@
+#include "publish/lost_writers.h"
+
+#include <utility>
+
+namespace sse::publish {
+namespace {
+
+/// A node that has not ticked for so long was stopped, and has not read what writers have sent meanwhile.
+constexpr Duration kStoodStill{1000};
+constexpr Duration kCatchingUp{2000};
+constexpr Duration kAskLogEvery{1000};
+/// A log that takes longer to answer counts as away. Below that, what writers have sent is stored ahead of an End.
+constexpr Duration kSlowAnswer{3000};
+
+}  // namespace
+
+void LostWriters::tick(bool marks_wait) {
+  auto& journal = appender_.shared().journal;
+  const auto now = appender_.loop().now();
+  const bool stood_still = now - std::exchange(ticked_, now) > kStoodStill;
+  if (stood_still || !appender_.check(Source::Lost)) unsure_until_ = now + kCatchingUp;
+  // Those that are passed over come again in a second.
+  const bool sure = now >= unsure_until_ && !marks_wait && on_way_ == 0;
+  for (auto& end : journal.runs().takeOverdue()) {
+    if (sure) overdue_.push_back({std::move(end)});
+  }
+  if (appender_.shared().log == nullptr) return append(std::exchange(overdue_, {}));
+  if (asking_) {
+    if (now - asked_ > kSlowAnswer) restartTimeouts();
+  } else if (!overdue_.empty() || (now - asked_ >= kAskLogEvery && journal.listing().totals().runs.written > 0)) {
+    askLog();
+  }
+}
+
+void LostWriters::askLog() {
+  asking_ = true;
+  asked_ = appender_.loop().now();
+  appender_.catchUp([this, ends = std::exchange(overdue_, {})](bool current) {
+    asking_ = false;
+    const bool away = !current || appender_.loop().now() - asked_ > kSlowAnswer;
+    if (std::exchange(log_away_, away) || away) return restartTimeouts();
+    append(ends);
+  });
+}
+
+void LostWriters::append(Submissions ends) {
+  if (ends.empty()) return;
+  on_way_ += ends.size();
+  appender_.append(std::move(ends), Source::Lost, [this](std::size_t /*index*/, const channel::Submission& outcome) {
+    --on_way_;
+    // A log may be read and take nothing, as when its disk is full.
+    if (outcome.problem && !outcome.isLeftOut()) restartTimeouts();
+  });
+}
+
+void LostWriters::restartTimeouts() {
+  overdue_.clear();
+  appender_.shared().journal.runs().restartTimeouts(base::microseconds(appender_.loop().now()));
+}
+
+}  // namespace sse::publish

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include "publish/appender.h"
+
+namespace sse::publish {
+
+/// Ends the runs whose writers have been silent for too long, as `lost`. Every node does so, and the first End counts.
+/// Owned by the node, lives on the control thread.
+///
+/// A node that is behind ends nothing. With a log, silence counts only while the node reaches that log: it asks each
+/// second while a run grows, and once more before an End. Example: Redis is away for 17 s. Afterwards every writer has
+/// its whole timeout again.
+class LostWriters {
+ public:
+  /// `appender` is that of the control thread.
+  explicit LostWriters(Appender& appender) : appender_(appender) {}
+
+  /// Call it after each sweep of the journal, several times a second. `marks_wait`: marks of peers have come, and wait
+  /// for earlier ones.
+  void tick(bool marks_wait);
+
+ private:
+  void askLog();
+  void append(Submissions ends);
+  void restartTimeouts();
+
+  Appender& appender_;
+  Submissions overdue_;
+  std::size_t on_way_ = 0;  ///< Ends
+  Clock::time_point ticked_;
+  Clock::time_point unsure_until_;  ///< marks of writers may be on their way until then
+  Clock::time_point asked_;         ///< the log, last
+  bool asking_ = false;
+  bool log_away_ = false;  ///< by its last answer
+};
+
+}  // namespace sse::publish

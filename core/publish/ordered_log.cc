@@ -1,0 +1,49 @@
+#include "publish/ordered_log.h"
+
+#include <memory>
+#include <utility>
+
+#include "base/clock.h"
+
+namespace sse::publish {
+
+OrderedLog::OrderedLog(Parts parts)
+    : parts_(std::move(parts)),
+      appends_(parts_.bus, parts_.control, parts_.metrics),
+      pages_(parts_.journal.names(), parts_.bus, parts_.control, parts_.metrics),
+      catch_ups_(parts_.journal, pages_, parts_.bus, parts_.control),
+      recalls_(parts_.journal, pages_, parts_.bus, parts_.control),
+      subscription_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { onLogChanged(message); })) {}
+
+void OrderedLog::recall(std::vector<std::string> channels, std::function<void(bool known)> done) {
+  parts_.control.post([this, channels = std::move(channels), done = std::move(done)] {
+    const auto open = std::make_shared<std::size_t>(channels.size());
+    for (const auto& channel : channels) {
+      recalls_.add(channel, [open, done](bool known) {
+        if (*open == 0) return;
+        *open = known ? *open - 1 : 0;
+        if (*open == 0) done(known);
+      });
+    }
+  });
+}
+
+void OrderedLog::catchUp(std::function<void(bool current)> done) {
+  parts_.control.post([this, done = std::move(done)] { catch_ups_.add(done); });
+}
+
+void OrderedLog::read(Wanted wanted, std::function<void(Page)> done) {
+  pages_.read(std::move(wanted),
+              [this, done = std::move(done)](Page page) { recalls_.whenJudged(std::move(page), done); });
+}
+
+void OrderedLog::onLogChanged(const LogChanged& message) {
+  if (message.state == LogChanged::State::Entered) {
+    parts_.log.write(Level::Info, "log-entered", "events are numbered by the transport's log",
+                     {{"log", std::string(text(message.log))}, {"after", std::to_string(message.after)}});
+    return parts_.journal.follow(message.log, message.after, base::microseconds(parts_.control.now()));
+  }
+  if (!std::exchange(current_, true)) parts_.current();
+}
+
+}  // namespace sse::publish

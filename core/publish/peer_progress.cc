@@ -1,0 +1,41 @@
+#include "publish/peer_progress.h"
+
+#include <utility>
+
+#include "sse/messages.h"
+
+namespace sse::publish {
+
+void PeerProgress::follow(Bus& bus, bool at_once) {
+  if (at_once) return subscribe(bus);
+  subscriptions_.push_back(bus.subscribe<LinkChanged>([this, &bus](const LinkChanged& link) {
+    if (link.state == LinkChanged::State::Connected) subscribe(bus);
+  }));
+}
+
+void PeerProgress::subscribe(Bus& bus) {
+  if (std::exchange(subscribed_, true)) return;
+  subscriptions_.push_back(bus.subscribe<PeersAcknowledged>([this](const PeersAcknowledged& message) {
+    acknowledged_.store(message.position);
+    reported_.store(true);
+    notify();
+  }));
+  subscriptions_.push_back(bus.subscribe<PeersHold>([this](const PeersHold& message) {
+    {
+      const std::lock_guard lock(mutex_);
+      held_ = message.highest;
+    }
+    notify();
+  }));
+}
+
+void PeerProgress::notify() const {
+  for (const auto& changed : watchers_) changed();
+}
+
+bool PeerProgress::holds(const Identity& event) const {
+  const std::lock_guard lock(mutex_);
+  return !held_ || highestOf(*held_, event.origin) >= event.number;
+}
+
+}  // namespace sse::publish

@@ -1,0 +1,73 @@
+#include "publish/peer_waits.h"
+
+#include <utility>
+#include <vector>
+
+namespace sse::publish {
+namespace {
+
+constexpr Duration kLookEvery{1000};
+constexpr const char* kLate = "publish.wait: not every peer has the event yet; it stays published";
+constexpr const char* kUnread =
+    "publish.wait: a peer was so far behind that it may have a gap in place of the event; it stays published";
+
+}  // namespace
+
+PeerWaits::PeerWaits(Shared& shared, Loop& loop) : shared_(shared), loop_(loop) {
+  shared.peers.watch([this] {
+    if (waiting_.load()) settleSoon();
+  });
+}
+
+void PeerWaits::add(const Identity& event, Done done) {
+  const bool is_newest =
+      event.origin == shared_.journal.tag() && (in_order_.empty() || in_order_.back().event.number <= event.number);
+  (is_newest ? in_order_ : repeats_).push_back({event, loop_.now() + kPatience, std::move(done)});
+  waiting_.store(true);
+  if (!timer_.active() || isConfirmed(event)) settleSoon();
+}
+
+void PeerWaits::settleSoon() {
+  if (!posted_.exchange(true)) loop_.post([this] { settle(); });
+}
+
+bool PeerWaits::isConfirmed(const Identity& event) const {
+  if (event.origin != shared_.journal.tag()) return shared_.peers.holds(event);
+  return event.number <= shared_.peers.acknowledged().load();
+}
+
+void PeerWaits::settle() {
+  posted_.store(false);
+  const auto is_over = [this](const Wait& wait) { return isConfirmed(wait.event) || wait.until <= loop_.now(); };
+  std::vector<Wait> over;
+  for (; !in_order_.empty() && is_over(in_order_.front()); in_order_.pop_front()) {
+    over.push_back(std::move(in_order_.front()));
+  }
+  for (std::size_t left = repeats_.size(); left > 0; --left) {
+    Wait wait = std::move(repeats_.front());
+    repeats_.pop_front();
+    if (is_over(wait)) {
+      over.push_back(std::move(wait));
+    } else {
+      repeats_.push_back(std::move(wait));
+    }
+  }
+  waiting_.store(!in_order_.empty() || !repeats_.empty());
+  if (!waiting_.load()) {
+    timer_.cancel();
+  } else if (!timer_.active()) {
+    timer_ = loop_.after(kLookEvery, [this] {
+      timer_.cancel();
+      settleSoon();
+    });
+  }
+  if (over.empty()) return;
+  const auto dropped = shared_.journal.listing().totals().lost;
+  for (const auto& [event, until, done] : over) {
+    const bool unread = event.origin == shared_.journal.tag() && dropped.leftOut(event.number, event.number);
+    const char* problem = !isConfirmed(event) ? kLate : unread ? kUnread : nullptr;
+    done(problem == nullptr ? Result<void>() : Error{Code::Unavailable, problem});
+  }
+}
+
+}  // namespace sse::publish

@@ -1,0 +1,65 @@
+#include "publish/publication.h"
+
+#include <algorithm>
+
+#include "base/name.h"
+#include "base/utf8.h"
+#include "channel/position.h"
+
+namespace sse::publish {
+namespace {
+
+constexpr std::size_t kMaxId = 128;
+constexpr std::size_t kMaxEvent = 256;
+
+}  // namespace
+
+/// Other ids break real clients for good: browsers and libraries send them back in a header.
+Result<void> checkId(std::string_view id) {
+  const bool printable = std::ranges::all_of(id, [](char c) { return c >= 0x20 && c <= 0x7e; });
+  if (id.empty() || id.size() > kMaxId || !printable || id.front() == ' ' || id.back() == ' ') {
+    return invalid("id: expected 1 to 128 printable ASCII characters without a space at either end");
+  }
+  if (id == "earliest") return invalid("id: earliest is reserved: who resumes by it gets all that is kept");
+  if (channel::parsePosition(id)) return invalid("id: has the shape of this cluster's own ids; choose another");
+  return {};
+}
+
+Result<void> checkEvent(std::string_view event) {
+  if (event.size() > kMaxEvent || base::hasControl(event)) {
+    return invalid("event: expected at most 256 bytes without control characters");
+  }
+  if (event == "gap" || event == "token-expiring") return invalid("event: gap and token-expiring are reserved");
+  return {};
+}
+
+std::string joinedNames(std::span<const std::string> names) {
+  std::string joined;
+  for (const auto& name : names) joined.append(name).append(1, '\n');
+  return joined;
+}
+
+EventKind kindOf(std::size_t channels, bool restricted) {
+  if (restricted) return EventKind::Restricted;
+  return channels > 1 ? EventKind::Several : EventKind::Channel;
+}
+
+Result<void> checkPublication(const Publication& event) {
+  if (event.channels.empty()) return invalid("channels: expected at least one");
+  for (auto name = event.channels.begin(); name != event.channels.end(); ++name) {
+    if (const auto good = base::checkName(*name); !good) return invalid("channel: " + good.error().text);
+    if (std::find(event.channels.begin(), name, *name) != name) return invalid("channels: expected each once");
+  }
+  if (!base::validUtf8(event.data) || !base::validUtf8(event.event)) return invalid("data and event: expected UTF-8");
+  if (auto good = checkEvent(event.event); !good || event.id.empty()) return good;
+  return checkId(event.id);
+}
+
+channel::EntryRef makeEntry(const Publication& event, std::string_view idempotency) {
+  const auto more = joinedNames(std::span(event.channels).subspan(1));
+  const auto kind = kindOf(event.channels.size(), event.restricted);
+  return channel::Entry::make(channel::Draft{
+      kind, event.channels.front(), {}, event.id, idempotency, event.event, event.data, event.retry_ms, {}, more});
+}
+
+}  // namespace sse::publish

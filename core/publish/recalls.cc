@@ -1,0 +1,125 @@
+#include "publish/recalls.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/clock.h"
+
+namespace sse::publish {
+namespace {
+
+constexpr Duration kRecallAgainAfter{1000};
+
+}  // namespace
+
+void Recalls::Recall::add(const channel::EntryRef& entry) {
+  auto& growth = found.growth;
+  after_loss = after_loss || entry->kind() == EventKind::Hole;
+  if (entry->channel().empty()) return;
+  if (entry->step() != channel::Step::None) {
+    const channel::Stamped stamped{entry, entry->position(), entry->identity()};
+    growth.addFromLog(channel::parseMark(entry->idempotency()), stamped, after_loss, most_left_out);
+    after_loss = after_loss && growth.run.placed != entry->position();
+  } else if (entry->kind() == EventKind::DeleteChannel) {
+    growth.erase(entry->identity().number);
+    found.plain = false;
+  } else if (entry->deliverable()) {
+    growth.noteOrdinary(entry->identity());
+    found.plain = true;
+  }
+}
+
+Recalls::Recalls(channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control)
+    : journal_(journal),
+      pages_(pages),
+      control_(control),
+      on_events_(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { onEvents(message); })) {}
+
+void Recalls::add(const std::string& channel, Done done) {
+  const auto [place, begins] = running_.try_emplace(channel);
+  Recall& recall = place->second;
+  if (done) recall.waiting.push_back(std::move(done));
+  if (!begins) return;
+  recall.until = journal_.head();
+  recall.most_left_out = journal_.runs().mostLeftOut();
+  readAfter(channel, journal_.names().base());
+}
+
+/// The journal has got these events already.
+void Recalls::onEvents(const PeerEvents& message) {
+  const auto& events = message.batch.events;
+  if (message.hole) {
+    for (auto& [channel, recall] : running_) recall.meanwhile.push_back(channel::Entry::make(Loss{"", *message.hole}));
+  }
+  for (std::size_t i = 0; i < events.size() && !running_.empty(); ++i) {
+    keep(events[i].channel, events[i]);
+    forEachName(events[i].more_channels, [&](std::string_view channel) { keep(channel, events[i]); });
+  }
+  if (std::ranges::none_of(events, &EventView::hasMark)) return;
+  for (const auto& channel : journal_.runs().takeSkipped()) add(channel, nullptr);
+}
+
+void Recalls::keep(std::string_view channel, const EventView& event) {
+  const auto running = running_.find(channel);
+  const auto position = journal_.names().positionOf(event.id);
+  if (running == running_.end() || !position) return;
+  Recall& recall = running->second;
+  const auto newest = recall.meanwhile.empty() ? 0 : recall.meanwhile.back()->position();
+  if (*position <= std::max(recall.until, newest)) return;
+  recall.meanwhile_bytes += recall.meanwhile.emplace_back(channel::Entry::make(event, *position))->footprint();
+  if (recall.meanwhile_bytes <= kMostKeptBytes) return;
+  recall.meanwhile.clear();
+  recall.meanwhile_bytes = 0;
+  recall.until = *position;
+}
+
+void Recalls::readAfter(const std::string& channel, std::uint64_t after) {
+  const auto read = [this, channel](const LogPages::Page& page) { onPage(channel, page); };
+  pages_.read({{channel}, after, running_.at(channel).until}, read, LogPages::kCatchUpPatience);
+}
+
+void Recalls::onPage(const std::string& channel, const LogPages::Page& page) {
+  if (page.failed) return finish(channel, false);
+  Recall& recall = running_.at(channel);
+  auto& found = recall.found;
+  found.lost = std::max(found.lost, page.lost);
+  for (const auto& entry : page.entries) recall.add(entry);
+  // No run begins in a channel with ordinary events, unless they came at the same time as its Begin.
+  const bool ordinary = found.plain && !found.growth.run.begun() && !journal_.runs().isSkipped(channel);
+  if (page.upto < recall.until && !ordinary) return readAfter(channel, page.upto);
+  for (const auto& entry : recall.meanwhile) recall.add(entry);
+  journal_.runs().recall(channel, std::move(found), base::microseconds(control_.now()));
+  finish(channel, true);
+}
+
+void Recalls::finish(const std::string& channel, bool known) {
+  const auto recall = running_.extract(channel);
+  if (!known && journal_.runs().isSkipped(channel)) {
+    failed_.insert(channel);
+    if (!retry_.active()) {
+      retry_ = control_.after(kRecallAgainAfter, [this] {
+        for (const auto& each : std::exchange(failed_, {})) {
+          if (journal_.runs().isSkipped(each)) add(each, nullptr);
+        }
+        retry_.cancel();
+      });
+    }
+  }
+  for (const auto& done : recall.mapped().waiting) done(known);
+}
+
+void Recalls::whenJudged(LogPages::Page page, std::function<void(LogPages::Page)> done) {
+  const auto is_skipped = [this](const channel::EntryRef& entry) {
+    return entry->step() != channel::Step::None && journal_.runs().isSkipped(entry->channel());
+  };
+  const bool none_skipped = running_.empty() && failed_.empty();
+  const auto skipped = none_skipped ? page.entries.end() : std::ranges::find_if(page.entries, is_skipped);
+  if (skipped == page.entries.end()) return done(std::move(page));
+  const std::string channel((*skipped)->channel());
+  add(channel, [this, page = std::move(page), done = std::move(done)](bool known) {
+    if (!known) return done({.failed = true});
+    whenJudged(page, done);
+  });
+}
+
+}  // namespace sse::publish

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+
+#include "base/clock.h"
+#include "base/tag.h"
+#include "channel/journal.h"
+#include "publish/event_log.h"
+#include "publish/peer_progress.h"
+#include "publish/source.h"
+#include "publish/writer_room.h"
+#include "sse/metrics.h"
+
+namespace sse::publish {
+
+/// The counters of appended events. Owned by the running node. [any]
+struct Counters {
+  explicit Counters(Metrics& metrics) : metrics(metrics) {}
+
+  Metrics& metrics;
+  Counter& published = metrics.counter("sse_api_published_total", "events accepted from publishers");
+  Counter& repeated = metrics.counter("sse_api_repeated_total", "publishes whose idempotency key was known");
+  Counter& refused = metrics.counter("sse_api_refused_total", "publishes refused after parsing");
+  Counter& limited_channels = limited("limits.channels");
+  Counter& writers_waited =
+      metrics.counter("sse_log_writer_waits_total", "times that a writer waited for room on the way into the log");
+
+ protected:
+  Counter& limited(const char* limit) {
+    return metrics.counter("sse_api_limited_total", "publishes and streams refused by a limit", {{"limit", limit}});
+  }
+};
+
+/// What the Appenders of all threads share. Owned by the running node, outlives the loops. `log` and `wait_for_peers`
+/// are set before the first append; after that it is safe from any thread.
+struct Shared {
+  channel::Journal& journal;
+  Counters& counters;
+  const std::atomic<NodeState>& state;
+  bool wait_for_peers = false;  ///< `publish.wait: peers`
+  EventLog* log = nullptr;      ///< numbers the events, if there is one
+  PeerProgress peers = {};
+  WriterRoom room = {};
+  /// Calls its argument, on any thread, when the journal has what peers have sent until now. Needed once they report.
+  std::function<void(std::function<void()> done, Duration patience)> await_arrivals = {};
+  /// For the numbers of runs and writers.
+  std::function<std::uint64_t()> random = base::randomNumber;
+  std::function<std::int64_t()> unix_ms = base::unixMilliseconds;
+};
+
+}  // namespace sse::publish

@@ -1,0 +1,401 @@
+#include "publish/writer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sse::publish {
+namespace {
+
+using channel::Ending;
+using channel::Step;
+
+constexpr int kMostTries = 4;  ///< to open a channel that others change at the same time
+/// A body that is sent again slowly takes over before it is compared, or its channel would take it for lost.
+constexpr Duration kLongestCheck{500};
+constexpr std::size_t kKeptBuffer = 4 << 10;
+
+Error tryAgain(const char* why) { return {Code::Unavailable, why}; }
+Error takenNoMore(std::string why) { return {Code::AlreadyExists, std::move(why)}; }
+
+Error whyClosed(const channel::Run& run) {
+  if (run.deleted) return takenNoMore("channel: it was deleted");
+  return takenNoMore(run.ended() ? "channel: it has ended" : "channel: another request writes into it now");
+}
+
+channel::Basis::Found foundOf(const channel::Run& run) {
+  using Found = channel::Basis::Found;
+  if (!run.begun()) return Found::NoRun;
+  return run.growing() ? Found::GrowingRun : Found::EndedRun;
+}
+
+std::size_t placesOf(const Submissions& pieces) {
+  std::size_t places = 0;
+  for (const auto& piece : pieces) places += 1 + piece.entry->footprint() / WriterRoom::kPlaceBytes;
+  return places;
+}
+
+}  // namespace
+
+Writer::Writer(Appender& appender, Terms terms, std::unique_ptr<Client> client)
+    : appender_(appender),
+      terms_(std::move(terms)),
+      client_(std::move(client)),
+      cutter_(terms_.kind, terms_.most_bytes),
+      at_(terms_.from),
+      marked_at_(appender.loop().now()) {
+  if (at_ == 0) digest_ = channel::kEmptyDigest;
+}
+
+channel::WriterMark Writer::nextMark(Step step) {
+  marked_at_ = appender_.loop().now();
+  ++mark_.count;
+  auto mark = mark_;
+  mark.step = step;
+  mark.from = mark.to;
+  return mark;
+}
+
+void Writer::appendMark(const channel::WriterMark& mark, Source source,
+                        std::function<void(const channel::Submission&)> done) {
+  appender_.append(
+      {{channel::entryOf(terms_.channel, mark)}}, source,
+      [self = shared_from_this(), done = std::move(done)](std::size_t, const channel::Submission& outcome) {
+        if (done) done(outcome);
+      });
+}
+
+// The way in.
+
+void Writer::begin() {
+  const auto go_on = [self = shared_from_this()](bool known) { self->decideIfKnown(known); };
+  // A peer may have heard that this node has the body before, which is not in the journal yet.
+  if (appender_.hasPeers()) return appender_.catchUp(go_on);
+  if (look().unknown) return appender_.recall(terms_.channel, go_on);
+  decide();
+}
+
+void Writer::decideIfKnown(bool known) {
+  if (!known) return abort(tryAgain(kLogAway));
+  if (!isOver()) decide();
+}
+
+void Writer::decide() {
+  const auto found = look();
+  const auto& run = found.run;
+  const auto* body = run.find(terms_.key);
+  stored_ = body != nullptr ? *body : channel::Body();
+  last_id_ = run.last_id;
+  if (auto refusal = refusalBy(found)) {
+    // The client takes a refusal for final, and this node may not have read the last marks yet.
+    if (appender_.shared().log == nullptr || std::exchange(caught_up_, true)) return abort(std::move(refusal));
+    state_ = State::Opening;
+    setReading(false);
+    return appender_.catchUp([self = shared_from_this()](bool current) { self->decideIfKnown(current); });
+  }
+  if (body != nullptr) return resume(found, *body);
+  open(found, !run.growing() || terms_.renews ? Step::Begin : Step::Open);
+}
+
+std::optional<Error> Writer::refusalBy(const channel::ChannelState& found) const {
+  const auto& run = found.run;
+  const auto* body = run.find(terms_.key);
+  if (run.edited) return takenNoMore("channel: a protocol plugin keeps it; write by that protocol");
+  if (body != nullptr && !body->complete && (run.ended() || body != &run.body)) return whyClosed(run);
+  if (body == nullptr && run.ended() && !terms_.renews) {
+    return takenNoMore("channel: it has ended; to begin it again, add ?new=true");
+  }
+  if (terms_.from > stored_.bytes)
+    return takenNoMore("Upload-Offset: expected at most " + std::to_string(stored_.bytes));
+  if (at_ > stored_.bytes) return tryAgain("channel: it has changed while the body was compared; send the body again");
+  if (!run.begun() && found.plain) {
+    return takenNoMore("channel: it has ordinary events, and a PUT would end it for its readers; choose another name");
+  }
+  if (body != nullptr || !run.growing() || terms_.renews || run.state == channel::Run::Writer::None)
+    return std::nullopt;
+  return takenNoMore(
+      "channel: it has another writer; send its Idempotency-Key to go on with its body, or ?new=true to begin again");
+}
+
+void Writer::resume(const channel::ChannelState& found, const channel::Body& body) {
+  if (!digest_ && &body == &found.run.body) digest_ = appender_.shared().journal.runs().digestAt(terms_.channel, at_);
+  if (!body.complete && (found.run.state != channel::Run::Writer::Here || tries_ > 0)) return open(found, Step::Open);
+  state_ = body.complete ? State::Repeating : State::Checking;
+  work();
+}
+
+void Writer::takeOver() {
+  ++tries_;
+  decide();
+}
+
+void Writer::open(const channel::ChannelState& found, Step step) {
+  if (++tries_ > kMostTries) return abort(tryAgain("channel: other writers change it at the same time"));
+  state_ = State::Opening;
+  setReading(false);
+  const Shared& shared = appender_.shared();
+  const auto& run = found.run;
+  Submissions marks;
+  if (step == Step::Begin && run.growing()) marks.push_back({endOf(shared, terms_.channel, found, Ending::Stopped, 0)});
+  mark_ = {.run = step == Step::Begin ? run.nextRun(shared.unix_ms(), shared.random()) : run.id,
+           .writer = run.nextWriter(shared.random()),
+           .key = terms_.key,
+           .timeout_ms = terms_.timeout_ms,
+           .ttl_ms = terms_.ttl_ms};
+  auto mark = nextMark(step);
+  mark.about = terms_.about;
+  // An Open that waited for a `POST` could come behind the next body.
+  mark.after = step == Step::Open ? run.body.last_id : found.newest;
+  mark.basis = {.found = foundOf(run), .renews = terms_.renews, .read = found.head.number, .body = run.body.name};
+  marks.push_back({channel::entryOf(terms_.channel, mark)});
+  const auto done = [self = shared_from_this(), last = marks.size() - 1](std::size_t index, const auto& outcome) {
+    if (index == last) self->opened(outcome);
+  };
+  appender_.append(std::move(marks), Source::Writer, done);
+}
+
+/// Only now it is certain how much the channel has.
+void Writer::opened(const channel::Submission& outcome) {
+  if (isOver()) {
+    if (outcome.accepted()) appendMark(nextMark(Step::Away), Source::Writer, nullptr);
+    return;
+  }
+  if (outcome.isLeftOut()) return decide();
+  if (!outcome.accepted()) return failAppend(outcome);
+  const auto found = look();
+  if (found.run.writer != mark_.writer || !found.run.growing()) return failSuperseded();
+  turn_ = found.turn;
+  opened_run_ = mark_.run;
+  stored_ = found.run.body;
+  last_id_ = outcome.identity;
+  mark_.to = stored_.bytes;
+  state_ = State::Writing;
+  work();
+}
+
+// The body.
+
+void Writer::onBody(std::string_view bytes) {
+  buffer_.append(bytes);
+  work();
+}
+
+void Writer::onBodyEnd() {
+  body_ended_ = true;
+  work();
+}
+
+void Writer::work() {
+  if (state_ != State::Checking && state_ != State::Repeating && state_ != State::Writing) return;
+  if (!skipStored()) return abort(Error{Code::Conflict, "Idempotency-Key: used for another body in this channel"});
+  const bool level = at_ >= stored_.bytes;
+  if (level && state_ == State::Checking) return takeOver();
+  if (level && state_ == State::Repeating && body_ended_) {
+    state_ = State::Closing;
+    return appender_.confirm(stored_.last_id, lastSource(),
+                             [self = shared_from_this()](const Result<void>& confirmed) { self->finish(confirmed); });
+  }
+  const bool waits = level && state_ == State::Writing && !write();
+  buffer_.erase(0, std::exchange(used_, 0));
+  if (buffer_.empty() && buffer_.capacity() > kKeptBuffer) std::string().swap(buffer_);
+  if (state_ != State::Closing && !isOver()) setReading(!held_back_ && !(waits && buffer_.size() >= kFullBuffer));
+}
+
+void Writer::consume(std::size_t size) {
+  if (digest_) digest_ = channel::digestOn(*digest_, unread().substr(0, size));
+  used_ += size;
+  at_ += size;
+}
+
+/// Passes over the bytes that the channel has. False if they are not the same.
+bool Writer::skipStored() {
+  if (at_ < stored_.bytes) {
+    consume(std::min<std::size_t>(unread().size(), stored_.bytes - at_));
+    if (at_ < stored_.bytes) return !body_ended_;
+    if (digest_.value_or(stored_.digest) != stored_.digest) return false;
+  }
+  if (!digest_) digest_ = stored_.digest;
+  return state_ != State::Repeating || unread().empty();
+}
+
+bool Writer::write() {
+  while (state_ == State::Writing && !unread().empty()) {
+    const bool lot_is_full = unread().size() >= kFullBuffer || body_ended_;
+    if (on_way_ >= WriterRoom::kLot || (on_way_ > 0 && !lot_is_full) || !reserveRoom()) return false;
+    auto pieces = cutPieces();
+    const bool cut = pieces && !pieces->empty();
+    appendLot(cut ? std::move(*pieces) : Submissions());
+    if (!pieces) abort(pieces.error());
+    if (!cut) break;
+  }
+  if (state_ == State::Writing && body_ended_ && unread().empty() && on_way_ == 0) close();
+  return !held_back_;
+}
+
+bool Writer::reserveRoom() {
+  Shared& shared = appender_.shared();
+  if (shared.log == nullptr || room_ != Room::None) return room_ != Room::Awaited;
+  const auto go_on = [self = shared_from_this()] {
+    self->room_ = Room::Reserved;
+    self->work();
+    self->appendLot({});
+  };
+  const bool reserved = shared.room.reserve([go_on, &loop = appender_.loop()] { loop.post(go_on); });
+  room_ = reserved ? Room::Reserved : Room::Awaited;
+  if (!reserved) shared.counters.writers_waited.add();
+  return reserved;
+}
+
+/// Gives back the room that is reserved and that `pieces` do not need.
+void Writer::appendLot(Submissions pieces) {
+  const std::size_t places = room_ == Room::Reserved ? placesOf(pieces) : 0;
+  if (room_ == Room::Reserved) {
+    room_ = Room::None;
+    appender_.shared().room.exchange(WriterRoom::kLot, places);
+  }
+  if (pieces.empty()) return;
+  on_way_ += pieces.size();
+  const auto done = [self = shared_from_this(), places, last = pieces.size() - 1](std::size_t index,
+                                                                                  const auto& outcome) {
+    self->onPieceStored(outcome);
+    if (index < last || places == 0) return;
+    self->appender_.shared().room.exchange(places, 0);
+    self->work();
+  };
+  appender_.append(std::move(pieces), Source::Writer, done);
+}
+
+/// A fault behind good pieces is found again by the next call.
+Result<Submissions> Writer::cutPieces() {
+  Submissions pieces;
+  while (on_way_ + pieces.size() < WriterRoom::kLot && !unread().empty()) {
+    const auto cut = cutter_.cut(unread(), at_ == 0, body_ended_);
+    if (!cut && pieces.empty()) return cut.error();
+    if (!cut || cut->size == 0) break;
+    held_back_ = cut->data && !client_->mayPublish();
+    if (held_back_) break;
+    consume(cut->size);
+    if (!cut->data) continue;
+    auto piece = nextMark(Step::Piece);
+    piece.to = mark_.to = at_;
+    piece.digest = mark_.digest = digest_.value_or(0);
+    pieces.push_back({channel::entryOf(terms_.channel, piece, cut->event, cut->data)});
+  }
+  return pieces;
+}
+
+void Writer::onPieceStored(const channel::Submission& outcome) {
+  --on_way_;
+  if (outcome.outcome != channel::Submission::Outcome::Appended) return failAppend(outcome);
+  const auto piece = std::get<channel::WriterMark>(channel::parseMark(outcome.entry->idempotency()));
+  stored_.bytes = piece.to;
+  stored_.digest = piece.digest;
+  ++stored_.events;
+  last_id_ = outcome.identity;
+}
+
+void Writer::setReading(bool reading) {
+  if (body_ended_ || std::exchange(reading_, reading) == reading) return;
+  if (!client_->setReading(reading)) abort(std::nullopt);
+}
+
+void Writer::tick() {
+  const auto silent = appender_.loop().now() - marked_at_;
+  if (state_ == State::Checking && silent >= kLongestCheck) return takeOver();
+  if (state_ != State::Writing) return;
+  if (turn_->load(std::memory_order_relaxed) != mark_.writer) return failSuperseded();
+  if (on_way_ == 0 && silent >= Duration(terms_.timeout_ms / 3))
+    appendMark(nextMark(Step::Alive), Source::Writer, nullptr);
+  if (held_back_) work();
+}
+
+// The way out.
+
+void Writer::close() {
+  // What a model's server says when it refuses, passed on by a pipe.
+  if (terms_.kind == BodyCutter::Kind::Blocks && stored_.events == 0 && at_ > 0) {
+    return abort(invalid("body: expected text/event-stream, got no block with data"));
+  }
+  state_ = State::Closing;
+  auto mark = nextMark(terms_.ends ? Step::End : Step::Close);
+  mark.ending = terms_.ends ? Ending::Done : Ending::None;
+  mark.to = at_;
+  mark.digest = digest_.value_or(0);
+  if (terms_.ends) mark.after = look().newest;
+  appendMark(mark, lastSource(), [this](const channel::Submission& outcome) {
+    const bool stored = outcome.accepted() || outcome.outcome == channel::Submission::Outcome::Unconfirmed;
+    if (!stored) return failAppend(outcome);
+    turn_.reset();
+    stored_.bytes = at_;
+    last_id_ = outcome.identity;
+    finish(outcome.accepted() ? Result<void>() : refusalOf(outcome));
+  });
+}
+
+void Writer::finish(const Result<void>& confirmed) {
+  state_ = State::Over;
+  reply(confirmed ? std::nullopt : std::optional(confirmed.error()));
+}
+
+void Writer::failAppend(const channel::Submission& outcome) {
+  if (isOver()) return;
+  if (outcome.isLeftOut()) return failSuperseded();
+  auto refusal = refusalOf(outcome);
+  if (refusal.code != Code::TooLarge) refusal.code = Code::Unavailable;
+  end(std::move(refusal));
+}
+
+/// The channel takes nothing of this request any more. If another one with the same key has taken over, no node can
+/// tell which of the two is dead. So the client is to try again: the living one does.
+void Writer::failSuperseded() {
+  const auto run = look().run;
+  if (run.growing() && run.writer == mark_.writer) {
+    return end(tryAgain("channel: it has left out a piece; go on with the same Idempotency-Key"));
+  }
+  turn_.reset();
+  if (run.id == 0) return end(tryAgain("channel: this node has lost it; send the whole body again"));
+  const auto* body = run.find(terms_.key);
+  if (body != nullptr && (body->complete || (run.growing() && body == &run.body))) {
+    return end(tryAgain("channel: another request with this Idempotency-Key has taken over; send the body again"));
+  }
+  end(whyClosed(run));
+}
+
+void Writer::abort(std::optional<Error> refusal) {
+  if (state_ != State::Closing) end(std::move(refusal));
+}
+
+/// A final refusal waits for the pieces that are on their way, to tell what is stored.
+void Writer::end(std::optional<Error> refusal) {
+  if (std::exchange(state_, State::Over) == State::Over) return;
+  if (refusal) appender_.shared().counters.refused.add();
+  const bool waits = refusal && turn_ != nullptr && refusal->code != Code::Unavailable;
+  if (refusal && !waits) reply(refusal);
+  if (waits) setReading(false);
+  if (turn_ == nullptr) return;
+  appendMark(nextMark(Step::Away), Source::Writer, [this, waits, refusal](const channel::Submission& /*outcome*/) {
+    if (waits) reply(refusal);
+  });
+}
+
+void Writer::reply(std::optional<Error> refusal) {
+  const auto run = look().run;
+  const bool replaced = run.begun() && opened_run_ != 0 && run.id != opened_run_;
+  auto ending = run.ended() ? run.ending : Ending::None;
+  if (refusal && replaced) ending = Ending::Stopped;
+  if (!refusal && opened_run_ != 0) ending = terms_.ends ? Ending::Done : Ending::None;
+  client_->reply({std::move(refusal), stored_.bytes, stored_.events, last_id_, ending});
+}
+
+channel::EntryRef endOf(const Shared& shared, std::string_view channel, const channel::ChannelState& found,
+                        Ending ending, std::uint64_t key) {
+  const auto& run = found.run;
+  return channel::entryOf(channel, channel::WriterMark{.step = Step::End,
+                                                       .ending = ending,
+                                                       .run = run.id,
+                                                       .count = shared.random(),
+                                                       .key = key,
+                                                       .after = found.newest,
+                                                       .basis = {.body = run.body.name, .bytes = run.body.bytes}});
+}
+
+}  // namespace sse::publish

@@ -1,0 +1,1 @@
+sse_room(setup ROOMS net channel match config base)

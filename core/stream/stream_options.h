@@ -1,0 +1,26 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "sse/channel_set.h"
+#include "sse/loop.h"
+#include "stream/tap.h"
+
+namespace sse::stream {
+
+/// What a stream was asked for besides its channels and its start. One value, which goes from the request to the
+/// session unchanged: a new parameter of `/subscribe` is a field here.
+struct StreamOptions {
+  std::string client = {};                        ///< id that the client chose; empty: generated
+  std::shared_ptr<const ChannelSet> rights = {};  ///< channels whose restricted events it gets; null: none
+  std::shared_ptr<Tap> tap = {};                  ///< null: it has none
+  Duration life = {};                             ///< with a tap: the stream ends after so long; 0: it does not
+  std::shared_ptr<const ChannelSet> named = {};   ///< `?names=true`: its channels, to name them before each event
+  bool identities = false;                        ///< `?identities=true`
+
+  /// Whether comments stand before its events: see naming.h.
+  [[nodiscard]] bool hasNaming() const { return named != nullptr || identities; }
+};
+
+}  // namespace sse::stream

@@ -1,0 +1,10 @@
+sse_room(web ROOMS server http cluster base LIBRARIES nlohmann_json::nlohmann_json)
+
+# Pages and scripts are made when one of their files has changed, and are a part of the room.
+file(GLOB parts CONFIGURE_DEPENDS colors.css console/* ../api/events/* start/*)
+set(made ${CMAKE_CURRENT_BINARY_DIR}/made_documents.cc)
+set(maker ${CMAKE_SOURCE_DIR}/cmake/Documents.cmake)
+add_custom_command(OUTPUT ${made}
+  COMMAND ${CMAKE_COMMAND} -Dfolder=${CMAKE_CURRENT_SOURCE_DIR} -Dout=${made} -P ${maker}
+  DEPENDS ${parts} ${maker} VERBATIM)
+target_sources(sse_web PRIVATE ${made})

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "http/head.h"
+#include "server/exchange.h"
+
+/// Serves the pages and scripts that the node was built with. They hold no data, so everybody may have them. All
+/// functions answer the request `head`. [loop]
+namespace sse::web {
+
+/// `GET /` for a browser.
+void serveStartPage(server::Exchange& connection, const http::Head& head, bool has_console);
+
+/// `GET /console`
+void serveConsole(server::Exchange& connection, const http::Head& head, bool has_console);
+
+/// `GET /events.js`
+void serveEventsModule(server::Exchange& connection, const http::Head& head);
+
+}  // namespace sse::web

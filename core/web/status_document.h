@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/cluster_view.h"
+#include "sse/event.h"
+#include "sse/host.h"
+
+namespace sse::web {
+
+/// A plugin's line.
+struct PluginRow {
+  std::string kind;
+  std::string name;
+  std::string version;
+  std::string state;
+  std::string reason;  ///< empty: none
+};
+
+/// Something to look at.
+struct WarningRow {
+  std::string id;
+  std::string text;
+  std::string about;
+  std::uint64_t count = 0;
+  std::int64_t seconds_ago = 0;
+};
+
+/// The facts of `GET /status` besides its channels.
+struct StatusFacts {
+  const NodeInfo* info = nullptr;
+  std::shared_ptr<const cluster::ClusterView> view;
+  std::vector<PluginRow> plugins;
+  std::vector<WarningRow> warnings;
+  std::string not_ready;  ///< why; empty: it is ready
+  std::int64_t uptime_s = 0;
+  std::string reloaded;  ///< when a changed configuration was taken; empty: never
+  std::uint64_t published = 0;
+  std::uint64_t delivered = 0;
+  std::optional<Identity> log;  ///< the newest event of a log that the transport keeps; none: it keeps none
+};
+
+/// The status document without its channels, as JSON text. [any]
+std::string statusJson(const StatusFacts& facts);
+
+}  // namespace sse::web

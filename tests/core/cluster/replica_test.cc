@@ -1,0 +1,130 @@
+#include "cluster/replica.h"
+
+#include <doctest/doctest.h>
+#include <sstream>
+
+#include "sse/conformance/fake_host.h"
+#include "sse/conformance/fake_loop.h"
+#include "sse/messages.h"
+
+using namespace sse;
+using conformance::tagOf;
+
+namespace {
+
+/// A replica in a cluster of one peer, "hamburg".
+struct Replicated {
+  std::ostringstream out;
+  conformance::FakeLoop loop;
+  conformance::FakeHost host{loop, "berlin", "berlin"};
+  observe::LogSink logs{out, observe::LogFormat::Text, Level::Info, host.metrics()};
+  const Duration start_timeout{5000};
+  bool starting = true;
+  int settled = 0;
+  cluster::Replica replica{{{},
+                            {"hosts"},
+                            start_timeout,
+                            Duration(1000),
+                            host.node(),
+                            host.bus(),
+                            loop,
+                            logs,
+                            host.metrics(),
+                            [](unsigned) {},
+                            [](NodeCounts&) {},
+                            [this] { return starting; },
+                            [this] { ++settled; }}};
+
+  void receive(std::uint64_t number, bool fill = false) {
+    EventView event;
+    event.id = {tagOf("hamburg"), number};
+    event.channel = "news";
+    event.body = "data: x\n";
+    host.bus().publish(PeerEvents{"hamburg", {{event}, nullptr}, std::nullopt, fill});
+    loop.run();
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Replicated, "events of peers get into the journal once") {
+  receive(1);
+  receive(2);
+  receive(2);
+  CHECK(replica.journal().head() == 2);
+  CHECK(host.metrics().counter("sse_cluster_events_total", "").value() == 2);
+  CHECK(host.metrics().counter("sse_cluster_duplicates_total", "").value() == 1);
+}
+
+TEST_CASE_FIXTURE(Replicated, "a hole is an entry once the node serves, and no event below it is taken") {
+  starting = false;
+  host.bus().publish(PeerEvents{"hamburg", {}, Identity{tagOf("hamburg"), 8}});
+  receive(7);
+  CHECK(replica.journal().head() == 1);
+  CHECK(host.metrics().counter("sse_cluster_holes_total", "").value() == 1);
+}
+
+TEST_CASE_FIXTURE(Replicated, "if the bus drops a part of a sync, all of that counts as lost") {
+  host.bus().publish(SyncChanged{true});
+  receive(1);
+  replica.reportDropped();
+  receive(9);
+  host.bus().publish(PeerCaught{{{tagOf("hamburg"), 9}}});
+  loop.run();
+  auto& journal = replica.journal();
+  CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{tagOf("hamburg"), 8}}));
+}
+
+TEST_CASE_FIXTURE(Replicated, "floors behind the events of a deprecated fill are a gap in their channel") {
+  const Tag hamburg = tagOf("hamburg");
+  host.bus().publish(FillChanged{FillChanged::State::Begun, hamburg});
+  receive(9, true);
+  CHECK(replica.others().copying());
+  host.bus().publish(FloorsReceived{{{{hamburg, 9}}, {}, {{"news", {{hamburg, 8}}}}}});
+  host.bus().publish(FillChanged{FillChanged::State::Ended, hamburg});
+  loop.run();
+  CHECK_FALSE(replica.others().copying());
+  auto& journal = replica.journal();
+  CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{hamburg, 7}}));
+  CHECK_FALSE(journal.history().misses(journal.join("sport", 0, 0).log, {{hamburg, 7}}));
+}
+
+TEST_CASE_FIXTURE(Replicated, "if the bus drops a part of a deprecated fill, all of that counts as lost") {
+  const Tag hamburg = tagOf("hamburg");
+  // As the bus reports it: at the end of the turn, before SyncChanged has come.
+  const auto dropping = host.bus().subscribe<FillChanged>([this](const FillChanged& message) {
+    if (message.state == FillChanged::State::Begun) replica.reportDropped();
+  });
+  host.bus().publish(FillChanged{FillChanged::State::Begun, hamburg});
+  receive(9, true);
+  host.bus().publish(FillChanged{FillChanged::State::Ended, hamburg});
+  loop.run();
+  auto& journal = replica.journal();
+  CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{hamburg, 8}}));
+}
+
+TEST_CASE_FIXTURE(Replicated, "messages that the bus dropped are a lost range to subscribers") {
+  receive(1);
+  replica.reportDropped();
+  auto& journal = replica.journal();
+  CHECK(journal.head() == 2);
+  receive(9);
+  CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{tagOf("hamburg"), 7}}));
+}
+
+TEST_CASE_FIXTURE(Replicated, "a node without peers settles once, when cluster.start_timeout is over") {
+  replica.cluster().start();
+  loop.run();
+  CHECK(settled == 0);
+  loop.advance(start_timeout);
+  CHECK(settled == 1);
+}
+
+TEST_CASE_FIXTURE(Replicated, "peers are told the position at which streams end") {
+  const auto endings = host.bus().record<StreamsEnding>();
+  receive(1);
+  replica.announceEnding(1);
+  loop.run();
+  REQUIRE(endings->size() == 1);
+  CHECK(endings->front().checkpoint.position == 1);
+}

@@ -1,0 +1,157 @@
+#include "publish/appender.h"
+
+#include <doctest/doctest.h>
+#include <optional>
+
+#include "core/channel/book.h"
+#include "sse/conformance/fake_bus.h"
+#include "sse/conformance/fake_loop.h"
+#include "sse/conformance/fake_metrics.h"
+#include "sse/messages.h"
+
+using namespace sse;
+using publish::NodeState;
+using publish::Source;
+
+namespace {
+
+/// Stores at once whatever it is given.
+struct ReadyLog final : publish::EventLog {
+  void append(publish::Submissions submissions, Done done) override {
+    for (auto& each : submissions) {
+      if (each.problem) continue;
+      each.outcome = channel::Submission::Outcome::Appended;
+      each.identity = {test::kFar, ++stored};
+    }
+    done(std::move(submissions));
+  }
+  void beforeLast(std::vector<std::string>, std::size_t, std::function<void(std::uint64_t)>) override {}
+  void reaches(std::uint64_t, std::function<void(bool)>) override {}
+  void recall(std::vector<std::string>, std::function<void(bool)>) override {}
+  void catchUp(std::function<void(bool)>) override {}
+
+  std::uint64_t stored = 0;
+};
+
+enum class Way { Alone, Peers, PeersAndWait, Log };
+
+struct Gate {
+  explicit Gate(Way way = Way::PeersAndWait) {
+    shared.wait_for_peers = way == Way::PeersAndWait || way == Way::Log;
+    shared.peers.follow(bus, shared.wait_for_peers);
+    if (way == Way::Log) shared.log = &log;
+    if (way == Way::Alone || way == Way::Log) return;
+    say(LinkChanged{.key = {}, .name = {}, .state = LinkChanged::State::Connected, .reason = {}});
+    say(PeersAcknowledged{0});
+  }
+  template <typename Message>
+  void say(Message message) {
+    bus.publish(std::move(message));
+    loop.run();
+  }
+  void append(Source source, std::string_view key = {}) {
+    auto event = test::draft("news", "x");
+    event.idempotency = key;
+    outcome.reset();
+    appender.append({{channel::Entry::make(event)}}, source, [this](std::size_t, const auto& got) { outcome = got; });
+  }
+  /// `-` refused, `!` answered within the call, `L` answered by the log, `P` answered when the peers have it.
+  char fateOf(Source source) {
+    append(source);
+    const bool at_once = outcome.has_value();
+    CHECK(at_once == appender.isImmediate(source));
+    loop.run();
+    const auto stored = book.journal.head() + log.stored;
+    CHECK(stored == (outcome && !outcome->accepted() ? 0 : 1));
+    if (outcome) return !outcome->accepted() ? '-' : at_once ? '!' : 'L';
+    say(PeersAcknowledged{1});
+    return outcome && outcome->accepted() ? 'P' : '?';
+  }
+
+  conformance::FakeLoop loop;
+  conformance::FakeBus bus{loop};
+  conformance::FakeMetrics metrics;
+  test::Book book;
+  ReadyLog log;
+  publish::Counters counters{metrics};
+  std::atomic<NodeState> state{NodeState::Ready};
+  publish::Shared shared{book.journal, counters, state};
+  publish::Appender appender{shared, loop};
+  std::optional<channel::Submission> outcome;
+};
+
+}  // namespace
+
+TEST_CASE("what becomes of an event, by its source, the node's state and the transport") {
+  struct Row {
+    Source source;
+    const char* serving;  ///< by Way; while the node is ready, draining or closing
+    const char* not_serving;
+    std::uint64_t published;
+  };
+  const Row rows[] = {
+      {Source::Post, "!!PL", "----", 1},    {Source::Deletion, "!!PL", "----", 0},  {Source::Writer, "!!!L", "----", 0},
+      {Source::BodyEnd, "!!PL", "----", 0}, {Source::BodyClose, "!PPL", "----", 0}, {Source::Edit, "!!!L", "----", 0},
+      {Source::Input, "PPPL", "----", 1},   {Source::Presence, "!!!L", "!!!L", 0},  {Source::Lost, "!!!L", "----", 0},
+  };
+  static_assert(std::size(rows) == publish::kPolicies.size());
+  using enum NodeState;
+  for (const auto& row : rows) {
+    for (const auto state : {Starting, Ready, Draining, Closing, Leaving}) {
+      const bool serves = state != Starting && state != Leaving;
+      std::string fates;
+      for (const auto way : {Way::Alone, Way::Peers, Way::PeersAndWait, Way::Log}) {
+        Gate gate(way);
+        if (row.source == Source::Input) gate.shared.peers.follow(gate.bus, true);
+        gate.state = state;
+        fates += gate.fateOf(row.source);
+        CHECK(gate.counters.published.value() == (serves ? row.published : 0));
+      }
+      CAPTURE(row.source);
+      CAPTURE(state);
+      CHECK(fates == (serves ? row.serving : row.not_serving));
+    }
+  }
+}
+
+TEST_CASE("a node without a peer asks for no reports") {
+  CHECK_FALSE(Gate(Way::Alone).bus.wanted(PeersAcknowledged::kTopic));
+}
+
+TEST_CASE_FIXTURE(Gate, "an event that no peer confirms stays published, and its publisher is told so") {
+  append(Source::Input);
+  loop.advance(publish::PeerWaits::kPatience - Duration(1));
+  CHECK(!outcome);
+  loop.advance(Duration(1001));
+  REQUIRE(outcome);
+  CHECK(outcome->outcome == channel::Submission::Outcome::Unconfirmed);
+  CHECK((publish::refusalOf(*outcome).code == Code::Unavailable && book.journal.head() == 1));
+}
+
+TEST_CASE_FIXTURE(Gate, "the repeat of another node's event waits until all peers hold it, also for an input") {
+  const std::string key(24, 'k');
+  EventView first;
+  first.id = {test::kPeer, 7};
+  first.channel = "news";
+  first.idempotency = key;
+  book.journal.appendForeign({&first, 1}, base::microseconds(loop.now()));
+  say(PeersHold{{{test::kPeer, 6}}});
+  append(Source::Input, key);
+  loop.run();
+  CHECK(!outcome);
+  say(PeersHold{{{test::kPeer, 7}}});
+  CHECK((outcome && outcome->identity == first.id && counters.repeated.value() == 1));
+}
+
+TEST_CASE("writers get room in their turn, and never more than there is") {
+  publish::WriterRoom room;
+  constexpr auto kLot = publish::WriterRoom::kLot;
+  std::vector<int> granted;
+  int at_once = 0;
+  for (int i = 0; i < 80; ++i) at_once += room.reserve([&granted, i] { granted.push_back(i); }) ? 1 : 0;
+  CHECK(at_once * kLot == publish::WriterRoom::kPlaces);
+  room.exchange(kLot, 1);
+  CHECK(granted.empty());
+  room.exchange(2 * kLot, 0);
+  CHECK(granted == std::vector{8, 9});
+}

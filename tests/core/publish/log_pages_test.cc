@@ -1,0 +1,116 @@
+#include "publish/log_pages.h"
+
+#include <doctest/doctest.h>
+
+#include "sse/channel_pattern.h"
+#include "sse/conformance/fake_bus.h"
+#include "sse/conformance/fake_journal.h"
+#include "sse/conformance/fake_loop.h"
+#include "sse/conformance/fake_metrics.h"
+
+using namespace sse;
+using conformance::tagOf;
+
+namespace {
+
+const std::string kRare = ChannelPattern::wildcard("rare/*")->name();
+
+/// A log with the events 1 to 1,000, of which every hundredth is in `rare/1`. It gives ten at a time.
+struct Log {
+  conformance::FakeLoop loop;
+  conformance::FakeBus bus{loop};
+  conformance::FakeMetrics cells;
+  channel::PositionNames names{tagOf("here")};
+  publish::LogPages pages{names, bus, loop, cells};
+  std::shared_ptr<std::vector<OlderEventsWanted>> wanted = bus.record<OlderEventsWanted>();
+  std::size_t answered = 0;
+
+  Log() { names.follow(tagOf("log"), 5, 0); }
+
+  void answer() {
+    for (loop.run(); answered < wanted->size(); loop.run()) {
+      const auto& question = (*wanted)[answered++];
+      OlderEventsRead page{.ticket = question.ticket, .upto = std::min(question.after + 10, question.until)};
+      for (auto number = question.after + 1; number <= std::min<std::uint64_t>(page.upto, 1000); ++number) {
+        EventView event;
+        event.id = {tagOf("log"), number};
+        event.channel = number % 100 == 0 ? "rare/1" : "often";
+        event.body = "data: x\n";
+        page.batch.events.push_back(event);
+      }
+      bus.publish(std::move(page));
+    }
+  }
+  /// Looks for `rare/*` after `from` until something is found. Gives its number.
+  std::uint64_t search(std::uint64_t from) {
+    std::uint64_t found = 0;
+    while (found == 0 && from < 1000) {
+      pages.read({{kRare}, from + 5, 1000 + 5}, [&](const channel::OlderEvents::Page& page) {
+        from = page.upto - 5;
+        if (!page.entries.empty()) found = page.entries.front()->identity().number;
+      });
+      answer();
+    }
+    return found;
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Log, "streams with the same pattern share one search") {
+  CHECK(search(0) == 100);
+  CHECK(wanted->size() == 10);
+  SUBCASE("also one that begins later, in the middle of it") {
+    CHECK(search(35) == 100);
+    CHECK(wanted->size() == 10);
+    CHECK(search(100) == 200);
+    CHECK(wanted->size() == 20);
+  }
+  SUBCASE("not what was found in a channel that was deleted since") {
+    PeerEvents deletion;
+    deletion.batch.events.emplace_back().kind = EventKind::DeleteChannel;
+    bus.publish(std::move(deletion));
+    loop.run();
+    CHECK(search(0) == 100);
+    CHECK(wanted->size() == 20);
+  }
+  SUBCASE("not for long after the last page") {
+    loop.advance(publish::LogPages::kRemembered);
+    CHECK(search(0) == 100);
+    CHECK(wanted->size() == 20);
+  }
+}
+
+TEST_CASE_FIXTURE(Log, "streams that ask for the same page at a time get it by one question") {
+  int answers = 0;
+  for (int i = 0; i < 20; ++i) {
+    pages.read({{kRare}, 5, 1005}, [&](const channel::OlderEvents::Page& page) { answers += page.upto == 15 ? 1 : 0; });
+  }
+  answer();
+  CHECK(answers == 20);
+  CHECK(wanted->size() == 1);
+}
+
+TEST_CASE_FIXTURE(Log, "the log is asked whether it reaches a position") {
+  std::optional<bool> reaches;
+  const auto ask = [&](std::uint64_t number) { pages.reaches(number + 5, [&](bool answer) { reaches = answer; }); };
+  SUBCASE("which it has") {
+    ask(1000);
+    answer();
+    CHECK(reaches == true);
+  }
+  SUBCASE("which it does not have") {
+    ask(1001);
+    answer();
+    CHECK(reaches == false);
+  }
+  SUBCASE("which is a number that a client has made up") {
+    ask(std::uint64_t{1} << 63);
+    CHECK(reaches == false);
+  }
+  SUBCASE("where it does not answer, it may") {
+    ask(1001);
+    loop.advance(publish::LogPages::kShortPatience);
+    CHECK(reaches == true);
+  }
+}

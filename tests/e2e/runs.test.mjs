@@ -1,0 +1,186 @@
+// Runs lose nothing in silence: late requests, outages, slow links, and readers that change nodes. Each scene stages
+// with real processes one of the courses that tests/judge plays at random.
+import assert from 'node:assert/strict';
+import { Put, assertRefused, growthOf, has, isIn, key, put, readAll, relayNodes, shown } from './support/growth.mjs';
+import { stop, withEach } from './support/growth.mjs';
+import { call, ndjson, publish } from './support/http.mjs';
+import { Proxy } from './support/proxy.mjs';
+import { redisNodes, redisServer } from './support/redis.mjs';
+import { linked, scenario } from './support/stage.mjs';
+import { pause, until } from './support/wait.mjs';
+
+const late = async (stage, node, options) => shown(await readAll(stage, node, '/subscribe/run', options));
+
+async function nodesOfRedis(stage, count, config = {}) {
+  const server = await redisServer(stage);
+  return { server, nodes: await redisNodes(stage, count, { ...config, redis: { servers: [server.address] } }) };
+}
+
+withEach('a dead request that a frozen node wakes does not end the living writer', async (stage, [a, b]) => {
+  await a.program.freeze();
+  const dead = new Put(stage, a, '/publish/run', key()).write('one ');
+  const living = new Put(stage, b, '/publish/run', key()).write('one two ');
+  await has(b, 'run', 8);
+  a.program.signal('SIGCONT');
+  await until('one of the two is ousted', () => living.answered ?? dead.answered);
+  assertRefused(living.answered ?? dead.answered, 503, /taken over/);
+  assert.equal((await put(b, '/publish/run', 'one two three', key())).status, 200);
+  assert.equal((await late(stage, b)).join(''), 'one two three[done]');
+}, { only: ['relay', 'nats', 'redis'] });
+
+scenario('redis: a Begin that is stored after its retry has finished wipes nothing', async (stage) => {
+  const server = await redisServer(stage);
+  const way = await Proxy.to(server);
+  stage.defer(() => way.close());
+  const redis = [`127.0.0.1:${way.port}`, server.address].map((address) => ({ servers: [address] }));
+  const [a, b] = await redisNodes(stage, 2, { redis });
+  await put(a, '/publish/before', 'x');
+  const release = way.delayRequests();
+  const abandoned = new Put(stage, a, '/publish/run').write('first try');
+  await until('the Begin is on its way', async () => (await a.metric('sse_log_waiting')) > 0);
+  assert.equal((await put(b, '/publish/run', 'the answer')).status, 200);
+  release();
+  assertRefused(await abandoned.answer(), 409, /ended/);
+  for (const node of [a, b]) assert.deepEqual(await late(stage, node), ['the answer', '[done]']);
+});
+
+scenario('redis: an outage of the log does not count for writer_timeout', async (stage) => {
+  const { server, nodes } = await nodesOfRedis(stage, 2);
+  const writer = new Put(stage, nodes[0], '/publish/run?writer_timeout=3s', key()).write('one ');
+  await has(nodes[1], 'run', 4);
+  await server.kill();
+  writer.break();
+  await pause(6000); // twice the writer's timeout
+  await server.start();
+  await Promise.all(nodes.map((node) => publish(node, '/publish/news', { data: 1 })));
+  assert.equal((await put(nodes[1], '/publish/run', 'one two', key())).status, 200);
+  assert.deepEqual(await late(stage, nodes[0]), ['one ', 'two', '[done]']);
+}, { seconds: 60 });
+
+scenario('redis: a log that stalls now and then keeps no dead writer alive', async (stage) => {
+  const { server, nodes: [node] } = await nodesOfRedis(stage, 1);
+  const writer = new Put(stage, node, '/publish/run?writer_timeout=5s').write('one ');
+  await has(node, 'run', 4);
+  writer.break();
+  await until('the run is lost', async () => {
+    await server.cli('client', 'pause', '2200');
+    await server.cli('ping');
+    await pause(300); // between two stalls
+    return (await growthOf(node, 'run')).state === 'lost';
+  }, 30_000);
+}, { seconds: 60 });
+
+scenario('redis: a slow log slows a hundred writers, and refuses neither them nor a POST', async (stage) => {
+  const { server, nodes: [node] } = await nodesOfRedis(stage, 1);
+  const writers = Array.from({ length: 100 }, (_, i) => new Put(stage, node, `/publish/run${i}`, ndjson).write('x\n'));
+  for (const i of writers.keys()) await has(node, `run${i}`, 2);
+  await server.cli('client', 'pause', '1500');
+  for (const writer of writers) writer.request.end('x\n'.repeat(300));
+  await until('writers wait for room', async () => (await node.metric('sse_log_writer_waits_total')) > 0);
+  await publish(node, '/publish/news', { data: 1 });
+  for (const writer of writers) assert.equal((await writer.answer(60_000)).events, 301);
+  assert.equal(await node.metric('sse_log_refused_total'), 0);
+}, { seconds: 120 });
+
+scenario('redis: readers of several channels get a run that their node has forgotten', async (stage) => {
+  const { nodes: [node] } = await nodesOfRedis(stage, 1, { grow: { max_ended: 1 } });
+  for (const name of ['run', 'next']) await put(node, `/publish/${name}`, name);
+  await until('the run is forgotten', async () => (await growthOf(node, 'run')).state === undefined);
+  const reader = await stage.subscribe(node, '/subscribe?channel=run&channel=news');
+  await reader.take(2);
+  assert.deepEqual(shown(reader), ['run', '[done]']);
+});
+
+scenario('relay: a body with end=false is answered when the peers have it, so the next may go there', async (stage) => {
+  const { nodes: [a, b], ways } = await relayNodes(stage, 2);
+  const release = ways[1].delay();
+  const first = new Put(stage, a, '/publish/run?end=false');
+  first.request.end('one ');
+  await has(a, 'run', 4);
+  await pause(300); // for an answer that must not come
+  assert.equal(first.answered, undefined);
+  release();
+  assert.equal((await first.answer()).status, 200);
+  const words = Array.from({ length: 20 }, (_, i) => `${i} `);
+  for (const [i, word] of words.entries()) {
+    assert.equal((await put(i % 2 ? a : b, '/publish/run?end=false', word)).status, 200);
+  }
+  await stop(b, 'run', 'true');
+  for (const node of [a, b]) assert.deepEqual(await late(stage, node), ['one ', ...words, '[done]']);
+});
+
+scenario('relay: a DELETE waits for the peers as a publish does', async (stage) => {
+  const { nodes: [a], ways } = await relayNodes(stage, 2, { publish: { wait: 'peers' } });
+  const release = ways[1].delay();
+  const answer = call(a, 'DELETE', '/channel/news');
+  assert.equal(await Promise.race([answer, pause(300).then(() => 'waits')]), 'waits');
+  release();
+  assert.equal((await answer).status, 204);
+});
+
+scenario('relay: a reader is told a gap between two runs that knew nothing of each other', async (stage) => {
+  const { nodes: [a, b], ways } = await relayNodes(stage, 2);
+  const reader = await stage.subscribe(a, '/subscribe/run');
+  const release = ways[1].delay();
+  new Put(stage, a, '/publish/run').write('old');
+  const { id } = await reader.next();
+  assert.equal((await put(b, '/publish/run?new=true', 'new')).status, 200);
+  release();
+  await isIn(a, 'run', 'done');
+  assert.deepEqual(await late(stage, b, { lastEventId: id }), ['gap', 'new', '[done]']);
+});
+
+scenario('relay: a reader that has more than its dead node passed on is told a gap', async (stage) => {
+  const { nodes: [a, b], ways } = await relayNodes(stage, 2);
+  const reader = await stage.subscribe(a, '/subscribe/run');
+  const writer = new Put(stage, a, '/publish/run', key()).write('one ');
+  await Promise.all([reader.next(), has(b, 'run', 4)]);
+  ways[1].hold();
+  writer.write('two ');
+  const { id } = await reader.next();
+  await a.kill();
+  assert.equal((await put(b, '/publish/run', 'one two three', key())).status, 200);
+  assert.deepEqual(await late(stage, b, { lastEventId: id }), ['gap', 'two three', '[done]']);
+});
+
+scenario('relay: a node that was cut off ends no channel that lives by POSTs elsewhere', async (stage) => {
+  const { nodes: [a, b], ways } = await relayNodes(stage, 2);
+  await put(a, '/publish/run?end=false&ttl=2s', 'first');
+  ways[1].cut();
+  const feed = () => publish(a, '/publish/run', { data: 1 });
+  await until('the node that is cut off says `lost`', async () => {
+    await feed();
+    return (await growthOf(b, 'run')).state === 'lost';
+  });
+  ways[1].restore();
+  await until('it grows there again', async () => {
+    await feed();
+    return (await growthOf(b, 'run')).state === 'growing';
+  }, 20_000);
+  assert.equal((await growthOf(a, 'run')).state, 'growing');
+}, { seconds: 60 });
+
+scenario('relay: a node that starts after a run was dropped tells its readers a gap', async (stage) => {
+  const { nodes: [a, b] } = await relayNodes(stage, 2, { history: { budget: '1MiB' } });
+  await b.stop();
+  await put(a, '/publish/run', 'the answer');
+  for (let i = 0; i < 40; i++) await publish(a, `/publish/filler${i}`, { data: 'x'.repeat(50_000) });
+  await b.start();
+  await linked([a, b]);
+  assert.equal((await (await stage.subscribe(b, '/subscribe/run')).next()).event, 'gap');
+});
+
+scenario('relay: a client that is ahead of its next node gets no event twice', async (stage) => {
+  const { nodes: [a, b, c], ways } = await relayNodes(stage, 3);
+  const reader = await stage.subscribe(b, '/subscribe/news');
+  const release = ways[2].delay();
+  await publish(a, '/publish/news', { data: 1 });
+  const { id } = await reader.next();
+  const poll = (wait) => call(c, 'GET', `/events?channel=news&wait=${wait}&last_event_id=${id}`);
+  assert.deepEqual((await poll('0s')).json(), { events: [], last_event_id: id });
+  const polled = poll('5s');
+  await pause(100); // until the poll waits
+  release();
+  await publish(a, '/publish/news', { data: 2 });
+  assert.deepEqual((await polled).json().events.map(({ data }) => data), ['2']);
+});

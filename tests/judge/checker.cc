@@ -1,0 +1,194 @@
+#include "judge/checker.h"
+
+#include <algorithm>
+
+#include "channel/frame.h"
+#include "channel/position.h"
+#include "sse/units.h"
+
+namespace sse::judge {
+namespace {
+
+using channel::Ending;
+using channel::Step;
+
+/// Nodes ask the log once a second, and bear with it for three. They need not notice a shorter outage.
+constexpr Duration kNoticedOutage{4600};
+
+channel::WriterMark markIn(const channel::Entry& entry) {
+  return std::get<channel::WriterMark>(channel::parseMark(entry.idempotency()));
+}
+
+std::string described(const channel::Entry& entry) {
+  constexpr std::array kSteps{"Post", "Piece", "End", "Begin", "Open", "Alive", "Away", "Close"};
+  std::string text = std::string(entry.channel()) + " " + kSteps.at(static_cast<std::size_t>(entry.step()));
+  if (entry.step() == Step::None) return text;
+  const auto mark = markIn(entry);
+  if (mark.step == Step::End) text.append(" ").append(nameOf(mark.ending));
+  return text + " run " + std::to_string(mark.run >> 8U) + " writer " + std::to_string(mark.writer >> 24U) + " key " +
+         std::to_string(mark.key) + " " + std::to_string(mark.from) + ".." + std::to_string(mark.to);
+}
+
+}  // namespace
+
+void Checker::fail(const std::string& what) {
+  dice_.tell("FAULT: ", what);
+  if (fault_.empty()) fault_ = what;
+}
+
+std::optional<std::size_t> Checker::bodyNamed(std::uint64_t name) const {
+  const auto found = names_.find(name);
+  return found == names_.end() ? std::nullopt : std::optional(found->second);
+}
+
+void Checker::noteMade(const channel::Entry& entry, const Identity& id) {
+  if (dice_.tells()) dice_.tell("  made ", has_log_ ? "" : channel::identityText(id), " ", described(entry));
+  if (!has_log_) made_[id] = {++order_, now_};
+  if (entry.step() == Step::None) return;
+  const auto mark = markIn(entry);
+  if (mark.completesBody()) last_marks_.at(names_.at(mark.bodyName())).push_back(id);
+  if (mark.step != Step::Begin && mark.step != Step::Open) return;
+  const auto index = parseNumber<std::size_t>(mark.about).value();
+  names_[mark.bodyName()] = index;
+  Body& body = bodies.at(index);
+  body.runs.insert(mark.run);
+  body.begins = body.begins || mark.step == Step::Begin;
+  const auto before = bodyNamed(mark.basis.body);
+  if (mark.step == Step::Open && before && before != index) body.follows.insert(*before);
+  if (mark.step == Step::Begin && body.renews) renewals_.push_back({index, mark.run, mark.basis.read});
+}
+
+void Checker::noteStored(const channel::EntryRef& entry) {
+  if (dice_.tells()) dice_.tell("  stored ", entry->position(), " ", described(*entry));
+  if (entry->channel() != kRun) return;
+  bool counts = false;
+  if (entry->step() == Step::None) {
+    counts = growth_.noteOrdinary(entry->identity());
+  } else {
+    const auto mark = markIn(*entry);
+    if (mark.step == Step::Begin) begun_at_.try_emplace(mark.run, entry->position());
+    counts = growth_.addFromLog(mark, {entry, entry->position(), entry->identity()}, false, SIZE_MAX);
+  }
+  if (!counts) return;
+  if (growth_.run.ending == Ending::Lost && std::max(longest_silence_, now_ - silent_since_) < kWriterTimeout) {
+    fail("`lost` ends a run that was not silent while the log was there");
+  }
+  silent_since_ = now_;
+  longest_silence_ = {};
+}
+
+void Checker::noteLogAway(bool away) {
+  if (away && !away_since_) away_since_ = now_;
+  if (away || !away_since_) return;
+  if (now_ - *away_since_ >= kNoticedOutage) {
+    longest_silence_ = std::max(longest_silence_, *away_since_ - silent_since_);
+    silent_since_ = now_;
+  }
+  away_since_.reset();
+}
+
+void Checker::noteAccepted(std::size_t body, std::set<Tag> witnesses) {
+  ++tally_.accepted;
+  bodies[body].accepted = ++order_;
+  bodies[body].witnesses = std::move(witnesses);
+}
+
+void Checker::noteRun(const Tag& process, const channel::Run& run) {
+  const auto before = std::exchange(last_seen_[process], run);
+  if (run.ending != Ending::Lost || !before.growing()) return;
+  const auto& sign_of_life = made_.at(before.touched_id);
+  const bool nothing_between = before.writer == run.writer && before.count == run.count;
+  if (nothing_between && made_.at(run.last_id).order > sign_of_life.order && now_ - sign_of_life.at < kWriterTimeout) {
+    fail("`lost` ends a run that was not silent");
+  }
+}
+
+void Checker::onGap(Reading& reading) {
+  dice_.tell("    gap");
+  if (expects_no_gap) fail("a gap, though nothing is wrong");
+  ++tally_.gaps;
+  reading.after_gap = true;
+  reading.told = true;
+}
+
+void Checker::onEvent(Reading& reading, const channel::Entry& entry, const Tag& process) {
+  if (dice_.tells()) dice_.tell("    ", channel::identityText(entry.identity()), " ", described(entry));
+  if (entry.step() == Step::End) return onEnd(reading, entry, process);
+  const auto data = channel::dataOf(entry.body());
+  if (entry.step() == Step::Piece) {
+    for (const char letter : data) onLetter(reading, letter);
+  } else if (!reading.news.insert(data).second && expects_no_repeat) {
+    fail("an ordinary event comes twice, though nothing is wrong");
+  }
+}
+
+void Checker::onLetter(Reading& reading, char letter) {
+  const auto index = static_cast<std::size_t>(letter - letterOf(0, 0)) / kLongestBody;
+  const auto place = static_cast<std::size_t>(letter - letterOf(index, 0));
+  const Body& body = bodies.at(index);
+  const auto last = reading.body;
+  const bool goes_on = last == index && place == reading.got[index];
+  const bool follows = last && reading.got[*last] == bodies[*last].length && body.follows.contains(*last);
+  const bool begins = place == 0 && (follows || (reading.between_runs && body.begins));
+  if (!reading.after_gap && !goes_on && !begins) {
+    if (last == index) return fail(place > reading.got[index] ? "a hole" : "an overlap");
+    return fail(place == 0 && body.begins ? "two runs are joined" : "bodies are joined that do not follow each other");
+  }
+  ++tally_.letters;
+  reading.body = index;
+  reading.got[index] = place + 1;
+  reading.after_gap = false;
+  reading.between_runs = false;
+}
+
+void Checker::onEnd(Reading& reading, const channel::Entry& entry, const Tag& process) {
+  const auto end = markIn(entry);
+  reading.between_runs = true;
+  reading.cut_short = reading.cut_short || end.ending != Ending::Done;
+  if (end.ending != Ending::Done) return;
+  tally_.whole += reading.told ? 0 : 1;
+  const auto own = end.completesBody() ? bodyNamed(end.bodyName()) : std::nullopt;
+  if (own && !reading.after_gap && (reading.body != own || reading.got[*own] != bodies[*own].length)) {
+    fail("`done` before the end of its body");
+  }
+  for (std::size_t i = 0; i < bodies.size() && !reading.told; ++i) {
+    const Body& body = bodies[i];
+    const bool witnessed =
+        has_log_ || (body.witnesses.contains(process) && body.witnesses.contains(entry.identity().origin) &&
+                     body.accepted < made_.at(entry.identity()).order);
+    const bool of_this_run = body.runs == std::set{end.run};
+    if (body.accepted != 0 && witnessed && of_this_run && reading.got[i] < body.length) {
+      fail("`done` without a body that got 200");
+    }
+  }
+}
+
+void Checker::checkHasBody(const Reading& reading, std::size_t body) {
+  const bool excused = reading.told || (reading.cut_short && !has_log_) || mayBeReplaced(body);
+  if (bodies[body].accepted == 0 || reading.got[body] == bodies[body].length || excused) return;
+  dice_.tell("a reader lacks body ", body);
+  fail("a body that got 200 is dropped without a gap");
+}
+
+/// With a log, a request for another body was decided when its node knew the run. With the relay it has a later run.
+bool Checker::mayBeReplaced(std::size_t body) const {
+  std::set<std::size_t> seen;
+  const auto lowest = lowestRunOf(body, seen);
+  std::uint64_t begun = UINT64_MAX;
+  for (const auto run : bodies[body].runs) {
+    if (const auto stored = begun_at_.find(run); stored != begun_at_.end()) begun = std::min(begun, stored->second);
+  }
+  return std::ranges::any_of(renewals_, [&](const Renewal& renewal) {
+    return renewal.body != body && (has_log_ ? renewal.read >= begun : renewal.run > lowest);
+  });
+}
+
+/// The run of a body may have had several numbers, also before the body began.
+std::uint64_t Checker::lowestRunOf(std::size_t body, std::set<std::size_t>& seen) const {
+  if (!seen.insert(body).second || bodies[body].runs.empty()) return UINT64_MAX;
+  auto lowest = *bodies[body].runs.begin();
+  for (const auto before : bodies[body].follows) lowest = std::min(lowest, lowestRunOf(before, seen));
+  return lowest;
+}
+
+}  // namespace sse::judge

@@ -1,0 +1,134 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "channel/growth.h"
+#include "judge/dice.h"
+#include "sse/loop.h"
+
+namespace sse::judge {
+
+inline constexpr const char* kRun = "run";    ///< the channel that grows
+inline constexpr const char* kNews = "news";  ///< an ordinary one
+inline constexpr std::size_t kMostBodies = 12;
+inline constexpr std::size_t kLongestBody = 6;
+inline constexpr Duration kWriterTimeout{2000};
+
+/// A body is a few letters, and each letter says whose it is and where it stands. So the checker believes no mark.
+[[nodiscard]] constexpr char letterOf(std::size_t body, std::size_t place) {
+  return static_cast<char>('0' + body * kLongestBody + place);
+}
+
+/// Something that a client wants to publish, by as many requests as it takes.
+struct Body {
+  std::size_t length = 0;
+  bool keyed = false;
+  bool ends = false;
+  bool renews = false;
+
+  std::uint64_t accepted = 0;          ///< when it got 200, in the order of the checker; 0: it did not
+  std::set<Tag> witnesses = {};        ///< processes that were linked with its node until then
+  std::set<std::uint64_t> runs = {};   ///< that its requests were meant for
+  std::set<std::size_t> follows = {};  ///< bodies that a request of it was to follow
+  bool begins = false;                 ///< a request of it was to begin a run
+};
+
+/// What one reader has got, on whichever nodes.
+struct Reading {
+  std::optional<std::size_t> body;             ///< of its last letter
+  std::array<std::size_t, kMostBodies> got{};  ///< of each body, the place behind its last letter
+  std::set<std::string> news;
+  bool after_gap = false;  ///< anything may come next
+  bool between_runs = true;
+  bool told = false;       ///< a gap, ever
+  bool cut_short = false;  ///< it has had an end other than `done`
+};
+
+/// Holds a course to the sentence. Between two gaps a reader gets one run's bytes in order, without a hole or an
+/// overlap. `done` means all that got 200, or a gap was told. A body that got 200 is not dropped without a gap. Neither
+/// a dead request nor an outage of the log ends a living writer. Without a fault no body is refused, and no gap is
+/// told.
+///
+/// It excuses a body that a later `?new=true` may have replaced, and with the relay what docs/streams.md lists.
+class Checker {
+ public:
+  struct Tally {
+    std::uint64_t accepted = 0;
+    std::uint64_t letters = 0;
+    std::uint64_t gaps = 0;
+    std::uint64_t whole = 0;  ///< `done` without a gap before
+  };
+  Checker(const Dice& dice, bool has_log, Tally& tally) : dice_(dice), has_log_(has_log), tally_(tally) {}
+
+  // What happens.
+  void noteTime(Duration now) { now_ = now; }
+  /// A node has made an event. `id`: with the relay.
+  void noteMade(const channel::Entry& entry, const Identity& id);
+  /// The log has stored an event.
+  void noteStored(const channel::EntryRef& entry);
+  void noteLogAway(bool away);
+  void noteAccepted(std::size_t body, std::set<Tag> witnesses);
+  /// With the relay: what a node makes of the channel now.
+  void noteRun(const Tag& process, const channel::Run& run);
+
+  // What readers get.
+  void onGap(Reading& reading);
+  void onEvent(Reading& reading, const channel::Entry& entry, const Tag& process);
+  /// At the end, for a stream that is still open.
+  void checkHasBody(const Reading& reading, std::size_t body);
+
+  void fail(const std::string& what);
+  /// The first one; empty: none.
+  [[nodiscard]] const std::string& fault() const { return fault_; }
+  /// The body that a mark is of.
+  [[nodiscard]] std::optional<std::size_t> bodyNamed(std::uint64_t name) const;
+  /// With the relay: the event that completes `body`, as each of its requests has made it.
+  [[nodiscard]] const std::vector<Identity>& lastMarksOf(std::size_t body) const { return last_marks_.at(body); }
+
+  std::vector<Body> bodies;
+  bool expects_no_gap = false;
+  bool expects_no_repeat = false;
+
+ private:
+  struct Made {
+    std::uint64_t order;
+    Duration at;
+  };
+  struct Renewal {
+    std::size_t body;
+    std::uint64_t run;
+    std::uint64_t read;
+  };
+
+  void onLetter(Reading& reading, char letter);
+  void onEnd(Reading& reading, const channel::Entry& entry, const Tag& process);
+  [[nodiscard]] bool mayBeReplaced(std::size_t body) const;
+  [[nodiscard]] std::uint64_t lowestRunOf(std::size_t body, std::set<std::size_t>& seen) const;
+
+  const Dice& dice_;
+  const bool has_log_;
+  Tally& tally_;
+  std::string fault_;
+  Duration now_{};
+  std::uint64_t order_ = 0;
+  std::map<std::uint64_t, std::size_t> names_;
+  std::map<Identity, Made> made_;  ///< with the relay
+  std::array<std::vector<Identity>, kMostBodies> last_marks_;
+  std::vector<Renewal> renewals_;
+  std::map<Tag, channel::Run> last_seen_;  ///< by process
+
+  // With a log.
+  channel::Growth growth_;
+  std::map<std::uint64_t, std::uint64_t> begun_at_;  ///< by run
+  Duration silent_since_{};
+  Duration longest_silence_{};  ///< since the last sign of life, while the log was there
+  std::optional<Duration> away_since_;
+};
+
+}  // namespace sse::judge

@@ -1,0 +1,94 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "judge/checker.h"
+#include "judge/reader.h"
+#include "judge/transport.h"
+#include "publish/writer.h"
+
+namespace sse::judge {
+
+/// One seeded course of three nodes in one thread. The journal, the rules, the writer, the way into a log, the recalls
+/// and the planner are the product's. Clients send bodies into one channel, give requests up and send them again;
+/// readers come and move; and unless the course is calm, nodes are cut off, restart and drop their history.
+class Course {
+ public:
+  struct Kind {
+    bool has_log = false;
+    bool calm = false;  ///< messages are only late, and bodies follow each other
+  };
+  Course(Kind kind, std::uint64_t seed, bool tells, Checker::Tally& tally);
+
+  /// What has gone wrong first; empty: nothing.
+  std::string play();
+
+ private:
+  /// Each course has its own taste, in percent, so that rare things meet.
+  struct Taste {
+    std::size_t faults = 0;
+    std::size_t keyed = 0;
+    std::size_t open_ended = 0;
+    std::size_t renewing = 0;
+    std::size_t giving_up = 0;
+    std::size_t speed = 0;  ///< messages in a step
+    bool text = false;      ///< else lines
+  };
+  struct Request;
+  /// It sends the body with its index.
+  struct Client {
+    bool alive = true;
+    std::size_t produced = 0;  ///< letters
+    Request* request = nullptr;
+  };
+  struct Request {
+    std::size_t client = 0;
+    std::size_t node = 0;
+    std::size_t sent = 0;  ///< letters
+    std::size_t read = 0;  ///< by its node
+    std::set<Tag> witnesses = {};
+    std::shared_ptr<publish::Writer> writer = {};  ///< null: it has not begun, or is over
+    bool over = false;
+    bool given_up = false;  ///< its node does not know yet
+    bool reading = false;
+    bool body_ended = false;
+  };
+  class Connection;
+
+  void step();
+  void pass(Duration time);
+  void startNode(std::size_t index);
+  void trouble(std::size_t index);
+  void restart(std::size_t index);
+  void post(std::size_t index);
+  void addClient();
+  void actAsClients();
+  void actOnRequest();
+  void begin(Request& request);
+  void onReply(Request& request, const publish::Writer::Reply& reply);
+  void actAsReader(Reader& reader);
+  void settle();
+  [[nodiscard]] bool isKeptAnywhere(std::size_t body) const;
+  [[nodiscard]] std::set<Tag> linkedWith(std::size_t index) const;
+
+  const Kind kind_;
+  Dice dice_;
+  Checker checker_;
+  Taste taste_;
+  channel::Limits limits_;
+  Duration now_{};
+  std::size_t processes_ = 0;
+  std::size_t posts_ = 0;
+  Nodes nodes_;
+  std::unique_ptr<Transport> transport_;
+  std::vector<Client> clients_;
+  std::deque<Request> requests_;
+  std::deque<Reader> readers_;
+};
+
+}  // namespace sse::judge

@@ -1,0 +1,167 @@
+// A log for all nodes. Appends are late, out of turn, stored twice or never; the log is away; nodes begin to read
+// anywhere.
+#include <algorithm>
+#include <deque>
+#include <map>
+
+#include "judge/transport.h"
+#include "sse/channel_pattern.h"
+
+namespace sse::judge {
+namespace {
+
+const Tag kLogTag{'l', 'o', 'g', '0', '0', '0', '0', '0'};
+
+class Log final : public Transport {
+ public:
+  explicit Log(const Parts& parts) : parts_(parts) {}
+
+  void join(std::size_t index) override {
+    Node& node = *parts_.nodes[index];
+    node.followLog(parts_.metrics);
+    Follower& follower = followers_[index] = {.cursor = parts_.dice.below(events_.size() + 1)};
+    parts_.dice.tell("  node ", index, " reads the log behind ", follower.cursor);
+    node.registrations.push_back(node.bus.subscribe<EventsOffered>([this, index](const EventsOffered& message) {
+      auto ticket = message.first;
+      for (const auto& event : message.batch.events) {
+        offers_.push_back({index, parts_.nodes[index]->journal.tag(), ticket++, channel::Entry::make(event)});
+        parts_.checker.noteMade(*offers_.back().entry, {});
+      }
+    }));
+    node.registrations.push_back(node.bus.subscribe<OlderEventsWanted>(
+        [&follower](const OlderEventsWanted& message) { follower.questions.push_back(message); }));
+    node.receive(LogChanged{LogChanged::State::Entered, kLogTag, follower.cursor});
+    while (follow(index)) {
+    }
+  }
+
+  bool deliver() override {
+    const auto index = parts_.dice.below(followers_.size());
+    const auto what = parts_.dice.below(10);
+    return what < 4 ? store() : what < 8 ? follow(index) : answer(index);
+  }
+
+  void trouble() override {
+    away_ = !away_ && parts_.dice.chance(50);
+    parts_.dice.tell("the log is ", away_ ? "away" : "there");
+    parts_.checker.noteLogAway(away_);
+  }
+
+  void heal() override {
+    away_ = false;
+    parts_.checker.noteLogAway(false);
+    for (bool moved = true; moved;) {
+      moved = store();
+      for (std::size_t i = 0; i < followers_.size(); ++i) moved = follow(i) || answer(i) || moved;
+    }
+  }
+
+  [[nodiscard]] bool mayStart(std::size_t /*index*/) const override { return !away_; }
+
+ private:
+  struct Offer {
+    std::size_t index;
+    Tag process;
+    std::uint64_t ticket;
+    channel::EntryRef entry;
+  };
+  struct Follower {
+    std::uint64_t cursor = 0;
+    std::deque<OlderEventsWanted> questions = {};
+    std::deque<EventsTaken::Outcome> outcomes = {};  ///< each is told when the node has its event
+  };
+
+  [[nodiscard]] bool reaches(std::size_t index) const { return !away_ && !parts_.nodes[index]->cut; }
+  [[nodiscard]] EventView eventAt(std::uint64_t number) const {
+    auto event = events_[number - 1]->view();
+    event.id = {kLogTag, number};
+    return event;
+  }
+
+  bool store() {
+    if (offers_.empty()) return false;
+    Dice& dice = parts_.dice;
+    auto place = offers_.begin() + static_cast<std::ptrdiff_t>(dice.below(offers_.size()));
+    if (parts_.calm || dice.chance(95)) place = std::ranges::find(offers_, place->process, &Offer::process);
+    const Offer offer = *place;
+    const bool answered = parts_.nodes[offer.index]->journal.tag() == offer.process;
+    if (!parts_.calm && answered && dice.chance(reaches(offer.index) ? 2 : 20)) {
+      const Error silence{Code::Unavailable, "no answer"};
+      parts_.nodes[offer.index]->receive(EventsTaken{{{.ticket = offer.ticket, .problem = silence}}});
+      return true;
+    }
+    if (!reaches(offer.index)) return false;
+    if (parts_.calm || dice.chance(97)) offers_.erase(place);
+    auto outcome = !parts_.calm && dice.chance(2) ? EventsTaken::Outcome{.problem = {Code::Unavailable, "refused"}}
+                                                  : append(offer.entry);
+    outcome.ticket = offer.ticket;
+    if (answered) followers_[offer.index].outcomes.push_back(outcome);
+    return true;
+  }
+
+  /// It remembers the key of every mark but a piece, unless it is made to forget.
+  EventsTaken::Outcome append(const channel::EntryRef& entry) {
+    const auto event = entry->view();
+    if (event.hasMark() && !event.isPiece()) {
+      const auto [known, added] = keys_.try_emplace(std::string(event.idempotency.substr(0, 16)), events_.size() + 1);
+      if (!added && (parts_.calm || parts_.dice.chance(80))) return {.id = {kLogTag, known->second}, .repeated = true};
+    }
+    events_.push_back(entry);
+    const auto stored = eventAt(events_.size());
+    parts_.checker.noteStored(channel::Entry::make(stored, stored.id.number));
+    return {.id = stored.id};
+  }
+
+  bool follow(std::size_t index) {
+    Follower& follower = followers_[index];
+    Node& node = *parts_.nodes[index];
+    if (!reaches(index)) return false;
+    PeerEvents message;
+    for (auto count = 1 + parts_.dice.below(3); count > 0 && follower.cursor < events_.size(); --count) {
+      message.batch.events.push_back(eventAt(++follower.cursor));
+    }
+    EventsTaken taken;
+    for (auto& due = follower.outcomes; !due.empty() && due.front().id.number <= follower.cursor; due.pop_front()) {
+      taken.outcomes.push_back(due.front());
+    }
+    const bool moved = !message.batch.events.empty() || !taken.outcomes.empty();
+    if (!message.batch.events.empty()) node.receive(std::move(message));
+    if (!taken.outcomes.empty()) node.receive(std::move(taken));
+    return moved;
+  }
+
+  bool answer(std::size_t index) {
+    auto& questions = followers_[index].questions;
+    if (questions.empty()) return false;
+    const auto question = questions.front();
+    questions.pop_front();
+    OlderEventsRead page{.ticket = question.ticket, .failed = !reaches(index)};
+    const auto until = std::min<std::uint64_t>(question.until, events_.size());
+    if (question.last > 0) page.upto = events_.empty() ? 0 : events_.size() - 1;
+    if (question.last == 0 && !page.failed) {
+      const auto last = std::min(until, question.after + 1 + parts_.dice.below(40));
+      page.upto = last == until ? question.until : last;
+      for (auto number = question.after + 1; number <= last; ++number) {
+        const auto is_wanted = [&](const auto& name) {
+          return name == kEveryChannel || name == eventAt(number).channel;
+        };
+        if (std::ranges::any_of(question.channels, is_wanted)) page.batch.events.push_back(eventAt(number));
+      }
+    }
+    parts_.nodes[index]->receive(std::move(page));
+    return true;
+  }
+
+  const Parts parts_;
+  std::vector<channel::EntryRef> events_;
+  std::map<std::string, std::uint64_t> keys_;
+  std::deque<Offer> offers_;
+  std::array<Follower, std::tuple_size_v<Nodes>> followers_;
+  bool away_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Transport> makeLog(const Transport::Parts& parts) { return std::make_unique<Log>(parts); }
+
+}  // namespace sse::judge

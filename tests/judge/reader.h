@@ -1,0 +1,74 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "judge/checker.h"
+#include "judge/node.h"
+#include "resume/planner.h"
+
+namespace sse::judge {
+
+/// A client with an EventSource, and its stream on some node. The planner says where the stream starts and the journal
+/// what it gets, as for stream::Pump. Its connection breaks at any event, except while it catches up with the place
+/// that it has brought from another node.
+class Reader {
+ public:
+  /// `several`: it reads the ordinary channel, too, so no End closes its stream.
+  Reader(int name, bool several, Checker& checker, Dice& dice)
+      : name_(name), several_(several), checker_(checker), dice_(dice) {}
+
+  void connect(Node& node);
+  /// Gets the next events, if there are any. False: it has all, or waits.
+  bool read();
+  void heartbeat();
+  void disconnect();
+
+  /// Null: it is not connected.
+  [[nodiscard]] Node* node() const { return stream_ ? stream_->node : nullptr; }
+  [[nodiscard]] bool isOpen() const { return stream_ && stream_->start; }
+  /// It has had the End of its only channel, or 204.
+  [[nodiscard]] bool isOver() const { return over_; }
+  /// With the relay, who has left a node with the End of a run misses a gap that other nodes tell before that End.
+  [[nodiscard]] bool hasLeftWith(const Identity& end) const { return left_with_ == end; }
+  [[nodiscard]] const Reading& reading() const { return reading_; }
+
+ private:
+  struct Stream {
+    Node* node = nullptr;
+    resume::Wish wish = {};
+    std::vector<channel::Log*> logs = {};
+    std::optional<resume::Start> start = {};  ///< none: it waits for an answer
+    std::uint64_t cursor = 0;
+    bool live = false;
+    bool awaits_page = false;
+  };
+
+  void plan();
+  void ask(const resume::Plan& question);
+  /// A callback that does nothing once the stream is gone.
+  template <typename Call>
+  auto whileConnected(Call call);
+  void readPage(std::uint64_t until);
+  void onPage(const channel::OlderEvents::Page& page);
+  void deliver(const channel::Entry& entry);
+  void tellPosition();
+  [[nodiscard]] channel::Query query() const;
+
+  const int name_;
+  const bool several_;
+  Checker& checker_;
+  Dice& dice_;
+  std::shared_ptr<Stream> stream_;
+  std::string last_id_;
+  Identity end_;                   ///< the newest End that it has got
+  Identity left_with_;             ///< the same when it last left a node
+  bool passed_over_ = false;       ///< the last event, as it has it from elsewhere
+  std::optional<Tag> doubted_at_;  ///< the node that could not tell where it stands, and knew no run
+  Reading reading_;
+  bool over_ = false;
+};
+
+}  // namespace sse::judge
