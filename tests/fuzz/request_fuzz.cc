@@ -65,7 +65,7 @@ void checkRoute(const Head& head) {
   const auto match = router().match(head.method, head.path);
   SSE_CHECK((match.outcome == Match::Outcome::Refused) == (match.problem.status != 0));
   if (match.outcome != Match::Outcome::Found) return;
-  for (std::size_t i = 0; i < match.paramCount(); ++i) SSE_CHECK(base::checkName(match.param(i)).ok());
+  for (std::size_t i = 0; i < match.paramCount(); ++i) SSE_CHECK(sse::base::checkName(match.param(i)).ok());
 }
 
 /// The first outcome other than NeedMore when the bytes come one at a time, and the status with it.
