@@ -18,7 +18,7 @@ class OwnLines {
 
   /// False while something is half written: bytes in the middle of it would spoil it.
   [[nodiscard]] static bool fit(const Session& session) {
-    return !session.blocked() && session.partial().entry == nullptr;
+    return !session.blocked() && partialOf(session).entry == nullptr;
   }
   /// The first bytes of a stream, to be sent before anything else. `head`: as Opening::head.
   void begin(Session& session, std::string head);

@@ -44,7 +44,7 @@ void Pump::collect(Session& session) {
     texts_.push_back(std::make_unique<std::string>(std::exchange(session.extras().pending, {})));
     add(*texts_.back(), {});
   }
-  if (const auto [entry, sent] = session.partial(); entry != nullptr) {
+  if (const auto [entry, sent] = partialOf(session); entry != nullptr) {
     entries_.emplace_back(entry);
     add(frameOf(session, *entry).substr(sent), {What::Partial, session.cursor(), entry});
   }

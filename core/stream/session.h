@@ -102,7 +102,7 @@ extern const net::Keeper kEntryKeeper;
 /// One subscriber: a connected socket, or an outlet of a shared one, and a cursor in the journal. An idle one holds no
 /// buffer, no queue, no parser and no name. Owned by its loop's Streamer, lives on that loop.
 /// Always holds: everything that the subscriber may see up to `cursor()` has been handed to the kernel, except for the
-/// rest of `partial()` and of the extra's `pending`.
+/// rest of `partialOf` and of the extra's `pending`.
 class alignas(64) Session final : public net::Pollable {
  public:
   /// What a session is made of.
@@ -141,8 +141,6 @@ class alignas(64) Session final : public net::Pollable {
   [[nodiscard]] bool simple() const {
     return live() && !skips_duplicates_ && !tapped_ && extra_places_ == 0 && framing_ != Framing::Plain;
   }
-  /// The entry that is half written.
-  [[nodiscard]] Partial partial() const { return extra_ ? extra_->halfWritten() : Partial(); }
   [[nodiscard]] std::uint32_t openedAt() const { return opened_at_; }
   /// The second of the last write; 0: nothing was written.
   [[nodiscard]] std::uint32_t lastWrite() const { return last_write_; }
@@ -249,6 +247,11 @@ class alignas(64) Session final : public net::Pollable {
   std::unique_ptr<Place[]> places_;  ///< of the channels after the first
   std::unique_ptr<SessionExtra> extra_;
 };
+
+/// The entry that is half written.
+[[nodiscard]] inline Partial partialOf(const Session& session) {
+  return session.extra() != nullptr ? session.extra()->halfWritten() : Partial();
+}
 
 /// Whether the client chose its id.
 inline bool hasOwnClient(const Session& session) {

@@ -325,12 +325,8 @@ void Streamer::end(Session& session, CloseReason reason) {
 }
 
 void Streamer::farewell(Session& session, std::int64_t retry_ms) {
-  own_lines_.end(session, closingLines(session.kind(), retry_ms, newIdOf(session)));
-}
-
-/// Empty: its client is better off with the id that it has.
-std::string Streamer::newIdOf(const Session& session) const {
-  return session.keepsId(seconds_) ? std::string() : positionText(reached(session));
+  const std::string id = session.keepsId(seconds_) ? "" : positionText(reached(session));
+  own_lines_.end(session, closingLines(session.kind(), retry_ms, id));
 }
 
 /// Up to where the session has everything.
@@ -422,7 +418,7 @@ void Streamer::heartbeat(Session& session) {
 }
 
 void Streamer::sayPosition(Session& session) {
-  const std::string id = newIdOf(session);
+  const std::string id = session.keepsId(seconds_) ? "" : positionText(reached(session));
   const bool event = !id.empty() && session.kind() == ClientKind::EventSource &&
                      (session.renewPosition(seconds_, grew_at_, settings_.position_s) || searches(session));
   own_lines_.tell(session, event ? positionEvent(id) : heartbeatLines(session.kind(), id));

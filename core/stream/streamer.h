@@ -183,7 +183,6 @@ class Streamer {
   void farewell(Session& session, std::int64_t retry_ms);
   void end(Session& session, CloseReason reason);
   [[nodiscard]] std::uint64_t reached(const Session& session) const;
-  [[nodiscard]] std::string newIdOf(const Session& session) const;
   [[nodiscard]] std::int64_t nowUs() const;
 
   net::EventLoop& loop_;
