@@ -125,6 +125,8 @@ for (const transport of ['relay', 'redis']) {
       for (const [round, victim] of nodes.entries()) {
         await changes(100);
         truth.victim = victim;
+        // With the relay, an id of a killed node's last 250 ms may bring events twice: docs/concepts.md.
+        await changes(50);
         await Promise.all([changes(100), victim.kill().then(() => victim.start())]);
         if (transport === 'relay') await linked(nodes);
         truth.victim = null;

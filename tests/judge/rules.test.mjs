@@ -9,6 +9,7 @@ import test from 'node:test';
 
 const core = join(import.meta.dirname, '../../core');
 const build = join(import.meta.dirname, '../../build/test');
+const judgeFile = 'tests/judge/test_runs_judge';
 
 /** By rule: the transport whose courses need it, its file, its code, and what stands there without it. */
 const rules = {
@@ -52,7 +53,7 @@ const rules = {
 
 /** The words of the command that links the judge, without those of the shell around it. */
 function linkCommand() {
-  const line = execFileSync('ninja', ['-t', 'commands', '-s', 'test_runs_judge'], { cwd: build, encoding: 'utf8' });
+  const line = execFileSync('ninja', ['-t', 'commands', '-s', judgeFile], { cwd: build, encoding: 'utf8' });
   return line.split('&&')[1].trim().split(/\s+/);
 }
 
