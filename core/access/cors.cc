@@ -111,6 +111,13 @@ bool Cors::foreign(const http::Head& head) const {
   return !origin.empty() && !isHostOf(origin, head.header("Host"));
 }
 
+bool Cors::fromListed(const http::Head& head) const {
+  const auto referer = head.header("Referer");
+  const auto host = referer.find("://");
+  const auto of_referer = host == std::string_view::npos ? "" : referer.substr(0, referer.find('/', host + 3));
+  return enabled && (listed(head.header("Origin")) || listed(of_referer));
+}
+
 std::string Cors::advice(std::string_view origin) const {
   if (!isOrigin(origin)) return "such a page cannot be let in, so serve it by http or https";
   return std::string("to let its pages do this, ") + (enabled ? "" : "set http.cors.enabled and ") +

@@ -19,6 +19,9 @@ struct Cors {
   /// nothing here, whatever credentials it brings. Sec-Fetch-Site, which the browser sets, counts before Host, which
   /// proxies change. [any]
   [[nodiscard]] bool foreign(const http::Head& head) const;
+  /// Whether the request comes from a page of a listed origin. `<img>` and `<script>` tell that by `Referer` alone,
+  /// which a page can hide and not forge. [any]
+  [[nodiscard]] bool fromListed(const http::Head& head) const;
   /// Why a page of another origin may not do this, and which options let it: the text of a refusal. [any]
   [[nodiscard]] std::string refusal(const http::Head& head) const;
   /// The same for an answer that the browser hides from the page; empty: the page may read it. [any]

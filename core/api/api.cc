@@ -27,8 +27,9 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
                   node.transport, node.original_nodes, node.trusted_proxies, loop}),
       grows_({node, authorizer_, errors_, publishes_, publisher_, appender_, waiting_, loop}),
       stream_admission_({node.state, *node.clients, node.loops, streamer, *node.counters, number}),
+      views_(*node.journal, waiting_, loop),
       starts_(*node.journal, *node.others, node.publishing->log, *node.counters, loop),
-      subscribes_({errors_, authorizer_, waiting_, stream_admission_, starts_, streamer, *node.presence,
+      subscribes_({errors_, authorizer_, waiting_, stream_admission_, views_, starts_, streamer, *node.presence,
                    node.journal->listing(), *node.counters, loop}),
       page_maker_({node.pages, node.admin_pages, node.offload, node.counters->pages_refused, waiting_, loop}),
       pages_({authorizer_, page_maker_, node.journal->listing(), node.loops, node.render_metrics, node.status_parts,
@@ -100,6 +101,17 @@ bool Api::needsNoBody(const http::Head& head) {
   return head.path.starts_with("/publish/") && end && end.value().has_value();
 }
 
+http::BodyTerms Api::bodyTerms(std::string_view path) {
+  const auto* protocol = node_.protocols.find(path);
+  return protocol == nullptr ? http::BodyTerms()
+                             : http::BodyTerms{protocol->claim.most_body, protocol->claim.slow_bodies};
+}
+
+/// Nobody knows yet whose request it is.
+std::unique_ptr<http::BodyRoom> Api::bodyRoom(const server::Origin& origin) {
+  return node_.body_quota.enter(access::RateLimit::address(net::addressText(origin.address)));
+}
+
 std::string Api::linesFor(const server::Exchange& connection, const http::Head& head) {
   std::string lines;
   if (!connection.admin()) node_.cors.addLines(head, lines);
@@ -140,13 +152,20 @@ void Api::dispatch(const Request& request) {
 }
 
 /// The path `/channels/room/1/clients` asks for the clients of `room/1`, unless there is a channel of that whole name.
+/// That counts only for those who may look at it: others would learn from their refusal that it exists.
 void Api::channel(const Request& request) {
   constexpr std::string_view kClients = "/clients";
   const auto& name = request.channel;
-  if (!name.ends_with(kClients) || name == kClients || node_.journal->listing().find(name))
-    return pages_.channelPage(request);
-  const auto channel = name.substr(0, name.size() - kClients.size());
-  clients_.list({request.connection, request.head, request.body, Verb::Clients, channel, {}});
+  if (!name.ends_with(kClients) || name == kClients) return pages_.channelPage(request);
+  const auto list = [this, size = name.size() - kClients.size()](const Request& asked) {
+    clients_.list({asked.connection, asked.head, asked.body, Verb::Clients, asked.channel.substr(0, size), {}});
+  };
+  if (!node_.journal->listing().find(name)) return list(request);
+  if (request.connection.admin()) return pages_.channelPage(request);
+  authorizer_.decide(request, {Action::Admin, {&name, 1}},
+                     [this, list](const Request& asked, const Decision& decision) {
+                       decision.verdict == Decision::Verdict::Allow ? pages_.channelPage(asked) : list(asked);
+                     });
 }
 
 /// `GET /livez`, `/readyz` and `/startupz`, by which Kubernetes and load balancers look at the node_.

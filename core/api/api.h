@@ -34,6 +34,9 @@ class Api final : public server::Handler {
   void onRequest(server::Exchange& connection, const http::Head& head, std::string_view body) override;
   bool readsBody(const http::Head& head) override;
   bool needsNoBody(const http::Head& head) override;
+  http::BodyTerms bodyTerms(std::string_view path) override;
+  std::unique_ptr<http::BodyRoom> bodyRoom(const server::Origin& origin) override;
+  void onHangUp(const server::ConnectionId& id) override { waiting_.onHangUp(id); }
   void settle() override { publisher_.flush(); }
   std::string linesFor(const server::Exchange& connection, const http::Head& head) override;
   void onRefused(const server::Exchange& connection, int status, std::string_view type,
@@ -55,7 +58,7 @@ class Api final : public server::Handler {
   /// False: no plugin does, and the request is to be answered as any other (RFC 9110 7.8).
   bool upgrade(server::Exchange& exchange, const http::Head& head) const;
 
-  const Node& node_;
+  Node& node_;
   net::EventLoop& loop_;
   stream::Streamer& streamer_;
   std::string lines_;  ///< header lines for the answer to the request being handled; kept for its memory
@@ -71,6 +74,7 @@ class Api final : public server::Handler {
   PublishHandler publishes_;
   GrowHandler grows_;
   StreamAdmission stream_admission_;
+  ViewQueue views_;
   StartFinder starts_;
   SubscribeHandler subscribes_;
   PageMaker page_maker_;

@@ -1,5 +1,6 @@
 #include "api/batch.h"
 
+#include <algorithm>
 #include <unordered_set>
 #include <utility>
 
@@ -22,6 +23,9 @@ std::vector<std::string_view> channelsOf(const PublishEvent& event) {
 
 Result<Batch::Line> readLine(std::string_view text) {
   auto event = parsePublish(http::MediaType::Json, text);
+  if (!event && text.substr(std::min(text.find_first_not_of(" \t\r\n"), text.size())).starts_with('[')) {
+    return invalid("body: expected one object on each line, sent as application/x-ndjson; got an array");
+  }
   if (!event) return event.error();
   if (event->names_client) {
     return Error{Code::InvalidArgument,

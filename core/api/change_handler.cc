@@ -5,8 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "api/finder.h"
-#include "api/poll.h"
+#include "api/readings.h"
 #include "base/clock.h"
 #include "base/name.h"
 #include "base/tag.h"
@@ -23,57 +22,17 @@ constexpr Duration kLosing{250};
 /// Edits of one request that may fail. A plugin that tried again without end would hold its loop.
 constexpr int kMostFailed = 8;
 
-/// A Reading that is answered once.
-class ReadingPoll final : public Poll {
- public:
-  using Then = std::function<void(const Request&, const Found&)>;
-  ReadingPoll(const Parts& parts, const Reading& reading, Then then)
-      : Poll(parts, reading.wait), finder_(reading.stretches), then_(std::move(then)) {}
+/// Whatever the plugin has said, pages of other origins may not load the answer.
+void forbidEmbedding(HeaderLines& headers) {
+  constexpr const char* kPolicy = "Cross-Origin-Resource-Policy";
+  std::erase_if(headers, [](const auto& line) { return sameWithoutCase(line.first, kPolicy); });
+  headers.emplace_back(kPolicy, "same-origin");
+  headers.emplace_back("X-Frame-Options", "SAMEORIGIN");
+}
 
- private:
-  std::optional<std::string> render(std::span<const channel::EntryRef> entries, bool current) override {
-    finder_.take(entries, current);
-    return "";
-  }
-  bool isOver(std::uint64_t /*cursor*/, bool current) override {
-    return finder_.isOver() || hasEnough(finder_.bytes, current);
-  }
-  void answer(const Request& request) override { then_(request, finder_.found); }
-
-  Finder finder_;
-  const Then then_;
-};
-
-/// A Reading whose answer is a stream.
-class ReadingTap final : public stream::Tap {
- public:
-  explicit ReadingTap(Reading reading)
-      : finder_(std::move(reading.stretches)), first_(std::move(reading.head.body)), more_(std::move(reading.more)) {}
-
- private:
-  std::optional<std::string> render(std::span<const channel::EntryRef> entries, bool current) override {
-    auto text = std::exchange(first_, {});
-    if (finder_.isOver() || failed_) return text;
-    finder_.take(entries, current);
-    try {
-      if (finder_.isOver() || !finder_.found.events.empty() || finder_.found.current != was_current_) {
-        text += more_(finder_.found);
-      }
-    } catch (const std::exception&) {
-      failed_ = true;
-    }
-    was_current_ = finder_.found.current;
-    finder_.found.events.clear();
-    return text;
-  }
-  bool isOver(std::uint64_t /*cursor*/, bool /*current*/) override { return finder_.isOver() || failed_; }
-
-  Finder finder_;
-  std::string first_;
-  const std::function<std::string(const Found&)> more_;
-  bool was_current_ = false;
-  bool failed_ = false;
-};
+bool reads(const Request& request) {
+  return request.head.method == http::Method::Get || request.head.method == http::Method::Head;
+}
 
 bool waits(const Next& next) {
   const auto* reading = std::get_if<Reading>(&next);
@@ -89,6 +48,8 @@ struct ChangeHandler::Task {
   Decision decision = {};     ///< on the last right that was asked for
   std::string recalled = {};  ///< the channel that the log was last asked about
   std::uint64_t seen = 0;     ///< position of the journal at the last look
+  int steps = 0;              ///< since it has last yielded
+  bool is_private = false;    ///< as `isPrivate` says
   int failed = 0;             ///< Edits
   bool looked = false;        ///< at a channel, with the rights for it
   bool current = false;       ///< the node has all that was stored when the request came
@@ -115,11 +76,17 @@ void ChangeHandler::run(const Request& request, const Shared& task, const std::f
     auto step = first();
     while (step && std::holds_alternative<Change>(*step)) {
       if (task->failed > kMostFailed) return parts_.errors.retryLater(request, 503, "channel: cannot be changed now");
+      if (++task->steps > kSlice) {
+        task->steps = 0;
+        return parts_.loop.post([go_on = later(request, task, std::get<Change>(*std::move(step)))] { go_on(true); });
+      }
       step = look(request, task, std::get<Change>(*std::move(step)));
     }
     if (!step) return;
     if (std::holds_alternative<Edit>(*step)) throw std::logic_error("an Edit that no Change has decided");
-    if (const auto* reply = std::get_if<Reply>(&*step)) return respond(request.connection, *reply);
+    auto* reply = std::get_if<Reply>(&*step);
+    if (task->is_private) forbidEmbedding(reply != nullptr ? reply->headers : std::get<Reading>(*step).head.headers);
+    if (reply != nullptr) return respond(request.connection, *reply);
     read(request, task, std::get<Reading>(*std::move(step)));
   } catch (const std::exception& error) {
     parts_.node.log->write(Level::Error, "protocol-failed", "a protocol plugin failed on a request",
@@ -150,9 +117,16 @@ ChangeHandler::Step ChangeHandler::look(const Request& request, const Shared& ta
   parts_.authorizer.authorize(request, access,
                               [this, task, change = std::move(change)](const Request& asked, const Decision& decision) {
                                 task->decision = decision;
+                                task->is_private = task->is_private || isPrivate(asked, decision, change.channel);
                                 run(asked, task, [&change] { return change; });
                               });
   return {};
+}
+
+/// Whether a browser may have sent what lets the request read, and for a page that is not listed.
+bool ChangeHandler::isPrivate(const Request& request, const Decision& decision, const std::string& channel) const {
+  if (decision.anonymous || !reads(request) || !parts_.authorizer.isAmbient(request)) return false;
+  return !parts_.node.cors.fromListed(request.head) && !parts_.authorizer.closed({channel}).empty();
 }
 
 ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& task, Change change) {
@@ -171,14 +145,11 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
   task->seen = node.journal->names().positionOf(state.head).value_or(0);
   auto next = change.decide({exists, state.isTaken(), exists && run.ended(), state.first_edit,
                              state.newest_edited_event, state.head.origin, node.transport.max_age,
-                             [&](std::string_view key) { return runs.value(name, key); }});
+                             [&](std::string_view key) { return runs.value(name, key); }, state.log_loss});
   // A request that is refused now may be right behind the Edit that is on its way.
-  const bool reads = request.head.method == http::Method::Get || request.head.method == http::Method::Head;
   const auto busy = busy_.find(name);
-  if (busy != busy_.end() && (!reads || std::holds_alternative<Edit>(next))) {
-    busy->second.emplace_back([this, task, ticket = parts_.waiting.keep(request), change = std::move(change)] {
-      parts_.waiting.goOn(ticket, [&](const Request& kept) { this->run(kept, task, [&change] { return change; }); });
-    });
+  if (busy != busy_.end() && (!reads(request) || std::holds_alternative<Edit>(next))) {
+    busy->second.push_back(later(request, task, std::move(change)));
     return {};
   }
   if (auto* wanted = std::get_if<Edit>(&next)) {
@@ -216,18 +187,17 @@ ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& ta
                                         const channel::ChannelState& state) {
   auto& node = parts_.node;
   ++task->failed;  // until it is made
-  auto entry = publish::entryOfEdit(change.channel, edit, state);
+  auto entry = publish::entryOfEdit(parts_.appender.shared(), change.channel, edit, state);
   if (!entry) return edit.then(entry.error());
   if (!node.accepts_edits.load(std::memory_order_relaxed)) return edit.then(Error{Code::Unavailable, kNotAlone});
   if (const auto open = parts_.appender.check(publish::Source::Edit); !open) return edit.then(open.error());
-  const auto is_new = [&](const auto& each) { return node.journal->runs().value(change.channel, each.first).empty(); };
-  if (!edit.makes && state.value_bytes > Edit::kMostValues && std::ranges::any_of(edit.values, is_new)) {
-    node.counters->limited_values.add();
-    return edit.then(
-        Error{Code::LimitReached, "channel: no more can be kept with it, such as further producers or forks"});
+  if (const auto room = checkRoom(request, *task, change.channel, edit, state); !room) return edit.then(room.error());
+  if ((edit.data || edit.makes) && !std::exchange(task->counted, true)) {
+    const auto& publishes = parts_.publishes;
+    const bool passes = edit.data ? publishes.takes(request, task->decision, change.channel)
+                                  : publishes.underRate(request, task->decision, 1);
+    if (!passes) return {};
   }
-  const bool counts = edit.data && !std::exchange(task->counted, true);
-  if (counts && !parts_.publishes.takes(request, task->decision, change.channel)) return {};
   if (!parts_.appender.isImmediate(publish::Source::Edit)) {
     awaitEdit(request, task, std::move(change), std::move(edit), *std::move(entry));
     return {};
@@ -235,6 +205,24 @@ ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& ta
   channel::Submission submission{*std::move(entry)};
   parts_.appender.appendNow({&submission, 1}, publish::Source::Edit);
   return edited(task, std::move(change), edit, submission);
+}
+
+/// An Edit that ends or erases its channel always has room.
+Result<void> ChangeHandler::checkRoom(const Request& request, const Task& task, std::string_view channel,
+                                      const Edit& edit, const channel::ChannelState& state) const {
+  const auto& runs = parts_.node.journal->runs();
+  const bool is_full = !edit.makes && state.value_bytes > std::min(edit.allowance, Edit::kMostAllowance);
+  if (edit.erases || (!is_full && state.room == channel::StateRoom::Plenty)) return {};
+  const auto is_new = [&](const auto& each) { return !each.second.empty() && runs.value(channel, each.first).empty(); };
+  if (!edit.makes && (edit.ends || std::ranges::none_of(edit.values, is_new))) return {};
+  const bool may_ask = !is_full && state.room == channel::StateRoom::Reserve;
+  if (may_ask && parts_.node.state_reserve.admit(parts_.publishes.nameOf(request, task.decision), parts_.loop.now())) {
+    return {};
+  }
+  auto& counters = *parts_.node.counters;
+  (is_full ? counters.limited_values : counters.limited_state).add();
+  if (!is_full) return Error{Code::Unavailable, publish::kNoStateRoom};
+  return Error{Code::LimitReached, "channel: no more can be kept with it, such as further producers"};
 }
 
 void ChangeHandler::awaitEdit(const Request& request, const Shared& task, Change change, Edit edit,
@@ -248,19 +236,22 @@ void ChangeHandler::awaitEdit(const Request& request, const Shared& task, Change
       if (publish::cameSecond(outcome)) askForPause(*task, change.channel, parts_.loop.now() - sent);
       run(kept, task, [&] { return edited(task, change, edit, outcome); });
     });
-    resumeWaiting(change.channel, std::move(queue.mapped()));
+    const bool log_away = outcome.problem && outcome.problem->code == Code::Unavailable;
+    if (!log_away) return resumeWaiting(change.channel, std::move(queue.mapped()));
+    // Each of them would wait as long, one after the other.
+    for (const auto& go_on : queue.mapped()) go_on(false);
   };
   parts_.appender.append({{std::move(entry)}}, publish::Source::Edit, std::move(done));
 }
 
 /// Until one of them has an Edit on its way: the rest waits for that.
-void ChangeHandler::resumeWaiting(const std::string& channel, std::deque<std::function<void()>> waiting) {
+void ChangeHandler::resumeWaiting(const std::string& channel, std::deque<std::function<void(bool)>> waiting) {
   for (; !waiting.empty(); waiting.pop_front()) {
     if (const auto busy = busy_.find(channel); busy != busy_.end()) {
       std::ranges::move(waiting, std::back_inserter(busy->second));
       return;
     }
-    waiting.front()();
+    waiting.front()(true);
   }
 }
 
@@ -287,6 +278,9 @@ ChangeHandler::Step ChangeHandler::edited(const Shared& task, Change change, con
 void ChangeHandler::read(const Request& request, const Shared& task, Reading reading) {
   if (!task->looked) throw std::logic_error("a Reading that no Change has decided");
   if (reading.stretches.empty()) throw std::logic_error("a Reading without a stretch");
+  if (reading.bare && request.connection.framing().minor == 0) {
+    return run(request, task, [&reading] { return reading.then({}); });
+  }
   stream::StreamOptions options;
   SubscribeHandler::Tapped tapped;
   std::vector<std::string> channels;
@@ -298,17 +292,17 @@ void ChangeHandler::read(const Request& request, const Shared& task, Reading rea
   }
   auto stream = std::make_shared<Subscription>(Subscription{std::move(channels)});
   stream->judged = true;
+  const Look seen{parts_.node.journal->runs(), task->seen - base};
   if (reading.more) {
     stream->head = [lines = reading.head.headers](bool /*complete*/) { return lines; };
     tapped.type = reading.head.type;
     options.life = reading.wait;
-    options.tap = std::make_shared<ReadingTap>(std::move(reading));
+    options.tap = tapOf(std::move(reading), seen);
   } else {
     const auto then = [this, task, then = reading.then](const Request& kept, const Found& found) {
       run(kept, task, [&] { return then(found); });
     };
-    options.tap = tapped.poll =
-        std::make_shared<ReadingPoll>(Poll::Parts{parts_.waiting, parts_.streamer, parts_.loop}, reading, then);
+    options.tap = tapped.poll = pollOf({parts_.waiting, parts_.streamer, parts_.loop}, reading, seen, then);
   }
   if (tapped.poll) options.life = tapped.poll->life();
   parts_.subscribes.subscribe(request, stream, task->decision, std::move(options), std::move(tapped));

@@ -43,6 +43,8 @@ class ChangeHandler {
 
   /// How long a request tries, while others edit its channel first.
   static constexpr Duration kLongestTry{10'000};
+  /// Steps of one request, after which the loop does its other work first.
+  static constexpr int kSlice = 64;
 
  private:
   struct Task;
@@ -55,17 +57,20 @@ class ChangeHandler {
   /// Keeps the request. What this returns goes on with `change`; with false it refuses for now.
   std::function<void(bool)> later(const Request& request, const Shared& task, Change change);
   Step edit(const Request& request, const Shared& task, Change change, Edit edit, const channel::ChannelState& state);
+  [[nodiscard]] Result<void> checkRoom(const Request& request, const Task& task, std::string_view channel,
+                                       const Edit& edit, const channel::ChannelState& state) const;
   void awaitEdit(const Request& request, const Shared& task, Change change, Edit edit, channel::EntryRef entry);
-  void resumeWaiting(const std::string& channel, std::deque<std::function<void()>> waiting);
+  void resumeWaiting(const std::string& channel, std::deque<std::function<void(bool)>> waiting);
   Step edited(const Shared& task, Change change, const Edit& edit, const channel::Submission& outcome) const;
   /// Call it when the request's Edit came second, after `trip`.
   void askForPause(Task& task, const std::string& channel, Clock::duration trip) const;
   void pause(const Request& request, const Shared& task, Change change, Duration time);
   void read(const Request& request, const Shared& task, Reading reading);
+  [[nodiscard]] bool isPrivate(const Request& request, const Decision& decision, const std::string& channel) const;
 
   const Parts parts_;
-  /// Channels with an Edit on its way into the log, and the requests that wait for it.
-  std::map<std::string, std::deque<std::function<void()>>, std::less<>> busy_;
+  /// Channels with an Edit on its way into the log, and the requests that wait for it, as `later` gives them.
+  std::map<std::string, std::deque<std::function<void(bool)>>, std::less<>> busy_;
   std::map<const Task*, Registration> paused_;
 };
 

@@ -109,14 +109,19 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
   if (!terms) return parts_.errors.problem(request, httpStatus(terms.error().code), terms.error().text);
   const auto address = access::clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
   terms->most_bytes = server_->settings().body;
-  auto rate_name = publisher.identity.empty() ? access::RateLimit::address(address)
-                                              : access::RateLimit::identity(publisher.identity);
+  auto rate_name = parts_.publishes.nameOf(request, publisher);
+  auto place = node.writer_quota.enter(rate_name);
+  if (place == nullptr) {
+    node.counters->limited_writers.add();
+    return parts_.errors.retryLater(request, 429,
+                                    "writers: limits.writers_per_identity is reached; end another PUT first");
+  }
   terms->about = jsonText({{"node", node.info->name.substr(0, kLongestShownName)},
                            {"address", address.substr(0, kLongestShownName / 2)},
                            {"identity", publisher.identity.substr(0, kLongestShownName)}});
   if (terms->about.size() > 4 * kLongestShownName) terms->about.clear();
   auto upload = std::make_unique<Upload>(Upload::Parts{node, *server_, parts_.loop}, request.connection.hold(),
-                                         terms->channel, std::move(rate_name));
+                                         terms->channel, std::move(rate_name), std::move(place));
   Upload& client = *upload;
   const auto writer = std::make_shared<publish::Writer>(parts_.appender, *std::move(terms), std::move(upload));
   client.attach(*writer);
@@ -191,8 +196,9 @@ bool GrowHandler::end(const Request& request) {
   const auto given = http::param(request.head.query, "end");
   const auto end = given ? given->value_or("false") : "false";
   if (end == "false") return false;
+  // With a body it needs the right to publish either way. Without one, the right must not depend on the channel.
   const auto found = parts_.node.journal->runs().state(request.channel);
-  if (hasEvent(request) && !found.run.begun() && !found.unknown) return false;
+  if (!request.body.empty() && !found.run.begun() && !found.unknown) return false;
   parts_.publisher.flush();
   if (!parts_.publishes.mayBegin(request)) return true;
   const auto ending = end == "true" || end == "done" ? channel::Ending::Done
@@ -239,6 +245,7 @@ void GrowHandler::appendEnd(const Request& request, const Decision& publisher, c
     const auto type = request.head.header("Content-Type");
     auto event = parsePublish(http::mediaType(type), request.body, Sender::Client, http::charsetOf(type));
     if (!event) return parts_.errors.problem(request, httpStatus(event.error().code), event.error().text);
+    if (!parts_.publishes.underRate(request, publisher, 1)) return;
     const auto idempotency = idempotencyOf(request, publisher, request.channel, {}, request.body);
     event->more_channels.clear();
     entries.push_back(makeEntry(*event, EventKind::Channel, request.channel, {}, idempotency));

@@ -12,6 +12,8 @@
 #include "access/auth_chain.h"
 #include "access/cors.h"
 #include "access/rate_limit.h"
+#include "access/state_reserve.h"
+#include "access/writer_quota.h"
 #include "api/refusals.h"
 #include "base/places.h"
 #include "channel/journal.h"
@@ -46,8 +48,17 @@ class Protocols {
 
   Protocols() = default;
 
-  explicit Protocols(const std::vector<Protocol*>& plugins) {
-    for (auto* plugin : plugins) entries_.push_back({plugin, plugin->claim()});
+  /// The limits that the operator has set: these count for every path.
+  struct SetLimits {
+    bool body = false;
+    bool body_time = false;
+  };
+  Protocols(const std::vector<Protocol*>& plugins, SetLimits set) {
+    for (auto* plugin : plugins) {
+      auto& claim = entries_.emplace_back(Entry{plugin, plugin->claim()}).claim;
+      if (set.body) claim.most_body = 0;
+      if (set.body_time) claim.slow_bodies = false;
+    }
   }
 
   /// The protocol that answers `path`; null: the node does. [any]
@@ -86,6 +97,9 @@ struct ApiMetrics : publish::Counters {
   Counter& limited_channel_rate = limited("channels.publish_rate");
   Counter& limited_clients = limited("limits.clients_per_channel");
   Counter& limited_identity = limited("limits.streams_per_identity");
+  Counter& limited_writers = limited("limits.writers_per_identity");
+  Counter& limited_lines = limited("limits.unfinished_lines");
+  Counter& limited_patterns = limited("time for patterns");
   Counter& limited_values = limited("values of a channel");
   Counter& edits_again = metrics.counter("sse_api_edits_again_total",
                                          "changes of protocol plugins that were decided again, as another came first");
@@ -114,6 +128,9 @@ struct Node {
   net::Networks trusted_proxies;
   bool console = false;  ///< GET /console is served
   access::PublishRates publish_rates;
+  access::WriterQuota writer_quota;
+  access::WriterQuota body_quota;  ///< for bodies that a protocol plugin lets be larger or slower than usual
+  access::StateReserve state_reserve;
   std::vector<LoopHandle> loops;
   access::AddressSet original_nodes;  ///< from where `been_to` counts
 

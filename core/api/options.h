@@ -27,6 +27,20 @@ inline constexpr std::array kOptions = std::to_array<Option>({
      .help = "events per second of one identity, else of one address; of IPv6 a /64 is one",
      .min = 1,
      .reload = true},
+    {.key = "limits.writers_per_identity",
+     .type = OptionType::Integer,
+     .default_text = "20000",
+     .help = "open PUTs of one identity on this node, else of one address",
+     .min = 1,
+     .reload = true},
+    {.key = "limits.unfinished_lines",
+     .type = OptionType::Size,
+     .default_text = nullptr,
+     .help =
+         "memory of the long lines that open PUTs have not finished, half of it for one identity; where there is no "
+         "value, a quarter of history.budget and at least four times limits.body",
+     .min = 64 << 10,
+     .reload = true},
 });
 
 }  // namespace sse::api

@@ -4,6 +4,7 @@
 
 #include "api/json_text.h"
 #include "api/page_maker.h"
+#include "base/joined.h"
 #include "channel/frame.h"
 #include "stream/gap.h"
 
@@ -21,7 +22,8 @@ std::optional<std::string_view> lineOf(std::string_view block, std::string_view 
 
 class EventsPoll final : public Poll {
  public:
-  using Poll::Poll;
+  EventsPoll(const Parts& parts, Duration wait, std::vector<std::string> ignored)
+      : Poll(parts, wait), ignored_(std::move(ignored)) {}
 
  private:
   std::optional<std::string> render(std::span<const channel::EntryRef> entries, bool /*current*/) override {
@@ -62,10 +64,13 @@ class EventsPoll final : public Poll {
   }
 
   void answer(const Request& request) override {
-    const auto text = R"({"events":[)" + events_ + R"(],"last_event_id":)" + jsonString(last_id_) + '}';
+    auto text = R"({"events":[)" + events_ + "],";
+    if (!ignored_.empty()) text += R"("ignored":[")" + base::joined(ignored_, R"(",")") + R"("],)";
+    text += R"("last_event_id":)" + jsonString(last_id_) + '}';
     request.connection.respond(200, "application/json", text, kPrivateLines);
   }
 
+  const std::vector<std::string> ignored_;
   std::string events_;  ///< JSON objects, with commas between them
   std::string last_id_;
   channel::EntryRef newest_;  ///< that the stream has read
@@ -84,6 +89,14 @@ std::size_t Poll::send(std::span<const net::Piece> pieces, const net::Keeper& /*
   return size;
 }
 
+void Poll::endWithClient(const Request& request, const stream::Session& session) const {
+  if (wait_ == Duration()) return;
+  const auto end = [&streamer = parts_.streamer, slot = session.slot(), generation = session.generation()] {
+    streamer.closeAt(slot, generation, 0);
+  };
+  parts_.waiting.whenHungUp(request, [&loop = parts_.loop, end] { loop.post(end); });
+}
+
 /// The streamer is in the middle of its work, and the answer may open another stream.
 void Poll::leave() {
   parts_.loop.post([self = shared_from_this()] {
@@ -91,8 +104,8 @@ void Poll::leave() {
   });
 }
 
-std::shared_ptr<Poll> eventsPoll(const Poll::Parts& parts, Duration wait) {
-  return std::make_shared<EventsPoll>(parts, wait);
+std::shared_ptr<Poll> eventsPoll(const Poll::Parts& parts, Duration wait, std::vector<std::string> ignored) {
+  return std::make_shared<EventsPoll>(parts, wait, std::move(ignored));
 }
 
 }  // namespace sse::api

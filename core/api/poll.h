@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "api/request.h"
 #include "api/waiting_requests.h"
@@ -20,7 +21,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   /// Its dependencies, which outlive it.
   struct Parts {
     WaitingRequests& waiting;
-    const stream::Streamer& streamer;
+    stream::Streamer& streamer;
     net::EventLoop& loop;
   };
   /// `wait`: for events, if there are none.
@@ -31,6 +32,9 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
     ticket_ = parts_.waiting.keep(request);
     ahead_ = start.ahead;
   }
+
+  /// Call it when the stream has opened. If it waits for events, it ends when its client hangs up. [loop]
+  void endWithClient(const Request& request, const stream::Session& session) const;
 
   /// For Opening::life. A request that does not wait for events may still wait for a log.
   [[nodiscard]] Duration life() const { return wait_ == Duration() ? Duration(20'000) : wait_; }
@@ -64,7 +68,8 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   bool ahead_ = false;
 };
 
-/// For `GET /events`: answers with the events and gaps of its stream, and where to go on. [loop]
-std::shared_ptr<Poll> eventsPoll(const Poll::Parts& parts, Duration wait);
+/// For `GET /events`: answers with the events and gaps of its stream, and where to go on. `ignored`: parameters that
+/// the answer names so. [loop]
+std::shared_ptr<Poll> eventsPoll(const Poll::Parts& parts, Duration wait, std::vector<std::string> ignored);
 
 }  // namespace sse::api

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "api/wanted_channels.h"
+#include "http/json_scanner.h"
 #include "http/uri.h"
 #include "sse/credentials.h"
 
@@ -69,7 +70,8 @@ void ProtocolHandler::ask(const Request& request, const Protocols::Entry& protoc
   const auto& head = request.head;
   const auto base = baseOf(request);
   const ProtocolRequest question{head.method_text, head.path, head.query, request.body,
-                                 head.headers(),   base,      caller,     parts_.cors.foreign(head)};
+                                 head.headers(),   base,      caller,     parts_.cors.foreign(head),
+                                 http::validJson};
   if (auto* plugin = protocol.plugin->withChannels())
     return changes_.answer(request, [&] { return plugin->answer(question); });
   std::variant<Reply, Publication, Subscription> answer;

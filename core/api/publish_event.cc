@@ -17,6 +17,8 @@ constexpr const char* kTakenAsText =
     "published as text, as Content-Type is text/plain; for the event that the body describes, send application/json";
 constexpr const char* kTakenAsWhole =
     "published as text, as this form has no field data; to publish the text of one field, name that data";
+constexpr const char* kTakenAsForm =
+    "published only what follows data=, as the body was taken for a form; to publish all of it, send text/plain";
 
 /// Turns the body of an original node into that of any publisher. Its encoder writes null both for data that is null
 /// and for no data; beside a retry it means no data.
@@ -107,7 +109,12 @@ Result<PublishEvent> parseNamedText(std::string_view text) {
 Result<PublishEvent> parseUnsaid(std::string_view text, Sender sender, std::string_view charset) {
   if (text.empty()) return invalid("body: expected an event, got nothing; an empty one is sent as text/plain");
   if (beginsObject(text)) return parseJson(text, sender);
-  if (http::isPublishForm(text)) return parseForm(text, charset, http::scanForm);
+  if (http::isPublishForm(text)) {
+    auto form = parseForm(text, charset, http::scanForm);
+    const auto first_name = text.substr(0, text.find_first_of("=&"));
+    if (form && first_name.find_first_of("<>\" ?/:\n") != std::string_view::npos) form->hint = kTakenAsForm;
+    return form;
+  }
   auto event = parseText(text);
   if (event && http::isOtherForm(text)) event->hint = kTakenAsWhole;
   return event;
@@ -124,7 +131,6 @@ Result<PublishEvent> parseUtf8(http::MediaType type, std::string_view text, Send
   }
 }
 
-/// As EventView::more_channels has them.
 }  // namespace
 
 bool beginsObject(std::string_view text) {

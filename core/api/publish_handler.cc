@@ -1,6 +1,7 @@
 #include "api/publish_handler.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "access/forwarded.h"
 #include "api/been_to.h"
 #include "api/http_status.h"
+#include "api/ignored_parameters.h"
 #include "base/clock.h"
 #include "channel/idempotency.h"
 #include "channel/position.h"
@@ -91,13 +93,15 @@ bool PublishHandler::isPlain(const Request& request) const {
   return true;
 }
 
-/// `limits.publish_rate`
+std::string PublishHandler::nameOf(const Request& request, const Decision& publisher) const {
+  return publisher.identity.empty() ? access::RateLimit::address(addressOf(request, parts_.trusted_proxies))
+                                    : access::RateLimit::identity(publisher.identity);
+}
+
 bool PublishHandler::underRate(const Request& request, const Decision& publisher, std::uint64_t events) const {
   auto& limit = parts_.rates.of_publisher;
   if (limit.perSecond() == 0) return true;
-  const std::string name = publisher.identity.empty()
-                               ? access::RateLimit::address(addressOf(request, parts_.trusted_proxies))
-                               : access::RateLimit::identity(publisher.identity);
+  const auto name = nameOf(request, publisher);
   const auto now = base::microseconds(parts_.loop.now());
   if (limit.take(name, events, now)) return true;
   parts_.counters.limited_rate.add();
@@ -148,6 +152,8 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
   if (hasReturned(request, *event)) return;
   if (event->been_to.empty() && !takes(request, publisher, request.channel)) return;
   ignoreOthers(request, *event);
+  if (!request.head.query.empty())
+    std::ranges::move(ignoredByPublish(request.head.query), std::back_inserter(event->ignored));
   const auto idempotency = idempotencyOf(request, publisher, request.channel, request.client, request.body);
   auto entry = makeEntry(*event, kindOf(request.verb), request.channel, request.client, idempotency);
   parts_.publisher.add(std::move(entry), request.connection, {std::move(event->ignored), event->hint, subscribers});
@@ -254,16 +260,20 @@ void PublishHandler::appendBatch(const Request& request, const Batch& batch, con
     if (refusal) reply->lines[i] = *std::move(refusal);
     reply->open += refused[i] ? 0 : 1;
   }
-  const bool nothing = reply->open == 0;
+  if (reply->open == 0) {
+    parts_.publisher.flush();
+    return Publisher::answerBatch(request.connection, *reply);
+  }
+  std::vector<channel::EntryRef> entries(lines.size());
   for (std::size_t i = 0; i < lines.size(); ++i) {
     if (refused[i]) continue;
     const auto& [event, text] = *lines[i];
     reply->lines[i].ignored = event.ignored;
     const auto kind = publish::kindOf(1 + event.more_channels.size(), event.restricted);
     const auto key = idempotencyOf(request, publisher, event.channel, std::to_string(i), text);
-    parts_.publisher.add(makeEntry(event, kind, event.channel, "", key), request.connection, reply, i);
+    entries[i] = makeEntry(event, kind, event.channel, "", key);
   }
-  if (nothing) Publisher::answerBatch(request.connection, *reply);
+  parts_.publisher.addBatch(std::move(entries), request.connection, std::move(reply));
 }
 
 }  // namespace sse::api

@@ -64,12 +64,15 @@ class PublishHandler {
   [[nodiscard]] bool takes(const Request& request, const Decision& publisher, std::string_view channel) const {
     return underRate(request, publisher, 1) && channelTakes(request, channel);
   }
+  /// The name by which limits count for the request's publisher. [loop]
+  [[nodiscard]] std::string nameOf(const Request& request, const Decision& publisher) const;
+  /// As `takes`, by `limits.publish_rate` alone. [loop]
+  [[nodiscard]] bool underRate(const Request& request, const Decision& publisher, std::uint64_t events) const;
 
  private:
   // Checks that answer the request where they say false.
   [[nodiscard]] bool nodeAccepts(const Request& request) const;
   [[nodiscard]] bool isPlain(const Request& request) const;
-  [[nodiscard]] bool underRate(const Request& request, const Decision& publisher, std::uint64_t events) const;
 
   [[nodiscard]] bool channelTakes(const Request& request, std::string_view channel) const;
   /// Why the channel takes no event now; none: it does, and the event counts.

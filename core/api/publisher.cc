@@ -13,6 +13,14 @@
 namespace sse::api {
 namespace {
 
+constexpr std::size_t kSmallBatch = 128;  ///< channels of all its lines
+constexpr std::size_t kAtOnce = 32;
+constexpr Duration kSlice{10};
+
+std::size_t channelsOfLine(const channel::EntryRef& line) {
+  return line ? 1 + static_cast<std::size_t>(std::ranges::count(line->moreChannels(), '\n')) : 0;
+}
+
 nlohmann::json acceptance(const std::string& id, const Remarks& remarks) {
   nlohmann::json answer{{"id", id}};
   if (!remarks.ignored.empty()) answer["ignored"] = remarks.ignored;
@@ -63,6 +71,64 @@ void Publisher::add(channel::EntryRef entry, server::Exchange& connection, std::
   if (answersLater()) connection.hold();
 }
 
+void Publisher::addBatch(std::vector<channel::EntryRef> lines, server::Exchange& connection,
+                         std::shared_ptr<BatchReply> batch) {
+  const auto& shared = parts_.appender.shared();
+  std::size_t channels = 0;
+  for (const auto& line : lines) channels += channelsOfLine(line);
+  const bool is_small = channels <= kSmallBatch || shared.log != nullptr;
+  if (is_small && channels <= shared.journal.history().eventsPerStep()) {
+    for (std::size_t i = 0; i < lines.size(); ++i) {
+      if (lines[i]) add(std::move(lines[i]), connection, batch, i);
+    }
+    return;
+  }
+  flush();
+  const Waiter first{connection.hold(), connection.framing(), std::move(batch), 0, {}, true};
+  large_.push_back(std::make_shared<LargeBatch>(LargeBatch{std::move(lines), first}));
+  if (!timer_.active()) appendLarge();
+}
+
+void Publisher::enqueue(std::shared_ptr<LargeBatch> batch) {
+  large_.push_back(std::move(batch));
+  if (!timer_.active()) timer_ = parts_.appender.loop().after(Duration(0), [this] { appendLarge(); });
+}
+
+/// Batches take turns. Between two slices the journal's lock is free for long enough that other threads get it.
+void Publisher::appendLarge() {
+  for (const auto began = Clock::now(); !large_.empty() && Clock::now() - began < kSlice;) {
+    const auto batch = std::move(large_.front());
+    large_.pop_front();
+    appendPart(batch);
+  }
+  timer_ = large_.empty() ? Registration() : parts_.appender.loop().after(Duration(1), [this] { appendLarge(); });
+}
+
+/// Others wait for all that is before them in a log. So there the next part follows when the journal has this one.
+void Publisher::appendPart(const std::shared_ptr<LargeBatch>& batch) {
+  const auto& shared = parts_.appender.shared();
+  const bool has_log = shared.log != nullptr;
+  const std::size_t most = std::min(shared.journal.history().eventsPerStep(), has_log ? SIZE_MAX : kAtOnce);
+  publish::Submissions some;
+  std::vector<Waiter> waiters;
+  auto& line = batch->next.line;
+  for (std::size_t channels = 0; line < batch->lines.size() && channels < most; ++line) {
+    if (!batch->lines[line]) continue;
+    channels += channelsOfLine(batch->lines[line]);
+    some.push_back({std::move(batch->lines[line])});
+    waiters.push_back(batch->next);
+  }
+  if (some.empty()) return;
+  const bool has_more = line < batch->lines.size();
+  if (has_more && !has_log) large_.push_back(batch);
+  auto done = [this, waiters = std::move(waiters), rest = has_more && has_log ? batch : nullptr](
+                  std::size_t index, const auto& outcome) mutable {
+    answer(outcome, waiters[index]);
+    if (rest && index + 1 == waiters.size()) enqueue(rest);
+  };
+  parts_.appender.append(std::move(some), publish::Source::Post, std::move(done));
+}
+
 void Publisher::appendDeletion(channel::EntryRef entry, server::Exchange& connection) {
   flush();
   add(std::move(entry), connection, {});
@@ -99,7 +165,7 @@ void Publisher::answer(const channel::Submission& outcome, Waiter& waiter) {
     answerSingle(outcome, waiter.remarks, *connection);
   }
   connection->setFraming(present);
-  if (answersLater()) server_->answered(*connection);
+  if (answersLater() || waiter.held) server_->answered(*connection);
 }
 
 void Publisher::answerSingle(const channel::Submission& outcome, Remarks& remarks, server::Exchange& connection) const {
@@ -141,17 +207,21 @@ void Publisher::noteLine(const channel::Submission& outcome, const Waiter& waite
 void Publisher::answerBatch(server::Exchange& connection, const BatchReply& batch) {
   if (!batch.unconfirmed.empty()) return connection.retryLater(503, batch.unconfirmed);
   if (batch.respond) return batch.respond(connection, batch);
-  auto results = nlohmann::json::array();
+  // As text: a tree of 50,000 objects would hold the loop for longer than their events did.
+  std::string text = R"({"results":[)";
   bool failed = false;
   for (const auto& line : batch.lines) {
     failed = failed || line.status != 0;
-    if (line.status == 0) {
-      results.push_back(acceptance(line.id, {line.ignored}));
+    if (&line != batch.lines.data()) text += ',';
+    if (line.status != 0) {
+      text += R"({"detail":)" + jsonString(line.detail) + R"(,"status":)" + std::to_string(line.status) + '}';
+    } else if (line.ignored.empty()) {
+      text.append(R"({"id":")").append(line.id).append(R"("})");
     } else {
-      results.push_back({{"status", line.status}, {"detail", line.detail}});
+      text += jsonText(acceptance(line.id, {line.ignored}));
     }
   }
-  connection.respond(failed ? 207 : 200, "application/json", jsonText({{"results", results}}));
+  connection.respond(failed ? 207 : 200, "application/json", text + "]}");
 }
 
 }  // namespace sse::api

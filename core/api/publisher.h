@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -57,6 +58,9 @@ class Publisher {
   void add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks);
   /// Line `line` of a batch. [loop]
   void add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch, std::size_t line);
+  /// The lines of `POST /publish`, null where one is refused. Lines that would hold the node for long go in slices
+  /// over several turns, so other events may come between them. [loop]
+  void addBatch(std::vector<channel::EntryRef> lines, server::Exchange& connection, std::shared_ptr<BatchReply> batch);
   /// Appends what was added and answers. [loop]
   void flush() { append(publish::Source::Post); }
   /// Appends an event without content, which closes streams or deletes a channel. The answer is 204. [loop]
@@ -71,11 +75,19 @@ class Publisher {
     server::Exchange::Framing framing;
     std::shared_ptr<BatchReply> batch;
     std::size_t line = 0;
-    Remarks remarks;  ///< on a single publish
+    Remarks remarks;    ///< on a single publish
+    bool held = false;  ///< its connection is, also if no other answer comes later
+  };
+  struct LargeBatch {
+    std::vector<channel::EntryRef> lines;
+    Waiter next;
   };
   /// A deletion waits as a `POST` does.
   [[nodiscard]] bool answersLater() const { return !parts_.appender.isImmediate(publish::Source::Post); }
   void append(publish::Source source);
+  void enqueue(std::shared_ptr<LargeBatch> batch);
+  void appendLarge();
+  void appendPart(const std::shared_ptr<LargeBatch>& batch);
   void answer(const channel::Submission& outcome, Waiter& waiter);
   void answerSingle(const channel::Submission& outcome, Remarks& remarks, server::Exchange& connection) const;
   void noteLine(const channel::Submission& outcome, const Waiter& waiter) const;
@@ -84,6 +96,8 @@ class Publisher {
   server::HttpServer* server_ = nullptr;
   publish::Submissions submissions_;
   std::vector<Waiter> waiters_;
+  std::deque<std::shared_ptr<LargeBatch>> large_;
+  Registration timer_;
 };
 
 }  // namespace sse::api

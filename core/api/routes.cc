@@ -39,6 +39,8 @@ constexpr std::array kRoutes = {
 
 }  // namespace
 
+std::span<const http::Route> routes() { return kRoutes; }
+
 const http::Router& router() {
   static const http::Router table(kRoutes);
   return table;

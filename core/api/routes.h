@@ -1,5 +1,7 @@
 #pragma once
 
+#include <span>
+
 #include "http/router.h"
 
 namespace sse::api {
@@ -35,7 +37,8 @@ enum class Verb : int {
 /// Whether the route is also on `admin.port`.
 constexpr bool onAdminPort(Verb verb) { return verb >= Verb::Status; }
 
-/// The HTTP interface, as one table.
+/// The HTTP interface, as one table. A route's id is its Verb.
+std::span<const http::Route> routes();
 const http::Router& router();
 
 }  // namespace sse::api

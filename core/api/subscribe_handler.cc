@@ -7,9 +7,11 @@
 #include "api/client_kind.h"
 #include "api/error_responder.h"
 #include "api/http_status.h"
+#include "api/ignored_parameters.h"
 #include "api/last_event_id.h"
 #include "api/present_clients.h"
 #include "api/wanted_channels.h"
+#include "base/joined.h"
 #include "channel/selection.h"
 #include "http/media_type.h"
 #include "http/uri.h"
@@ -113,7 +115,8 @@ Result<void> SubscribeHandler::makePoll(const Request& request, Wanted& wanted) 
   if (wanted.presence) return invalid("presence: can be had only on a stream, at /subscribe");
   auto& wish = wanted.start;
   if (*wait == 0 && wish.last_event_ids.empty() && !wish.last) wish.last = 0;
-  const auto poll = eventsPoll({parts_.waiting, parts_.streamer, parts_.loop}, Duration(*wait));
+  const auto poll =
+      eventsPoll({parts_.waiting, parts_.streamer, parts_.loop}, Duration(*wait), ignoredByStream(request.head.query));
   wanted.tapped.poll = poll;
   wanted.options = {.tap = poll, .life = poll->life()};
   return {};
@@ -161,6 +164,7 @@ void SubscribeHandler::check(const Request& request, Wanted&& wanted, const Deci
   if (request.head.method == http::Method::Head && !wanted.tapped.poll) {
     return request.connection.respond(200, server::kStreamType, "", server::kStreamLines);
   }
+  if (!parts_.views.prepare(wanted.channels)) return awaitViews(request, wanted, decision);
   if (!wanted.protocol) wanted.options.rights = rightsOf(decision, wanted.channels);
   open(request, std::move(wanted), decision);
 }
@@ -200,6 +204,23 @@ void SubscribeHandler::open(const Request& request, Wanted&& wanted, const Decis
   begin(request, std::move(wanted), decision, joined, std::get<stream::Start>(std::move(found)));
 }
 
+void SubscribeHandler::awaitViews(const Request& request, const Wanted& wanted, const Decision& decision) {
+  const auto ticket = parts_.waiting.keep(request);
+  parts_.views.add(ticket, wanted.channels, [this, ticket, wanted, decision](bool ready) {
+    parts_.waiting.goOn(ticket, [&](const Request& asked) {
+      if (ready) return checkAgain(asked, wanted, decision, ticket);
+      parts_.counters.limited_patterns.add();
+      parts_.admission.refuse(asked, "match: the node is still looking for the events that fit");
+    });
+  });
+}
+
+void SubscribeHandler::checkAgain(const Request& request, Wanted wanted, const Decision& decision,
+                                  WaitingRequests::Ticket ticket) {
+  if (parts_.authorizer.isOutdated(decision, ticket)) return authorize(request, std::move(wanted));
+  check(request, std::move(wanted), decision);
+}
+
 void SubscribeHandler::ask(const Request& request, const Wanted& wanted, const Decision& decision,
                            const StartFinder::Question& question) {
   const auto ticket = parts_.waiting.keep(request);
@@ -207,8 +228,7 @@ void SubscribeHandler::ask(const Request& request, const Wanted& wanted, const D
     parts_.waiting.goOn(ticket, [&](const Request& asked) {
       auto again = wanted;
       again.start = std::move(start);
-      if (parts_.authorizer.isOutdated(decision, ticket)) return authorize(asked, std::move(again));
-      check(asked, std::move(again), decision);
+      checkAgain(asked, std::move(again), decision, ticket);
     });
   };
   parts_.starts.ask(question, wanted.channels, wanted.start, std::move(next));
@@ -225,6 +245,7 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   const bool tap = wanted.options.tap != nullptr;
   poll ? poll->keep(request, start) : connection.addHeaders(headOf(wanted.protocol.get(), start));
   const bool gzip = parts_.streamer.settings().gzip && !tap && offerGzip(request);
+  const auto ignored = wanted.protocol ? std::vector<std::string>() : ignoredByStream(request.head.query);
   // What is taken from the request comes before `beginStream`: its bytes are the connection's, which ends there.
   const auto kind = wanted.protocol ? stream::ClientKind::EventsOnly
                     : poll          ? stream::ClientKind::KeepsId
@@ -240,10 +261,12 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   }
   // An empty line behind it would be an event to some clients.
   if (!doubt.empty()) opening.greeting = ": " + doubt + "\n";
+  if (!ignored.empty()) opening.greeting += ": ignored in the query: " + base::joined(ignored, ", ") + "\n";
   if (wanted.presence) opening.greeting += listsOf(parts_.presence, wanted.channels, wanted.options.named != nullptr);
   opening.channels = std::move(wanted.channels);
   opening.options = std::move(wanted.options);
-  parts_.streamer.open(std::move(opening), joined, std::move(start));
+  const auto* session = parts_.streamer.open(std::move(opening), joined, std::move(start));
+  if (poll && session != nullptr) poll->endWithClient(request, *session);
 }
 
 }  // namespace sse::api

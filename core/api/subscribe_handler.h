@@ -10,6 +10,7 @@
 #include "api/request.h"
 #include "api/start_finder.h"
 #include "api/stream_admission.h"
+#include "api/view_queue.h"
 #include "presence/presence.h"
 #include "sse/auth.h"
 #include "sse/protocol.h"
@@ -27,6 +28,7 @@ class SubscribeHandler {
     Authorizer& authorizer;
     WaitingRequests& waiting;
     const StreamAdmission& admission;
+    ViewQueue& views;
     StartFinder& starts;
     stream::Streamer& streamer;
     const presence::Presence& presence;
@@ -63,6 +65,10 @@ class SubscribeHandler {
   void authorize(const Request& request, Wanted&& wanted);
   void check(const Request& request, Wanted&& wanted, const Decision& decision);
   void open(const Request& request, Wanted&& wanted, const Decision& decision);
+  /// Goes on with `check` when the journal has the events of the request's patterns.
+  void awaitViews(const Request& request, const Wanted& wanted, const Decision& decision);
+  /// `check` for a request that has waited with `ticket`.
+  void checkAgain(const Request& request, Wanted wanted, const Decision& decision, WaitingRequests::Ticket ticket);
   /// Goes on with `check` when the peers or the log have answered.
   void ask(const Request& request, const Wanted& wanted, const Decision& decision,
            const StartFinder::Question& question);

@@ -18,7 +18,7 @@ void Upload::onBodyLost(Lost why) {
   body_lost_ = true;
   if (why == Lost::Gone) return writer_->abort(std::nullopt);
   if (why != Lost::Late) return writer_->abort(invalid("request body: malformed chunk"));
-  writer_->abort(Error{Code::Timeout, "request body: nothing came in time (limits.piece_time)"});
+  writer_->abort(Error{Code::Timeout, server::kLatePiece});
 }
 
 bool Upload::setReading(bool reading) {
@@ -29,18 +29,33 @@ bool Upload::setReading(bool reading) {
   return true;
 }
 
-bool Upload::mayPublish() {
+bool Upload::mayPublish() { return takeFromRates(channel_); }
+
+bool Upload::mayBegin() {
+  if (parts_.server.find(connection_) != nullptr) return takeFromRates({});
+  writer_->abort(std::nullopt);
+  return false;
+}
+
+bool Upload::mayHold(std::size_t bytes) {
+  if (place_ == nullptr || place_->resize(bytes)) return true;
+  parts_.node.counters->limited_lines.add();
+  return false;
+}
+
+bool Upload::takeFromRates(std::string_view channel) {
   auto& rates = parts_.node.publish_rates;
   auto& counters = *parts_.node.counters;
   const auto now = base::microseconds(parts_.loop.now());
   const bool fast = rates.of_publisher.perSecond() != 0 && !rates.of_publisher.take(rate_name_, 1, now);
-  const bool waits = fast || rates.of_channel.take(channel_, now);
+  const bool waits = fast || rates.of_channel.take(channel, now);
   if (waits && !held_back_) (fast ? counters.limited_rate : counters.limited_channel_rate).add();
   held_back_ = waits;
   return !waits;
 }
 
 void Upload::reply(const publish::Writer::Reply& reply) {
+  place_.reset();
   auto* connection = parts_.server.find(connection_);
   if (connection == nullptr) return;
   if (reply.refusal) return refuse(*connection, reply);

@@ -23,9 +23,14 @@ class Upload final : public server::BodyReader, public publish::Writer::Client {
     server::HttpServer& server;
     const Loop& loop;
   };
-  /// `connection` is held. `rate_name`: of the publisher, for limits.publish_rate.
-  Upload(const Parts& parts, const server::ConnectionId& connection, std::string channel, std::string rate_name)
-      : parts_(parts), connection_(connection), channel_(std::move(channel)), rate_name_(std::move(rate_name)) {}
+  /// `connection` is held. `rate_name`: of the publisher, for limits.publish_rate. `place` is kept until the reply.
+  Upload(const Parts& parts, const server::ConnectionId& connection, std::string channel, std::string rate_name,
+         std::unique_ptr<access::WriterQuota::Place> place)
+      : parts_(parts),
+        connection_(connection),
+        channel_(std::move(channel)),
+        rate_name_(std::move(rate_name)),
+        place_(std::move(place)) {}
   /// Before the writer begins.
   void attach(publish::Writer& writer) { writer_ = &writer; }
 
@@ -35,15 +40,21 @@ class Upload final : public server::BodyReader, public publish::Writer::Client {
 
   bool setReading(bool reading) override;
   bool mayPublish() override;
+  bool mayBegin() override;
+  bool mayUseReserve() override { return parts_.node.state_reserve.admit(rate_name_, parts_.loop.now()); }
+  bool mayHold(std::size_t bytes) override;
   void reply(const publish::Writer::Reply& reply) override;
 
  private:
+  /// `channel`: whose rate counts, too; empty: none does.
+  bool takeFromRates(std::string_view channel);
   void refuse(server::Exchange& connection, const publish::Writer::Reply& reply) const;
 
   const Parts parts_;
   const server::ConnectionId connection_;
   const std::string channel_;
   const std::string rate_name_;
+  std::unique_ptr<access::WriterQuota::Place> place_;
   publish::Writer* writer_ = nullptr;
   bool body_lost_ = false;
   bool held_back_ = false;  ///< by a rate

@@ -45,12 +45,28 @@ class WaitingRequests {
     const auto kept = waiting_.extract(ticket);
     if (kept.empty()) return;
     const KeptRequest& request = kept.mapped();
+    on_hang_up_.erase(request.connection());
     server::Exchange* connection = server_->find(request.connection());
     if (connection == nullptr) return;
     server::HttpServer::reopen(*connection);
     request.handOver(*connection, handle);
     publisher_.flush();
     if (!connection->held()) server_->answered(*connection);
+  }
+
+  /// Whether nobody would read the answer to a request that waits, as far as can be told. [loop]
+  [[nodiscard]] bool hasGone(Ticket ticket) const {
+    const auto kept = waiting_.find(ticket);
+    return kept == waiting_.end() || server_->find(kept->second.connection()) == nullptr;
+  }
+  /// Calls `call` if the client of a request that waits hangs up before `goOn`. [loop]
+  void whenHungUp(const Request& request, std::function<void()> call) {
+    if (request.connection.hungUp()) return call();
+    on_hang_up_[request.connection.id()] = std::move(call);
+  }
+  /// As server::Handler::onHangUp. [loop]
+  void onHangUp(const server::ConnectionId& id) {
+    if (const auto waiting = on_hang_up_.extract(id)) waiting.mapped()();
   }
 
   /// The ticket given last. [loop]
@@ -63,6 +79,7 @@ class WaitingRequests {
   server::HttpServer* server_ = nullptr;
   Ticket newest_ = 0;
   std::map<Ticket, KeptRequest> waiting_;
+  std::map<server::ConnectionId, std::function<void()>> on_hang_up_;
 };
 
 }  // namespace sse::api

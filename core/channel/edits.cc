@@ -26,7 +26,11 @@ void Edits::apply(Run& run, const EditMark& mark, const Stamped& stamped) {
   changed_ = stamped.id.number;
   first_ = makes ? changed_ : mark.first_edit;
   newest_event_ = mark.has_event ? changed_ : mark.previous_event;
-  for (const auto& [name, value] : valuesIn(mark.values)) set(name, value);
+  position_ = stamped.position;
+  newest_values_ = mark.values;
+  for (const auto& [name, value] : valuesIn(mark.values)) {
+    if (name != kKeptUntil) set(name, value);
+  }
 }
 
 void Edits::erase(std::uint64_t number) {
@@ -42,8 +46,13 @@ void Edits::addValuesOf(const Edits& other) {
 
 void Edits::set(const std::string& name, const std::string& value) {
   constexpr std::size_t kEach = 100;
-  const auto [place, added] = values_.try_emplace(name);
-  value_bytes_ += (added ? kEach + name.size() : 0) + value.size() - place->second.size();
+  auto place = values_.try_emplace(name).first;
+  if (!place->second.empty()) value_bytes_ -= kEach + name.size() + place->second.size();
+  if (value.empty()) {
+    values_.erase(place);
+    return;
+  }
+  value_bytes_ += kEach + name.size() + value.size();
   place->second = value;
 }
 

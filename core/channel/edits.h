@@ -31,6 +31,12 @@ class Edits {
   [[nodiscard]] const Values& values() const { return values_; }
   /// About how much memory the values take.
   [[nodiscard]] std::size_t valueBytes() const { return value_bytes_; }
+  /// The same with all else.
+  [[nodiscard]] std::size_t bytes() const { return value_bytes_ + newest_values_.size(); }
+  /// Of the newest Edit.
+  [[nodiscard]] std::uint64_t position() const { return position_; }
+  /// What the newest Edit has set, as `valuesText` gives it.
+  [[nodiscard]] const std::string& newestValues() const { return newest_values_; }
 
  private:
   void set(const std::string& name, const std::string& value);
@@ -38,6 +44,8 @@ class Edits {
   std::uint64_t first_ = 0;
   std::uint64_t newest_event_ = 0;
   std::uint64_t changed_ = 0;  ///< number of the newest Edit, or of the channel's deletion
+  std::uint64_t position_ = 0;
+  std::string newest_values_;
   Values values_;
   std::size_t value_bytes_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "channel/frame.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstring>
@@ -41,6 +42,13 @@ std::size_t digits(std::uint64_t number) {
     ++count;
   }
   return count;
+}
+
+/// Each line takes seven bytes more, and its time whenever it is written or read.
+bool hasTooManyLines(std::string_view text) {
+  constexpr std::ptrdiff_t kMostLines = 1 << 20;
+  const auto is_break = [](char each) { return each == '\n' || each == '\r'; };
+  return std::ssize(text) > kMostLines && std::ranges::count_if(text, is_break) > kMostLines;
 }
 
 }  // namespace
@@ -88,15 +96,18 @@ std::string dataOf(std::string_view body) {
 }
 
 std::string bodyOfBytes(std::string_view bytes) {
-  if (!base::validUtf8(bytes)) return std::string(kBinary).append(kData).append(base64::encode(bytes)).append(1, '\n');
-  std::string body;
-  std::string breaks;
+  if (!base::validUtf8(bytes) || hasTooManyLines(bytes)) {
+    return std::string(kBinary).append(kData).append(base64::encode(bytes)).append(1, '\n');
+  }
+  std::string body(bodySize({}, bytes, {}), '\0');
+  writeBody(body.data(), {}, bytes, {});
+  if (bytes.find('\r') == std::string_view::npos) return body;
+  body.append(kBreaks);
   forEachLine(bytes, [&](std::string_view line) {
-    body.append(kData).append(line).append(1, '\n');
     const auto behind = bytes.substr(static_cast<std::size_t>(line.data() - bytes.data()) + line.size());
-    if (!behind.empty()) breaks += behind.starts_with("\r\n") ? 'b' : behind.front() == '\r' ? 'r' : 'n';
+    if (!behind.empty()) body += behind.starts_with("\r\n") ? 'b' : behind.front() == '\r' ? 'r' : 'n';
   });
-  if (bytes.find('\r') != std::string_view::npos) body.append(kBreaks).append(breaks).append(1, '\n');
+  body += '\n';
   return body;
 }
 

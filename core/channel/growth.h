@@ -43,7 +43,9 @@ struct KeptGrowth : Growth {
   std::uint64_t gap_position = 0;                ///< of the newest gap that all readers of the run are told
   bool counts_as_growing = false;                ///< in RunCounts
   bool counts_as_written = false;                ///< likewise
-  std::uint64_t end_order = 0;  ///< its place among the ended channels of Retention; 0: it is none of them
+  std::uint64_t end_order = 0;   ///< its place among the ended channels of Retention; 0: it is none of them
+  std::uint64_t edit_order = 0;  ///< likewise among those that are made of Edits
+  std::size_t state_bytes = 0;   ///< as it counts in RunCounts
 
   // With a log, of which this node has not read the beginning.
   std::uint64_t unknown_upto = 0;  ///< the channel may have had marks up to this position; 0: all are known

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -70,6 +71,24 @@ class HashIndex {
   template <typename Look>
   void each(const Look& look) const {
     each(0, homes(), look);
+  }
+
+  /// A walk over all items, during which the index may change.
+  struct Walk {
+    std::size_t next = 0;
+    std::size_t homes = 0;
+    bool over = false;
+  };
+  /// Shows `look` the items of the next `count` homes. True if the walk is over. It begins again if the index has
+  /// grown.
+  template <typename Look>
+  bool advance(Walk& walk, std::size_t count, const Look& look) const {
+    if (walk.over) return true;
+    if (walk.homes != homes()) walk = {0, homes()};
+    const std::size_t end = std::min(walk.next + count, homes());
+    each(std::exchange(walk.next, end), end, look);
+    walk.over = end == homes();
+    return walk.over;
   }
 
  private:

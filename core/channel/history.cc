@@ -126,6 +126,18 @@ std::uint64_t History::pastUntil(std::uint64_t position) const {
   return parts_.intake.pastUntil(position);
 }
 
+std::size_t History::eventsPerStep() const {
+  constexpr std::size_t kMatchesPerStep = 30'000;
+  const base::Lock lock(parts_.mutex);
+  const std::size_t crowd = parts_.store.views.crowd();
+  return crowd == 0 ? SIZE_MAX : 1 + kMatchesPerStep / crowd;
+}
+
+std::optional<Identity> History::findKey(std::string_view key, std::int64_t now_us) const {
+  const base::Lock lock(parts_.mutex);
+  return parts_.intake.findKey(key, now_us);
+}
+
 bool History::hasHad(const Identity& event) const {
   const base::Lock lock(parts_.mutex);
   const auto highest =

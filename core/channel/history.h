@@ -39,6 +39,11 @@ class History {
   [[nodiscard]] std::optional<Checkpoint> checkpointAt(std::uint64_t position) const;
   /// As Intake::pastUntil.
   [[nodiscard]] std::uint64_t pastUntil(std::uint64_t position) const;
+  /// How many events may be appended in one step, for what the patterns add to each. An event counts once for each of
+  /// its channels. At least 1.
+  [[nodiscard]] std::size_t eventsPerStep() const;
+  /// As Intake::findKey.
+  [[nodiscard]] std::optional<Identity> findKey(std::string_view key, std::int64_t now_us) const;
   /// True if the event is here, or was, or is known to be lost.
   [[nodiscard]] bool hasHad(const Identity& event) const;
 

@@ -15,21 +15,25 @@ std::string_view contentOf(std::string_view key) { return key.substr(std::min(ke
 
 std::optional<IdempotencyIndex::Known> IdempotencyIndex::find(std::string_view key, std::int64_t now_us) const {
   const auto found = records_.find(std::string(key.substr(0, kScope)));
-  if (found == records_.end() || found->second.until <= now_us) return std::nullopt;
-  return Known{found->second.identity, found->second.content == contentOf(key)};
+  if (found == records_.end()) return std::nullopt;
+  const bool same_content = found->second.content == contentOf(key);
+  const bool lasts = same_content && key.starts_with(kInputKey);
+  if (found->second.until <= now_us && !lasts) return std::nullopt;
+  return Known{found->second.identity, same_content};
 }
 
 void IdempotencyIndex::remember(std::string_view key, const Identity& identity, std::int64_t now_us) {
-  auto& order = key.starts_with(kInputKey) ? of_inputs_ : of_publishers_;
-  expire(order, now_us);
+  const bool of_input = key.starts_with(kInputKey);
+  auto& order = of_input ? of_inputs_ : of_publishers_;
+  expire(order, of_input ? kLastingInputKeys : 0, now_us);
   std::string scope(key.substr(0, kScope));
   const std::int64_t until = now_us + kLifeUs;
   records_[scope] = {identity, std::string(contentOf(key)), until};
   order.emplace_back(until, std::move(scope));
 }
 
-void IdempotencyIndex::expire(Order& order, std::int64_t now_us) {
-  while (!order.empty() && (order.front().first <= now_us || order.size() >= kMaxKeys)) {
+void IdempotencyIndex::expire(Order& order, std::size_t lasting, std::int64_t now_us) {
+  while (order.size() > lasting && (order.front().first <= now_us || order.size() >= kMaxKeys)) {
     const auto& [until, scope] = order.front();
     if (const auto found = records_.find(scope); found != records_.end() && found->second.until == until) {
       records_.erase(found);

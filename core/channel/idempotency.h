@@ -14,6 +14,7 @@ namespace sse::channel {
 /// Remembers for two minutes which event a publish with an Idempotency-Key has become, so that a repeat is not
 /// published again. A key has 24 opaque bytes: 16 stand for channel, publisher and key, and 8 for the content. Beyond
 /// kMaxKeys the oldest are forgotten. Keys of inputs are counted apart, so that they push out none of HTTP publishers.
+/// The newest kLastingInputKeys of them stay for good: an input repeats its last events after an outage of any length.
 /// Owned by the journal, under its lock.
 class IdempotencyIndex {
  public:
@@ -21,6 +22,7 @@ class IdempotencyIndex {
   static constexpr std::size_t kSize = 24;
   static constexpr std::int64_t kLifeUs = 120'000'000;
   static constexpr std::size_t kMaxKeys = 200'000;
+  static constexpr std::size_t kLastingInputKeys = 20'000;
 
   struct Known {
     Identity identity;
@@ -37,7 +39,7 @@ class IdempotencyIndex {
     std::int64_t until = 0;
   };
   using Order = std::deque<std::pair<std::int64_t, std::string>>;
-  void expire(Order& order, std::int64_t now_us);
+  void expire(Order& order, std::size_t lasting, std::int64_t now_us);
 
   std::unordered_map<std::string, Record> records_;
   Order of_publishers_;

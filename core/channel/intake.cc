@@ -78,17 +78,26 @@ bool Intake::addForeign(const EntryRef& entry, std::int64_t now_us) {
   return addEvent(entry, {entry->identity(), now_us});
 }
 
-bool Intake::addEvent(const EntryRef& entry, const Arrival& arrival) {
+bool Intake::addEvent(const EntryRef& entry, Arrival arrival) {
   const Tag& epoch = arrival.identity.origin;
   const bool first = arrived.numberOf(epoch) == 0;
   if (epoch == own_ || !arrived.raise(arrival.identity)) return false;
   if (first && !retention_.never_came.knows(epoch)) firsts.raise(arrival.identity);
+  if (entry->kind() == EventKind::Hole && names_.base() > 0) retention_.log_loss = arrival.identity.number;
+  const auto key = keyOf(*entry);
+  // Two nodes of the relay have published one event of an input. The copy keeps its place, as positions count on that.
+  arrival.hidden = names_.base() == 0 && key.starts_with(kInputKey) && findKey(key, arrival.now_us);
   if (admit(entry, arrival) == Admitted::NoRoom) {
     dropUnkept(*entry, arrival.now_us);
-  } else if (const auto key = keyOf(*entry); !key.empty()) {
+  } else if (!key.empty() && !arrival.hidden) {
     idempotency_.remember(key, arrival.identity, arrival.now_us);
   }
   return true;
+}
+
+std::optional<Identity> Intake::findKey(std::string_view key, std::int64_t now_us) const {
+  const auto known = idempotency_.find(key, now_us);
+  return known && known->same_content ? std::optional(known->identity) : std::nullopt;
 }
 
 /// There is no room for a channel of the entry. Streams may still wait for it, by a pattern or by another of its
@@ -202,12 +211,13 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
 void Intake::addViews(StoredLog& channel, std::vector<StoredLog*>& more) {
   const auto channels = more.size();
   for (std::size_t i = 0; i <= channels; ++i) {
-    for (StoredLog* view : store_.views.of(i == 0 ? channel : *more[i - 1])) {
-      if (std::find(more.begin() + static_cast<std::ptrdiff_t>(channels), more.end(), view) == more.end()) {
-        more.push_back(view);
-      }
-    }
+    const auto& views = store_.views.of(i == 0 ? channel : *more[i - 1]);
+    more.insert(more.end(), views.begin(), views.end());
   }
+  if (channels == 0) return;
+  const auto views = more.begin() + static_cast<std::ptrdiff_t>(channels);
+  std::sort(views, more.end());
+  more.erase(std::unique(views, more.end()), more.end());
 }
 
 /// The logs of an event's further channels; none if there is no room for all its channels. They are used now, so that
@@ -233,7 +243,8 @@ std::vector<StoredLog*> Intake::logsOf(const Entry& entry, std::int64_t now_us) 
 void Intake::tell(StoredLog& log, const Entry& entry, std::int64_t now_us) {
   if (log.loops.readers != 0) {
     if (!entry.backfilled() && !entry.hidden()) wakes_.mark(log, entry.position());
-  } else if (&log != &store_.broadcasts()) {
+  } else if (&log != &store_.broadcasts() && !ChannelPattern::isName(log.name())) {
+    // Events do not keep a view that nobody reads.
     store_.idle.touch(log, now_us);
   }
   retention_.enforce(log);

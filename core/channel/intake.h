@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -33,6 +34,8 @@ class Intake {
   /// With a log: refuses submissions whose channel has ended. One that the log has already is refused if it stands
   /// behind the End, or if its mark was left out.
   void review(std::span<Submission> submissions);
+  /// The event that has come with this key and the same content, if that is remembered.
+  [[nodiscard]] std::optional<Identity> findKey(std::string_view key, std::int64_t now_us) const;
   /// Adds an event of a peer, unless it is here already: then false.
   bool addForeign(const EntryRef& entry, std::int64_t now_us);
   /// Adds a lost range of a peer, unless it is known or later events have come. `quiet`: there are no readers yet, so
@@ -67,7 +70,7 @@ class Intake {
     std::uint64_t until = 0;  ///< of the last `gap`
   };
 
-  bool addEvent(const EntryRef& entry, const Arrival& arrival);
+  bool addEvent(const EntryRef& entry, Arrival arrival);
   void dropUnkept(const Entry& entry, std::int64_t now_us);
   StoredLog* noteLoss(const Entry& loss, std::int64_t now_us);
   bool addOneLate(const EntryRef& entry, std::int64_t now_us);

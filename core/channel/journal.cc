@@ -8,7 +8,6 @@
 #include "channel/intake.h"
 #include "channel/lookahead.h"
 #include "channel/merge.h"
-#include "match/pattern.h"
 #include "sse/channel_pattern.h"
 #include "sse/presence.h"
 
@@ -117,90 +116,6 @@ Merge openLogs(const Query& query, const Parts& parts, Answer& answer) SSE_REQUI
   return merged;
 }
 
-// A new view.
-
-bool isGathered(const Entry& entry) {
-  return (isForViews(entry.kind()) && entry.deliverable()) || entry.kind() == EventKind::Hole;
-}
-
-struct Gathered {
-  std::vector<Entry*> entries = {};
-  std::uint64_t left_out = 0;  ///< position of the newest one that is too much; 0: there is none
-};
-
-/// `next` gives the next older entry, or null.
-template <typename Next>
-Gathered take(const Policy& policy, Next next) {
-  Gathered found;
-  std::size_t bytes = 0;
-  Entry* entry = next();
-  for (; entry != nullptr && found.entries.size() < policy.events && bytes < policy.bytes; entry = next()) {
-    found.entries.push_back(entry);
-    bytes += entry->footprint();
-  }
-  found.left_out = entry != nullptr ? entry->position() : 0;
-  std::ranges::reverse(found.entries);
-  return found;
-}
-
-Gathered newestOfAll(const StoredLog& view, Store& store, const Policy& policy) {
-  const Entry* entry = store.newest();
-  return take(policy, [&]() -> Entry* {
-    while (entry != nullptr && !(isGathered(*entry) && store.belongsTo(view, *entry))) entry = Store::previous(*entry);
-    if (entry == nullptr) return nullptr;
-    const Entry* found = entry;
-    entry = Store::previous(*entry);
-    return const_cast<Entry*>(found);
-  });
-}
-
-Gathered newestOf(const std::vector<StoredLog*>& logs, const Policy& policy) {
-  Merge merged(Merge::Towards::Older);
-  for (const StoredLog* log : logs) {
-    if (log->size() > 0) merged.add(*log, log->size() - 1);
-  }
-  const Entry* last = nullptr;
-  return take(policy, [&] {
-    Entry* entry = merged.next();
-    while (entry != nullptr && (entry == last || !isGathered(*entry))) entry = merged.next();
-    last = entry;
-    return entry;
-  });
-}
-
-/// Fills a new view with the newest events of the channels that fit, up to the limits of one channel. Older ones count
-/// as lost there. `arrived`: the highest number of each epoch. Costs a step for
-/// each channel that begins like the pattern; the first call also sorts all channels. If the pattern begins with a
-/// variable, it walks back through all events of the store until the view is full.
-void fillView(StoredLog& view, Store& store, const Retention& retention, const VersionVector& arrived) {
-  const auto pattern = match::Pattern::named(view.name());
-  const auto& policy = retention.policyOf(view);
-  std::uint64_t gone = 0;
-  Gathered found;
-  if (pattern.beginning().empty()) {
-    found = newestOfAll(view, store, policy);
-    gone = retention.anyLost();
-    view.extras().lost.raise(retention.never_came.list());
-  } else {
-    const auto logs = store.fitting(pattern);
-    for (const StoredLog* log : logs) {
-      gone = std::max(gone, log->floor());
-      view.extras().lost.raise(log->extra().lost.list());
-    }
-    found = newestOf(logs, policy);
-  }
-  for (Entry* each : found.entries) store.addTo(*each, view, retention.limits().backlog_bytes);
-  if (found.left_out == 0 && gone == 0) return;
-  view.raiseFloor(std::max({found.left_out, gone, view.floor()}));
-  if (found.left_out == 0 && !pattern.beginning().empty()) return;
-  for (const auto& [epoch, number] : arrived.heard()) {
-    const auto first = std::ranges::find_if(found.entries, [wanted = epoch](const Entry* one) {
-      return one->identity().origin == wanted && one->deliverable();
-    });
-    view.extras().lost.raise({epoch, first == found.entries.end() ? number : (*first)->identity().number - 1});
-  }
-}
-
 // What a peer lacks.
 
 /// Channels whose losses one read looks at, and lost ranges that it tells: the lock is held meanwhile.
@@ -257,6 +172,36 @@ std::vector<EntryRef> entriesFor(const Parts& parts, const Lacking& peer, std::s
   read.more = entry != nullptr;
   if (!read.more) read.next = std::max(parts.store.head(), peer.after);
   return kept;
+}
+
+JournalRead feed(Parts& parts, const Journal::Callbacks& callbacks, const Lacking& peer, bool with_losses,
+                 std::size_t max_events, std::size_t max_bytes) {
+  auto kept = std::make_shared<std::vector<EntryRef>>();
+  JournalRead result{.batch = {}, .next = peer.after, .more = true, .losses_next = peer.losses_after};
+  std::int64_t now_us = callbacks.now_us ? callbacks.now_us() : 0;
+  {
+    const base::Lock lock(parts.mutex);
+    auto& retention = parts.retention;
+    now_us = std::max(now_us, retention.latest());
+    result.lost = peer.scope == Scope::Own ? retention.ownLost() : retention.anyLost();
+    result.hole = result.lost > peer.after;
+    if (!with_losses || addLosses(parts, peer, now_us, result)) {
+      *kept = entriesFor(parts, peer, max_events, max_bytes, result);
+    }
+    auto& feeding = retention.feeding;
+    feeding.begun = true;
+    if (peer.scope == Scope::Own && !feeding.told) feeding.linked = std::max(feeding.linked, result.next);
+  }
+  result.batch.events.reserve(kept->size());
+  for (const auto& entry : *kept) {
+    auto& event = result.batch.events.emplace_back(entry->view());
+    event.age_ms = ageOf(entry->publishedAt(), now_us);
+    // The peer would remember the key for as long again, and take new events for repeats.
+    const bool spent = entry->publishedAt() + IdempotencyIndex::kLifeUs <= now_us;
+    if (spent && !event.hasMark() && !event.isOfInput()) event.idempotency = {};
+  }
+  result.batch.storage = std::move(kept);
+  return result;
 }
 
 }  // namespace
@@ -368,12 +313,18 @@ bool Journal::sweep(std::int64_t now_us, std::size_t max_entries) {
   return parts_.retention.sweep(now_us, max_entries);
 }
 
+bool Journal::prepareView(std::string_view pattern, std::int64_t now_us) {
+  const Change change(parts_, callbacks_);
+  return parts_.retention.prepareView(pattern, parts_.intake.arrived, now_us);
+}
+
 Joined Journal::join(std::string_view channel, unsigned loop, std::int64_t now_us) {
   const Change change(parts_, callbacks_);
-  const bool fills = ChannelPattern::isName(channel) && parts_.store.find(channel) == nullptr;
+  if (ChannelPattern::isName(channel)) {
+    while (!parts_.retention.prepareView(channel, parts_.intake.arrived, now_us)) continue;
+  }
   StoredLog* log = parts_.retention.findOrMake(channel, now_us);
   if (log == nullptr) return {nullptr, parts_.store.head()};
-  if (fills) fillView(*log, parts_.store, parts_.retention, parts_.intake.arrived);
   parts_.store.idle.remove(*log);
   log->loops.readers |= std::uint64_t{1} << loop;
   parts_.joined = true;
@@ -481,40 +432,11 @@ void Journal::fed(std::uint64_t position, std::uint64_t everywhere) {
 }
 
 JournalRead Journal::read(std::uint64_t after, Scope scope, std::size_t max_events, std::size_t max_bytes) const {
-  return feed({scope, after}, false, max_events, max_bytes);
+  return feed(parts_, callbacks_, {scope, after}, false, max_events, max_bytes);
 }
 
 JournalRead Journal::readFor(const Lacking& peer, std::size_t max_events, std::size_t max_bytes) const {
-  return feed(peer, true, max_events, max_bytes);
-}
-
-JournalRead Journal::feed(const Lacking& peer, bool with_losses, std::size_t max_events, std::size_t max_bytes) const {
-  auto kept = std::make_shared<std::vector<EntryRef>>();
-  JournalRead result{.batch = {}, .next = peer.after, .more = true, .losses_next = peer.losses_after};
-  std::int64_t now_us = callbacks_.now_us ? callbacks_.now_us() : 0;
-  {
-    const base::Lock lock(parts_.mutex);
-    auto& retention = parts_.retention;
-    now_us = std::max(now_us, retention.latest());
-    result.lost = peer.scope == Scope::Own ? retention.ownLost() : retention.anyLost();
-    result.hole = result.lost > peer.after;
-    if (!with_losses || addLosses(parts_, peer, now_us, result)) {
-      *kept = entriesFor(parts_, peer, max_events, max_bytes, result);
-    }
-    auto& feeding = retention.feeding;
-    feeding.begun = true;
-    if (peer.scope == Scope::Own && !feeding.told) feeding.linked = std::max(feeding.linked, result.next);
-  }
-  result.batch.events.reserve(kept->size());
-  for (const auto& entry : *kept) {
-    auto& event = result.batch.events.emplace_back(entry->view());
-    event.age_ms = ageOf(entry->publishedAt(), now_us);
-    // The peer would remember the key for as long again, and take new events for repeats.
-    const bool spent = entry->publishedAt() + IdempotencyIndex::kLifeUs <= now_us;
-    if (spent && !event.hasMark()) event.idempotency = {};
-  }
-  result.batch.storage = std::move(kept);
-  return result;
+  return feed(parts_, callbacks_, peer, true, max_events, max_bytes);
 }
 
 std::vector<Identity> Journal::versions() const {

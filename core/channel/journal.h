@@ -66,7 +66,10 @@ class Journal final : public sse::Journal {
 
   // Reading by loops.
 
-  /// Makes loop number `loop` a reader of the channel, and gives the position from which it is told of news. [any]
+  /// Does a short slice of the work that the first reader of a pattern causes. True if none is left. [any]
+  bool prepareView(std::string_view pattern, std::int64_t now_us);
+  /// Makes loop number `loop` a reader of the channel, and gives the position from which it is told of news. For a
+  /// pattern it does in one step what `prepareView` has left. [any]
   Joined join(std::string_view channel, unsigned loop, std::int64_t now_us);
   /// The loop has no reader of `log` any more. The pointer is dead afterwards. [any]
   void leave(Log* log, unsigned loop, std::int64_t now_us);
@@ -121,7 +124,6 @@ class Journal final : public sse::Journal {
 
  private:
   class Change;
-  JournalRead feed(const Lacking& peer, bool with_losses, std::size_t max_events, std::size_t max_bytes) const;
 
   const Callbacks callbacks_;
   mutable Parts parts_;  ///< a transport's `read` notes how far the transport is

@@ -41,6 +41,8 @@ struct Limits {
   std::size_t growing_bytes = 16 << 20;   ///< per channel that has begun to grow, in place of its history
   std::int64_t ended_ms = 86'400'000;     ///< how long the name of an ended channel is kept
   std::size_t ended_names = 100'000;      ///< at a time
+  std::size_t state_budget = 256 << 20;   ///< for RunCounts::state_bytes
+  std::size_t idle_views = 1024;          ///< views without readers; at least 1
   std::size_t left_out_ranges = 4096;     ///< per channel: see LeftOut
   match::PatternList groups;              ///< channels with a policy of their own
   std::vector<Policy> policies;           ///< one for each of `groups`

@@ -18,23 +18,15 @@ constexpr std::chrono::microseconds kBetweenLooks{50};
 
 }  // namespace
 
-/// A name stays in its slice of the table for as long as the table keeps its size.
 void Listing::each(const std::function<void()>& restart, const std::function<void(const StoredLog&)>& look) const {
-  std::size_t next = 0;
-  std::size_t homes = 0;
-  do {
+  for (HashIndex<StoredLog>::Walk walk; !walk.over;) {
     // A thread that waits for the lock would not get it from one that takes it again at once.
-    if (next > 0) std::this_thread::sleep_for(kBetweenLooks);
+    if (walk.next > 0) std::this_thread::sleep_for(kBetweenLooks);
     const base::Lock lock(parts_.mutex);
     const auto& channels = parts_.store.channels();
-    if (homes != channels.homes()) {
-      homes = channels.homes();
-      next = 0;
-      restart();
-    }
-    const std::size_t end = std::min(next + kHomesPerLook, homes);
-    channels.each(std::exchange(next, end), end, look);
-  } while (next < homes);
+    if (walk.homes != channels.homes()) restart();
+    channels.advance(walk, kHomesPerLook, look);
+  }
 }
 
 std::vector<Listed> Listing::page(std::string_view after, std::size_t max) const {

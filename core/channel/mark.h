@@ -78,6 +78,9 @@ struct WriterMark {
 /// What Edits have set in a channel, by name.
 using Values = std::map<std::string, std::string>;
 
+/// With a log, the node adds a value of this name to each Edit: when its `keep_ms` are over, in seconds since 1970.
+inline constexpr const char* kKeptUntil = "\n";
+
 /// An Edit of a protocol plugin. Each repeats the state of its channel, except for the values that it does not set.
 struct EditMark {
   bool has_event = false;

@@ -48,6 +48,13 @@ inline constexpr std::array kOptions = std::to_array<Option>({
      .help = "channels that have ended and are remembered; the oldest makes room",
      .min = 1,
      .reload = true},
+    {.key = "grow.state_budget",
+     .type = OptionType::Size,
+     .default_text = nullptr,
+     .help = "memory of all channels that grow and all Durable Streams, besides their events; as much as "
+             "history.budget where there is no value",
+     .min = 64 << 10,
+     .reload = true},
     {.key = "stream.backlog_events",
      .type = OptionType::Integer,
      .default_text = "256",

@@ -89,6 +89,7 @@ struct Losses {
   std::uint64_t by_budget = 0;     ///< entries: history.budget
   std::uint64_t channels = 0;      ///< forgotten for others to have room: limits.channels
   std::uint64_t by_growth = 0;     ///< entries: grow.max_bytes
+  std::uint64_t views = 0;         ///< views without readers that were forgotten for new ones
   std::uint64_t names = 0;         ///< ended channels forgotten because of grow.max_ended
   std::uint64_t unread_after = 0;  ///< own events after this position…
   std::uint64_t unread_upto = 0;   ///< …and up to this one may have gone before every peer had read them
@@ -134,6 +135,7 @@ struct RunCounts {
   std::size_t growing = 0;
   std::size_t written = 0;  ///< of these, those that are not made of Edits, and so may be lost
   std::size_t ended = 0;
+  std::size_t state_bytes = 0;          ///< memory of those that grow or are made of Edits, besides their events
   std::array<std::uint64_t, 4> ends{};  ///< since the start, by Ending
   std::uint64_t left_out = 0;           ///< marks that did not count, since the start
 };

@@ -4,40 +4,16 @@
 #include <utility>
 #include <vector>
 
+#include "channel/sweep.h"
+
 namespace sse::channel {
 namespace {
 
-/// A channel without readers keeps its floor at least this long, whatever the history.
-constexpr std::int64_t kLeastIdleUs = 60'000'000;
-/// An ended channel is kept at least this long, unless its writer has named a time.
-constexpr std::int64_t kLeastTtlMs = 600'000;
 /// A writer that is silent has a mark three times in its timeout. This is for that mark's way to other nodes.
 constexpr std::int64_t kMarkWayMs = 500;
-constexpr std::int64_t kTellAgainUs = 1'000'000;
-
-/// It counts only if nothing has come since that restarts the writer's time.
-EntryRef lostEnd(const StoredLog& log) {
-  const Run& run = *log.run();
-  return entryOf(log.name(), WriterMark{.step = Step::End,
-                                        .ending = Ending::Lost,
-                                        .run = run.id,
-                                        .writer = run.writer,
-                                        .count = run.count,
-                                        .key = run.body.key,
-                                        .after = run.touched_id,
-                                        .basis = {.body = run.body.name, .bytes = run.body.bytes}});
-}
-
-/// An event for one live stream only is missed by nobody after a minute, except by a stream that has been behind ever
-/// since. Such a stream finds `StoredLog::silentFloor`.
-bool missedByNobody(const Entry& entry, std::int64_t now_us) {
-  return entry.ephemeral() && entry.appendedAt() + kLeastIdleUs <= now_us;
-}
-
-std::int64_t ttlOf(const StoredLog& log, const Policies& policies) {
-  const std::int64_t named = log.run()->ttl_ms;
-  return 1000 * (named != 0 ? named : std::max(policies.ofName(log).age_ms, kLeastTtlMs));
-}
+constexpr std::int64_t kAwaitedViewUs = 1'000'000;
+/// Memory of a channel that has begun to grow, besides its name and what its marks have set.
+constexpr std::size_t kStateBytes = sizeof(StoredLog) + sizeof(KeptGrowth) + 320;
 
 }  // namespace
 
@@ -47,6 +23,33 @@ StoredLog* Retention::findOrMake(std::string_view channel, std::int64_t now_us) 
   StoredLog& log = store_.make(channel, forgotten_floor_);
   store_.idle.touch(log, now_us);
   return &log;
+}
+
+bool Retention::prepareView(std::string_view pattern, const VersionVector& arrived, std::int64_t now_us) {
+  StoredLog* view = store_.find(pattern);
+  if (view == nullptr) {
+    if (shrinkIdleViews(now_us)) return false;
+    view = findOrMake(pattern, now_us);
+    if (view == nullptr) return true;
+    fills_.try_emplace(view, *view, store_.head(), arrived.heard());
+  }
+  if (view->loops.readers == 0) store_.idle.touch(*view, now_us);
+  const auto fill = fills_.find(view);
+  if (fill == fills_.end()) return true;
+  if (!fill->second.advance(store_, {policies_.of(*view), limits_.backlog_bytes})) return false;
+  fills_.erase(fill);
+  return true;
+}
+
+/// False if no view is too many. One that was used a moment ago may be awaited by a request.
+bool Retention::shrinkIdleViews(std::int64_t now_us) {
+  StoredLog* view = store_.idle.oldestView();
+  if (store_.idle.views() < limits_.idle_views || view->idle.last_used + kAwaitedViewUs > now_us) return false;
+  for (std::size_t step = 0; step < ViewFill::kSlice && view->size() > 0; ++step) evictOldest(*view);
+  if (view->size() > 0) return true;
+  forget(*view);
+  ++losses_.views;
+  return true;
 }
 
 /// A channel that a transport has not read yet stays beyond the limit, as its events do beyond their history: a batch
@@ -126,7 +129,7 @@ void Retention::clear(StoredLog& log, const Identity& deletion) {
     }
     // Streams that read by a pattern are not shown it later either.
     for (StoredLog* view : store_.views.of(log)) {
-      if (!store_.belongsTo(*view, oldest, &log)) store_.takeOut(*log.at(0), *view);
+      if (!store_.belongsTo(*view, oldest, log)) store_.takeOut(*log.at(0), *view);
     }
     dropOldest(log);
   }
@@ -151,6 +154,7 @@ void Retention::startAnew(std::uint64_t position) {
     forgetRun(log);
   });
   store_.broadcasts().raiseFloor(position);
+  log_loss = 0;
 }
 
 void Retention::release(StoredLog& log, std::int64_t now_us) {
@@ -195,17 +199,26 @@ bool Retention::awaited(const Entry& entry, const StoredLog& log) const {
 }
 
 void Retention::forgetForRoom() {
-  const StoredLog& oldest = *store_.idle.oldest();
-  if (oldest.growth) unknown_upto_ = std::max({unknown_upto_, oldest.growth->run.last, oldest.floor()});
-  forget(*store_.idle.oldest());
+  StoredLog& oldest = *store_.idle.oldest();
+  if (oldest.growth) forgetGrowth(oldest);
+  forget(oldest);
   ++losses_.channels;
+}
+
+void Retention::forgetGrowth(StoredLog& log) {
+  unknown_upto_ = std::max({unknown_upto_, log.growth->run.last, log.floor()});
+  forgetRun(log);
 }
 
 void Retention::forget(StoredLog& log) {
   while (log.size() > 0) evictOldest(log);
-  forgotten_floor_ = std::max(forgotten_floor_, log.fullFloor());
-  lost_anywhere.raise(log.extra().lost.list());
-  if (log.extra().loss.stamp != 0) loss_order.touch(store_.broadcasts(), log.extra().loss.published_at);
+  // What a view has lost, the next one of its pattern learns from the channels.
+  if (!ChannelPattern::isName(log.name())) {
+    forgotten_floor_ = std::max(forgotten_floor_, log.fullFloor());
+    lost_anywhere.raise(log.extra().lost.list());
+    if (log.extra().loss.stamp != 0) loss_order.touch(store_.broadcasts(), log.extra().loss.published_at);
+  }
+  fills_.erase(&log);
   loss_order.remove(log);
   swollen_.erase(&log);
   forgetRun(log);
@@ -221,58 +234,7 @@ bool Retention::blank(const StoredLog& log) const {
 
 bool Retention::sweep(std::int64_t now_us, std::size_t max) {
   advance(now_us);
-  std::size_t done = sweepSwollen(max);
-  done += sweepEphemeral(max - done);
-  done += sweepOld(now_us, max - done);
-  done += sweepByPolicy(now_us, max - done);
-  done += sweepIdle(now_us, max - done);
-  return done == max;
-}
-
-std::size_t Retention::sweepSwollen(std::size_t max) {
-  std::size_t done = 0;
-  auto logs = std::exchange(swollen_, {});
-  for (auto log = logs.begin(); log != logs.end() && done < max; log = logs.erase(log)) {
-    done += enforce(**log, max - done);
-  }
-  swollen_.merge(logs);
-  return done;
-}
-
-/// An event that a parted peer lacks stays as long as history.
-std::size_t Retention::sweepEphemeral(std::size_t max) {
-  std::size_t done = 0;
-  for (; done < max; ++done) {
-    Entry* entry = store_.oldestEphemeral();
-    if (entry == nullptr || feeding.lacking(entry->position()) || !missedByNobody(*entry, latest_us_)) break;
-    store_.remove(*entry);
-  }
-  return done;
-}
-
-std::size_t Retention::sweepOld(std::int64_t now_us, std::size_t max) {
-  const std::int64_t age = policies_.longestAgeMs() * 1000;
-  std::size_t done = 0;
-  const Entry* passed = nullptr;
-  for (; done < max; ++done) {
-    const Entry* oldest = passed != nullptr && Store::has(*passed) ? Store::next(*passed) : store_.firstAfter(aged_);
-    if (oldest == nullptr || oldest->appendedAt() + age > now_us) break;
-    lookahead.beforeDrop(*oldest);
-    StoredLog& log = Store::logOf(*oldest);
-    if (log.run() != nullptr) {
-      aged_ = (passed = oldest)->position();
-      for (StoredLog* view : store_.views.of(log)) {
-        if (view->size() > 0 && view->at(0) == oldest) evictOldest(*view);
-      }
-      continue;
-    }
-    if (passed == nullptr && aged_ != 0) passed = Store::previous(*oldest);
-    const bool needed = log.loops.readers != 0 || unread(oldest);
-    if (needed && oldest->appendedAt() + kLeastIdleUs > now_us) break;
-    evictOldest(log);
-    ++losses_.by_age;
-  }
-  return done;
+  return Sweep(*this, now_us).advance(max) == max;
 }
 
 /// When the oldest event of `log` may go.
@@ -282,53 +244,24 @@ std::int64_t Retention::dueAt(const StoredLog& log) const {
   return log.at(0)->appendedAt() + (needed ? std::max(age, kLeastIdleUs) : age);
 }
 
-std::size_t Retention::sweepByPolicy(std::int64_t now_us, std::size_t max) {
-  std::size_t done = 0;
-  while (done < max) {
-    StoredLog* log = ages_.takeDue(now_us);
-    if (log == nullptr) break;
-    if (log->run() != nullptr) {
-      done += sweepRun(*log, max - done);
-      continue;
-    }
-    for (++done; done < max && log->size() > 0 && dueAt(*log) <= now_us; ++done) {
-      evictOldest(*log);
-      ++losses_.by_age;
-    }
-    if (log->size() > 0) ages_.add(*log, dueAt(*log));
-  }
-  return done;
-}
-
-/// Whether the channel still has events when others of its age are forgotten.
-bool Retention::outlives(const StoredLog& log, std::int64_t now_us) const {
-  if (log.run() != nullptr || (log.growth && log.growth->skips)) return true;
-  return policies_.agesDiffer() && log.size() > 0 &&
-         log.newest()->appendedAt() + policies_.of(log).age_ms * 1000 > now_us;
-}
-
-std::size_t Retention::sweepIdle(std::int64_t now_us, std::size_t max) {
-  const std::int64_t age = std::max(limits_.history_age_ms * 1000, kLeastIdleUs);
-  std::size_t done = 0;
-  for (; done < max; ++done) {
-    StoredLog* oldest = store_.idle.oldest();
-    if (oldest == nullptr) break;
-    if (oldest->idle.last_used + age <= now_us) {
-      if (outlives(*oldest, now_us)) {
-        store_.idle.touch(*oldest, now_us);
-      } else {
-        forget(*oldest);
-      }
-    } else if (store_.channels().size() > limits_.channels && !unread(oldest->newest())) {
-      forgetForRoom();
-    } else {
-      break;
-    }
-  }
-  return done;
-}
-
 // Channels that have begun to grow.
+
+void Retention::countState(StoredLog& log) {
+  KeptGrowth& growth = *log.growth;
+  const Run* run = log.run();
+  const bool edited = run != nullptr && run->edited;
+  const bool lives = edited || (run != nullptr && run->growing());
+  runs.state_bytes -= growth.state_bytes;
+  growth.state_bytes = 0;
+  if (lives) {
+    growth.state_bytes =
+        kStateBytes + log.name().size() + run->about.size() + run->earlier.size() * sizeof(Body) + growth.edits.bytes();
+  }
+  runs.state_bytes += growth.state_bytes;
+  edited_.erase(growth.edit_order);
+  growth.edit_order = edited ? growth.edits.position() : 0;
+  if (edited) edited_.emplace_hint(edited_.end(), growth.edit_order, &log);
+}
 
 void Retention::noteGrowth(StoredLog& log) {
   KeptGrowth& growth = *log.growth;
@@ -343,6 +276,7 @@ void Retention::noteGrowth(StoredLog& log) {
   ended_.erase(growth.end_order);
   growth.end_order = run != nullptr && run->ended() && !run->edited ? run->last + 1 : 0;
   if (growth.end_order != 0) ended_.emplace(growth.end_order, &log);
+  countState(log);
   ages_.remove(log);
   if (run != nullptr) ages_.add(log, runDueAt(log));
   if (growth.end_order != 0 && ended_.size() > limits_.ended_names && ended_.begin()->second != &log) {
@@ -379,26 +313,6 @@ std::int64_t Retention::runDueAt(const StoredLog& log) const {
   const auto begun = has_dropped ? log.at(std::min(log.after(run.dropped), log.size() - 1))->appendedAt() : 0;
   const auto since = std::max(log.growth->active_us, run.growing() && !run.edited ? silence_from_us : INT64_MIN);
   return std::min(since + wait, has_dropped ? begun + limits_.burst_us : INT64_MAX);
-}
-
-/// The End stays as long as the name, so that a node that starts later learns of it.
-std::size_t Retention::sweepRun(StoredLog& log, std::size_t max) {
-  const Run& run = *log.run();
-  const bool spent = run.ended() && !run.edited && log.growth->active_us + ttlOf(log, policies_) <= latest_us_;
-  const std::uint64_t upto = spent ? run.last - 1 : runDueAt(log) <= latest_us_ ? run.dropped : 0;
-  std::size_t done = 1;
-  const auto goes = [&] { return log.size() > 0 && log.at(0)->position() <= upto; };
-  for (; done < max && goes(); ++done, ++losses_.by_age) evictOldest(log);
-  const auto due = runDueAt(log);
-  if (due > latest_us_ || goes()) {
-    ages_.add(log, due);
-  } else if (run.ended() || run.edited) {
-    forgetRun(log);
-  } else {
-    overdue.push_back(lostEnd(log));
-    ages_.add(log, latest_us_ + kTellAgainUs);
-  }
-  return done;
 }
 
 }  // namespace sse::channel

@@ -14,6 +14,7 @@
 #include "channel/store.h"
 #include "channel/stored_log.h"
 #include "channel/version_vector.h"
+#include "channel/view_fill.h"
 
 namespace sse::channel {
 
@@ -92,6 +93,9 @@ class Retention {
   /// The log of `channel`, which is made if there is none. Null: limits.channels is reached, and every channel is in
   /// use.
   StoredLog* findOrMake(std::string_view channel, std::int64_t now_us);
+  /// As Journal::prepareView; also true if there is no room for the view. `arrived`: as ViewFill takes it. Before it
+  /// makes a view, it removes those beyond Limits::idle_views.
+  bool prepareView(std::string_view pattern, const VersionVector& arrived, std::int64_t now_us);
   /// Call it after an entry was added to `log`: removes what is over the limits, there and in the whole journal.
   void enforce(StoredLog& log);
   /// Removes all events of `log`, because its channel is deleted. The event `deletion` is appended next.
@@ -109,6 +113,10 @@ class Retention {
   void noteSkipped(StoredLog& log, std::uint64_t position);
   /// Call it after the Growth of `log` has changed, other than by a piece: counts it and sets its deadline.
   void noteGrowth(StoredLog& log);
+  /// The channels that are made of Edits, by the position of the newest.
+  [[nodiscard]] const std::map<std::uint64_t, StoredLog*>& edited() const { return edited_; }
+  /// Removes all that this node knows of a channel that has begun to grow. A log is asked when it is next needed.
+  void forgetGrowth(StoredLog& log);
   /// Removes what is too old, at most `max` entries and channels. True if there is more to do.
   bool sweep(std::int64_t now_us, std::size_t max);
 
@@ -129,6 +137,8 @@ class Retention {
   std::int64_t silence_from_us = 0;
   /// The log that this node follows has nothing up to this position.
   std::uint64_t log_begins = 0;
+  /// Number of that log's newest event which says that it may have lost some before; 0: none is known.
+  std::uint64_t log_loss = 0;
 
   /// Up to this position the log may have runs that this node does not know. 0: it has none.
   [[nodiscard]] std::uint64_t unknownUpto() const { return unknown_upto_ > log_begins ? unknown_upto_ : 0; }
@@ -142,23 +152,20 @@ class Retention {
   [[nodiscard]] const Losses& losses() const { return losses_; }
 
  private:
+  class Sweep;
+
   std::size_t enforce(StoredLog& log, std::size_t most);
   bool makeRoom();
   void evictOldest(StoredLog& log);
   void dropOldest(StoredLog& log);
   void forget(StoredLog& log);
   void forgetForRoom();
+  bool shrinkIdleViews(std::int64_t now_us);
+  void countState(StoredLog& log);
   [[nodiscard]] bool blank(const StoredLog& log) const;
   [[nodiscard]] bool unread(const Entry* entry) const;
   [[nodiscard]] bool awaited(const Entry& entry, const StoredLog& log) const;
-  std::size_t sweepSwollen(std::size_t max);
-  std::size_t sweepEphemeral(std::size_t max);
-  std::size_t sweepOld(std::int64_t now_us, std::size_t max);
-  std::size_t sweepByPolicy(std::int64_t now_us, std::size_t max);
   [[nodiscard]] std::int64_t dueAt(const StoredLog& log) const;
-  [[nodiscard]] bool outlives(const StoredLog& log, std::int64_t now_us) const;
-  std::size_t sweepIdle(std::int64_t now_us, std::size_t max);
-  std::size_t sweepRun(StoredLog& log, std::size_t max);
   [[nodiscard]] std::int64_t runDueAt(const StoredLog& log) const;
   void forgetRun(StoredLog& log);
 
@@ -174,8 +181,10 @@ class Retention {
   std::uint64_t unknown_upto_ = 0;
   std::set<StoredLog*> swollen_;  ///< channels that keep more than their history until readers and peers have it
   Losses losses_;
-  std::uint64_t aged_ = 0;                     ///< entries up to this position are too old, or in channels that grow
-  std::map<std::uint64_t, StoredLog*> ended_;  ///< by KeptGrowth::end_order
+  std::uint64_t aged_ = 0;                      ///< entries up to this position are too old, or in channels that grow
+  std::map<std::uint64_t, StoredLog*> ended_;   ///< by KeptGrowth::end_order
+  std::map<std::uint64_t, StoredLog*> edited_;  ///< by KeptGrowth::edit_order
+  std::map<const StoredLog*, ViewFill> fills_;  ///< of the views that lack their older events still
 
  public:
   Lookahead lookahead{store_, policies_};  ///< behind the members that it is made of

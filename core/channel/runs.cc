@@ -5,7 +5,9 @@
 
 #include "channel/history.h"
 #include "sse/channel_pattern.h"
+#include "sse/channel_protocol.h"
 #include "sse/presence.h"
+#include "sse/units.h"
 
 namespace sse::channel {
 namespace {
@@ -14,6 +16,8 @@ namespace {
 constexpr std::uint32_t kMostSearched = 4096;
 /// A writer whose node has died begins its body again at another one within this time.
 constexpr std::int64_t kDoubtUs = 60'000'000;
+/// A log drops an Edit for its age about when its channel's time is over.
+constexpr std::int64_t kLeastKeptMs = 2000;
 
 /// False if each log of the query that has the entry is read only from a later position on.
 bool isSince(const Entry& entry, const Query& query) {
@@ -35,6 +39,29 @@ bool needsRecall(const StoredLog* log, const Retention& retention) {
   if (!log->growth) return log->floor() > retention.log_begins && log->deletion() == 0;
   const KeptGrowth& growth = *log->growth;
   return growth.skips || (growth.unknown_upto > retention.log_begins && (!growth.run.whole || growth.follows_unknown));
+}
+
+StateRoom stateRoomOf(const Retention& retention) {
+  const std::size_t budget = retention.limits().state_budget;
+  if (retention.runs.state_bytes >= budget) return StateRoom::None;
+  return retention.runs.state_bytes >= budget / 8 * 7 ? StateRoom::Reserve : StateRoom::Plenty;
+}
+
+/// An Edit of the release abd4bb8 does not say until when it is kept.
+DroppedEdits droppedOf(const StoredLog& log, std::int64_t now_us, std::int64_t unix_ms) {
+  constexpr std::size_t kAroundValue = 12;
+  const KeptGrowth& growth = *log.growth;
+  DroppedEdits dropped{log.name(), valuesIn(growth.edits.newestValues())};
+  const auto until = dropped.values.extract(kKeptUntil);
+  dropped.keep_ms = until ? std::int64_t{1000} * parseNumber<std::uint32_t>(until.mapped()).value_or(0) - unix_ms
+                          : growth.run.ttl_ms - (now_us - growth.active_us) / 1000;
+  std::size_t size = growth.edits.newestValues().size();
+  for (const auto& [name, value] : growth.edits.values()) {
+    size += name.size() + value.size() + kAroundValue;
+    if (size > Edit::kMostEdit) break;
+    dropped.values.emplace(name, value);
+  }
+  return dropped;
 }
 
 bool isAmong(const Identity& event, const std::vector<Identity>& highest) {
@@ -111,6 +138,8 @@ ChannelState Runs::state(std::string_view channel) const {
   ChannelState state;
   state.head = parts_.names.nameOf(parts_.store.head());
   state.unknown = parts_.names.base() > 0 && needsRecall(log, parts_.retention);
+  state.log_loss = parts_.retention.log_loss;
+  state.room = stateRoomOf(parts_.retention);
   if (log == nullptr) return state;
   state.plain = log->plain;
   if (log->size() > 0 && log->newest()->kind() != EventKind::Hole) state.newest = log->newest()->identity();
@@ -183,6 +212,35 @@ bool Runs::isSkipped(std::string_view channel) const {
   return log != nullptr && log->growth && log->growth->skips;
 }
 
+std::uint64_t Runs::logLoss() const {
+  const base::Lock lock(parts_.mutex);
+  return parts_.retention.log_loss;
+}
+
+std::optional<std::uint64_t> Runs::logBeginsBeforeEdits() const {
+  const base::Lock lock(parts_.mutex);
+  if (parts_.retention.edited().empty()) return std::nullopt;
+  return parts_.retention.log_begins;
+}
+
+std::vector<DroppedEdits> Runs::findDropped(std::uint64_t position, std::size_t most, std::int64_t unix_ms) {
+  const base::Lock lock(parts_.mutex);
+  auto& retention = parts_.retention;
+  retention.log_begins = std::max(retention.log_begins, position);
+  std::vector<DroppedEdits> dropped;
+  const auto& edited = retention.edited();
+  for (auto next = edited.begin(); next != edited.end() && next->first <= retention.log_begins && most > 0; --most) {
+    StoredLog& log = *next++->second;
+    auto found = droppedOf(log, retention.latest(), unix_ms);
+    if (found.keep_ms >= kLeastKeptMs) {
+      dropped.push_back(std::move(found));
+    } else {
+      retention.forgetGrowth(log);
+    }
+  }
+  return dropped;
+}
+
 std::size_t Runs::mostLeftOut() const {
   const base::Lock lock(parts_.mutex);
   return parts_.retention.limits().left_out_ranges;
@@ -192,6 +250,7 @@ void Runs::recall(std::string_view channel, Recalled recalled, std::int64_t now_
   const base::Lock lock(parts_.mutex);
   auto& retention = parts_.retention;
   retention.log_begins = std::max(retention.log_begins, recalled.lost);
+  retention.log_loss = std::max(retention.log_loss, recalled.log_loss);
   StoredLog* log = retention.findOrMake(channel, now_us);
   if (log == nullptr) return;
   log->plain = log->plain || recalled.plain;

@@ -15,6 +15,13 @@
 
 namespace sse::channel {
 
+/// What is left of grow.state_budget.
+enum class StateRoom : std::uint8_t {
+  Plenty,
+  Reserve,  ///< an eighth or less: for runs that end with their request, so that idle channels do not shut them out
+  None,
+};
+
 /// A channel as writers find it. A plain value.
 struct ChannelState {
   Run run;
@@ -26,7 +33,9 @@ struct ChannelState {
   std::uint64_t first_edit = 0;                            ///< as Edits::first
   std::uint64_t newest_edited_event = 0;                   ///< as Edits::newestEvent
   std::size_t value_bytes = 0;                             ///< as Edits::valueBytes
-  std::int64_t pause_us = 0;                               ///< as KeptGrowth::pause_us
+  std::uint64_t log_loss = 0;                              ///< as Retention::log_loss
+  StateRoom room = StateRoom::Plenty;
+  std::int64_t pause_us = 0;  ///< as KeptGrowth::pause_us
 
   /// Whether no Edit of this node may change it. Without a log, the Edits of another node have numbers of their own.
   [[nodiscard]] bool isTaken() const { return run.begun() ? !run.edited || run.last_id.origin != head.origin : plain; }
@@ -35,8 +44,16 @@ struct ChannelState {
 /// What a log has of one channel, up to the journal's newest position.
 struct Recalled {
   Growth growth;
-  bool plain = false;      ///< ordinary events
-  std::uint64_t lost = 0;  ///< the log has nothing up to this position
+  bool plain = false;          ///< ordinary events
+  std::uint64_t lost = 0;      ///< the log has nothing up to this position
+  std::uint64_t log_loss = 0;  ///< as Retention::log_loss, among what was read
+};
+
+/// A channel that is made of Edits, of which the log has dropped all.
+struct DroppedEdits {
+  std::string channel;
+  Values values;             ///< those of its newest Edit, and as many others as fit one Edit
+  std::int64_t keep_ms = 0;  ///< how much longer it is to be kept
 };
 
 /// What a client has received on another node of the relay. The vectors are sorted by epoch.
@@ -79,6 +96,13 @@ class Runs {
   /// Channels whose marks have begun to be skipped since the last call: see MarkIntake.
   [[nodiscard]] std::vector<std::string> takeSkipped();
   [[nodiscard]] bool isSkipped(std::string_view channel) const;
+  /// As Retention::log_loss.
+  [[nodiscard]] std::uint64_t logLoss() const;
+  /// The position up to which the log is known to have nothing; none if no channel is made of Edits.
+  [[nodiscard]] std::optional<std::uint64_t> logBeginsBeforeEdits() const;
+  /// Notes that the log has nothing up to `position`, and gives up to `most` channels that it has dropped. Those whose
+  /// time is over are forgotten instead. `unix_ms`: now, since 1970.
+  [[nodiscard]] std::vector<DroppedEdits> findDropped(std::uint64_t position, std::size_t most, std::int64_t unix_ms);
   /// As Limits::left_out_ranges, for the Growth of a recall.
   [[nodiscard]] std::size_t mostLeftOut() const;
   /// Replaces what this node knows of `channel`. Call it on the thread that appends the log's events.

@@ -9,16 +9,26 @@ namespace sse::channel {
 
 void IdleOrder::touch(StoredLog& log, std::int64_t now_us) {
   remove(log);
-  log.idle = {newest_, nullptr, now_us};
-  (newest_ != nullptr ? newest_->idle.newer : oldest_) = &log;
-  newest_ = &log;
+  List& list = listOf(log);
+  log.idle = {list.newest, nullptr, now_us};
+  (list.newest != nullptr ? list.newest->idle.newer : list.oldest) = &log;
+  list.newest = &log;
+  ++list.size;
 }
 
 void IdleOrder::remove(StoredLog& log) {
-  if (log.idle.older == nullptr && oldest_ != &log) return;
-  (log.idle.older != nullptr ? log.idle.older->idle.newer : oldest_) = log.idle.newer;
-  (log.idle.newer != nullptr ? log.idle.newer->idle.older : newest_) = log.idle.older;
+  List& list = listOf(log);
+  if (log.idle.older == nullptr && list.oldest != &log) return;
+  (log.idle.older != nullptr ? log.idle.older->idle.newer : list.oldest) = log.idle.newer;
+  (log.idle.newer != nullptr ? log.idle.newer->idle.older : list.newest) = log.idle.older;
   log.idle = {nullptr, nullptr, log.idle.last_used};
+  --list.size;
+}
+
+StoredLog* IdleOrder::oldest() const {
+  if (views_.oldest == nullptr) return channels_.oldest;
+  if (channels_.oldest == nullptr) return views_.oldest;
+  return views_.oldest->idle.last_used < channels_.oldest->idle.last_used ? views_.oldest : channels_.oldest;
 }
 
 std::uint64_t PublisherIds::nameOf(const Log* log, std::string_view id) {
@@ -28,7 +38,12 @@ std::uint64_t PublisherIds::nameOf(const Log* log, std::string_view id) {
 void PublisherIds::add(const Log* log, Entry* entry) {
   if (entry->publisherId().empty()) return;
   const auto name = nameOf(log, entry->publisherId());
-  if (oldest_.find(name) == nullptr) return oldest_.add(name, *entry);
+  Entry* oldest = oldest_.find(name);
+  if (oldest == nullptr) return oldest_.add(name, *entry);
+  if (entry->position() < oldest->position()) {
+    oldest_.remove(name, *oldest);
+    oldest_.add(name, *std::exchange(entry, oldest));
+  }
   repeats_.emplace(Place{name, entry->position()}, entry);
 }
 
@@ -58,43 +73,6 @@ const Entry* PublisherIds::oldest(const Log* log, std::string_view id,
   return nullptr;
 }
 
-void Views::add(StoredLog& log) {
-  auto pattern = match::Pattern::named(log.name());
-  const auto& beginning = pattern.beginning();
-  auto& views = groups_[beginning.size()][beginning];
-  views.push_back({std::move(pattern), &log});
-  ++changes_;
-}
-
-void Views::remove(const StoredLog& log) {
-  const auto pattern = match::Pattern::named(log.name());
-  const auto& beginning = pattern.beginning();
-  const auto group = groups_.find(beginning.size());
-  const auto views = group->second.find(beginning);
-  std::erase_if(views->second, [&log](const View& view) { return view.log == &log; });
-  if (views->second.empty()) group->second.erase(views);
-  if (group->second.empty()) groups_.erase(group);
-  ++changes_;
-}
-
-const std::vector<StoredLog*>& Views::of(StoredLog& channel) {
-  if (const auto& known = channel.extra().views; known.changes == changes_) return known.logs;
-  auto& known = channel.extras().views;
-  known.changes = changes_;
-  known.logs.clear();
-  const std::string_view name = channel.name();
-  if (isPresenceChannel(name)) return known.logs;
-  for (const auto& [length, group] : groups_) {
-    if (length > name.size()) break;
-    const auto views = group.find(name.substr(0, length));
-    if (views == group.end()) continue;
-    for (const auto& view : views->second) {
-      if (view.pattern.matches(name)) known.logs.push_back(view.log);
-    }
-  }
-  return known.logs;
-}
-
 namespace {
 
 constexpr std::uint64_t kMarkEvery = 256;
@@ -118,7 +96,7 @@ StoredLog& Store::make(std::string_view channel, std::uint64_t floor) {
   const std::string_view name = log->name();
   if (ChannelPattern::isName(name)) {
     views.add(*log);
-  } else if (is_sorted_ && !isPresenceChannel(name)) {
+  } else if (sorting_ && !isPresenceChannel(name)) {
     sorted_.emplace(name, log.get());
   }
   channels_.add(base::hashName(name), *log);
@@ -128,7 +106,7 @@ StoredLog& Store::make(std::string_view channel, std::uint64_t floor) {
 void Store::erase(StoredLog& log) {
   if (ChannelPattern::isName(log.name())) {
     views.remove(log);
-  } else if (is_sorted_) {
+  } else if (sorting_) {
     sorted_.erase(log.name());
   }
   idle.remove(log);
@@ -136,20 +114,27 @@ void Store::erase(StoredLog& log) {
   delete &log;
 }
 
-std::vector<StoredLog*> Store::fitting(const match::Pattern& pattern) {
-  if (!is_sorted_) {
-    is_sorted_ = true;
-    channels_.each([this](StoredLog& log) {
-      if (!ChannelPattern::isName(log.name()) && !isPresenceChannel(log.name())) sorted_.emplace(log.name(), &log);
-    });
-  }
-  std::vector<StoredLog*> found;
+bool Store::search(const match::Pattern& pattern, Search& search, std::size_t steps,
+                   const std::function<void(const StoredLog&)>& look) {
   const auto& beginning = pattern.beginning();
-  for (auto each = sorted_.lower_bound(beginning); each != sorted_.end() && each->first.starts_with(beginning);
-       ++each) {
-    if (pattern.matches(each->first)) found.push_back(each->second);
+  const auto try_one = [&](const StoredLog& log) {
+    if (!ChannelPattern::isName(log.name()) && pattern.matches(log.name())) look(log);
+  };
+  if (beginning.empty()) return channels_.advance(search.walk, steps, try_one);
+  if (!sorting_) sorting_.emplace();
+  const auto sort = [this](StoredLog& log) {
+    if (!ChannelPattern::isName(log.name()) && !isPresenceChannel(log.name())) sorted_.emplace(log.name(), &log);
+  };
+  if (!channels_.advance(*sorting_, steps, sort)) return false;
+  auto next = sorted_.lower_bound(std::max(beginning, search.next_name));
+  for (; next != sorted_.end() && next->first.starts_with(beginning); ++next, --steps) {
+    if (steps == 0) {
+      search.next_name = next->first;
+      return false;
+    }
+    try_one(*next->second);
   }
-  return found;
+  return true;
 }
 
 void Store::append(Entry& entry, StoredLog& log, const Arrival& arrival, std::size_t recent_bytes) {
@@ -176,20 +161,26 @@ void Store::append(Entry& entry, StoredLog& log, const Arrival& arrival, std::si
 void Store::addTo(Entry& entry, StoredLog& log, std::size_t recent_bytes) {
   log.push(&entry, recent_bytes);
   publisher_ids_.add(&log, &entry);
-  more_logs_[&entry].push_back(&log);
+  more_logs_[tableOf(entry)][&entry].push_back(&log);
+}
+
+void Store::addBefore(Entry& entry, StoredLog& log, std::size_t recent_bytes) {
+  log.pushOldest(&entry, recent_bytes);
+  publisher_ids_.add(&log, &entry);
+  more_logs_[tableOf(entry)][&entry].push_back(&log);
 }
 
 /// Gives the entry if `log`, which has removed it, was the last that had it.
 EntryRef Store::letGo(Entry& entry, StoredLog& log) {
   publisher_ids_.remove(&log, &entry);
-  if (more_logs_.empty()) return unlink(entry);
-  const auto found = more_logs_.find(&entry);
-  if (found == more_logs_.end()) return unlink(entry);
+  auto& table = more_logs_[tableOf(entry)];
+  if (table.empty()) return unlink(entry);
+  const auto found = table.find(&entry);
+  if (found == table.end()) return unlink(entry);
   auto& more = found->second;
-  if (entry.log_ == &log) std::swap(entry.log_, more.back());
-  std::erase(more, &log);
-
-  if (more.empty()) more_logs_.erase(found);
+  (entry.log_ == &log ? entry.log_ : *std::ranges::find(more, &log)) = more.back();
+  more.pop_back();
+  if (more.empty()) table.erase(found);
   return {};
 }
 
@@ -204,15 +195,17 @@ EntryRef Store::unlink(Entry& entry) {
   return EntryRef::adopt(&entry);
 }
 
-bool Store::belongsTo(const StoredLog& view, const Entry& entry, const StoredLog* except) {
-  const auto fits = [&](StoredLog* log) {
-    if (log == except || log == &broadcasts_ || ChannelPattern::isName(log->name())) return false;
-    const auto& fitting = views.of(*log);
-    return std::ranges::find(fitting, &view) != fitting.end();
+bool Store::belongsTo(const StoredLog& view, const Entry& entry, const StoredLog& except) const {
+  bool belongs = false;
+  const auto look = [&](std::string_view name) {
+    if (belongs || name == except.name() || !views.patternOf(view).matches(name)) return;
+    const StoredLog* log = find(name);
+    const std::uint32_t count = log != nullptr ? log->after(entry.position()) : 0;
+    belongs = count > 0 && log->at(count - 1) == &entry;
   };
-  if (fits(entry.log_)) return true;
-  const auto more = more_logs_.find(&entry);
-  return more != more_logs_.end() && std::ranges::any_of(more->second, fits);
+  look(entry.channel());
+  forEachName(entry.moreChannels(), look);
+  return belongs;
 }
 
 const Entry& Store::removeOldest(StoredLog& log, bool missed) {
@@ -226,11 +219,6 @@ void Store::takeOut(Entry& entry, StoredLog& log) {
   if (behind == 0 || log.at(behind - 1) != &entry) return;
   log.remove(&entry);
   if (auto last = letGo(entry, log)) removed_.push_back(std::move(last));
-}
-
-void Store::remove(Entry& entry) {
-  entry.log_->remove(&entry);
-  removed_.push_back(letGo(entry, *entry.log_));
 }
 
 /// Starts at the nearest mark at or before the position instead of walking the whole list.

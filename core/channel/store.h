@@ -1,12 +1,14 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -17,7 +19,9 @@
 #include "channel/log.h"
 #include "channel/position_names.h"
 #include "channel/stored_log.h"
+#include "channel/views.h"
 #include "match/pattern.h"
+#include "sse/channel_pattern.h"
 
 namespace sse::channel {
 
@@ -29,12 +33,22 @@ class IdleOrder {
   void touch(StoredLog& log, std::int64_t now_us);
   /// Nothing happens if `log` is not in the order.
   void remove(StoredLog& log);
-  /// The channel that was not used for longest; null if there is none.
-  [[nodiscard]] StoredLog* oldest() const { return oldest_; }
+  /// The channel or view that was not used for longest; null if there is none.
+  [[nodiscard]] StoredLog* oldest() const;
+  /// The same among the views alone, and how many they are.
+  [[nodiscard]] StoredLog* oldestView() const { return views_.oldest; }
+  [[nodiscard]] std::size_t views() const { return views_.size; }
 
  private:
-  StoredLog* oldest_ = nullptr;
-  StoredLog* newest_ = nullptr;
+  struct List {
+    StoredLog* oldest = nullptr;
+    StoredLog* newest = nullptr;
+    std::size_t size = 0;
+  };
+  List& listOf(const StoredLog& log) { return ChannelPattern::isName(log.name()) ? views_ : channels_; }
+
+  List channels_;
+  List views_;
 };
 
 /// Finds events by the ids that their publishers gave them, for clients that resume by such an id. Several events may
@@ -62,36 +76,6 @@ class PublisherIds {
   std::map<Place, Entry*> repeats_;  ///< all others
 };
 
-/// A view is the log of a pattern: it has the events of all channels that fit, for the streams that read by the
-/// pattern. It goes on for a while after the last of them. This class finds the views of a channel. Owned by the Store;
-/// the caller of each function holds the journal's lock.
-///
-/// Each channel remembers its views until a pattern comes or goes. Until then, patterns that do not fit cost a publish
-/// nothing. Afterwards the next publish to each channel looks again: one look-up for each length of
-/// match::Pattern::beginning, then a match with each pattern of that beginning. For `*/eu` the beginning is empty.
-class Views {
- public:
-  /// `log` has the name of a pattern.
-  void add(StoredLog& log);
-  void remove(const StoredLog& log);
-  /// The logs whose patterns fit the channel.
-  [[nodiscard]] const std::vector<StoredLog*>& of(StoredLog& channel);
-
- private:
-  struct View {
-    match::Pattern pattern;
-    StoredLog* log;
-  };
-  struct Hash {
-    using is_transparent = void;
-    std::size_t operator()(std::string_view text) const { return std::hash<std::string_view>()(text); }
-  };
-  using Group = std::unordered_map<std::string, std::vector<View>, Hash, std::equal_to<>>;
-
-  std::map<std::size_t, Group> groups_;  ///< by the length of the patterns' beginnings
-  std::uint64_t changes_ = 0;
-};
-
 /// How an entry gets into the Store.
 struct Arrival {
   Identity identity;
@@ -116,9 +100,16 @@ class Store {
 
   /// Null if the channel is not known.
   [[nodiscard]] StoredLog* find(std::string_view channel) const;
-  /// The channels that fit, which the pattern's own log is none of. Costs a step for each channel that begins as they
-  /// do.
-  [[nodiscard]] std::vector<StoredLog*> fitting(const match::Pattern& pattern);
+  /// How far a search by a pattern has got.
+  struct Search {
+    std::string next_name;
+    HashIndex<StoredLog>::Walk walk;
+  };
+  /// Shows `look` the next channels that fit, after about `steps` steps. True if there are no more. A channel that is
+  /// there all the time comes at least once. It takes a step for each channel that begins like the pattern. The first
+  /// search with a beginning also sorts all channels.
+  bool search(const match::Pattern& pattern, Search& search, std::size_t steps,
+              const std::function<void(const StoredLog&)>& look);
   /// The logs of patterns.
   Views views;
   /// A new channel, of which everything up to `floor` counts as gone.
@@ -138,6 +129,8 @@ class Store {
   void append(Entry& entry, StoredLog& log, const Arrival& arrival, std::size_t recent_bytes);
   /// Adds the newest entry to one more log. It stays until the last of its logs has let go of it.
   void addTo(Entry& entry, StoredLog& log, std::size_t recent_bytes);
+  /// Adds an entry to one more log, before all that this has.
+  void addBefore(Entry& entry, StoredLog& log, std::size_t recent_bytes);
   /// Moves the head by one without an entry, and returns that position.
   std::uint64_t skip() { return ++head_; }
   /// The next entry gets `position`, unless the head is there already. For logs that leave out numbers.
@@ -147,8 +140,6 @@ class Store {
   const Entry& removeOldest(StoredLog& log, bool missed);
   /// Removes an entry from one of its logs, if it is there. No floor rises.
   void takeOut(Entry& entry, StoredLog& log);
-  /// Removes an entry that one log has, from anywhere in it. No floor rises.
-  void remove(Entry& entry);
   /// Hands over what was removed since the last call, so that the caller can free it without the lock.
   [[nodiscard]] std::vector<EntryRef> takeRemoved() { return std::exchange(removed_, {}); }
 
@@ -163,10 +154,11 @@ class Store {
   /// The entry's log, or one of them.
   [[nodiscard]] static StoredLog& logOf(const Entry& entry) { return *entry.log_; }
   [[nodiscard]] bool isInSeveralLogs(const Entry& entry) const {
-    return !more_logs_.empty() && more_logs_.contains(&entry);
+    const auto& table = more_logs_[tableOf(entry)];
+    return !table.empty() && table.contains(&entry);
   }
-  /// Whether a channel that fits the pattern of `view` has the entry. Channel `except` does not count.
-  [[nodiscard]] bool belongsTo(const StoredLog& view, const Entry& entry, const StoredLog* except = nullptr);
+  /// Whether a channel other than `except` has the entry, and fits the pattern of `view`.
+  [[nodiscard]] bool belongsTo(const StoredLog& view, const Entry& entry, const StoredLog& except) const;
   /// The first entry after `position`, or null.
   [[nodiscard]] const Entry* firstAfter(std::uint64_t position) const;
   /// The oldest event that was sent to one live stream alone (Entry::ephemeral), or null.
@@ -176,20 +168,24 @@ class Store {
   [[nodiscard]] std::size_t events() const { return events_; }
 
  private:
+  static constexpr std::size_t kTables = 64;
+  [[nodiscard]] static std::size_t tableOf(const Entry& entry) { return entry.position() / 4096 % kTables; }
+
   EntryRef letGo(Entry& entry, StoredLog& log);
   EntryRef unlink(Entry& entry);
 
   const PositionNames& names_;
-  HashIndex<StoredLog> channels_;                  ///< by base::hashName; they are owned by the store
-  std::map<std::string_view, StoredLog*> sorted_;  ///< channels by name, as soon as `is_sorted_`
-  bool is_sorted_ = false;                         ///< somebody has asked for channels by their beginning
+  HashIndex<StoredLog> channels_;                      ///< by base::hashName; they are owned by the store
+  std::map<std::string_view, StoredLog*> sorted_;      ///< channels by name; all of them once `sorting_` is over
+  std::optional<HashIndex<StoredLog>::Walk> sorting_;  ///< none: nobody has asked for channels by their beginning
   StoredLog broadcasts_{"", 0};
   std::uint64_t head_ = 0;
   Entry* oldest_ = nullptr;
   Entry* newest_ = nullptr;
-  std::map<std::uint64_t, Entry*> marks_;                                ///< every 256th entry, to find a position
-  std::map<std::uint64_t, Entry*> ephemeral_;                            ///< by position
-  std::unordered_map<const Entry*, std::vector<StoredLog*>> more_logs_;  ///< besides Entry::log_
+  std::map<std::uint64_t, Entry*> marks_;      ///< every 256th entry, to find a position
+  std::map<std::uint64_t, Entry*> ephemeral_;  ///< by position
+  /// Besides Entry::log_. One table of a million entries would hold the lock for 100 ms when it grows.
+  std::array<std::unordered_map<const Entry*, std::vector<StoredLog*>>, kTables> more_logs_;
   PublisherIds publisher_ids_;
   std::size_t bytes_ = 0;
   std::size_t events_ = 0;

@@ -61,6 +61,21 @@ void StoredLog::push(Entry* entry, std::size_t recent_bytes) {
   while (recent_bytes_ > recent_bytes && recent_ + 1 < count_) recent_bytes_ -= at(recent_++)->footprint();
 }
 
+void StoredLog::pushOldest(Entry* entry, std::size_t recent_bytes) {
+  if (count_ == capacity_) grow();
+  begin_ = (begin_ - 1) & (capacity_ - 1);
+  ring_[begin_] = entry;
+  others_ += entry->history() ? 0 : 1;
+  bytes_ += entry->footprint();
+  const bool is_recent = count_ == 0 || (recent_ == 0 && recent_bytes_ + entry->footprint() <= recent_bytes);
+  ++count_;
+  if (is_recent) {
+    recent_bytes_ += entry->footprint();
+  } else {
+    ++recent_;
+  }
+}
+
 std::uint64_t StoredLog::deletion() const {
   if (floor_ == 0) return 0;
   const std::uint32_t i = after(floor_ - 1);
@@ -80,8 +95,12 @@ Entry* StoredLog::popOldest(bool missed) {
 
 void StoredLog::remove(const Entry* entry) {
   const std::uint32_t behind = after(entry->position());
-  for (std::uint32_t i = behind; i < count_; ++i) {
-    ring_[(begin_ + i - 1) & (capacity_ - 1)] = at(i);
+  // The shorter side moves up.
+  if (behind <= count_ / 2) {
+    for (std::uint32_t i = behind - 1; i > 0; --i) ring_[(begin_ + i) & (capacity_ - 1)] = at(i - 1);
+    begin_ = (begin_ + 1) & (capacity_ - 1);
+  } else {
+    for (std::uint32_t i = behind; i < count_; ++i) ring_[(begin_ + i - 1) & (capacity_ - 1)] = at(i);
   }
   --count_;
   extras().silent_floor = std::max(silentFloor(), entry->position());

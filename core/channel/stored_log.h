@@ -100,6 +100,8 @@ class StoredLog final : public Log {
   /// Adds the newest entry. Entries within the last `recent_bytes` are recent, and so is always the newest. A live
   /// reader that has not read up to the recent entries is too slow.
   void push(Entry* entry, std::size_t recent_bytes);
+  /// The same for an entry that is older than all others.
+  void pushOldest(Entry* entry, std::size_t recent_bytes);
   /// Takes out the oldest entry and raises the floor to it. If nobody can miss the entry (`missed` is false), the floor
   /// stays, as with `remove`.
   Entry* popOldest(bool missed = true);

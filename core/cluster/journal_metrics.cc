@@ -25,6 +25,9 @@ JournalMetrics::JournalMetrics(Metrics& metrics)
       by_age_(evicted(metrics, "age")),
       by_budget_(evicted(metrics, "budget")),
       forgotten_(metrics.counter("sse_channel_forgotten_total", "channels forgotten because of limits.channels")),
+      views_(metrics.counter("sse_channel_patterns_forgotten_total",
+                             "patterns without readers that were forgotten for new ones")),
+      state_(metrics.gauge("sse_channel_state_bytes", "memory that counts for grow.state_budget")),
       by_growth_(evicted(metrics, "growth")),
       growing_(metrics.gauge("sse_channel_growing", "channels that have begun to grow and have not ended")),
       ended_(metrics.gauge("sse_channel_ended", "channels that have ended and are remembered")),
@@ -47,6 +50,8 @@ void JournalMetrics::update(const channel::Totals& totals) {
   advance(by_age_, counted_.lost.by_age, totals.lost.by_age);
   advance(by_budget_, counted_.lost.by_budget, totals.lost.by_budget);
   advance(forgotten_, counted_.lost.channels, totals.lost.channels);
+  advance(views_, counted_.lost.views, totals.lost.views);
+  state_.set(static_cast<std::int64_t>(totals.runs.state_bytes));
   advance(by_growth_, counted_.lost.by_growth, totals.lost.by_growth);
   advance(names_, counted_.lost.names, totals.lost.names);
   advance(left_out_, counted_.runs.left_out, totals.runs.left_out);

@@ -22,6 +22,8 @@ class JournalMetrics {
   Counter& by_age_;
   Counter& by_budget_;
   Counter& forgotten_;
+  Counter& views_;
+  Gauge& state_;
   Counter& by_growth_;
   Gauge& growing_;
   Gauge& ended_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sse/file.h"
+
 namespace sse::config {
 namespace {
 
@@ -38,22 +40,6 @@ class CountingIterator {
   std::string_view::const_iterator at_;
   std::size_t* line_;
 };
-
-/// The text with blanks in the place of lines that begin with "#". Nothing else moves, so errors name the right place.
-/// No string of JSON goes over a line's end, so no value is touched. A line with "*/" is left alone: it may end a
-/// comment that began above.
-std::string withoutHashLines(std::string_view text) {
-  std::string kept(text);
-  for (std::size_t begin = 0; begin < kept.size();) {
-    const auto end = std::min(kept.find('\n', begin), kept.size());
-    const auto line = text.substr(begin, end - begin);
-    const auto first = line.find_first_not_of(" \t");
-    const bool comment = first != std::string_view::npos && line[first] == '#' && line.find("*/") == line.npos;
-    if (comment) kept.replace(begin, line.size(), line.size(), ' ');
-    begin = end + 1;
-  }
-  return kept;
-}
 
 /// What is left of an exception's text without its number, its position (we tell a better one) and the token read last
 /// (it may be a secret).

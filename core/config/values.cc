@@ -5,6 +5,7 @@
 
 #include "config/value.h"
 #include "sse/config.h"
+#include "sse/header.h"
 
 namespace sse::config {
 namespace {
@@ -74,6 +75,14 @@ void Values::set(std::size_t index, nlohmann::json value, std::string source) {
 
 void Values::setString(std::size_t index, const std::string& value, std::string source) {
   set(index, value, std::move(source));
+}
+
+void Values::lower(std::string_view key) {
+  if (!has(key)) return;
+  auto value = *slot(key).value;
+  // A loop over a text of JSON visits that text.
+  for (auto& word : value) word = lowered(word.get<std::string>());
+  set(registry_.indexOf(key), std::move(value), slot(key).source);
 }
 
 const Values::Slot& Values::slot(std::string_view key) const {

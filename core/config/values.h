@@ -65,6 +65,8 @@ class Values {
   void set(std::size_t index, nlohmann::json value, std::string source);
   /// The same for a row of text.
   void setString(std::size_t index, const std::string& value, std::string source);
+  /// Puts the value of `key`, a text or a list, into lower case. Likewise.
+  void lower(std::string_view key);
 
  private:
   struct Slot {

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -37,6 +38,10 @@ class Http2Request {
   [[nodiscard]] bool expectsContinue() const { return expects_continue_; }
   [[nodiscard]] bool headOnly() const { return method_ == "HEAD"; }
   [[nodiscard]] bool isPut() const { return method_ == std::string_view("PUT"); }
+  /// Without the query.
+  [[nodiscard]] std::string_view path() const { return std::string_view(path_).substr(0, path_.find('?')); }
+  /// Whether its body may take any time, as long as pieces of it come.
+  [[nodiscard]] bool isSlow() const { return terms.slow && !has_length_; }
   [[nodiscard]] bool inPieces() const { return in_pieces_; }
   [[nodiscard]] bool fieldsEnded() const { return fields_ended_; }
   [[nodiscard]] bool finished() const { return finished_; }
@@ -48,6 +53,9 @@ class Http2Request {
   /// Head and body, as of HTTP/1.1; the head alone if the body is in pieces. Takes the request apart. [finished, or in
   /// pieces]
   [[nodiscard]] std::string takeText();
+
+  BodyTerms terms;
+  std::unique_ptr<BodyRoom> room;  ///< of a large or slow body
 
  private:
   void takeLength(std::string_view value);

@@ -30,6 +30,17 @@ std::string onOneLine(std::string_view text) {
   return out;
 }
 
+/// Without room, the usual limits count for a body: `usual` is that of its size.
+void holdBody(Http2Stream& stream, std::size_t usual) {
+  auto& request = *stream.incoming;
+  const bool is_large = request.bodySize() > usual;
+  if (!is_large && (!request.isSlow() || request.bodySize() <= kSmallBody)) return;
+  if (!request.room) request.room = stream.bodyRoom();
+  if (request.room && request.room->resize(request.bodySize())) return;
+  request.terms.slow = false;
+  if (is_large) request.refuse(503, kNoBodyRoom);
+}
+
 }  // namespace
 
 /// nghttp2's callbacks; the user pointer is the session, a DATA source its stream.
@@ -340,7 +351,9 @@ void Http2Session::onFieldsEnd(std::int32_t id, bool end_of_stream) {
   if (request.isPut() && request.problem().status == 0 && stream->takesPieces(request.headText())) {
     request.setInPieces();
   }
-  request.endFields(limits_.body);
+  if (!end_of_stream) request.terms = stream->bodyTerms(request.path());
+  request.terms.most = std::max(request.terms.most, limits_.body);
+  request.endFields(request.terms.most);
   if (end_of_stream) request.finish();
   if (end_of_stream || request.problem().status != 0 || request.inPieces()) return complete(*stream);
   if (request.expectsContinue()) sendContinue(*stream);
@@ -358,10 +371,12 @@ void Http2Session::onData(std::int32_t id, std::string_view bytes, bool last) {
   if (stream == nullptr || !stream->incoming || stream->incoming->problem().status != 0) return;
   auto& request = *stream->incoming;
   const std::size_t before = request.bodySize();
-  if (bodies_ + bytes.size() > Http2Limits::kBodies * limits_.body) {
+  if (bodies_ + bytes.size() > Http2Limits::kBodies * request.terms.most) {
     request.refuse(503, "body: too many at once on this connection");
   } else {
-    request.addBody(bytes, limits_.body);
+    request.addBody(bytes, request.terms.most);
+    holdBody(*stream, limits_.body);
+    if (request.isSlow()) stream->onPieces();
   }
   bodies_ += request.bodySize() - before;
   if (request.problem().status != 0) complete(*stream);

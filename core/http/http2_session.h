@@ -52,7 +52,11 @@ class Http2Stream {
   /// Whether the body of the PUT with this head is taken in pieces. The request is then told as soon as its head is
   /// there, and its window opens only by Http2Session::consume.
   virtual bool takesPieces(std::string_view /*head*/) { return false; }
-  /// `incoming` has pieces where it had none, or is finished.
+  /// What the body of a request to this path may take.
+  virtual BodyTerms bodyTerms(std::string_view /*path*/) { return {}; }
+  /// Room for a body that makes use of such terms; null: there is none.
+  virtual std::unique_ptr<BodyRoom> bodyRoom() { return nullptr; }
+  /// `incoming` has pieces where it had none, or is finished. Or a slow body has got more.
   virtual void onPieces() {}
 
   std::unique_ptr<Http2Request> incoming;  ///< until it is answered

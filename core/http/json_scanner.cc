@@ -244,7 +244,9 @@ Member memberOf(std::string_view raw_key) {
 }
 
 Result<void> setText(Member member, std::string_view json, std::optional<std::string>& into) {
-  if (json.front() != '"') return memberError(kMembers[member], "expected a string");
+  if (json.front() != '"') {
+    return memberError(kMembers[member], R"(expected a string; JSON of your own is sent as {"data": …})");
+  }
   into = decodeString(json.substr(1, json.size() - 2));
   if (!into) return memberError(kMembers[member], "expected text, got half a surrogate pair");
   return {};

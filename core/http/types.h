@@ -39,6 +39,23 @@ inline Parse refuse(Problem& problem, int status, std::string_view detail) {
   return Parse::Bad;
 }
 
+/// What the body of a request may take.
+struct BodyTerms {
+  std::size_t most = 0;  ///< bytes; 0: limits.body
+  bool slow = false;     ///< if its length is not told, limits.piece_time counts in place of limits.body_time
+};
+
+/// Memory for one body that is not complete yet. It is given back when this is destroyed. [one thread]
+class BodyRoom {
+ public:
+  virtual ~BodyRoom() = default;
+  /// The body takes so many bytes now. False if there is no room for them.
+  [[nodiscard]] virtual bool resize(std::size_t bytes) = 0;
+};
+/// A slow body of this size needs no BodyRoom.
+inline constexpr std::size_t kSmallBody = 16 << 10;
+inline constexpr const char* kNoBodyRoom = "body: no room for another large one now (limits.unfinished_lines)";
+
 /// What to say of a body with `got` bytes where `limit` are allowed.
 [[nodiscard]] inline std::string tooLarge(std::size_t limit, std::string_view got) {
   return "body: expected at most " + std::to_string(limit) + " bytes (limits.body), got " + std::string(got);

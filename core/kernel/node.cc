@@ -15,6 +15,7 @@
 #include "kernel/bus_wiring.h"
 #include "kernel/host.h"
 #include "kernel/setup.h"
+#include "publish/edit_keeper.h"
 #include "publish/input_events.h"
 #include "publish/ordered_log.h"
 #include "setup/advice.h"
@@ -306,7 +307,7 @@ void Node::stop() {
   control_.run([this] {
     presence_.end();
     presence_.watch(nullptr);
-    hook_.reset();
+    webhooks_.hook.reset();
     exchange_.reset();
     parts_.plugins.stop();
     subscriptions_.clear();
@@ -370,15 +371,15 @@ PluginSet::Problems Node::configurePlugins() {
 Result<void> Node::makeHook() {
   const auto& values = parts_.values;
   if (!values.has("presence.hook.url")) return {};
-  hook_host_ = makeHost("presence");
+  webhooks_.host = makeHost("presence");
   auto hook = presence::Hook::create(
-      *hook_host_, presence_,
+      *webhooks_.host, presence_,
       {values.string("presence.hook.url"), values.string("presence.hook.key"), values.string("presence.hook.secret"),
        values.string("presence.hook.ca_file"), values.duration("presence.hook.timeout"),
        static_cast<std::size_t>(values.integer("presence.events"))});
   if (!hook) return hook.error();
-  hook_ = std::move(*hook);
-  presence_.watch(hook_.get());
+  webhooks_.hook = std::move(*hook);
+  presence_.watch(webhooks_.hook.get());
   return {};
 }
 
@@ -387,7 +388,8 @@ Result<void> Node::startPlugins() {
   control_.run([&] {
     subscriptions_ = wireBus(bus_, {control_.loop(), *warnings_, api_.shared(), loops_});
     const bool has_inputs = !parts_.values.list("input").empty();
-    api_.publishing().peers.follow(bus_, has_inputs || api_.publishing().wait_for_peers);
+    api_.publishing().peers.follow(bus_, has_inputs || api_.publishing().wait_for_peers,
+                                   parts_.plugins.guarantees().acknowledges);
     outcome = outcomeOf(configurePlugins());
     if (!outcome) return;
     api_.usePlugins();
@@ -409,6 +411,7 @@ void Node::useLog() {
   ordered_log_ = std::make_unique<publish::OrderedLog>(publish::OrderedLog::Parts{
       replica_.journal(), bus_, control_.loop(), *log_, parts_.metrics, [this] { becomeReady(); }});
   api_.publishing().log = ordered_log_.get();
+  edit_keeper_ = std::make_unique<publish::EditKeeper>(appender_, ordered_log_->pages());
   loops_.onEach([this](NodeLoop& each) { each.streamer.useOlderEvents(*ordered_log_); });
 }
 
@@ -428,6 +431,7 @@ void Node::tick() {
   ticker_ = control_.loop().after(kTick, [this] { tick(); });
   replica_.sweep();
   lost_writers_.tick(replica_.marksWait());
+  if (edit_keeper_) edit_keeper_->tick();
   if (!ordered_log_ && keepChannels(parts_.plugins.protocols())) notePeers();
   ports_.countConnections();
   api_.shared().refusals.tell(api_.log(), control_.loop().now());
@@ -476,7 +480,7 @@ void Node::apply(const config::Values& values, const std::shared_ptr<const net::
   drain_.setSettings(Drain::Settings::from(values));
   parts_.logs.setLevel(observe::levelOf(values.string("log.level")));
   replica_.journal().setLimits(limitsOf(values, parts_.values));
-  api_.setPublishRate(values);
+  api_.setPublishLimits(values);
   loops_.setStreams(values);
   if (tls) loops_.setTls(tls);
   status_.noteReload();

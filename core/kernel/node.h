@@ -29,6 +29,7 @@
 #include "publish/lost_writers.h"
 
 namespace sse::publish {
+class EditKeeper;
 class InputEvents;
 class OrderedLog;
 }  // namespace sse::publish
@@ -104,6 +105,11 @@ class Node {
   void becomeReady();
   void apply(const config::Values& values, const std::shared_ptr<const net::TlsContext>& tls);
 
+  struct Webhooks {
+    std::unique_ptr<Host> host;
+    std::unique_ptr<presence::Hook> hook;
+  };
+
   const Parts parts_;
   const std::unique_ptr<Logger> log_;
   const std::unique_ptr<Logger> bus_log_;
@@ -125,12 +131,12 @@ class Node {
   Drain drain_;
   Reload reload_;
   std::unique_ptr<publish::OrderedLog> ordered_log_;  ///< only with a transport that keeps one
+  std::unique_ptr<publish::EditKeeper> edit_keeper_;  ///< likewise
   std::string asking_for_presence_;                   ///< empty: nothing does
   std::unique_ptr<presence::Exchange> exchange_;      ///< only with a transport that carries notices
   std::unique_ptr<publish::InputEvents> inputs_;      ///< only with an input plugin
-  std::unique_ptr<Host> hook_host_;
-  std::unique_ptr<presence::Hook> hook_;     ///< only with presence.hook.url
-  std::vector<Registration> subscriptions_;  ///< from the start of the plugins to their stop
+  Webhooks webhooks_;                                 ///< only with presence.hook.url
+  std::vector<Registration> subscriptions_;           ///< from the start of the plugins to their stop
   Registration ticker_;
   bool left_behind_ = false;
 };

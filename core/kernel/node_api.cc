@@ -13,7 +13,7 @@ namespace sse::kernel {
 NodeApi::NodeApi(Parts parts)
     : parts_(std::move(parts)), log_(parts_.logs.logger("server")), counters_(parts_.metrics) {
   fill();
-  setPublishRate(parts_.values);
+  setPublishLimits(parts_.values);
 }
 
 void NodeApi::fill() {
@@ -48,14 +48,21 @@ void NodeApi::fill() {
 void NodeApi::usePlugins() {
   const auto auths = parts_.plugins.auths();
   shared_.auth = access::AuthChain(auths, setup::limitedOpen(parts_.values, auths));
-  shared_.protocols = api::Protocols(parts_.plugins.protocols());
+  const auto is_set = [this](const char* key) { return parts_.values.source(key) != "default"; };
+  shared_.protocols = api::Protocols(parts_.plugins.protocols(), {is_set("limits.body"), is_set("limits.body_time")});
   shared_.transport = parts_.plugins.guarantees();
   upgrades_ = parts_.plugins.upgrades();
 }
 
-void NodeApi::setPublishRate(const config::Values& values) {
+void NodeApi::setPublishLimits(const config::Values& values) {
   const char* key = "limits.publish_rate";
   shared_.publish_rates.of_publisher.set(values.has(key) ? static_cast<std::uint64_t>(values.integer(key)) : 0);
+  const char* lines = "limits.unfinished_lines";
+  const auto usual = std::max(values.size("history.budget") / 4, 4 * values.size("limits.body"));
+  const auto bytes = values.has(lines) ? values.size(lines) : usual;
+  shared_.writer_quota.set({static_cast<std::size_t>(values.integer("limits.writers_per_identity")), bytes});
+  shared_.body_quota.set({SIZE_MAX, bytes});
+  shared_.state_reserve.set(values.size(values.has("grow.state_budget") ? "grow.state_budget" : "history.budget"));
 }
 
 void NodeApi::upgrade(std::string protocol, std::string address, std::string received, net::Connected socket) {

@@ -49,8 +49,8 @@ class NodeApi {
 
   /// Lets requests reach the plugins. After they are configured, before the first request. [control]
   void usePlugins();
-  /// Takes limits.publish_rate of `values`. [any]
-  void setPublishRate(const config::Values& values);
+  /// Takes the limits for publishers of `values`. [any]
+  void setPublishLimits(const config::Values& values);
 
  private:
   void fill();

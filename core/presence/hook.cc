@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/utf8.h"
 #include "sse/url.h"
@@ -28,6 +29,9 @@ std::string signatureOf(std::string_view body, std::string_view secret) {
   }
   return hex;
 }
+
+/// Whether the endpoint has not looked at the request. Any other failure may be the fault of one of its changes.
+bool isOutage(const Result<HttpAnswer>& answer) { return !answer || answer->status == 429 || answer->status > 501; }
 
 }  // namespace
 
@@ -84,7 +88,6 @@ void Hook::lost() { next_ = first_; }
 
 void Hook::note(Change change) {
   change.at = now();
-  change.time_ms = std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch()).count();
   changes_.push_back(std::move(change));
   if (changes_.size() > kMost) forgetOld();
   if (!timer_.active()) timer_ = host_.loop().after(kHookTick, [this] { tick(); });
@@ -129,7 +132,8 @@ bool Hook::isDue(const Change& change) const {
 }
 
 void Hook::send() {
-  nlohmann::json body{{"time_ms", 0}, {"events", nlohmann::json::array()}};
+  // The time of this try, as receivers refuse a request that is too old.
+  nlohmann::json body{{"time_ms", base::unixMilliseconds()}, {"events", nlohmann::json::array()}};
   std::vector<std::uint64_t> numbers;
   for (auto number = next_; number < first_ + changes_.size() && numbers.size() < kBatch; ++number) {
     const auto& change = changes_[number - first_];
@@ -138,7 +142,6 @@ void Hook::send() {
       continue;
     }
     numbers.push_back(number);
-    body["time_ms"] = change.time_ms;
     auto& event = body["events"].emplace_back(nlohmann::json{{"name", change.name}, {"channel", change.channel}});
     if (!change.user.empty()) event["user_id"] = change.user;
   }
@@ -162,11 +165,11 @@ void Hook::answered(const Result<HttpAnswer>& answer, const std::vector<std::uin
     failures_.add();
     const auto text =
         "presence.hook.url: " + (answer ? "expected 2xx, got " + std::to_string(answer->status) : answer.error().text);
-    if (!failing_since_) host_.log().write(Level::Warning, kFailing, text + "; trying again for 5 minutes");
+    if (!failing_since_) host_.log().write(Level::Warning, kFailing, text + "; trying again");
     warnings_.tell(host_, {kFailing, text, ""});
     pause_ = failing_since_ ? std::min(pause_ * 2, kLongestPause) : kFirstPause;
     paused_until_ = now() + pause_;
-    failing_since_ = failing_since_.value_or(now());
+    if (!failing_since_ || isOutage(answer)) failing_since_ = now();
     if (now() < *failing_since_ + kPatience) return;
     host_.log().write(Level::Error, "presence-hook-dropped", "changes are given up: " + text,
                       {{"changes", std::to_string(numbers.size())}});

@@ -24,7 +24,7 @@ class Hook final : public Watcher {
  public:
   static constexpr Duration kMemory{60'000};
   static constexpr Duration kVacant{5'000};      ///< a channel is empty for so long before that is told
-  static constexpr Duration kPatience{300'000};  ///< for which a request is repeated
+  static constexpr Duration kPatience{300'000};  ///< for which a request is repeated that the endpoint refuses
   static constexpr std::size_t kBatch = 100;     ///< changes in a request
   static constexpr std::size_t kMost = 100'000;  ///< changes that are kept; beyond it the oldest goes
 
@@ -51,8 +51,7 @@ class Hook final : public Watcher {
     bool here;
     Clock::time_point known_from;  ///< nodes that were linked by then know of it
     Clock::time_point at = {};
-    std::int64_t time_ms = 0;  ///< since 1970
-    bool done = false;         ///< sent or given up
+    bool done = false;  ///< sent or given up
   };
   struct Channel {
     std::size_t members = 0;

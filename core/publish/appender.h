@@ -83,6 +83,9 @@ class Appender {
 /// What a request is told if `recall` or `catchUp` has failed.
 inline constexpr const char* kLogAway = "log: cannot be asked now what the channel is";
 
+/// What it is told by channel::StateRoom.
+inline constexpr const char* kNoStateRoom = "channel: no new one can grow now, as grow.state_budget is used up";
+
 /// Why a submission was not accepted. [any]
 [[nodiscard]] Error refusalOf(const channel::Submission& submission);
 

@@ -21,13 +21,17 @@ Result<void> checkEdit(const Edit& edit, const channel::ChannelState& state, std
 
 }  // namespace
 
-Result<channel::EntryRef> entryOfEdit(std::string_view channel, const Edit& edit, const channel::ChannelState& state) {
+Result<channel::EntryRef> entryOfEdit(const Shared& shared, std::string_view channel, const Edit& edit,
+                                      const channel::ChannelState& state) {
   constexpr std::uint64_t kSpread = 0x9e3779b97f4a7c15;
-  const auto values = channel::valuesText(edit.values);
+  auto values = channel::valuesText(edit.values);
   if (auto good = checkEdit(edit, state, values); !good) return good.error();
   const auto& run = state.run;
   const bool ends = edit.ends && (edit.makes || !run.ended());
   const auto keep_ms = std::clamp<std::int64_t>(edit.keep.count(), 1000, UINT32_MAX);
+  if (shared.log != nullptr) {
+    values += channel::valuesText({{channel::kKeptUntil, std::to_string((shared.unix_ms() + keep_ms) / 1000)}});
+  }
   const channel::EditMark mark{.has_event = edit.data.has_value(),
                                .ends = ends && !edit.erases,
                                .ended = ends || (run.ended() && !edit.makes),

@@ -5,6 +5,7 @@
 
 #include "channel/runs.h"
 #include "channel/submission.h"
+#include "publish/shared.h"
 #include "sse/channel_protocol.h"
 #include "sse/result.h"
 
@@ -13,7 +14,7 @@ namespace sse::publish {
 
 /// The entry that changes `channel` as `edit` says, or why it cannot be changed so. It counts only if no other Edit has
 /// come since `state` was taken.
-[[nodiscard]] Result<channel::EntryRef> entryOfEdit(std::string_view channel, const Edit& edit,
+[[nodiscard]] Result<channel::EntryRef> entryOfEdit(const Shared& shared, std::string_view channel, const Edit& edit,
                                                     const channel::ChannelState& state);
 
 /// Whether another Edit has come first.

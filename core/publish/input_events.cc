@@ -8,6 +8,13 @@
 #include "publish/publication.h"
 
 namespace sse::publish {
+namespace {
+
+/// With the time that an event may wait for the log, this is well within the life of a key.
+constexpr Duration kCurrentFor{5'000};
+constexpr Duration kAfterPause{1'000};
+
+}  // namespace
 
 Result<void> InputEvents::check(const Publication& event) const {
   if (auto open = parts_.appender.check(Source::Input); !open) return open;
@@ -32,11 +39,47 @@ void InputEvents::publish(std::string_view owner, const Publication& event, std:
 }
 
 void InputEvents::flush() {
-  auto answer = [answers = std::exchange(answers_, {})](std::size_t index, const channel::Submission& outcome) {
-    if (!outcome.accepted()) return answers[index](refusalOf(outcome));
-    answers[index](channel::identityText(outcome.identity));
+  Loop& control = parts_.appender.loop();
+  if (parts_.appender.shared().log == nullptr || (!failed_ && control.now() < current_until_)) return append();
+  if (!failed_) patience_ = control.after(kAfterPause, [this] { append(); });
+  parts_.appender.catchUp([this](bool current) {
+    failed_ = !current;
+    current ? append() : refuse();
+  });
+}
+
+void InputEvents::append() {
+  patience_.cancel();
+  const auto& history = parts_.appender.shared().journal.history();
+  const bool has_log = parts_.appender.shared().log != nullptr;
+  const auto now = parts_.appender.loop().now();
+  current_until_ = now + kCurrentFor;
+  auto all = std::exchange(submissions_, {});
+  const auto all_answers = std::exchange(answers_, {});
+  Submissions fresh;
+  std::vector<Host::Published> answers;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const auto key = all[i].entry->idempotency();
+    if (const auto known = has_log && !key.empty() ? history.findKey(key, base::microseconds(now)) : std::nullopt) {
+      all_answers[i](channel::identityText(*known));
+      continue;
+    }
+    fresh.push_back(std::move(all[i]));
+    answers.push_back(all_answers[i]);
+  }
+  auto answer = [this, answers = std::move(answers)](std::size_t index, const channel::Submission& outcome) {
+    if (outcome.accepted()) return answers[index](channel::identityText(outcome.identity));
+    const auto refusal = refusalOf(outcome);
+    failed_ = failed_ || refusal.code == Code::Unavailable;
+    answers[index](refusal);
   };
-  parts_.appender.append(std::exchange(submissions_, {}), Source::Input, std::move(answer));
+  if (!fresh.empty()) parts_.appender.append(std::move(fresh), Source::Input, std::move(answer));
+}
+
+void InputEvents::refuse() {
+  patience_.cancel();
+  submissions_.clear();
+  for (const auto& answer : std::exchange(answers_, {})) answer(Error{Code::Unavailable, "log: cannot be read now"});
 }
 
 }  // namespace sse::publish

@@ -73,6 +73,14 @@ void LogPages::newest(std::uint64_t head, std::function<void(std::optional<std::
   add({{{std::string(kEveryChannel)}, head, kNever}, {std::move(tell)}, 1, kCatchUpPatience});
 }
 
+/// Any page tells it, and that of a channel without events costs least.
+void LogPages::begins(std::uint64_t known, std::uint64_t head, std::function<void(std::uint64_t position)> done) {
+  auto tell = [known, done = std::move(done)](const Page& page) {
+    done(page.failed ? known : std::max(known, page.lost));
+  };
+  add({.wanted = {{"sse-cluster-no-channel"}, known, head}, .done = {std::move(tell)}, .counted = false});
+}
+
 void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {
   if (position >= kNever) return done(false);
   auto look = [done = std::move(done)](const Page& page) { done(page.failed || !page.entries.empty()); };
@@ -176,7 +184,7 @@ void LogPages::take(const OlderEventsRead& message) {
 void LogPages::answer(std::uint64_t ticket, const Page& page) {
   const auto question = asked_.extract(ticket);
   if (!question) return;
-  (page.failed ? failed_ : pages_).add();
+  if (question.mapped().counted) (page.failed ? failed_ : pages_).add();
   for (const auto& done : question.mapped().done) done(page);
   ask();
 }

@@ -53,6 +53,8 @@ class LogPages {
   /// Tells the position of the log's newest event, or one up to `head` if it has none behind that; none: the log cannot
   /// be asked now. No events are read for it, however far the journal lags. [any]
   void newest(std::uint64_t head, std::function<void(std::optional<std::uint64_t> position)> done);
+  /// Tells up to which position the log has dropped its events: at least `known`, at most `head`. [any]
+  void begins(std::uint64_t known, std::uint64_t head, std::function<void(std::uint64_t position)> done);
   /// As EventLog::reaches. [any]
   void reaches(std::uint64_t position, std::function<void(bool reaches)> done);
 
@@ -64,6 +66,7 @@ class LogPages {
     std::size_t last = 0;  ///< as OlderEventsWanted::last
     Duration patience = kPatience;
     bool unfiltered = false;  ///< events count that no stream gets by a pattern
+    bool counted = true;      ///< by the metrics of pages
     bool outdated = false;    ///< a channel was deleted since
     Clock::time_point added = {};
     Registration timer = {};

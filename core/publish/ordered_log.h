@@ -46,6 +46,7 @@ class OrderedLog final : public EventLog, public channel::OlderEvents {
   void read(Wanted wanted, std::function<void(Page)> done) override;
 
   [[nodiscard]] LogAppends& appends() { return appends_; }
+  [[nodiscard]] LogPages& pages() { return pages_; }
   /// False while the journal is filled for the first time. [control]
   [[nodiscard]] bool isCurrent() const { return current_; }
 

@@ -6,10 +6,12 @@
 
 namespace sse::publish {
 
-void PeerProgress::follow(Bus& bus, bool at_once) {
-  if (at_once) return subscribe(bus);
-  subscriptions_.push_back(bus.subscribe<LinkChanged>([this, &bus](const LinkChanged& link) {
-    if (link.state == LinkChanged::State::Connected) subscribe(bus);
+void PeerProgress::follow(Bus& bus, bool at_once, bool promised) {
+  if (at_once) subscribe(bus);
+  subscriptions_.push_back(bus.subscribe<LinkChanged>([this, &bus, promised](const LinkChanged& link) {
+    if (link.state != LinkChanged::State::Connected) return;
+    subscribe(bus);
+    if (promised) reported_.store(true);
   }));
 }
 

@@ -18,13 +18,14 @@ class PeerProgress {
  public:
   /// Subscribes to the transport's reports: `at_once`, or with the first link to a peer. A node that is alone does not
   /// ask for them, as each would wake the control thread. [control]
-  void follow(Bus& bus, bool at_once);
+  /// `promised`: as Guarantees::acknowledges.
+  void follow(Bus& bus, bool at_once, bool promised = false);
   /// Ends the subscriptions. [control]
   void stop() { subscriptions_.clear(); }
   /// `changed` is called on the control thread after each report. Before the threads run.
   void watch(std::function<void()> changed) { watchers_.push_back(std::move(changed)); }
 
-  /// Whether a report has come. [any]
+  /// Whether a report has come, or is promised for a link. [any]
   [[nodiscard]] bool isReported() const { return reported_.load(); }
   /// All linked peers have this node's events up to this position. [any]
   [[nodiscard]] const std::atomic<std::uint64_t>& acknowledged() const { return acknowledged_; }

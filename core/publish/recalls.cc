@@ -15,6 +15,8 @@ constexpr Duration kRecallAgainAfter{1000};
 void Recalls::Recall::add(const channel::EntryRef& entry) {
   auto& growth = found.growth;
   after_loss = after_loss || entry->kind() == EventKind::Hole;
+  // One without a position stands for what this node alone has missed.
+  if (entry->kind() == EventKind::Hole && entry->position() != 0) found.log_loss = entry->identity().number;
   if (entry->channel().empty()) return;
   if (entry->step() != channel::Step::None) {
     const channel::Stamped stamped{entry, entry->position(), entry->identity()};

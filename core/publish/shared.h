@@ -24,6 +24,7 @@ struct Counters {
   Counter& repeated = metrics.counter("sse_api_repeated_total", "publishes whose idempotency key was known");
   Counter& refused = metrics.counter("sse_api_refused_total", "publishes refused after parsing");
   Counter& limited_channels = limited("limits.channels");
+  Counter& limited_state = limited("grow.state_budget");
   Counter& writers_waited =
       metrics.counter("sse_log_writer_waits_total", "times that a writer waited for room on the way into the log");
 

@@ -13,6 +13,8 @@ constexpr int kMostTries = 4;  ///< to open a channel that others change at the 
 /// A body that is sent again slowly takes over before it is compared, or its channel would take it for lost.
 constexpr Duration kLongestCheck{500};
 constexpr std::size_t kKeptBuffer = 4 << 10;
+constexpr const char* kNoRoomForLine =
+    "body: no room for another long line or block now (limits.unfinished_lines); go on with the same Idempotency-Key";
 
 Error tryAgain(const char* why) { return {Code::Unavailable, why}; }
 Error takenNoMore(std::string why) { return {Code::AlreadyExists, std::move(why)}; }
@@ -93,7 +95,20 @@ void Writer::decide() {
     return appender_.catchUp([self = shared_from_this()](bool current) { self->decideIfKnown(current); });
   }
   if (body != nullptr) return resume(found, *body);
-  open(found, !run.growing() || terms_.renews ? Step::Begin : Step::Open);
+  if (run.growing() && !terms_.renews) return open(found, Step::Open);
+  beginRun(found);
+}
+
+void Writer::beginRun(const channel::ChannelState& found) {
+  using channel::StateRoom;
+  const bool has_room = found.room == StateRoom::Plenty || found.run.growing() ||
+                        (found.room == StateRoom::Reserve && (terms_.ends || client_->mayUseReserve()));
+  if (!has_room) {
+    appender_.shared().counters.limited_state.add();
+    return abort(tryAgain(kNoStateRoom));
+  }
+  state_ = State::Throttled;
+  if (tries_ > 0 || client_->mayBegin()) open(found, Step::Begin);
 }
 
 std::optional<Error> Writer::refusalBy(const channel::ChannelState& found) const {
@@ -196,7 +211,10 @@ void Writer::work() {
   }
   const bool waits = level && state_ == State::Writing && !write();
   buffer_.erase(0, std::exchange(used_, 0));
-  if (buffer_.empty() && buffer_.capacity() > kKeptBuffer) std::string().swap(buffer_);
+  const std::size_t unfinished = buffer_.size() > kKeptBuffer ? buffer_.size() : 0;
+  if (!waits && state_ == State::Writing && !client_->mayHold(unfinished)) abort(tryAgain(kNoRoomForLine));
+  if (isOver()) buffer_.clear();
+  if (buffer_.capacity() > std::max(kKeptBuffer, 4 * buffer_.size())) buffer_.shrink_to_fit();
   if (state_ != State::Closing && !isOver()) setReading(!held_back_ && !(waits && buffer_.size() >= kFullBuffer));
 }
 
@@ -219,16 +237,28 @@ bool Writer::skipStored() {
 
 bool Writer::write() {
   while (state_ == State::Writing && !unread().empty()) {
+    if (cuts_ >= slice_) return false;
     const bool lot_is_full = unread().size() >= kFullBuffer || body_ended_;
     if (on_way_ >= WriterRoom::kLot || (on_way_ > 0 && !lot_is_full) || !reserveRoom()) return false;
     auto pieces = cutPieces();
     const bool cut = pieces && !pieces->empty();
     appendLot(cut ? std::move(*pieces) : Submissions());
     if (!pieces) abort(pieces.error());
-    if (!cut) break;
+    if (cuts_ >= slice_) {
+      yield();
+    } else if (!cut) {
+      break;
+    }
   }
   if (state_ == State::Writing && body_ended_ && unread().empty() && on_way_ == 0) close();
   return !held_back_;
+}
+
+void Writer::yield() {
+  appender_.loop().post([self = shared_from_this()] {
+    self->cuts_ = 0;
+    self->work();
+  });
 }
 
 bool Writer::reserveRoom() {
@@ -267,13 +297,16 @@ void Writer::appendLot(Submissions pieces) {
 /// A fault behind good pieces is found again by the next call.
 Result<Submissions> Writer::cutPieces() {
   Submissions pieces;
-  while (on_way_ + pieces.size() < WriterRoom::kLot && !unread().empty()) {
+  while (on_way_ + pieces.size() < WriterRoom::kLot && !unread().empty() && cuts_ < slice_) {
     const auto cut = cutter_.cut(unread(), at_ == 0, body_ended_);
     if (!cut && pieces.empty()) return cut.error();
     if (!cut || cut->size == 0) break;
     held_back_ = cut->data && !client_->mayPublish();
     if (held_back_) break;
     consume(cut->size);
+    if (++cuts_ == kLeastSlice) {
+      slice_ = std::clamp(appender_.shared().journal.history().eventsPerStep(), kLeastSlice, kSlice);
+    }
     if (!cut->data) continue;
     auto piece = nextMark(Step::Piece);
     piece.to = mark_.to = at_;
@@ -300,6 +333,10 @@ void Writer::setReading(bool reading) {
 
 void Writer::tick() {
   const auto silent = appender_.loop().now() - marked_at_;
+  if (state_ == State::Throttled) {
+    state_ = State::Opening;
+    return decide();
+  }
   if (state_ == State::Checking && silent >= kLongestCheck) return takeOver();
   if (state_ != State::Writing) return;
   if (turn_->load(std::memory_order_relaxed) != mark_.writer) return failSuperseded();

@@ -54,9 +54,17 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     virtual bool setReading(bool reading) = 0;
     /// Takes one event from the rates. If they have none, the writer asks again at the next tick.
     virtual bool mayPublish() = 0;
+    /// The same for the beginning of a run.
+    virtual bool mayBegin() { return true; }
+    /// Whether a run that outlives the request may begin, though `grow.state_budget` is nearly used up.
+    virtual bool mayUseReserve() { return false; }
+    /// Whether there is room for an unfinished line or block of so many bytes.
+    virtual bool mayHold(std::size_t /*bytes*/) { return true; }
     virtual void reply(const Reply& reply) = 0;
   };
   static constexpr std::size_t kFullBuffer = 64 << 10;
+  static constexpr std::size_t kSlice = 1024;    ///< cuts, after which the thread does its other work first
+  static constexpr std::size_t kLeastSlice = 8;  ///< the same where many patterns may fit
 
   Writer(Appender& appender, Terms terms, std::unique_ptr<Client> client);
 
@@ -75,6 +83,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
  private:
   enum class State : std::uint8_t {
     Opening,    ///< waits for the log
+    Throttled,  ///< waits for a rate, to begin a run
     Checking,   ///< compares what the channel has of the body, before it takes over from a writer that is connected
     Repeating,  ///< the same with a body that is complete
     Writing,
@@ -89,14 +98,16 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   [[nodiscard]] std::optional<Error> refusalBy(const channel::ChannelState& found) const;
   void resume(const channel::ChannelState& found, const channel::Body& body);
   void takeOver();
+  void beginRun(const channel::ChannelState& found);
   void open(const channel::ChannelState& found, channel::Step step);
   void opened(const channel::Submission& outcome);
   // The body.
   void work();
   [[nodiscard]] bool skipStored();
   void consume(std::size_t size);
-  /// False if it waits for the log, for room or for a rate.
+  /// False if it waits for the log, for room, for a rate or for its next turn.
   bool write();
+  void yield();
   [[nodiscard]] bool reserveRoom();
   void appendLot(Submissions pieces);
   [[nodiscard]] Result<Submissions> cutPieces();
@@ -132,6 +143,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   std::uint64_t opened_run_ = 0;                            ///< the run that it has written into
   Clock::time_point marked_at_;
   std::size_t on_way_ = 0;  ///< pieces
+  std::size_t slice_ = kSlice;
+  std::size_t cuts_ = 0;  ///< since it has last yielded
   Room room_ = Room::None;
   int tries_ = 0;
   bool caught_up_ = false;

@@ -76,12 +76,13 @@ void Connection::onReady(std::uint32_t ready) {
     server_.markDirty(*this);
   }
   ending_ = ending_ || (ready & EPOLLRDHUP) != 0;
+  if (ending_ && held_) server_.handler_.onHangUp(id());
   if ((ready & (EPOLLIN | EPOLLRDHUP)) != 0) readAll();
 }
 
 bool Connection::closeIdle() {
   server_.handler_.settle();
-  if (held_ || !in_.empty() || out_.size() > sent_) return false;
+  if (!lingering_ && (held_ || !in_.empty() || out_.size() > sent_)) return false;
   server_.remove(*this);
   return true;
 }
@@ -182,6 +183,8 @@ std::size_t Connection::process(std::string_view bytes) {
     behind_ = rest.substr(whole);
     server_.handler_.onRequest(*this, head, body);
     body_.clear();
+    body_room_.reset();
+    if (body_.capacity() > kKeepBuffer) std::string().swap(body_);
   }
   waiting_in_ = used < bytes.size();
   return used;
@@ -214,7 +217,9 @@ bool Connection::takeBody(std::string_view bytes, http::Head& head, std::size_t 
     used = head_size;
     return true;
   }
-  const std::size_t limit = server_.settings_.body;
+  const bool is_usual = !head.chunked && head.content_length.value_or(0) <= server_.settings_.body;
+  const auto terms = is_usual ? http::BodyTerms() : server_.handler_.bodyTerms(head.path);
+  const std::size_t limit = std::max(terms.most, server_.settings_.body);
   http::Problem problem;
   if (head.chunked) {
     std::size_t fed = 0;
@@ -245,14 +250,27 @@ bool Connection::takeBody(std::string_view bytes, http::Head& head, std::size_t 
     if (bytes.size() >= used) return true;
     need_ = used;
   }
+  const bool is_large = (head.chunked ? body_.size() : head.content_length.value_or(0)) > server_.settings_.body;
+  const bool is_slow = head.chunked && terms.slow;
+  const bool has_room = (is_large || is_slow) && holdBody(head.chunked ? bytes.size() + body_.size() : used);
+  if (is_large && !has_room) {
+    fail({503, http::kNoBodyRoom}, bytes);
+    return false;
+  }
   if (head.expect_continue && !continued_) {
     server_.handler_.settle();
     out_ += kContinue;
     continued_ = true;
     server_.markDirty(*this);
   }
-  wait(Waiting::Body);
+  wait(is_slow && has_room ? Waiting::SlowBody : Waiting::Body);
   return false;
+}
+
+bool Connection::holdBody(std::size_t bytes) {
+  if (bytes <= http::kSmallBody) return true;
+  if (!body_room_) body_room_ = server_.handler_.bodyRoom(origin_);
+  return body_room_ && body_room_->resize(bytes);
 }
 
 /// Earlier requests are answered first, so that the next response is known to be this one's.
@@ -430,7 +448,9 @@ void Connection::goodbye() {
   if (peer_done_) return server_.remove(*this);
   if (lingering_) return;
   lingering_ = true;
-  in_.clear();
+  std::string().swap(in_);
+  std::string().swap(body_);
+  body_room_.reset();
   socket_.sayGoodbye();
   ::shutdown(socket_.fd.get(), SHUT_WR);
   wait(Waiting::Goodbye);
@@ -456,7 +476,7 @@ void Connection::resume() {
 }
 
 void Connection::wait(Waiting waiting) {
-  if (waiting_ == waiting && waiting != Waiting::Request) return;
+  if (waiting_ == waiting && waiting != Waiting::Request && waiting != Waiting::SlowBody) return;
   server_.enlist(*this, waiting);
 }
 

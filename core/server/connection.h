@@ -30,6 +30,7 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
 
   [[nodiscard]] ConnectionId id() const override { return {index_, generation_, 0}; }
   [[nodiscard]] bool closed() const override { return closed_; }
+  [[nodiscard]] bool hungUp() const override { return closed_ || ending_ || peer_done_; }
   [[nodiscard]] const Origin& origin() const override { return origin_; }
   [[nodiscard]] const net::TlsSession* tls() const override { return socket_.tls.get(); }
 
@@ -51,8 +52,11 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
 
  private:
   friend class HttpServer;
-  enum class Waiting : std::uint8_t { Nothing, Handshake, Head, Body, Piece, Request, Writing, Goodbye };
+  enum class Waiting : std::uint8_t { Nothing, Handshake, Head, Body, SlowBody, Piece, Request, Writing, Goodbye };
 
+  /// It may be closed to make room for another: it waits for a request, or for its client to close.
+  [[nodiscard]] bool isIdle() const { return waiting_ == Waiting::Request || waiting_ == Waiting::Goodbye; }
+  [[nodiscard]] bool holdBody(std::size_t bytes);
   void readAll();
   void handshakeDone();
   void broken();
@@ -91,6 +95,7 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   std::size_t chunks_fed_ = 0;  ///< bytes of the request that went through the decoder, head included
   http::ChunkedDecoder decoder_;
   std::string body_;
+  std::unique_ptr<http::BodyRoom> body_room_;   ///< while a large or slow body comes
   std::unique_ptr<http::PieceDecoder> pieces_;  ///< while it is there, no byte is taken for a request
   Connection* newer_ = nullptr;                 ///< neighbours in the list of those who wait for the same thing
   Connection* older_ = nullptr;

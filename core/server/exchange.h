@@ -1,6 +1,8 @@
 #pragma once
 
+#include <compare>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,6 +23,8 @@ struct ConnectionId {
   int fd = -1;
   std::uint64_t generation = 0;
   std::int32_t stream = 0;  ///< of HTTP/2
+
+  auto operator<=>(const ConnectionId&) const = default;
 };
 
 /// Where requests of a connection come from.
@@ -36,6 +40,9 @@ inline constexpr std::string_view kStreamType = "text/event-stream; charset=utf-
 /// wait for more.
 inline constexpr http::Header kStreamLines[] = {{"Cache-Control", "no-store, no-transform"},
                                                 {"X-Accel-Buffering", "no"}};
+
+/// What a request is told by limits.piece_time.
+inline constexpr const char* kLatePiece = "request body: nothing came in time (limits.piece_time)";
 
 /// What a stream of events goes out by: a socket of its own, or an outlet of a shared connection.
 struct Upstream {
@@ -77,6 +84,8 @@ class Exchange {
 
   [[nodiscard]] virtual ConnectionId id() const = 0;
   [[nodiscard]] virtual bool closed() const = 0;
+  /// Whether its client has closed its side of the connection. Most have gone then; some still read.
+  [[nodiscard]] virtual bool hungUp() const { return closed(); }
   [[nodiscard]] virtual const Origin& origin() const = 0;
   /// The session of a connection by TLS; null: it came without. [loop]
   [[nodiscard]] virtual const net::TlsSession* tls() const = 0;
@@ -194,6 +203,13 @@ class Handler {
   /// is there, with an empty body, and limits.body and limits.body_time do not apply. Only a question: it may be asked
   /// several times. [loop]
   virtual bool readsBody(const http::Head& /*head*/) { return false; }
+  /// What the body of a request to this path may take, where that is not as the settings say. [loop]
+  virtual http::BodyTerms bodyTerms(std::string_view /*path*/) { return {}; }
+  /// Room for a body from `origin` that makes use of such terms; null: there is none. Without room, the settings count.
+  /// [loop]
+  virtual std::unique_ptr<http::BodyRoom> bodyRoom(const Origin& /*origin*/) { return nullptr; }
+  /// The client of a request that is held has hung up. This may be told more than once. [loop]
+  virtual void onHangUp(const ConnectionId& /*id*/) {}
   /// Whether this POST, which tells no length, is one without a body. Else it gets 411. [loop]
   virtual bool needsNoBody(const http::Head& /*head*/) { return false; }
   /// The connection is about to answer by itself: responses that are due before must be written now. [loop]

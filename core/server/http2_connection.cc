@@ -187,6 +187,7 @@ void Http2Connection::forget(Http2Exchange& exchange) {
   server_.metrics_.http2_streams.add(-1);
   if (auto* user = std::exchange(exchange.user_, nullptr)) user->onReady(EPOLLHUP);
   exchange.loseBody(BodyReader::Lost::Gone);
+  if (exchange.held()) server_.handler_.onHangUp(exchange.id());
   server_.loop_.bury(std::shared_ptr<Http2Exchange>(&exchange));
 }
 
@@ -357,9 +358,10 @@ void Http2Connection::tickStreams(std::uint32_t now_s) {
       server_.metrics_.countLate(server_.metrics_.limited_piece_time);
       exchange.loseBody(BodyReader::Lost::Late);
     } else if (exchange.incoming && !exchange.incoming->finished()) {
-      if (waited_ms < settings.body_time_ms) continue;
-      server_.metrics_.countLate(server_.metrics_.limited_body_time);
-      session_.refuse(exchange, 408, "request body: not complete in time (limits.body_time)");
+      const bool slow = exchange.incoming->isSlow();
+      if (waited_ms < (slow ? settings.piece_time_ms : settings.body_time_ms)) continue;
+      server_.metrics_.countLate(slow ? server_.metrics_.limited_piece_time : server_.metrics_.limited_body_time);
+      session_.refuse(exchange, 408, slow ? kLatePiece : "request body: not complete in time (limits.body_time)");
       refuse(exchange, exchange.incoming->problem(), exchange.incoming->takeText());
     }
   }

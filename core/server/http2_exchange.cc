@@ -90,7 +90,12 @@ void Http2Exchange::pauseBody() {
   if (reading_ == Reading::On) reading_ = Reading::Paused;
 }
 
+http::BodyTerms Http2Exchange::bodyTerms(std::string_view path) { return connection_.server_.handler_.bodyTerms(path); }
+
+std::unique_ptr<http::BodyRoom> Http2Exchange::bodyRoom() { return connection_.server_.handler_.bodyRoom(origin()); }
+
 void Http2Exchange::onPieces() {
+  if (incoming && incoming->isSlow()) since_ = connection_.server_.nowSeconds();
   if (reading_ == Reading::On) connection_.todo_.push_back({this, Http2Connection::What::Pieces});
 }
 

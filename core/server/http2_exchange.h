@@ -41,6 +41,8 @@ class Http2Exchange final : public Exchange, public net::Outlet, public http::Ht
   Given give(std::size_t room) override;
   void put(std::size_t size) override;
   bool takesPieces(std::string_view head) override;
+  http::BodyTerms bodyTerms(std::string_view path) override;
+  std::unique_ptr<http::BodyRoom> bodyRoom() override;
   void onPieces() override;
 
  private:

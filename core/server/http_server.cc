@@ -66,6 +66,7 @@ HttpServer::HttpServer(net::EventLoop& loop, Handler& handler, const ServerSetti
   set(Waiting::Handshake, settings.handshake_time_ms);
   set(Waiting::Head, settings.header_time_ms);
   set(Waiting::Body, settings.body_time_ms);
+  set(Waiting::SlowBody, settings.piece_time_ms);
   set(Waiting::Piece, settings.piece_time_ms);
   set(Waiting::Request, settings.idle_time_ms);
   set(Waiting::Writing, settings.body_time_ms);
@@ -183,6 +184,7 @@ void HttpServer::remove(Connection& connection) {
   loop_.remove(connection.socket_.fd.get());
   release(connection);
   connection.loseBody(BodyReader::Lost::Gone);
+  if (connection.held_) handler_.onHangUp(connection.id());
 }
 
 /// The connection leaves the tables; whoever holds a reference in this turn finds it closed.
@@ -253,7 +255,7 @@ const std::string& HttpServer::date() {
 void HttpServer::enlist(Connection& connection, Connection::Waiting waiting) {
   delist(connection);
   connection.waiting_ = waiting;
-  if (waiting == Connection::Waiting::Request) idle(connection.origin_).add(connection);
+  if (connection.isIdle()) idle(connection.origin_).add(connection);
   auto& list = lists_[static_cast<std::size_t>(waiting)];
   if (list.time_ms == 0) return;
   connection.deadline_ms_ = nowMs() + list.time_ms;
@@ -263,7 +265,7 @@ void HttpServer::enlist(Connection& connection, Connection::Waiting waiting) {
 }
 
 void HttpServer::delist(Connection& connection) {
-  if (connection.waiting_ == Connection::Waiting::Request) idle(connection.origin_).remove(connection);
+  if (connection.isIdle()) idle(connection.origin_).remove(connection);
   auto& list = lists_[static_cast<std::size_t>(connection.waiting_)];
   connection.waiting_ = Connection::Waiting::Nothing;
   if (list.time_ms == 0) return;
@@ -288,6 +290,7 @@ Counter* HttpServer::limitOf(Connection::Waiting waiting) {
     case Connection::Waiting::Head: return &metrics_.limited_header_time;
     case Connection::Waiting::Body:
     case Connection::Waiting::Writing: return &metrics_.limited_body_time;
+    case Connection::Waiting::SlowBody:
     case Connection::Waiting::Piece: return &metrics_.limited_piece_time;
     case Connection::Waiting::Request: return &metrics_.limited_idle_time;
     case Connection::Waiting::Nothing:
@@ -297,17 +300,19 @@ Counter* HttpServer::limitOf(Connection::Waiting waiting) {
 }
 
 void HttpServer::expire(Connection& connection) {
+  using Waiting = Connection::Waiting;
   const auto waiting = connection.waiting_;
-  const bool mid_request =
-      waiting == Connection::Waiting::Head ? !connection.in_.empty() : waiting == Connection::Waiting::Body;
+  const char* late = nullptr;  // of a request that has begun
+  if (waiting == Waiting::Head && !connection.in_.empty())
+    late = "request head: not complete in time (limits.header_time)";
+  if (waiting == Waiting::Body) late = "request body: not complete in time (limits.body_time)";
+  if (waiting == Waiting::SlowBody) late = kLatePiece;
   if (Counter* limit = limitOf(waiting)) metrics_.countLate(*limit);
-  if (waiting == Connection::Waiting::Handshake) metrics_.tls_timeouts.add();
-  if (!mid_request && waiting != Connection::Waiting::Piece) return remove(connection);
+  if (waiting == Waiting::Handshake) metrics_.tls_timeouts.add();
+  if (late == nullptr && waiting != Waiting::Piece) return remove(connection);
   delist(connection);
-  if (!mid_request) return connection.loseBody(BodyReader::Lost::Late);
-  connection.fail({408, waiting == Connection::Waiting::Head ? "request head: not complete in time (limits.header_time)"
-                                                             : "request body: not complete in time (limits.body_time)"},
-                  connection.in_);
+  if (late == nullptr) return connection.loseBody(BodyReader::Lost::Late);
+  connection.fail({408, late}, connection.in_);
 }
 
 void HttpServer::drain(std::function<void()> done) {

@@ -108,7 +108,7 @@ class HttpServer {
   std::vector<std::unique_ptr<Connection>> connections_;  ///< by descriptor
   std::size_t open_ = 0;
   std::uint64_t generation_ = 0;
-  std::array<WaitList, 8> lists_{};
+  std::array<WaitList, 9> lists_{};
   std::array<std::unique_ptr<IdleList>, 2> idle_;  ///< of the HTTP port and of admin.port
   std::vector<ConnectionId> dirty_;
   std::vector<ConnectionId> read_again_;

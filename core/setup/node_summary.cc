@@ -23,11 +23,11 @@ std::string addressOf(const config::Values& values) {
 /// What everybody may do by `open`: "read only", "read and publish".
 std::string whatOpenAllows(const PublicAccess& access) {
   if (!access.rights) return "everybody may do everything";
-  const auto& [publish, subscribe, admin, end] = *access.rights;
+  const auto& rights = *access.rights;
   std::vector<std::string> verbs;
   bool some = false;
-  for (const auto& [patterns, verb] : {std::pair{&subscribe, "read"}, std::pair{&publish, "publish"},
-                                       std::pair{&end, "end"}, std::pair{&admin, "administer"}}) {
+  for (const auto& [patterns, verb] : {std::pair{&rights.subscribe, "read"}, std::pair{&rights.publish, "publish"},
+                                       std::pair{&rights.end, "end"}, std::pair{&rights.admin, "administer"}}) {
     if (patterns->empty()) continue;
     verbs.emplace_back(verb);
     some = some || std::ranges::find(*patterns, "*") == patterns->end();

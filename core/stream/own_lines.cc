@@ -12,6 +12,8 @@ void addFramed(std::string& out, const Session& session, std::string_view bytes)
   out += bytes;
 }
 
+bool isBare(const Session& session) { return tapOf(session) != nullptr && tapOf(session)->isBare(); }
+
 }  // namespace
 
 void OwnLines::begin(Session& session, std::string head) {
@@ -30,13 +32,17 @@ void OwnLines::add(std::string& out, const Session& session, std::string_view li
 }
 
 void OwnLines::tell(Session& session, std::string_view lines) {
-  add(session.extras().pending, session, lines, stateOf(session));
+  if (!isBare(session)) add(session.extras().pending, session, lines, stateOf(session));
 }
 
 /// Bytes in the middle of a frame would be worse than a bare close, and an id would pass gaps that are not out yet.
 void OwnLines::end(Session& session, std::string_view lines) {
   const auto* extra = session.extra();
   if (!fit(session) || (extra != nullptr && (!extra->pending.empty() || !extra->gaps.empty()))) return;
+  if (isBare(session)) {
+    if (session.outlet() != nullptr && tapOf(session)->isWhole()) session.sayGoodbye({});
+    return;
+  }
   std::string bytes;
   if (!lines.empty()) add(bytes, session, lines, stateOf(session));
   if (session.gzipped()) addFramed(bytes, session, stateOf(session).trailer());

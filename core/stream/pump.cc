@@ -48,7 +48,7 @@ void Pump::collect(Session& session) {
     entries_.emplace_back(entry);
     add(frameOf(session, *entry).substr(sent), {What::Partial, session.cursor(), entry});
   }
-  collectEntries(session);
+  if (const Tap* tap = tapOf(session); tap == nullptr || !tap->isWhole()) collectEntries(session);
 }
 
 void Pump::collectEntries(Session& session) {
@@ -180,11 +180,13 @@ void Pump::tellGone(Session& session, std::string_view channel, std::uint64_t de
 }
 
 void Pump::addEntries(Session& session, std::size_t first) {
-  Tap* tap = session.extra() != nullptr ? session.extra()->tap.get() : nullptr;
+  Tap* tap = tapOf(session);
   if (const auto text =
           tap != nullptr ? tap->render(std::span(entries_).subspan(first), !answer_.more) : std::nullopt) {
     session.extras().gaps.clear();
     if (!text->empty()) add(framed(session, *text), {What::Rest, answer_.upto});
+    // With the body, and not when the stream ends: by then the socket may be full.
+    if (tap->isWhole() && session.framing() == Framing::Chunked) add("0\r\n\r\n", {What::Rest, answer_.upto});
     return;
   }
   bool gave_id = false;
@@ -415,7 +417,7 @@ void Pump::account(const Session& session, std::size_t delivered, const channel:
 void Pump::finish(Session& session) {
   session.moveTo(answer_.upto);
   if (end_) return owner_.close(session, CloseReason::Node);
-  Tap* tap = session.extra() != nullptr ? session.extra()->tap.get() : nullptr;
+  Tap* tap = tapOf(session);
   const bool over = answer_.over || (tap != nullptr && tap->isOver(session.cursor(), !answer_.more));
   if (over) return owner_.close(session, CloseReason::Ended);
   session.reach(answer_.upto, answer_.more);

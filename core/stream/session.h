@@ -253,6 +253,11 @@ class alignas(64) Session final : public net::Pollable {
   return session.extra() != nullptr ? session.extra()->halfWritten() : Partial();
 }
 
+/// Null if the stream has none.
+[[nodiscard]] inline Tap* tapOf(const Session& session) {
+  return session.extra() != nullptr ? session.extra()->tap.get() : nullptr;
+}
+
 /// Whether the client chose its id.
 inline bool hasOwnClient(const Session& session) {
   return session.extra() != nullptr && !session.extra()->client.empty();

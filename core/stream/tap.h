@@ -23,6 +23,10 @@ class Tap {
   }
   /// Everything up to `cursor` is out. True ends the stream.
   virtual bool isOver(std::uint64_t cursor, bool current) = 0;
+  /// Whether the stream is an ordinary body, and gets no lines of the node. It ends in order only if it `isWhole`.
+  [[nodiscard]] virtual bool isBare() const { return false; }
+  /// Whether `render` has given the last bytes of such a body.
+  [[nodiscard]] virtual bool isWhole() const { return false; }
 
   Registration timer;  ///< ends the stream after Opening::life
 };

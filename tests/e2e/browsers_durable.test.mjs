@@ -8,6 +8,7 @@ import { durable, expect } from './support/durable.mjs';
 import { root } from './support/process.mjs';
 import { scenario } from './support/stage.mjs';
 import { Site } from './support/tabs.mjs';
+import { ann, tenantNode } from './support/tenants.mjs';
 
 after(() => browsers.chromium.quit());
 
@@ -60,3 +61,19 @@ scenario('a stream of HTML runs no script', async (stage) => {
   await page.goto(`http://127.0.0.1:${node.port}/v1/stream/page`);
   assert.equal(await page.title(), 'still');
 }, { seconds: 90 });
+
+scenario('only a listed origin embeds a stream that a cookie lets it read', async (stage) => {
+  const [listed, foreign] = [await Site.open(stage), await Site.open(stage)];
+  const node = await tenantNode(stage, { http: { cors: { enabled: true, origins: [listed.origin] } } });
+  await expect(201, node, 'PUT', 'ann/script', 'globalThis.ran = true', { ...ann, 'content-type': 'text/javascript' });
+  const embeds = async (site, query = '') => {
+    const { page } = await site.tab(browsers.chromium, { opened: false });
+    await page.evaluate((cookie) => (document.cookie = cookie), `access_token=${ann.authorization.slice(7)}`);
+    await page.addScriptTag({ url: `http://127.0.0.1:${node.port}/v1/stream/ann/script${query}` }).catch(() => {});
+    return page.evaluate(() => globalThis.ran === true);
+  };
+  assert.equal(await embeds(foreign), false);
+  assert.equal(await embeds(listed), true);
+  assert.equal(await embeds(foreign), false, 'nor out of the cache');
+  assert.equal(await embeds(foreign, `?access_token=${ann.authorization.slice(7)}`), true);
+});

@@ -189,7 +189,7 @@ scenario('requests beyond the limits are refused', async (stage) => {
   await expect(405, node, 'PATCH', 'f0');
 });
 
-scenario('a stream that has 1 MiB of producers takes no new one, and no fork', async (stage) => {
+scenario('a stream that has 1 MiB of producers takes no new one, but a fork', async (stage) => {
   const node = await stage.node(durable());
   const session = await connect(stage, node);
   await expect(201, node, 'PUT', 's');
@@ -201,8 +201,7 @@ scenario('a stream that has 1 MiB of producers takes no new one, and no fork', a
   assert.ok(count >= 2800 && count < 2900, `${count} producers`);
   await expect(429, node, 'POST', 's', 'x', producer('new', 0));
   await expect(200, node, 'POST', 's', 'x', producer(name(0), 1));
-  await expect(429, node, 'PUT', 'fork', '', forkOf('s'));
-  await expect(404, node, 'GET', 'fork');
+  await expect(201, node, 'PUT', 'fork', '', forkOf('s'));
 });
 
 everywhere('a slow reader holds up nobody, and gets all', async (stage, [node]) => {

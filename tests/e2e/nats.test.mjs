@@ -239,7 +239,7 @@ scenario(
     const own = authority.issue('DNS:localhost');
     const shown = authority.issue('DNS:node');
     const api = ['STREAM.*.sse', 'STREAM.MSG.GET.sse', 'CONSUMER.CREATE.sse'].map((name) => `"$JS.API.${name}"`);
-    const rights = `{ publish: ["sse.>", "$JS.FC.sse.>", ${api}], subscribe: "_INBOX.>" }`;
+    const rights = `{ publish: ["sse.>", "$JS.FC.sse.>", "$JS.FC.*.*.sse.>", ${api}], subscribe: "_INBOX.>" }`;
     const server = await NatsServer.start(
       stage,
       `tls { cert_file: "${own.certificate}", key_file: "${own.key}", ca_file: "${authority.file}", verify: true }

@@ -23,6 +23,7 @@ async function endpoint(stage) {
     const rawBody = Buffer.concat(await request.toArray().catch(() => [])).toString();
     const webhook = pusher.webhook({ headers: request.headers, rawBody });
     hook.requests += 1;
+    hook.time = webhook.getTime();
     if (!webhook.isValid() || Math.abs(webhook.getTime() - Date.now()) > 120000) return void (hook.invalid += 1);
     if (!(await hook.answer(response))) return;
     for (const { name, channel, user_id: user = '' } of webhook.getEvents()) {
@@ -162,6 +163,16 @@ describe('presence.hook', { concurrency: 8 }, () => {
     },
     { seconds: 60 },
   );
+
+  scenario('a request that is repeated has the time of its sending', async (stage) => {
+    const hook = await endpoint(stage);
+    const node = await stage.node(hook.config());
+    const back = Date.now() + 3000;
+    hook.answer = (response) => response.writeHead(Date.now() < back ? 503 : 200).end() && Date.now() >= back;
+    await stage.subscribe(node, as('ann'));
+    await hook.hears('+ann');
+    assert.ok(hook.time > back - 1000, `${back - hook.time} ms before the endpoint was back`);
+  });
 
   scenario('what is missing in the options is told at the start', async () => {
     const url = ['--presence.hook.url', 'http://127.0.0.1:9/hook'];

@@ -17,7 +17,8 @@
 /// To an `EventSource`, such a channel is one that grows. No publish and no PUT can write into it.
 ///
 /// A plugin answers with steps, of which each gives the next. All their functions are called on the request's loop,
-/// maybe in a later turn. So they never block, and own what they need of the request.
+/// maybe in a later turn. So they never block, and own what they need of the request. A long chain of
+/// steps takes several turns. A step must not hold the steps before it: they would be freed by recursion.
 namespace sse {
 
 struct Change;
@@ -38,6 +39,9 @@ struct Tail {
   Duration keeps{};         ///< the log drops what is older; 0: there is no log, or it does not say
   /// What Edits have set under this name; empty: nothing.
   std::function<std::string(std::string_view name)> value = {};
+  /// The log may have lost events before this number, as when a replica took over; 0: no such loss is known. A node
+  /// that starts later may not know of it, so keep it with the next Edit.
+  std::uint64_t loss = 0;
 };
 
 /// One step that changes a channel: all of it, or nothing.
@@ -46,15 +50,19 @@ struct Edit {
   std::optional<std::string> data = {};  ///< of an event: any bytes. An ended channel takes none
   bool ends = false;                     ///< streams of the channel end behind it
   bool erases = false;                   ///< the channel is deleted with its events. Nothing else of the Edit counts
-  /// To be kept with the channel: at most kMostEdit bytes at once, and kMostValues in all. A log drops its oldest
-  /// Edits, so set in each of them what the channel cannot do without.
+  /// To be kept with the channel: at most kMostEdit bytes at once, and `allowance` in all. An empty value removes its
+  /// name. A log drops its oldest Edits, so set in each of them what the channel cannot do without.
   std::map<std::string, std::string> values = {};
   Duration keep = std::chrono::hours(24);  ///< how long nodes keep the channel in memory after this Edit
   /// Gets the Edit's number. After Code::Unavailable the Edit may have been made or not.
   std::function<Next(const Result<std::uint64_t>& number)> then = {};
+  /// If the channel's values take more bytes, an Edit with a new name gets Code::LimitReached. Each counts 100 bytes
+  /// besides its own. At most kMostAllowance.
+  std::size_t allowance = kMostValues;
 
   static constexpr std::size_t kMostEdit = 16 << 10;
   static constexpr std::size_t kMostValues = 1 << 20;
+  static constexpr std::size_t kMostAllowance = 8 << 20;
 };
 
 /// Looks at a channel, and perhaps edits it.
@@ -101,6 +109,10 @@ struct Reading {
   /// its further bytes, as server-sent events. It ends behind a Found that is `ended`, `lost` or `gone`.
   Reply head = {};
   std::function<std::string(const Found& found)> more = {};
+  /// With `more`: the answer is an ordinary body of any length, to which the node adds nothing. It has the events up to
+  /// the greatest `last`, which is greater than its `after`. The Found with that event is `current`. If the reading
+  /// ends before, the connection breaks. HTTP/1.0 cannot show that: there `then` is called instead, with no events.
+  bool bare = false;
 };
 
 /// A protocol that keeps channels of its own. It needs one order of all events: a single node, or a transport with a

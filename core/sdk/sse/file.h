@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstdio>
@@ -57,6 +58,22 @@ inline Result<std::string> readFile(const std::string& path, std::size_t most_mi
   if (bytes.starts_with(kMark)) bytes.erase(0, kMark.size());
   if (bytes.size() <= most) return fromUtf16(std::move(bytes));
   return Error{Code::TooLarge, "expected a file of at most " + std::to_string(most_mib) + "MiB, got a larger one"};
+}
+
+/// The text with blanks in the place of lines that begin with "#". Nothing else moves, so errors name the right place.
+/// No string of JSON goes over a line's end, so no value is touched. A line with "*/" is left alone: it may end a
+/// comment that began above. [any]
+inline std::string withoutHashLines(std::string_view text) {
+  std::string kept(text);
+  for (std::size_t begin = 0; begin < kept.size();) {
+    const auto end = std::min(kept.find('\n', begin), kept.size());
+    const auto line = text.substr(begin, end - begin);
+    const auto first = line.find_first_not_of(" \t");
+    const bool comment = first != std::string_view::npos && line[first] == '#' && line.find("*/") == line.npos;
+    if (comment) kept.replace(begin, line.size(), line.size(), ' ');
+    begin = end + 1;
+  }
+  return kept;
 }
 
 }  // namespace sse

@@ -89,7 +89,8 @@ class SSE_PUBLIC Host {
   using Published = std::function<void(const Result<std::string>& id)>;
   /// For an Input: publishes events in the order of the calls, without asking auth plugins. `judged` and `reply` do not
   /// count. An event whose `key` was published in the last two minutes, on any node, is not published again, and gets
-  /// the first one's id. An empty key is none.
+  /// the first one's id. So does one that is among the last 20,000 with a key, with the same data. An empty key is
+  /// none.
   ///
   /// `done` is called once, on the control thread, after `publish` has returned: with the id when the transport's log
   /// or all linked peers have the event. It may be called after the plugin has stopped, so capture a weak reference.

@@ -271,6 +271,15 @@ struct PeersMissing {
   bool any = false;
 };
 
+/// Whether this node has events that no other node has, though there are others: none of them reads it, and not all
+/// have said that they leave. It lasts until a peer has those events. Published by: transports without a log, each time
+/// it changes and where somebody wants it, before the PeersAcknowledged that follows from the change. For: inputs,
+/// which keep at their source what only this node has.
+struct ReachChanged {
+  static constexpr std::string_view kTopic = "transport.reach/1";
+  bool cut_off = false;
+};
+
 /// The nodes of all live links have said that they have the events of each of these origins up to its number; an origin
 /// that is not among them is one of which not all have said it. Published by: transports, each time it changes and
 /// where somebody wants it. For: api, where a repeated publish was first another node's.

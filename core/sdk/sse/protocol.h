@@ -30,6 +30,11 @@ struct Claim {
   std::vector<std::string> token_cookies = {};
   /// It uses Subscription::present: then the node needs a transport that tells other nodes who is there.
   bool presence = false;
+  /// Bytes that the body of a request may have, unless the operator has set limits.body; 0: the default of that.
+  std::size_t most_body = 0;
+  /// A body of unknown length may take any time, with limits.piece_time between its pieces, unless the operator has set
+  /// limits.body_time.
+  bool slow_bodies = false;
 };
 
 /// Who sent a request, as far as the auth plugins know.
@@ -60,6 +65,9 @@ struct ProtocolRequest {
   std::string_view base;  ///< how the client names this node: "https://hub.example.com"
   const Caller& caller;
   bool foreign = false;  ///< from a page of another origin that http.cors.origins does not list
+  /// The node's check of JSON, for large bodies: it is many times as fast as a parser. It takes 64 levels of nesting,
+  /// and no byte order mark. It may be kept, and is null in tests. [any]
+  bool (*is_json)(std::string_view text) = nullptr;
 
   /// The value of the first header of that name; empty: there is none.
   [[nodiscard]] std::string_view header(std::string_view name) const {

@@ -55,6 +55,16 @@ inline std::string missingRight(Action action, std::span<const std::string_view>
   return "no pattern of " + list + " fits the channel \"" + std::string(name) + (many ? "*\"" : "\"");
 }
 
+/// Why `pattern` does not mean what its writer may think; null: no such reason is seen. [any]
+inline const char* mistakeIn(std::string_view pattern, std::string_view identity) {
+  if (pattern.find('*') < pattern.size() - 1) return "* stands for other characters only at the end";
+  for (auto at = pattern.find('{'); at != std::string_view::npos; at = pattern.find('{', at + 1)) {
+    if (!pattern.substr(at).starts_with("{sub}")) return "only {sub} is replaced: write other values into the pattern";
+    if (identity.empty()) return "{sub} fits nothing, as the credentials name no identity (the claim sub)";
+  }
+  return nullptr;
+}
+
 /// The name that a member of a credential holds: text, or a whole number of at most 64 bits, as the ids of most users
 /// are. 7 means "7". Nothing for any other value: 7.0 is no name. [any]
 inline std::optional<std::string> nameFrom(const nlohmann::json& value) {
@@ -69,6 +79,7 @@ struct Rights {
   std::vector<std::string> subscribe;
   std::vector<std::string> admin;
   std::vector<std::string> end = {};  ///< channels that may be ended besides those of `publish`
+  std::string misnamed = {};  ///< a member that was not read and lists patterns, such as `read`; empty: there is none
 
   /// The patterns of a list such as `["news", 7]`; nothing for any other value.
   static std::optional<std::vector<std::string>> patternsFrom(const nlohmann::json& list) {
@@ -98,6 +109,9 @@ struct Rights {
     if (const auto list = object.find("end"); list != object.end()) {
       rights.end = patternsFrom(*list).value_or(std::vector<std::string>());
     }
+    for (const char* name : {"read", "write", "sub", "pub", "subscriptions", "channels", "Subscribe", "Publish"}) {
+      if (object.contains(name) && object[name].is_array()) rights.misnamed = name;
+    }
     return rights;
   }
 
@@ -115,13 +129,26 @@ struct Rights {
       return has([&](const std::string& pattern) { return matchesPattern(pattern, channel, identity); });
     });
   }
-  /// Why `allows` says no: `missingRight` of the first of `channels` that it refuses.
+  /// Why `allows` says no: `missingRight` of the first of `channels` that it refuses, and a usual mistake if there is
+  /// one.
   [[nodiscard]] std::string missing(Action action, std::span<const std::string_view> channels,
                                     std::string_view identity) const {
     const auto refused = std::find_if(channels.begin(), channels.end(), [&](const std::string_view& channel) {
       return !allows(action, {&channel, 1}, identity);
     });
-    return missingRight(action, refused == channels.end() ? channels : std::span(&*refused, 1));
+    return missingRight(action, refused == channels.end() ? channels : std::span(&*refused, 1)) +
+           mistake(action, identity);
+  }
+  /// A usual mistake in the patterns for `action`, as the end of a text; empty: none is seen.
+  [[nodiscard]] std::string mistake(Action action, std::string_view identity) const {
+    const auto& patterns = action == Action::Subscribe ? subscribe : action == Action::Admin ? admin : publish;
+    if (patterns.empty() && !misnamed.empty()) {
+      return "; \"" + misnamed + R"(" is not read, the rights are called "subscribe" and "publish")";
+    }
+    for (const auto& pattern : patterns) {
+      if (const char* what = mistakeIn(pattern, identity)) return "; in \"" + pattern + "\", " + what;
+    }
+    return "";
   }
 };
 

@@ -21,6 +21,12 @@ bool mayCome(const Issuer& issuer, Algorithm algorithm) {
   return issuer.remote() && familyOf(algorithm) != Family::Hmac;
 }
 
+std::string wrongSignature(Algorithm algorithm) {
+  const bool by_secret = familyOf(algorithm) == Family::Hmac;
+  return std::string("the token's signature is wrong") +
+         (by_secret ? "; often the secret was read with its line break, which the node leaves out" : "");
+}
+
 }  // namespace
 
 Judgement judge(const KeyRing& ring, std::string_view text) {
@@ -34,7 +40,8 @@ Judgement judge(const KeyRing& ring, std::string_view text) {
     if (!isFrom(*claims, issuer)) continue;
     const auto outcome = keys.verify(token.value());
     if (outcome == KeySet::Outcome::Good) return byClaims(token.value(), *claims, issuer);
-    bad.reason = outcome == KeySet::Outcome::Bad ? "the token's signature is wrong" : "the token's key is not known";
+    bad.reason =
+        outcome == KeySet::Outcome::Bad ? wrongSignature(token.value().algorithm) : "the token's key is not known";
     if (outcome == KeySet::Outcome::UnknownKey && mayCome(issuer, token.value().algorithm)) bad.issuers.push_back(i);
   }
   if (!bad.issuers.empty()) bad.kind = Kind::UnknownKey;

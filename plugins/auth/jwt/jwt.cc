@@ -243,7 +243,10 @@ Decision Jwt::decide(const Grant& grant, Action action, std::span<const std::str
 
 Decision Jwt::decide(const AuthRequest& request, bool identify, std::function<void(Decision)> answer) {
   const auto token = request.token;
-  if (token.find('.') == std::string_view::npos) return {};
+  if (token.empty()) return {};
+  if (token.find('.') == std::string_view::npos) {
+    return {.reason = "expected a JSON Web Token, which has two dots", .challenge = kInvalidToken};
+  }
   if (token.size() > max_size_.load(std::memory_order_relaxed)) {
     return refuse({Judgement::Kind::Malformed, nullptr, "the token is longer than jwt.max_size"});
   }

@@ -19,6 +19,7 @@ namespace {
 using nlohmann::json;
 constexpr std::string_view kHashPrefix = "sha256:";
 constexpr std::size_t kMaxName = 256;
+constexpr const char* kExpected = R"(expected {"tokens": [{"name": …, "hash": …}, …]})";
 
 std::optional<Hash> parseHash(std::string_view text) {
   Hash hash{};
@@ -74,12 +75,31 @@ Result<Key> readKey(const json& row) {
   const auto expires = row.find("expires");
   if (expires != row.end() && !expires->is_null()) {
     key.expires = parseTime(textOf(row, "expires"));
-    if (!key.expires) return invalid("expires: expected a time in UTC as 2027-01-31T12:00:00Z");
+    if (!key.expires) return invalid("expires: expected a time with its zone, as 2027-01-31T12:00:00Z or …+01:00");
   }
   const Hash whole = hashOf(row.dump(-1, ' ', true, json::error_handler_t::replace));
   std::memcpy(&key.credential, whole.data(), sizeof key.credential);
   if (key.credential == 0) key.credential = 1;
   return key;
+}
+
+/// With comments, as configuration files. The library's own text would show what it has read, which may be a secret.
+Result<json> parseJson(std::string_view text) {
+  constexpr bool kThrows = true;
+  constexpr bool kComments = true;
+  const auto kept = withoutHashLines(text);
+  try {
+    return json::parse(kept, nullptr, kThrows, kComments);
+  } catch (const json::parse_error& error) {
+    const auto read = std::string_view(kept).substr(0, error.byte);
+    const auto before = read.substr(0, read.size() - 1);
+    const auto last = before.find_last_not_of(" \t\r\n");
+    const bool comma = (read.ends_with('}') || read.ends_with(']')) && last != before.npos && before[last] == ',';
+    return invalid("line " + std::to_string(1 + std::ranges::count(before, '\n')) + ": " +
+                   (comma ? "expected a value; remove the comma before the bracket" : kExpected));
+  } catch (const json::exception&) {
+    return invalid(kExpected);
+  }
 }
 
 using Verdict = Decision::Verdict;
@@ -97,15 +117,17 @@ Hash hashOf(std::string_view token) {
 }
 
 std::optional<Time> parseTime(std::string_view text) {
-  const auto time = text.size() == 20 ? timeFrom(text) : std::nullopt;
+  const auto time = timeFrom(text);
   return time < Time() ? std::nullopt : time;
 }
 
 Result<KeyTable> KeyTable::parse(std::string_view text) {
-  const auto file = json::parse(text, nullptr, false);
+  const auto parsed = parseJson(text);
+  if (!parsed) return parsed.error();
+  const auto& file = *parsed;
   const auto rows = file.is_object() ? file.find("tokens") : file.end();
   if (!file.is_object() || rows == file.end() || !rows->is_array()) {
-    return invalid("expected {\"tokens\": [{\"name\": …, \"hash\": …}, …]}");
+    return invalid(kExpected);
   }
   KeyTable table;
   for (std::size_t i = 0; i < rows->size(); ++i) {

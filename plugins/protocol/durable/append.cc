@@ -2,8 +2,6 @@
 #include <memory>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "protocol/durable/stream.h"
 
 namespace sse::durable {
@@ -34,6 +32,14 @@ struct Appending {
   std::optional<std::string> seq;
   bool closes = false;
   Producer producer;
+  JsonCheck json = {};
+  mutable std::optional<bool> has_messages = {};
+
+  /// Whether the body is JSON, and no empty array. It is parsed once, however often the append is decided.
+  [[nodiscard]] bool hasMessages() const {
+    if (!has_messages) has_messages = json.accepts(body) && !messagesOf(body).empty();
+    return *has_messages;
+  }
 };
 
 Result<Producer> producerOf(const ProtocolRequest& request) {
@@ -78,7 +84,7 @@ Reply toClosed(const Appending& post, const Stream& stream, const HeaderLines& e
 }
 
 Next appendTo(const Appending& post, Stream stream, const Tail& tail) {
-  const auto end = endHeaders(stream.last(tail), tail.log, tail.ended);
+  const auto end = endHeaders(stream.last(tail), stream.era, tail.ended);
   if (tail.ended) return toClosed(post, stream, end);
   const bool has_event = !post.body.empty();
   if (has_event && !stream.hasType(post.type))
@@ -86,7 +92,7 @@ Next appendTo(const Appending& post, Stream stream, const Tail& tail) {
   if (auto answer = outOfTurn(post.producer, tail, end)) return *std::move(answer);
   if (post.seq && !stream.seq.empty() && *post.seq <= stream.seq)
     return refusal(409, "Stream-Seq: expected a greater one than the last");
-  if (has_event && stream.isJson() && (!nlohmann::json::accept(post.body) || messagesOf(post.body).empty())) {
+  if (has_event && stream.isJson() && !post.hasMessages()) {
     return refusal(400, "body: expected JSON, and no empty array");
   }
   const auto& producer = post.producer;
@@ -97,10 +103,10 @@ Next appendTo(const Appending& post, Stream stream, const Tail& tail) {
   if (!producer.name.empty()) edit.values[producer.key()] = producer.place();
   edit.ends = post.closes;
   edit.then = [producer, has_event, closes = post.closes, last = stream.last(tail),
-               log = tail.log](const auto& number) -> Next {
+               era = stream.era](const auto& number) -> Next {
     if (!number) return refusal(number.error());
     const int status = has_event && !producer.name.empty() ? 200 : 204;
-    return reply(status, producer.tell(endHeaders(has_event ? *number : last, log, closes)));
+    return reply(status, producer.tell(endHeaders(has_event ? *number : last, era, closes)));
   };
   return edit;
 }
@@ -117,6 +123,7 @@ Next append(const ProtocolRequest& request, const std::string& channel, const Li
                  {},
                  closes(request),
                  *std::move(producer)};
+  post.json = {request.is_json};
   if (has(request, "Stream-Seq")) post.seq = request.header("Stream-Seq");
   if (post.seq && post.seq->size() > kLongestName) return refusal(400, "Stream-Seq: expected at most 256 bytes");
   if (post.body.empty() && !post.closes) return refusal(400, "body: expected one, or Stream-Closed: true");

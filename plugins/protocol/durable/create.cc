@@ -4,8 +4,6 @@
 #include <tuple>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "protocol/durable/stream.h"
 #include "sse/unix_time.h"
 
@@ -13,9 +11,8 @@ namespace sse::durable {
 namespace {
 
 constexpr std::size_t kLongestType = 256;
-/// Each of them is a channel that a reader of the fork reads.
 constexpr std::size_t kMostSources = 32;
-constexpr std::string_view kNoSource = "Stream-Forked-From: there is no such stream";
+constexpr std::size_t kToNanoseconds = 29;  ///< bytes of a time such as 2030-01-31T12:00:00.123456789
 
 /// A PUT. What it leaves unsaid of a fork is filled in from the source.
 struct Creation {
@@ -29,6 +26,7 @@ struct Creation {
   std::vector<Reading::Stretch> inherited;
   std::string prefix;              ///< of the source's next event
   std::uint64_t source_first = 0;  ///< its Tail::first
+  JsonCheck json = {};
 };
 using SharedCreation = std::shared_ptr<const Creation>;
 
@@ -36,6 +34,11 @@ Result<void> readTimes(const ProtocolRequest& request, Stream& stream) {
   stream.expires = request.header("Stream-Expires-At");
   if (has(request, "Stream-Expires-At") && !timeFrom(stream.expires)) {
     return invalid("Stream-Expires-At: expected a time such as 2030-01-31T12:00:00Z");
+  }
+  // Further digits mean nothing, and would be kept with each append.
+  if (const auto zone = stream.expires.find_first_of("Z+-", kToNanoseconds); zone != std::string::npos) {
+    const bool has_fraction = stream.expires.find('.') < kToNanoseconds;
+    if (has_fraction) stream.expires.erase(kToNanoseconds, zone - kToNanoseconds);
   }
   if (!has(request, "Stream-TTL")) return {};
   const auto seconds = numberIn(request.header("Stream-TTL"));
@@ -79,7 +82,7 @@ Result<void> checkLife(const Stream& stream, Duration keeps) {
 Result<std::optional<std::string>> firstEvent(const Creation& creation) {
   const auto& [prefix, body] = std::tie(creation.prefix, creation.body);
   if (!creation.stream.isJson()) return prefix.empty() && body.empty() ? std::nullopt : std::optional(prefix + body);
-  if (!body.empty() && !nlohmann::json::accept(body)) return invalid("body: expected JSON");
+  if (!body.empty() && !creation.json.accepts(body)) return invalid("body: expected JSON");
   const std::string own(messagesOf(body));
   if (prefix.empty()) return own.empty() ? std::nullopt : std::optional(body);
   return std::optional("[" + prefix + (own.empty() ? "" : ",") + own + "]");
@@ -96,39 +99,15 @@ bool isSame(const Creation& creation, const Stream& stream, bool ended) {
          ((fork && wanted.type.empty()) || stream.hasType(wanted.type));
 }
 
-/// Takes back the fork that the Edit with the number `made` has made.
-Next undo(const std::string& channel, std::uint64_t made, const Reply& refused) {
-  return Change{channel, {}, [made, refused](const Tail& tail) -> Next {
-                  if (made == 0 || !tail.exists || tail.first != made) return refused;
-                  return Edit{.erases = true, .then = [refused](const auto& /*number*/) -> Next { return refused; }};
-                }};
-}
-
-/// A source learns of its fork last, so that it never waits for one that was not made. A new fork is taken back if its
-/// source has gone meanwhile, or has no room for it. `made`: as for `undo`; 0: the fork was there before.
-Next tellSource(const SharedCreation& creation, std::uint64_t made, const Reply& answer) {
-  return Change{creation->stream.source, {}, [creation, made, answer](const Tail& tail) -> Next {
-                  auto source = Stream::of(tail);
-                  const bool lives = source && source->lives();
-                  if (made != 0 && (!lives || tail.first != creation->source_first))
-                    return undo(creation->channel, made, refusal(404, kNoSource));
-                  const auto known = "has " + creation->channel;
-                  if (!lives || !tail.value(known).empty()) return answer;
-                  const auto name = "fork " + std::to_string(source->forks++);
-                  auto edit = source->edit(creation->limits.keeps(tail));
-                  edit.values.insert({{name, creation->channel}, {known, "1"}});
-                  edit.then = [creation, made, answer](const auto& number) -> Next {
-                    return number ? answer : undo(creation->channel, made, refusal(number.error()));
-                  };
-                  return edit;
-                }};
-}
-
-Next created(const SharedCreation& creation, std::uint64_t made, const Stream& stream, HeaderLines headers) {
-  auto answer = reply(made != 0 ? 201 : 200, std::move(headers));
+/// `first`: the stream's Tail::first.
+Next created(const SharedCreation& creation, bool is_new, std::uint64_t first, const Stream& stream,
+             HeaderLines headers) {
+  auto answer = reply(is_new ? 201 : 200, std::move(headers));
   answer.type = stream.type;
-  if (made != 0) answer.headers.emplace_back("Location", creation->location);
-  return stream.source.empty() ? answer : tellSource(creation, made, answer);
+  if (is_new) answer.headers.emplace_back("Location", creation->location);
+  if (stream.source.empty()) return answer;
+  return tellSource(
+      {creation->channel, first, is_new, stream.source, creation->source_first, creation->limits, answer});
 }
 
 Next make(const SharedCreation& creation, const Tail& tail) {
@@ -144,7 +123,7 @@ Next make(const SharedCreation& creation, const Tail& tail) {
   edit.then = [creation, log = tail.log, has_event = edit.data.has_value()](const auto& number) -> Next {
     if (!number) return refusal(number.error());
     const auto last = has_event ? *number : creation->stream.at;
-    return created(creation, *number, creation->stream, endHeaders(last, log, creation->closes));
+    return created(creation, true, *number, creation->stream, endHeaders(last, {log}, creation->closes));
   };
   return edit;
 }
@@ -164,7 +143,8 @@ Change createAs(const SharedCreation& creation, std::vector<Action> rights, bool
               });
             }
             if (!isSame(*creation, *stream, tail.ended)) return refusal(409, "stream: it exists with other terms");
-            return created(creation, 0, *stream, endHeaders(stream->last(tail), tail.log, tail.ended));
+            return created(creation, false, tail.first, *stream,
+                           endHeaders(stream->last(tail), stream->era, tail.ended));
           }};
 }
 
@@ -189,8 +169,11 @@ Next inherit(Creation fork, const Stream& source, const Tail& tail) {
   if (!stream.ttl_s && stream.expires.empty())
     std::tie(stream.ttl_s, stream.expires) = std::tie(source.ttl_s, source.expires);
   stream.at = fork.offset ? fork.offset->number : source.last(tail);
-  if (stream.at > source.last(tail) || (fork.offset && !fork.offset->isOf(tail.log))) {
+  if (stream.at > source.last(tail) || (fork.offset && !source.era.has(*fork.offset))) {
     return refusal(400, "Stream-Fork-Offset: expected an offset of the source");
+  }
+  if (fork.offset && !source.knows(*fork.offset, tail)) {
+    return refusal(410, "Stream-Fork-Offset: the source's events there are not kept any more");
   }
   const auto all = source.stretches(stream.source, tail, 0);
   auto rest = source.stretches(stream.source, tail, stream.at);
@@ -199,8 +182,9 @@ Next inherit(Creation fork, const Stream& source, const Tail& tail) {
     stretch.last = std::min(stretch.last, stream.at);
     if (stretch.after < stretch.last) fork.inherited.push_back(std::move(stretch));
   }
-  if (fork.inherited.size() > kMostSources)
-    return refusal(400, "Stream-Forked-From: expected at most 32 forks of forks");
+  // A source that the release abd4bb8 has written last does not say how deep it is.
+  stream.depth = std::max(source.depth + 1, fork.inherited.size());
+  if (stream.depth > kMostSources) return refusal(400, "Stream-Forked-From: expected at most 32 forks of forks");
   if (stream.sub == 0) return createAs(std::make_shared<const Creation>(std::move(fork)), {}, true);
   return Reading{*std::move(rest), {}, [fork](const Found& found) { return takePrefix(fork, found); }};
 }
@@ -237,6 +221,7 @@ Next create(const ProtocolRequest& request, const std::string& channel, const Li
                     closes(request),
                     {},
                     {}};
+  creation.json = {request.is_json};
   auto& stream = creation.stream;
   if (const auto good = readTimes(request, stream); !good) return refusal(good.error());
   if (const auto good = readFork(request, creation); !good) return refusal(good.error());

@@ -9,6 +9,9 @@
 namespace sse::durable {
 namespace {
 
+/// Clients send a batch once it has reached 1 MiB, or all that came while their last request was on its way.
+constexpr std::size_t kMostAppend = 4 << 20;
+
 /// The protocol of Durable Streams. A stream is a channel of the same name, and all that is known of it is kept with
 /// that channel. So the plugin has no state, and every node answers alike.
 class Durable final : public ChannelProtocol {
@@ -21,7 +24,9 @@ class Durable final : public ChannelProtocol {
   Result<void> start() override { return {}; }
   void stop() override {}
 
-  [[nodiscard]] Claim claim() const override { return {{std::string(kPath)}}; }
+  [[nodiscard]] Claim claim() const override {
+    return {.paths = {std::string(kPath)}, .most_body = kMostAppend, .slow_bodies = true};
+  }
 
   Next answer(const ProtocolRequest& request) override {
     const auto channel = channelOf(request.path);

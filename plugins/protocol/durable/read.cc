@@ -1,5 +1,6 @@
 // GET and HEAD: reads a stream at once, by long polling, or as server-sent events.
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <memory>
 #include <random>
@@ -15,6 +16,7 @@ namespace {
 
 /// The protocol lets caches join the readers of a live stream, who come back after this time.
 constexpr Duration kLongestEvents{60'000};
+constexpr std::size_t kMostHeld = 1 << 20;
 
 enum class Live : std::uint8_t { No, LongPoll, Events };
 
@@ -33,10 +35,13 @@ using SharedWish = std::shared_ptr<const Wish>;
 struct Reader {
   SharedWish wish;
   Stream stream;
-  Tag log;
-  std::uint64_t first = 0;  ///< as Tail::first
-  std::uint64_t after = 0;  ///< the client has all up to this number
-  bool ended = false;       ///< the stream was closed already when the read began
+  std::uint64_t first = 0;      ///< as Tail::first
+  std::uint64_t after = 0;      ///< the client has all up to this number
+  bool ended = false;           ///< the stream was closed already when the read began
+  std::string held = {};        ///< with live=sse: appends of text behind `after` that end within a character
+  std::uint64_t held_upto = 0;  ///< the number of the last of them
+
+  [[nodiscard]] bool isAtEnd(const Found& found) const { return found.ended || (ended && found.current); }
 };
 
 Result<void> readQuery(std::string_view query, Wish& wish) {
@@ -88,38 +93,73 @@ void addData(std::string& out, std::string_view text) {
   out += '\n';
 }
 
+/// Whether the last bytes begin a character of UTF-8, and lack its rest.
+bool endsInCharacter(std::string_view text) {
+  for (std::size_t size = 1; size <= std::min<std::size_t>(text.size(), 3); ++size) {
+    const auto ones = static_cast<std::size_t>(std::countl_one(static_cast<unsigned char>(text[text.size() - size])));
+    if (ones != 1) return ones > size && ones <= 4;
+  }
+  return false;
+}
+
+/// Each new request counts as a use of a stream with a TTL, so a reader comes back within half of that.
+Duration waitOf(const Stream& stream, Duration longest) {
+  return stream.ttl_s ? std::min(longest, Duration(*stream.ttl_s * 500 + 500)) : longest;
+}
+
 /// What was found, as server-sent events: each append, and behind it where the client stands.
 std::string eventsOf(Reader& reader, const Found& found) {
   std::string out;
   const auto control = [&](bool last) {
-    const bool closed = last && (found.ended || (reader.ended && found.current));
-    out += "event: control\ndata:{\"streamNextOffset\":\"" + Offset::of(reader.after, reader.log).text() + "\"";
+    const bool closed = last && reader.isAtEnd(found);
+    out += "event: control\ndata:{\"streamNextOffset\":\"" + reader.stream.era.at(reader.after).text() + "\"";
     out += closed ? R"(,"streamClosed":true)" : R"(,"streamCursor":")" + cursorAfter(reader.wish->cursor) + "\"";
     out += last && found.current ? ",\"upToDate\":true}\n\n" : "}\n\n";
   };
+  bool told = false;  // where the client stands behind all that was found
   for (const auto& event : found.events) {
-    const auto body = bodyOf(reader.stream, {&event, 1});
-    addData(out.append("event: data\n"), isText(reader.stream) ? body : base64::encode(body));
+    const bool last = &event == &found.events.back();
+    reader.held += bodyOf(reader.stream, {&event, 1});
+    const bool text = isText(reader.stream);
+    if (text && endsInCharacter(reader.held) && reader.held.size() < kMostHeld) {
+      reader.held_upto = event.number;
+      continue;
+    }
+    addData(out.append("event: data\n"), text ? reader.held : base64::encode(reader.held));
+    reader.held.clear();
     reader.after = event.number;
-    control(&event == &found.events.back());
+    control(last);
+    told = last;
   }
-  if (found.events.empty() && found.current) control(true);
+  if (reader.isAtEnd(found) && !reader.held.empty()) {
+    addData(out.append("event: data\n"), std::exchange(reader.held, {}));
+    reader.after = reader.held_upto;
+  }
+  if (!told && found.current) control(true);
   return out;
 }
 
-/// `rest`: where the events behind those that were found are.
-Next answerEvents(Reader reader, const Found& found, std::vector<Reading::Stretch> rest) {
+/// Where the events behind those that were found are.
+std::vector<Reading::Stretch> behind(const Found& found, std::vector<Reading::Stretch> rest) {
+  const auto newest = found.events.empty() ? 0 : found.events.back().number;
+  for (auto& stretch : rest) stretch.after = std::max(stretch.after, newest);
+  const auto read_out =
+      std::ranges::find_if(rest.begin(), rest.end() - 1, [](const auto& each) { return each.after < each.last; });
+  rest.erase(rest.begin(), read_out);
+  return rest;
+}
+
+Next answerEvents(Reader reader, const Found& found, std::vector<Reading::Stretch> stretches) {
   auto head = reply(200, {{"Cache-Control", "no-cache"}});
   head.type = "text/event-stream";
   if (!isText(reader.stream)) head.headers.emplace_back("Stream-SSE-Data-Encoding", "base64");
   head.body = eventsOf(reader, found);
-  if (found.ended || (reader.ended && found.current)) return head;
-  for (auto& stretch : rest) stretch.after = std::max(stretch.after, reader.after);
-  const auto read_out =
-      std::ranges::find_if(rest.begin(), rest.end() - 1, [](const auto& each) { return each.after < each.last; });
-  rest.erase(rest.begin(), read_out);
-  // Each new request counts as a use of a stream with a TTL.
-  const auto life = std::min(kLongestEvents, Duration(reader.stream.ttl_s.value_or(3600) * 500 + 500));
+  if (reader.isAtEnd(found)) {
+    head.headers.emplace_back("Stream-Closed", "true");
+    return head;
+  }
+  auto rest = behind(found, std::move(stretches));
+  const auto life = waitOf(reader.stream, kLongestEvents);
   auto more = [reader = std::make_shared<Reader>(std::move(reader)), told = found.current](const Found& news) mutable {
     const bool again = std::exchange(told, news.current) && news.events.empty() && !news.ended;
     return again ? std::string() : eventsOf(*reader, news);
@@ -127,47 +167,74 @@ Next answerEvents(Reader reader, const Found& found, std::vector<Reading::Stretc
   return Reading{std::move(rest), life, {}, std::move(head), std::move(more)};
 }
 
-Reply answerOnce(const Reader& reader, const Found& found) {
+/// The answer without its body, which ends behind the event `last`.
+Reply headOf(const Reader& reader, std::uint64_t last, bool current, bool closed) {
   const auto& wish = *reader.wish;
-  const auto last = found.events.empty() ? reader.after : found.events.back().number;
-  const bool closed = found.ended || (reader.ended && found.current);
-  auto answer = reply(200, endHeaders(last, reader.log, closed));
+  auto answer = reply(200, endHeaders(last, reader.stream.era, closed));
   auto& headers = answer.headers;
-  if (found.current) headers.emplace_back("Stream-Up-To-Date", "true");
+  if (current) headers.emplace_back("Stream-Up-To-Date", "true");
   if (wish.live == Live::LongPoll) headers.emplace_back("Stream-Cursor", cursorAfter(wish.cursor));
-  const bool nothing = wish.live == Live::LongPoll && found.events.empty();
-  headers.emplace_back("Cache-Control", !wish.offset || nothing ? "no-store" : "private, no-cache");
-  if (nothing) return answer.status = 204, answer;
-  if (wish.offset) {
-    const auto etag = "\"" + Offset::of(reader.first, reader.log).text() + ":" + std::to_string(reader.after) + ":" +
-                      std::to_string(last) +
-                      (closed          ? ":closed\""
-                       : found.current ? "\""
-                                       : ":part\"");
+  if (wish.live == Live::LongPoll && last == reader.after) answer.status = 204;
+  if (wish.offset && answer.status == 200) {
+    const auto* part = current ? "" : ":part";
+    const auto etag = "\"" + reader.stream.era.at(reader.first).text() + ":" + std::to_string(reader.after) + ":" +
+                      std::to_string(last) + (closed ? ":closed" : part) + "\"";
     headers.emplace_back("ETag", etag);
-    if (wish.etags.find(etag) != std::string::npos) return answer.status = 304, answer;
+    if (wish.etags.find(etag) != std::string::npos) answer.status = 304;
   }
-  answer.type = reader.stream.type;
-  answer.body = bodyOf(reader.stream, found.events);
+  if (answer.status == 200) answer.type = reader.stream.type;
   return answer;
+}
+
+Reply answerOnce(const Reader& reader, const Found& found) {
+  const auto last = found.events.empty() ? reader.after : found.events.back().number;
+  auto answer = headOf(reader, last, found.current, reader.isAtEnd(found));
+  const bool kept = reader.wish->offset && answer.status != 204;
+  answer.headers.emplace_back("Cache-Control", kept ? "private, no-cache" : "no-store");
+  if (answer.status == 200) answer.body = bodyOf(reader.stream, found.events);
+  return answer;
+}
+
+/// Clients that do not follow a stream ask once, whatever the answer says of further appends. So it has all that were
+/// there when the read began, up to `last`, and is sent piece by piece.
+Next answerWhole(const Reader& reader, const Found& found, std::vector<Reading::Stretch> stretches,
+                 std::uint64_t last) {
+  auto head = headOf(reader, last, true, reader.ended);
+  if (head.status != 200) return head;
+  const bool json = reader.stream.isJson();
+  head.body = bodyOf(reader.stream, found.events);
+  if (json) head.body.pop_back();
+  const auto more = [stream = reader.stream, json](const Found& news) {
+    if (news.events.empty()) return std::string();
+    auto body = bodyOf(stream, news.events);
+    if (json) body.front() = ',';
+    if (json && !news.current) body.pop_back();
+    return body;
+  };
+  const auto first_part = [answer = answerOnce(reader, found)](const Found& /*nothing*/) -> Next { return answer; };
+  return Reading{behind(found, std::move(stretches)), {}, first_part, std::move(head), more, true};
 }
 
 Next readFrom(const SharedWish& wish, const Stream& stream, const Tail& tail) {
   const auto last = stream.last(tail);
-  const auto offset = wish->offset.value_or(Offset::of(last, tail.log));
-  const Reader reader{wish, stream, tail.log, tail.first, offset.number, tail.ended};
-  const auto stretches = offset.isOf(tail.log) ? stream.stretches(wish->channel, tail, offset.number) : std::nullopt;
+  const auto offset = wish->offset.value_or(stream.era.at(last));
+  const Reader reader{wish, stream, tail.first, offset.number, tail.ended};
+  const bool known = stream.knows(offset, tail);
+  const auto stretches = known ? stream.stretches(wish->channel, tail, offset.number) : std::nullopt;
   auto gone = refusal(410, "offset: the events behind it are not kept any more");
   if (!stretches) return gone;
   if (offset.number > last) return refusal(400, "offset: it is beyond the stream's end");
-  const auto then = [reader, stretches, gone](const Found& found) -> Next {
+  const auto then = [reader, stretches, last, gone](const Found& found) -> Next {
     if (found.events.empty() && found.lost) return gone;
     if (found.events.empty() && found.gone) return absent(404);
-    return reader.wish->live == Live::Events ? answerEvents(reader, found, *stretches) : answerOnce(reader, found);
+    if (reader.wish->live == Live::Events) return answerEvents(reader, found, *stretches);
+    const bool is_part = !found.events.empty() && found.events.back().number < last && !found.lost && !found.gone;
+    return is_part && reader.wish->live == Live::No ? answerWhole(reader, found, *stretches, last)
+                                                    : answerOnce(reader, found);
   };
   const bool waits = wish->live == Live::LongPoll && !tail.ended;
   if (offset.number == last && !waits) return then({.current = true});
-  return Reading{*stretches, waits ? wish->limits.long_poll : Duration(), then};
+  return Reading{*stretches, waits ? waitOf(stream, wish->limits.long_poll) : Duration(), then};
 }
 
 /// `noted`: the read counts as a use already, or could not be noted.
@@ -194,7 +261,7 @@ Next describe(const std::string& channel) {
   return Change{channel, {Action::Subscribe}, [channel](const Tail& tail) -> Next {
                   const auto stream = Stream::of(tail);
                   if (!stream || !stream->lives()) return whenDead(channel, tail, absent);
-                  auto answer = reply(200, endHeaders(stream->last(tail), tail.log, tail.ended));
+                  auto answer = reply(200, endHeaders(stream->last(tail), stream->era, tail.ended));
                   answer.type = stream->type;
                   answer.headers.emplace_back("Cache-Control", "no-store");
                   if (stream->ttl_s) answer.headers.emplace_back("Stream-TTL", std::to_string(*stream->ttl_s));

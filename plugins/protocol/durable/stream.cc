@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 
 #include <nlohmann/json.hpp>
 
@@ -17,6 +16,9 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kDigits = 16;
+/// Bytes of the values that a source has for one fork. They take nothing from its producers.
+constexpr std::size_t kMostOfFork = 750;
+constexpr std::int64_t kLongestTime = std::int64_t{1} << 60U;  ///< in ms; two of them do not overflow
 constexpr std::string_view kBlanks = " \t\r\n";
 constexpr const char* kExposed =
     "Stream-Next-Offset, Stream-Up-To-Date, Stream-Closed, Stream-Cursor, Stream-TTL, Stream-Expires-At, "
@@ -47,25 +49,11 @@ std::string_view trimmed(std::string_view text) {
 /// Header values need not be UTF-8, which JSON wants.
 std::string textOf(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
 
-/// The forks of a stream that are still to be looked at.
-struct Heirs {
-  std::string source;
-  std::vector<std::string> forks;
-  WithStatus then;
-};
+/// The eight digits of a tag to the base 32.
+constexpr std::uint64_t kLogs = std::uint64_t{1} << 40U;
 
-/// Goes on with 410 at the first fork that needs the source's events, and with 404 if there is none.
-Next findHeir(const std::shared_ptr<const Heirs>& heirs, std::size_t index) {
-  if (index == heirs->forks.size()) return heirs->then(404);
-  return Change{heirs->forks[index], {}, [heirs, index](const Tail& tail) {
-                  const auto fork = Stream::of(tail);
-                  if (!fork || fork->source != heirs->source) return findHeir(heirs, index + 1);
-                  if (fork->lives()) return heirs->then(410);
-                  return whenDead(heirs->forks[index], tail, [heirs, index](int status) {
-                    return status == 410 ? heirs->then(410) : findHeir(heirs, index + 1);
-                  });
-                }};
-}
+/// The Yjs server of Durable Streams adds 1 to the second half of an offset, to read on behind it.
+bool isCode(std::uint64_t given, std::uint64_t code) { return given == code || given == code + 1; }
 
 }  // namespace
 
@@ -76,10 +64,17 @@ std::optional<Offset> Offset::parse(std::string_view text) {
   return number && log ? std::optional(Offset{*number, *log}) : std::nullopt;
 }
 
-Offset Offset::of(std::uint64_t number, const Tag& log) {
-  Offset offset{number};
-  for (const char c : log) offset.log = offset.log * 32 + static_cast<std::uint64_t>(c <= '9' ? c - '0' : c - 'a' + 10);
-  return number == 0 ? Offset() : offset;
+/// A log leaves out a million numbers where it may have lost some. The code has room for 9,000 times that.
+std::uint64_t Era::code() const {
+  std::uint64_t code = loss == 0 ? 0 : 1 + loss / 1'000'000 % 9000;
+  for (const char c : log) code = code * 32 + static_cast<std::uint64_t>(c <= '9' ? c - '0' : c - 'a' + 10);
+  return code;
+}
+
+bool Era::has(const Offset& offset) const { return offset.number == 0 || isCode(offset.log % kLogs, code() % kLogs); }
+
+bool Era::follows(const Offset& offset) const {
+  return has(offset) && (offset.number == 0 || offset.number > loss || isCode(offset.log, code()));
 }
 
 std::string Offset::text() const {
@@ -89,9 +84,10 @@ std::string Offset::text() const {
   return padded(std::to_string(number)) + "_" + padded(std::to_string(log));
 }
 
-std::optional<Stream> Stream::of(const Tail& tail) {
-  const auto kept = json::parse(tail.exists ? tail.value("") : "", nullptr, false);
-  if (!kept.is_object() || !kept.contains("type")) return std::nullopt;
+namespace {
+
+/// Throws where a member is of another type.
+Stream streamOf(const json& kept, const Tail& tail) {
   Stream stream;
   stream.type = kept.value("type", "");
   if (kept.contains("ttl")) stream.ttl_s = kept.value("ttl", std::int64_t{0});
@@ -100,26 +96,47 @@ std::optional<Stream> Stream::of(const Tail& tail) {
   stream.at = kept.value("at", std::uint64_t{0});
   stream.sub = kept.value("sub", std::uint64_t{0});
   stream.used_ms = kept.value("used", std::int64_t{0});
+  if (stream.ttl_s) stream.ttl_s = std::clamp<std::int64_t>(*stream.ttl_s, 0, kLongestTime / 1000);
+  stream.used_ms = std::clamp<std::int64_t>(stream.used_ms, 0, kLongestTime);
   stream.seq = base64::decode(kept.value("seq", ""));
   stream.closer = base64::decode(kept.value("closer", ""));
   stream.forks = kept.value("forks", std::size_t{0});
+  stream.next_place = kept.value("place", std::size_t{0});
+  stream.depth = kept.value("depth", std::size_t{stream.source.empty() ? 0U : 1U});
+  stream.era = {tail.log, std::max(kept.value("loss", std::uint64_t{0}), tail.loss > tail.first ? tail.loss : 0)};
   stream.deleted = kept.value("deleted", false);
   return stream;
+}
+
+}  // namespace
+
+std::optional<Stream> Stream::of(const Tail& tail) {
+  const auto kept = json::parse(tail.exists ? tail.value("") : "", nullptr, false);
+  if (!kept.is_object() || !kept.contains("type")) return std::nullopt;
+  try {
+    return streamOf(kept, tail);
+  } catch (const json::exception&) {
+    return std::nullopt;
+  }
 }
 
 Edit Stream::edit(Duration keeps) const {
   auto used = *this;
   used.used_ms = nowMs();
   json kept{{"type", type}};
-  if (ttl_s) kept["ttl"] = *ttl_s, kept["used"] = used.used_ms;
+  if (ttl_s) kept.update({{"ttl", *ttl_s}, {"used", used.used_ms}});
   if (!expires.empty()) kept["expires"] = expires;
-  if (!source.empty()) kept["source"] = source, kept["at"] = at, kept["sub"] = sub;
+  if (!source.empty()) kept.update({{"source", source}, {"at", at}, {"sub", sub}, {"depth", depth}});
   if (!seq.empty()) kept["seq"] = base64::encode(seq);
   if (!closer.empty()) kept["closer"] = base64::encode(closer);
   if (forks != 0) kept["forks"] = forks;
+  if (next_place != 0) kept["place"] = next_place;
+  if (era.loss != 0) kept["loss"] = era.loss;
   if (deleted) kept["deleted"] = true;
   const auto end = forks == 0 ? endMs(used) : std::nullopt;
-  return {.values = {{"", textOf(kept)}}, .keep = end ? Duration(*end - used.used_ms) : keeps};
+  return {.values = {{"", textOf(kept)}},
+          .keep = end ? Duration(*end - used.used_ms) : keeps,
+          .allowance = Edit::kMostValues + forks * kMostOfFork};
 }
 
 bool Stream::lives() const { return !deleted && endMs(*this).value_or(INT64_MAX) > nowMs(); }
@@ -140,6 +157,9 @@ std::optional<std::vector<Reading::Stretch>> Stream::stretches(const std::string
     const auto inherited = json::parse(tail.value("from"), nullptr, false);
     if (!inherited.is_array()) return std::nullopt;
     for (const auto& each : inherited) {
+      const bool is_stretch =
+          each.is_array() && each.size() == 3 && each[0].is_string() && each[1].is_number() && each[2].is_number();
+      if (!is_stretch) return std::nullopt;
       Reading::Stretch stretch{each.at(0), each.at(1), each.at(2)};
       stretch.after = std::max(stretch.after, after);
       if (stretch.after < stretch.last) found.push_back(std::move(stretch));
@@ -178,8 +198,8 @@ Reply refusal(const Error& error) {
                                              : refusal(503, error.text, {{"Retry-After", "1"}});
 }
 
-HeaderLines endHeaders(std::uint64_t last, const Tag& log, bool closed) {
-  HeaderLines headers{{"Stream-Next-Offset", Offset::of(last, log).text()}};
+HeaderLines endHeaders(std::uint64_t last, const Era& era, bool closed) {
+  HeaderLines headers{{"Stream-Next-Offset", era.at(last).text()}};
   if (closed) headers.emplace_back("Stream-Closed", "true");
   return headers;
 }
@@ -189,23 +209,9 @@ Next absent(int status) {
                  status == 404 ? "stream: there is none of that name" : "stream: it is gone, and kept for its forks");
 }
 
-/// No fork can be made of a dead stream, so what is found of its forks stays true.
-Next whenDead(const std::string& channel, const Tail& tail, const WithStatus& then) {
-  const auto stream = Stream::of(tail);
-  if (!stream) return then(404);
-  const auto erase_it = [channel, then, first = tail.first](int status) -> Next {
-    if (status == 410) return then(status);
-    return Change{channel, {}, [then, first](const Tail& now) -> Next {
-                    const auto same = Stream::of(now);
-                    if (!same || now.first != first || same->lives()) return then(404);
-                    return Edit{.erases = true, .then = [then](const auto& /*number*/) { return then(404); }};
-                  }};
-  };
-  Heirs heirs{channel, {}, erase_it};
-  for (std::size_t i = 0; i < stream->forks; ++i) {
-    if (auto fork = tail.value("fork " + std::to_string(i)); !fork.empty()) heirs.forks.push_back(std::move(fork));
-  }
-  return findHeir(std::make_shared<const Heirs>(std::move(heirs)), 0);
+bool JsonCheck::accepts(std::string_view body) const {
+  constexpr std::size_t kMostParsed = 1 << 20;
+  return quick != nullptr && body.size() > kMostParsed ? quick(body) : json::accept(body);
 }
 
 std::string_view messagesOf(std::string_view json) {

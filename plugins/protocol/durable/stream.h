@@ -18,12 +18,25 @@ inline constexpr std::string_view kPath = "/v1/stream";
 /// number of another log means nothing: `0000000000000042_0000012345678901`.
 struct Offset {
   std::uint64_t number = 0;
-  std::uint64_t log = 0;  ///< 0: any
+  std::uint64_t log = 0;  ///< as Era::code; 0: any
 
   static std::optional<Offset> parse(std::string_view text);
-  static Offset of(std::uint64_t number, const Tag& log);
   [[nodiscard]] std::string text() const;
-  [[nodiscard]] bool isOf(const Tag& tag) const { return number == 0 || log == of(number, tag).log; }
+};
+
+/// What the offsets of a stream say besides their number: the log, and its last loss in the stream's life. Example: a
+/// replica takes over at 1,000,042, and may lack appends. From then on the offset of event 40 has another text. So a
+/// reader that comes with the old one is known to have been there before, and gets 410.
+struct Era {
+  Tag log{};
+  std::uint64_t loss = 0;  ///< as Tail::loss
+
+  [[nodiscard]] Offset at(std::uint64_t number) const { return number == 0 ? Offset() : Offset{number, code()}; }
+  [[nodiscard]] std::uint64_t code() const;
+  /// Whether the offset is of this log.
+  [[nodiscard]] bool has(const Offset& offset) const;
+  /// The same, and nothing was lost since it was given.
+  [[nodiscard]] bool follows(const Offset& offset) const;
 };
 
 /// What a PUT has said of a stream. Another PUT with the same gets 200.
@@ -38,11 +51,14 @@ struct Terms {
 
 /// What is kept with a stream's channel. Each Edit has all of it, under the name "".
 struct Stream : Terms {
-  std::int64_t used_ms = 0;  ///< when it was last written or read, since 1970
-  std::string seq;           ///< the last Stream-Seq
-  std::string closer;        ///< the producer, epoch and number that have closed it
-  std::size_t forks = 0;     ///< that were made of it. Their channels are the values "fork 0", "fork 1", …
-  bool deleted = false;      ///< its events stay for its forks
+  std::int64_t used_ms = 0;    ///< when it was last written or read, since 1970
+  std::string seq;             ///< the last Stream-Seq
+  std::string closer;          ///< the producer, epoch and number that have closed it
+  std::size_t forks = 0;       ///< places that its forks have taken. See forks.cc
+  std::size_t next_place = 0;  ///< among them, where the search for a free one begins
+  std::size_t depth = 0;       ///< how many sources it has, one behind the other
+  Era era;
+  bool deleted = false;  ///< its events stay for its forks
 
   /// None if there is no such channel, or it is another plugin's.
   static std::optional<Stream> of(const Tail& tail);
@@ -57,6 +73,11 @@ struct Stream : Terms {
   [[nodiscard]] bool hasType(std::string_view other) const;
   /// The number of its newest event, which may be one of its source.
   [[nodiscard]] std::uint64_t last(const Tail& tail) const { return tail.last != 0 ? tail.last : at; }
+  /// Whether the stream goes on behind `offset` as it did when that was given. Not so after a loss, or if the offset is
+  /// of another log, or of an earlier stream of this name.
+  [[nodiscard]] bool knows(const Offset& offset, const Tail& tail) const {
+    return era.follows(offset) && (offset.number <= at || offset.number >= tail.first);
+  }
   /// Where the events after the number `after` are. None: the log has dropped what says so.
   [[nodiscard]] std::optional<std::vector<Reading::Stretch>> stretches(const std::string& channel, const Tail& tail,
                                                                        std::uint64_t after) const;
@@ -70,7 +91,7 @@ Reply reply(int status, HeaderLines headers = {});
 Reply refusal(int status, std::string_view why, HeaderLines headers = {});
 Reply refusal(const Error& error);
 /// `Stream-Next-Offset`, and `Stream-Closed` if it is.
-HeaderLines endHeaders(std::uint64_t last, const Tag& log, bool closed);
+HeaderLines endHeaders(std::uint64_t last, const Era& era, bool closed);
 
 /// `Change::decide` for a stream that does not live: 410 while a fork needs its events, else 404, and it is erased.
 /// `then` gets that status.
@@ -78,6 +99,13 @@ using WithStatus = std::function<Next(int status)>;
 Next whenDead(const std::string& channel, const Tail& tail, const WithStatus& then);
 /// The usual answer with such a status.
 Next absent(int status);
+
+/// Whether a request's body is JSON. The parser would hold the loop for too long with more than a mebibyte.
+struct JsonCheck {
+  bool (*quick)(std::string_view) = nullptr;  ///< as ProtocolRequest::is_json
+
+  [[nodiscard]] bool accepts(std::string_view body) const;
+};
 
 /// The messages of a body of JSON, without the brackets of an array around them: `1, 2` of `[1, 2]`.
 std::string_view messagesOf(std::string_view json);
@@ -91,6 +119,23 @@ struct Limits {
 
   [[nodiscard]] Duration keeps(const Tail& tail) const { return tail.keeps != Duration() ? tail.keeps : memory; }
 };
+
+inline constexpr std::size_t kMostForks = 5000;  ///< of one stream
+inline constexpr std::string_view kNoSource = "Stream-Forked-From: there is no such stream";
+
+/// A fork that a PUT has made or found.
+struct NewFork {
+  std::string channel;
+  std::uint64_t first = 0;  ///< its Tail::first
+  bool is_new = false;      ///< this PUT has made it, of the source whose Tail::first is `source_first`
+  std::string source;
+  std::uint64_t source_first = 0;
+  Limits limits;
+  Reply answer;
+};
+/// A source learns of its fork last, so that it never waits for one that was not made. A new fork is taken back if its
+/// source has gone meanwhile, or has no place for it. A repeated PUT makes up for a first one that broke off.
+Next tellSource(NewFork fork);
 
 // The requests. `channel` is the stream's name.
 Next create(const ProtocolRequest& request, const std::string& channel, const Limits& limits);

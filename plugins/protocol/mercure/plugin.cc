@@ -319,9 +319,9 @@ class Fields {
 
 /// The same because of the client's credentials, with the challenge of RFC 6750. `code`: empty if there are none, else
 /// `invalid_token`, `insufficient_scope` or `invalid_request`. [any]
-[[nodiscard]] Reply unauthorized(const ProtocolRequest& request, int status, std::string_view code, std::string text) {
+[[nodiscard]] Reply challenged(std::string_view origin, int status, std::string_view code, std::string text) {
   std::string challenge = "Bearer resource_metadata=\"";
-  challenge.append(request.base).append("/.well-known/oauth-protected-resource").append(kHub).append("\"");
+  challenge.append(origin).append("/.well-known/oauth-protected-resource").append(kHub).append("\"");
   if (!code.empty()) challenge.append(", error=\"").append(code).append("\"");
   auto reply = problem(status, std::move(text));
   reply.headers.emplace_back("WWW-Authenticate", std::move(challenge));
@@ -565,12 +565,13 @@ class Mercure final : public Protocol {
   }
 
   [[nodiscard]] Reply describe(const ProtocolRequest& request) const {
-    const nlohmann::json document = {
+    nlohmann::json document = {
         {"resource", audienceOf(request).front()},
         {"authorization_details_types_supported", {"https://mercure.rocks/authorization-detail"}},
         {"bearer_methods_supported", {"header"}},
         {"mercure_cookie", cookie_},
         {"mercure_matcher_types_supported", {"exact", "urlpattern"}}};
+    if (subscriptions_) document["mercure_subscriptions"] = true;
     return {200, "application/json", document.dump()};
   }
 
@@ -619,6 +620,15 @@ class Mercure final : public Protocol {
         caller.claims, {caller.token_type, audienceOf(request), *host_, request.base, caller.has_rights, unread_});
     if (!grants) return unauthorized(request, 401, "invalid_token", grants.error().text);
     return *std::move(grants);
+  }
+
+  /// A client finds the metadata at the host of the resource that they name (RFC 9728 3.1).
+  [[nodiscard]] Reply unauthorized(const ProtocolRequest& request, int status, std::string_view code,
+                                   std::string text) const {
+    const auto resource = audienceOf(request).front();
+    const bool is_hub = resource.starts_with("http") && resource.ends_with(kHub);
+    return challenged(is_hub ? resource.substr(0, resource.size() - kHub.size()) : request.base, status, code,
+                      std::move(text));
   }
 
   [[nodiscard]] std::vector<std::string> audienceOf(const ProtocolRequest& request) const {

@@ -142,11 +142,11 @@ void StoredEvents::setChannels(EventView& event, std::string_view list) {
   event.more_channels = texts_->others.emplace_back(textOf(more + "\n"));
 }
 
-/// Gives the event its idempotency back if that is a mark of a channel that grows.
+/// Gives the event its idempotency back if that is a mark of a channel that grows, or the key of an input.
 void StoredEvents::setMark(EventView& event, const Message& message) {
   constexpr std::size_t kContentOfKey = 16;  // digits
   const auto content = message.header(kContent);
-  if (content.size() <= kContentOfKey) return;
+  if (content.size() <= kContentOfKey && !message.header(kKey).starts_with(hexOf(kInputKey))) return;
   auto whole = bytesOf(std::string(message.header(kKey)).append(content));
   if (whole.size() == kKeyName + content.size() / 2) event.idempotency = texts_->others.emplace_back(std::move(whole));
 }

@@ -35,6 +35,7 @@ void appendTexts(const EventView& event, std::string_view by, std::vector<std::s
   if (!event.client.empty()) add("to", event.client);
   if (!event.publisher_id.empty()) add("id", event.publisher_id);
   if (event.hasMark()) add("mark", event.idempotency);
+  if (event.isOfInput()) add("key", event.idempotency);
   add("by", by);
   add("body", event.body);
 }
@@ -57,7 +58,7 @@ std::optional<StoredEvent> storedEventOf(const redisReply& entry) {
     if (name == "also") event.more_channels = value;
     if (name == "to") event.client = value;
     if (name == "id") event.publisher_id = value;
-    if (name == "mark") event.idempotency = value;
+    if (name == "mark" || name == "key") event.idempotency = value;
     if (name == "by") stored.by = value;
     if (name == "body") event.body = value;
   }

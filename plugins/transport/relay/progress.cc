@@ -61,10 +61,14 @@ void Progress::noteReading(const Tag& peer) {
   tellMissing();
 }
 
+bool Progress::misses() const {
+  const auto missing = [](const auto& entry) { return entry.second->taken().has_value(); };
+  return absentees_.any() || std::ranges::any_of(links_.members, missing);
+}
+
 void Progress::tellMissing() {
   if (!hub_.host.bus().wanted(PeersMissing::kTopic)) return;
-  const auto misses = [](const auto& entry) { return entry.second->taken().has_value(); };
-  const bool any = absentees_.any() || std::ranges::any_of(links_.members, misses);
+  const bool any = misses();
   if (std::exchange(missing_, any) != any) hub_.host.bus().publish(PeersMissing{any});
 }
 
@@ -82,17 +86,36 @@ void Progress::tellPresenceHeld() {
   if (held > presence_held_) hub_.host.bus().publish(PresenceHeld{presence_held_ = held});
 }
 
-/// True if one peer has all events of this node. Peers that come back later take them from there.
-bool Progress::keptElsewhere() const {
-  const auto head = hub_.host.journal().head();
-  return std::ranges::any_of(links_.outbound,
-                             [head](const auto& link) { return link->feeding() && link->acknowledged() >= head; });
+/// True if one peer has this node's events up to `position`. Peers that come back later take them from there.
+bool Progress::keptElsewhere(std::uint64_t position) const {
+  const auto has = [position](const auto& link) { return link->feeding() && link->acknowledged() >= position; };
+  return std::ranges::any_of(links_.outbound, has);
+}
+
+/// A peer that has read this node is missed even when discovery has forgotten it: it may live on behind the cut.
+void Progress::tellReach() {
+  if (!hub_.host.bus().wanted(ReachChanged::kTopic)) return;
+  const auto may_live = [](const auto& entry) {
+    const Member& member = *entry.second;
+    return member.state() != Member::State::Self && member.kind() != Member::Kind::Original && !member.reading.left;
+  };
+  const bool was_cut_off = cut_off_at_.has_value();
+  if (!keptElsewhere(0)) {
+    lost_reader_ = lost_reader_ || misses();
+    const bool has_peers = lost_reader_ || std::ranges::any_of(links_.members, may_live);
+    cut_off_at_ = has_peers ? std::optional(hub_.host.journal().head()) : std::nullopt;
+  } else if (cut_off_at_ && keptElsewhere(*cut_off_at_)) {
+    cut_off_at_.reset();
+    lost_reader_ = false;
+  }
+  if (cut_off_at_.has_value() != was_cut_off) hub_.host.bus().publish(ReachChanged{!was_cut_off});
 }
 
 void Progress::tellAcknowledged() {
+  tellReach();
   if (!hub_.host.bus().wanted(PeersAcknowledged::kTopic)) return;
   auto least = hub_.host.journal().head();
-  const bool for_absent = hub_.draining() && !keptElsewhere();
+  const bool for_absent = hub_.draining() && !keptElsewhere(least);
   for (const auto& link : links_.outbound) {
     if (link->feeding()) least = std::min(least, link->acknowledged());
   }

@@ -32,7 +32,7 @@ class Progress {
   /// The process `tag` has said that it leaves. It says so on one link, and may be known by several addresses.
   void left(const Tag& tag);
 
-  /// Publishes PeersAcknowledged, if it has changed.
+  /// Publishes ReachChanged and PeersAcknowledged, if they have changed.
   void tellAcknowledged();
   /// Publishes PeersMissing, if it has changed.
   void tellMissing();
@@ -47,13 +47,17 @@ class Progress {
 
  private:
   void noteReading(const Tag& peer);
-  [[nodiscard]] bool keptElsewhere() const;
+  [[nodiscard]] bool misses() const;
+  [[nodiscard]] bool keptElsewhere(std::uint64_t position) const;
+  void tellReach();
   void tellHeld();
   void tellLag(Clock::time_point now);
 
   Hub& hub_;
   const Links& links_;
   Absentees absentees_;
+  std::optional<std::uint64_t> cut_off_at_;  ///< the newest position that no peer was there to read
+  bool lost_reader_ = false;                 ///< meanwhile, a peer that had read was missing
   // As told last.
   std::optional<std::uint64_t> acknowledged_;
   std::optional<std::vector<Identity>> held_;

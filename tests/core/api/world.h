@@ -26,14 +26,18 @@ class FakeAuth final : public Auth {
   Result<void> configure(Host&, std::string_view) override { return {}; }
   Result<void> start() override { return {}; }
   void stop() override {}
+  [[nodiscard]] bool judgesPatterns() const override { return true; }
+  [[nodiscard]] bool judgesEnding() const override { return true; }
   Decision check(const AuthRequest& request, std::function<void(Decision)> answer) override {
     asked.emplace_back(request.token);
     if (when_asked) when_asked();
+    if (judge) return judge(request);
     if (decision.verdict == Decision::Verdict::Later) answers.push_back(std::move(answer));
     return decision;
   }
 
   Decision decision;
+  std::function<Decision(const AuthRequest&)> judge;  ///< if it is set, it decides in the place of `decision`
   std::function<void()> when_asked;
   std::vector<std::string> asked;  ///< the token of each question
   std::vector<std::function<void(Decision)>> answers;
@@ -49,7 +53,8 @@ inline Decision decisionOf(Decision::Verdict verdict, std::uint64_t credential =
 
 /// One loop with an Api over a journal, and a port to it. A test speaks for the auth plugin and for the peers.
 struct ApiWorld {
-  ApiWorld() : streamer(loop, 0, book.journal, clients, {}, stream_metrics), api(filled(), 0, loop, streamer) {
+  ApiWorld()
+      : streamer(loop, 0, book.journal, clients, {}, stream_metrics, &presence), api(filled(), 0, loop, streamer) {
     book.wake = [this] { loop.wake(); };
     api.attach(server);
     node.loops.push_back({&loop, &streamer});

@@ -256,9 +256,9 @@ TEST_CASE("a publish that is none says what was expected") {
   CHECK(refusalOfJson("{\"data\":}") == "body: byte 8: expected a JSON value, or a digit of one");
   CHECK(refusalOfJson("{\"data\":\"\xFF\"}") == "body: byte 9: expected UTF-8");
   CHECK(refusalOfJson("{\"data\":1,\"other\":01}").find("byte 19") != std::string::npos);
-  CHECK(refusalOfJson("{\"data\":1,\"id\":5}") == "body: id: expected a string");
-  CHECK(refusalOfJson("{\"data\":1,\"event\":[]}") == "body: event: expected a string");
-  CHECK(refusalOfJson("{\"data\":1,\"channel\":{}}") == "body: channel: expected a string");
+  CHECK(refusalOfJson("{\"data\":1,\"id\":5}").starts_with("body: id: expected a string"));
+  CHECK(refusalOfJson("{\"data\":1,\"event\":[]}").starts_with("body: event: expected a string"));
+  CHECK(refusalOfJson("{\"data\":1,\"channel\":{}}").starts_with("body: channel: expected a string"));
 }
 
 TEST_CASE("retry is a whole number up to 2^53") {

@@ -155,3 +155,11 @@ TEST_CASE("writers get room in their turn, and never more than there is") {
   room.exchange(2 * kLot, 0);
   CHECK(granted == std::vector{8, 9});
 }
+
+TEST_CASE("a transport that promises reports is waited for from its first link on") {
+  Gate gate(Way::Alone);
+  gate.shared.peers.follow(gate.bus, false, true);
+  CHECK_FALSE(gate.appender.hasPeers());
+  gate.say(LinkChanged{.key = {}, .name = {}, .state = LinkChanged::State::Connected, .reason = {}});
+  CHECK(gate.appender.hasPeers());
+}

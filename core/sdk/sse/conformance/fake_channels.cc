@@ -7,8 +7,6 @@
 namespace sse::conformance {
 namespace {
 
-constexpr int kMostSteps = 1000;
-
 void demand(bool holds, const char* finding) {
   if (!holds) throw std::logic_error(finding);
 }
@@ -26,7 +24,9 @@ void demandGood(const Reading& reading, const std::string& channel) {
          "expected a last stretch of the Change's channel, found none; only a Change asks for rights");
   demand(std::ranges::adjacent_find(all, swapped) == all.end(),
          "expected stretches in the order of their numbers, found another; put the oldest first");
-  demand((reading.then == nullptr) != (reading.more == nullptr),
+  demand(!reading.bare || (reading.then != nullptr && reading.more != nullptr),
+         "expected a bare Reading with then and more, found one without; then answers clients of HTTP/1.0");
+  demand(reading.bare || (reading.then == nullptr) != (reading.more == nullptr),
          "expected a Reading with then or more, found none or both; set one of them");
 }
 
@@ -34,8 +34,9 @@ void demandGood(const Reading& reading, const std::string& channel) {
 
 Reply FakeChannels::run(Next step) {
   std::string channel;
-  for (int i = 0; !std::holds_alternative<Reply>(step); ++i) {
-    demand(i < kMostSteps, "expected an answer, found 1000 steps without one; do not try again after an error");
+  const std::size_t most_steps = 1000 + 8 * channels.size();
+  for (std::size_t i = 0; !std::holds_alternative<Reply>(step); ++i) {
+    demand(i < most_steps, "expected an answer, found 1000 steps without one; do not try again after an error");
     demand(!std::holds_alternative<Edit>(step),
            "expected an Edit from decide only, found another; begin with a Change");
     if (const auto* change = std::get_if<Change>(&step)) {
@@ -69,13 +70,17 @@ Result<std::uint64_t> FakeChannels::make(const std::string& name, const Edit& ed
   if (taken.contains(name)) return Error{Code::AlreadyExists, "channel: it has events of publishers"};
   if (!channels.contains(name) && !edit.makes) return Error{Code::NotFound, "channel: it has not been made"};
   number_ += 2;  // as if other channels had events, too
-  if (edit.erases) return channels.erase(name), number_;
+  if (edit.erases) {
+    channels.erase(name);
+    return number_;
+  }
   auto& channel = channels[name];
   if (edit.makes) channel = {number_};
   if (edit.data && channel.ended) return Error{Code::AlreadyExists, "channel: it has ended"};
   if (edit.data) channel.events.push_back({number_, *edit.data});
   channel.ended = channel.ended || edit.ends;
   for (const auto& [key, value] : edit.values) channel.values[key] = value;
+  std::erase_if(channel.values, [](const auto& each) { return each.second.empty(); });
   return number_;
 }
 
@@ -87,7 +92,7 @@ Next FakeChannels::read(const Reading& reading) {
     std::exchange(meanwhile, {})();
     found = first == 0 || tailOf(name).first == first ? find(reading) : Found{.gone = true};
   }
-  if (reading.then) return reading.then(found);
+  if (reading.then && !reading.bare) return reading.then(found);
   auto head = reading.head;
   head.body += reading.more(found);
   return head;
@@ -104,10 +109,12 @@ Tail FakeChannels::tailOf(const std::string& name) const {
           .first = channel.first,
           .last = channel.events.empty() ? 0 : channel.events.back().number,
           .log = {'f', 'a', 'k', 'e', '0', '0', '0', '0'},
-          .value = [&values = channel.values](std::string_view key) {
-            const auto value = values.find(std::string(key));
-            return value != values.end() ? value->second : std::string();
-          }};
+          .value =
+              [&values = channel.values](std::string_view key) {
+                const auto value = values.find(std::string(key));
+                return value != values.end() ? value->second : std::string();
+              },
+          .loss = loss};
 }
 
 Found FakeChannels::find(const Reading& reading) const {

@@ -35,6 +35,7 @@ class FakeChannels {
   std::optional<Error> refusal;             ///< what every Edit gets instead of being made
   std::optional<Found> finding;             ///< what every Reading gets instead of the events
   std::function<void()> meanwhile;          ///< called once, when a Reading waits: it may `run` other requests
+  std::uint64_t loss = 0;                   ///< as Tail::loss
 
  private:
   Next look(const Change& change);

@@ -1,0 +1,41 @@
+#include "api/ignored_parameters.h"
+
+#include <algorithm>
+#include <span>
+
+#include "sse/form.h"
+#include "sse/header.h"
+
+namespace sse::api {
+namespace {
+
+constexpr std::size_t kMostNames = 8;
+constexpr std::size_t kLongestName = 32;
+
+constexpr std::string_view kOfPublishes[] = {"access_token", "subscribers", "end"};
+constexpr std::string_view kOfStreams[] = {
+    "access_token", "channel", "match",   "match_template", "match_urlpattern", "last_event_id", "lastEventId",
+    "lastEventID",  "last",    "growing", "names",          "identities",       "presence",      "wait"};
+/// What libraries and pages add to get past caches. So are all names of one or two letters.
+constexpr std::string_view kAgainstCaches[] = {"evs_preamble", "nocache", "timestamp", "rand", "random"};
+
+/// Names are shown as they were sent, so none may end a line.
+std::vector<std::string> ignoredIn(std::string_view query, std::span<const std::string_view> known) {
+  std::vector<std::string> ignored;
+  forEachParam(query, [&](std::string_view name, std::string_view /*value*/) {
+    const auto is_in = [name](const auto& names) { return std::ranges::find(names, name) != std::end(names); };
+    const bool shown =
+        name.size() > 2 && name.size() <= kLongestName && isHttpToken(name) && ignored.size() < kMostNames;
+    const bool escaped = name.find('%') != std::string_view::npos;
+    if (shown && !escaped && !is_in(known) && !is_in(kAgainstCaches) && !is_in(ignored)) ignored.emplace_back(name);
+  });
+  return ignored;
+}
+
+}  // namespace
+
+std::vector<std::string> ignoredByPublish(std::string_view query) { return ignoredIn(query, kOfPublishes); }
+
+std::vector<std::string> ignoredByStream(std::string_view query) { return ignoredIn(query, kOfStreams); }
+
+}  // namespace sse::api

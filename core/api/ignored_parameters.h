@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// What a request has in its query and the node does not read, so that its answer can say so. All functions: [any]
+namespace sse::api {
+
+/// Of a publish. Example: `event` of `?event=order&subscribers=true`.
+[[nodiscard]] std::vector<std::string> ignoredByPublish(std::string_view query);
+
+/// Of a stream or a poll. Example: `latest` and `since` of `?channel=news&latest=true&since=5m`.
+[[nodiscard]] std::vector<std::string> ignoredByStream(std::string_view query);
+
+}  // namespace sse::api

@@ -1,0 +1,166 @@
+#include "channel/sweep.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sse::channel {
+namespace {
+
+constexpr std::int64_t kTellAgainUs = 1'000'000;
+
+/// It counts only if nothing has come since that restarts the writer's time.
+EntryRef lostEnd(const StoredLog& log) {
+  const Run& run = *log.run();
+  return entryOf(log.name(), WriterMark{.step = Step::End,
+                                        .ending = Ending::Lost,
+                                        .run = run.id,
+                                        .writer = run.writer,
+                                        .count = run.count,
+                                        .key = run.body.key,
+                                        .after = run.touched_id,
+                                        .basis = {.body = run.body.name, .bytes = run.body.bytes}});
+}
+
+}  // namespace
+
+std::size_t Retention::Sweep::advance(std::size_t max) {
+  std::size_t done = sweepSwollen(max);
+  done += sweepEphemeral(max - done);
+  done += sweepOld(max - done);
+  done += sweepByPolicy(max - done);
+  done += sweepIdle(max - done);
+  done += sweepState(max - done);
+  return done;
+}
+
+std::size_t Retention::Sweep::sweepSwollen(std::size_t max) {
+  std::size_t done = 0;
+  auto logs = std::exchange(owner_.swollen_, {});
+  for (auto log = logs.begin(); log != logs.end() && done < max; log = logs.erase(log)) {
+    done += owner_.enforce(**log, max - done);
+  }
+  owner_.swollen_.merge(logs);
+  return done;
+}
+
+/// An event that a parted peer lacks stays as long as history.
+std::size_t Retention::Sweep::sweepEphemeral(std::size_t max) {
+  std::size_t done = 0;
+  for (; done < max; ++done) {
+    Entry* entry = store_.oldestEphemeral();
+    if (entry == nullptr || owner_.feeding.lacking(entry->position()) || !missedByNobody(*entry, owner_.latest_us_))
+      break;
+    store_.takeOut(*entry, Store::logOf(*entry));
+  }
+  return done;
+}
+
+std::size_t Retention::Sweep::sweepOld(std::size_t max) {
+  const std::int64_t age = owner_.policies_.longestAgeMs() * 1000;
+  std::size_t done = 0;
+  const Entry* passed = nullptr;
+  for (; done < max; ++done) {
+    const Entry* oldest =
+        passed != nullptr && Store::has(*passed) ? Store::next(*passed) : store_.firstAfter(owner_.aged_);
+    if (oldest == nullptr || oldest->appendedAt() + age > now_us_) break;
+    owner_.lookahead.beforeDrop(*oldest);
+    StoredLog& log = Store::logOf(*oldest);
+    if (log.run() != nullptr) {
+      owner_.aged_ = (passed = oldest)->position();
+      for (StoredLog* view : store_.views.of(log)) {
+        if (view->size() > 0 && view->at(0) == oldest) owner_.evictOldest(*view);
+      }
+      continue;
+    }
+    if (passed == nullptr && owner_.aged_ != 0) passed = Store::previous(*oldest);
+    const bool needed = log.loops.readers != 0 || owner_.unread(oldest);
+    if (needed && oldest->appendedAt() + kLeastIdleUs > now_us_) break;
+    owner_.evictOldest(log);
+    ++owner_.losses_.by_age;
+  }
+  return done;
+}
+
+std::size_t Retention::Sweep::sweepByPolicy(std::size_t max) {
+  std::size_t done = 0;
+  while (done < max) {
+    StoredLog* log = owner_.ages_.takeDue(now_us_);
+    if (log == nullptr) break;
+    if (log->run() != nullptr) {
+      done += sweepRun(*log, max - done);
+      continue;
+    }
+    for (++done; done < max && log->size() > 0 && owner_.dueAt(*log) <= now_us_; ++done) {
+      owner_.evictOldest(*log);
+      ++owner_.losses_.by_age;
+    }
+    if (log->size() > 0) owner_.ages_.add(*log, owner_.dueAt(*log));
+  }
+  return done;
+}
+
+/// The End stays as long as the name, so that a node that starts later learns of it.
+std::size_t Retention::Sweep::sweepRun(StoredLog& log, std::size_t max) {
+  const Run& run = *log.run();
+  const bool spent =
+      run.ended() && !run.edited && log.growth->active_us + ttlOf(log, owner_.policies_) <= owner_.latest_us_;
+  const std::uint64_t upto = spent ? run.last - 1 : owner_.runDueAt(log) <= owner_.latest_us_ ? run.dropped : 0;
+  std::size_t done = 1;
+  const auto goes = [&] { return log.size() > 0 && log.at(0)->position() <= upto; };
+  for (; done < max && goes(); ++done, ++owner_.losses_.by_age) owner_.evictOldest(log);
+  const auto due = owner_.runDueAt(log);
+  if (due > owner_.latest_us_ || goes()) {
+    owner_.ages_.add(log, due);
+  } else if (run.ended() || run.edited) {
+    owner_.forgetRun(log);
+  } else {
+    owner_.overdue.push_back(lostEnd(log));
+    owner_.ages_.add(log, owner_.latest_us_ + kTellAgainUs);
+  }
+  return done;
+}
+
+/// Whether the channel still has events when others of its age are forgotten.
+bool Retention::Sweep::outlives(const StoredLog& log) const {
+  if (log.run() != nullptr || (log.growth && log.growth->skips)) return true;
+  return owner_.policies_.agesDiffer() && log.size() > 0 &&
+         log.newest()->appendedAt() + owner_.policies_.of(log).age_ms * 1000 > now_us_;
+}
+
+std::size_t Retention::Sweep::sweepIdle(std::size_t max) {
+  const std::int64_t age = std::max(owner_.limits_.history_age_ms * 1000, kLeastIdleUs);
+  std::size_t done = 0;
+  for (; done < max; ++done) {
+    StoredLog* oldest = store_.idle.oldest();
+    if (oldest == nullptr) break;
+    if (oldest->idle.last_used + age <= now_us_) {
+      if (outlives(*oldest)) {
+        store_.idle.touch(*oldest, now_us_);
+      } else {
+        owner_.forget(*oldest);
+      }
+    } else if (store_.channels().size() > owner_.limits_.channels && !owner_.unread(oldest->newest())) {
+      owner_.forgetForRoom();
+    } else {
+      break;
+    }
+  }
+  return done;
+}
+
+/// A log knows the channels that are made of Edits, so those that nobody uses make room before new ones are refused.
+std::size_t Retention::Sweep::sweepState(std::size_t max) {
+  std::size_t done = 0;
+  for (auto next = owner_.edited_.begin(); next != owner_.edited_.end() && done < max && owner_.log_begins > 0;
+       ++done) {
+    if (owner_.runs.state_bytes <= owner_.limits_.state_budget / 4 * 3) break;
+    StoredLog& log = *next++->second;
+    if (log.loops.readers != 0) continue;
+    done += std::min<std::size_t>(log.size(), max - done - 1);
+    owner_.forgetGrowth(log);
+    owner_.forget(log);
+  }
+  return done;
+}
+
+}  // namespace sse::channel

@@ -1,0 +1,43 @@
+#include "publish/edit_keeper.h"
+
+#include <utility>
+
+#include "publish/edit.h"
+
+namespace sse::publish {
+namespace {
+
+constexpr Duration kAskBusyLogEvery{500};
+/// It drops events for their age alone.
+constexpr Duration kAskQuietLogEvery{5'000};
+
+}  // namespace
+
+void EditKeeper::tick() {
+  auto& journal = appender_.shared().journal;
+  const auto known = journal.runs().logBeginsBeforeEdits();
+  const auto head = journal.head();
+  const auto now = appender_.loop().now();
+  const bool due = now - asked_at_ >= (head != asked_head_ ? kAskBusyLogEvery : kAskQuietLogEvery);
+  if (!known || !due || on_way_ > 0 || !appender_.check(Source::Edit)) return;
+  asked_at_ = now;
+  asked_head_ = head;
+  on_way_ = 1;
+  pages_.begins(*known, head, [this](std::uint64_t position) { repeatDropped(position); });
+}
+
+void EditKeeper::repeatDropped(std::uint64_t log_begins) {
+  const Shared& shared = appender_.shared();
+  auto& runs = shared.journal.runs();
+  Submissions edits;
+  for (auto& [channel, values, keep_ms] : runs.findDropped(log_begins, kMost, shared.unix_ms())) {
+    const Edit edit{.values = std::move(values), .keep = Duration(keep_ms)};
+    if (auto entry = entryOfEdit(shared, channel, edit, runs.state(channel))) edits.push_back({*std::move(entry)});
+  }
+  on_way_ = edits.size();
+  if (edits.empty()) return;
+  appender_.append(std::move(edits), Source::Edit,
+                   [this](std::size_t /*index*/, const auto& /*outcome*/) { --on_way_; });
+}
+
+}  // namespace sse::publish

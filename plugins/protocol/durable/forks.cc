@@ -1,0 +1,172 @@
+// What a source and its forks know of each other. A source has a numbered place for each fork: the value "fork 7" is
+// the fork's channel. The value "has CHANNEL" says that this fork has a place.
+#include <memory>
+#include <utility>
+
+#include "protocol/durable/stream.h"
+
+namespace sse::durable {
+namespace {
+
+std::string placeName(std::size_t place) { return "fork " + std::to_string(place); }
+std::string noteName(const std::string& fork) { return "has " + fork; }
+
+// Whether a dead stream is still needed.
+
+/// A search through the forks of a dead stream, and through the forks of those that are dead too. The way down is a
+/// list, as a stored chain of forks may have any length. Each step says where it stands, and so may be taken again.
+struct Search {
+  struct Level {
+    std::string channel;
+    std::uint64_t first = 0;  ///< as Tail::first
+    std::size_t index = 0;    ///< among the forks of the level before
+    std::vector<std::string> forks = {};
+  };
+  std::vector<Level> levels;
+  WithStatus then;
+};
+using SharedSearch = std::shared_ptr<Search>;
+
+Search::Level levelOf(const std::string& channel, const Stream& stream, const Tail& tail, std::size_t index) {
+  Search::Level level{channel, tail.first, index};
+  for (std::size_t place = 0; place < stream.forks; ++place) {
+    if (auto fork = tail.value(placeName(place)); !fork.empty()) level.forks.push_back(std::move(fork));
+  }
+  return level;
+}
+
+Next visit(const SharedSearch& search, std::size_t depth, std::size_t index);
+
+/// None of the forks of this level's stream is left.
+Next eraseLevel(const SharedSearch& search, std::size_t depth) {
+  const auto& level = search->levels[depth];
+  const auto go_on = [search, depth, next = level.index + 1]() -> Next {
+    return depth == 0 ? search->then(404) : visit(search, depth - 1, next);
+  };
+  return Change{level.channel, {}, [go_on, first = level.first](const Tail& tail) -> Next {
+                  const auto same = Stream::of(tail);
+                  if (!same || tail.first != first || same->lives()) return go_on();
+                  return Edit{.erases = true, .then = [go_on](const auto& /*number*/) { return go_on(); }};
+                }};
+}
+
+Next visit(const SharedSearch& search, std::size_t depth, std::size_t index) {
+  const auto& forks = search->levels[depth].forks;
+  if (index == forks.size()) return eraseLevel(search, depth);
+  return Change{forks[index], {}, [search, depth, index](const Tail& tail) -> Next {
+                  auto& levels = search->levels;
+                  const auto fork = Stream::of(tail);
+                  const auto& source = levels[depth];
+                  const bool is_fork = fork && fork->source == source.channel && tail.first > source.first;
+                  if (!is_fork) return visit(search, depth, index + 1);
+                  if (fork->lives()) return search->then(410);
+                  auto level = levelOf(source.forks[index], *fork, tail, index);
+                  levels.resize(depth + 1);
+                  levels.push_back(std::move(level));
+                  return visit(search, depth + 1, 0);
+                }};
+}
+
+// A place for a new fork.
+
+using SharedFork = std::shared_ptr<const NewFork>;
+
+/// A place whose fork may be gone, and what the source said of that fork before it was looked at.
+struct Vacancy {
+  std::size_t place = 0;
+  std::string fork;
+  std::string note;
+};
+
+/// Takes back a fork that has just been made.
+Next undo(const SharedFork& fork, const Reply& refused) {
+  if (!fork->is_new) return refused;
+  return Change{fork->channel, {}, [fork, refused](const Tail& tail) -> Next {
+                  if (!tail.exists || tail.first != fork->first) return refused;
+                  return Edit{.erases = true, .then = [refused](const auto& /*number*/) -> Next { return refused; }};
+                }};
+}
+
+/// The note is the fork's own number. So a request that has found a fork of this name gone sees that it is back.
+Edit noting(const SharedFork& fork, const Stream& source, const Tail& tail) {
+  auto edit = source.edit(fork->limits.keeps(tail));
+  edit.values[noteName(fork->channel)] = std::to_string(fork->first);
+  edit.allowance = Edit::kMostAllowance;
+  edit.then = [fork](const auto& number) -> Next {
+    return number ? fork->answer : undo(fork, refusal(number.error()));
+  };
+  return edit;
+}
+
+Change findPlace(const SharedFork& fork, std::size_t looked, std::optional<Vacancy> vacancy);
+
+/// Goes on with the vacancy, unless its fork lives or is needed by forks of its own.
+Next lookAt(const SharedFork& fork, std::size_t looked, const Vacancy& vacancy) {
+  if (vacancy.fork.empty()) return findPlace(fork, looked, vacancy);
+  return Change{vacancy.fork, {}, [fork, looked, vacancy](const Tail& tail) -> Next {
+                  const auto other = Stream::of(tail);
+                  if (!other || other->source != fork->source) return findPlace(fork, looked, vacancy);
+                  if (other->lives()) return findPlace(fork, looked, std::nullopt);
+                  return whenDead(vacancy.fork, tail, [fork, looked, vacancy](int status) -> Next {
+                    return findPlace(fork, looked, status == 404 ? std::optional(vacancy) : std::nullopt);
+                  });
+                }};
+}
+
+/// With all places given, they are looked at in turn, from behind the one that was given last.
+Next reusePlace(const SharedFork& fork, Stream source, const Tail& tail, std::size_t looked,
+                const std::optional<Vacancy>& vacancy) {
+  const auto vacancy_at = [&tail](std::size_t place) {
+    auto name = tail.value(placeName(place));
+    auto note = tail.value(noteName(name));
+    return Vacancy{place, std::move(name), std::move(note)};
+  };
+  const auto now = vacancy_at(vacancy ? vacancy->place : 0);
+  if (vacancy && now.fork == vacancy->fork && now.note == vacancy->note) {
+    source.next_place = now.place + 1;
+    auto edit = noting(fork, source, tail);
+    edit.values.insert({{placeName(now.place), fork->channel}, {noteName(now.fork), ""}});
+    return edit;
+  }
+  if (looked == source.forks) {
+    return undo(fork, refusal(429, "Stream-Forked-From: expected a source with fewer than 5000 forks; delete one"));
+  }
+  return lookAt(fork, looked + 1, vacancy_at((source.next_place + looked) % source.forks));
+}
+
+/// `looked`: at so many places.
+Change findPlace(const SharedFork& fork, std::size_t looked, std::optional<Vacancy> vacancy) {
+  return {fork->source, {}, [fork, looked, vacancy = std::move(vacancy)](const Tail& tail) -> Next {
+            auto source = Stream::of(tail);
+            const bool is_same = fork->is_new ? tail.first == fork->source_first : tail.first < fork->first;
+            if (!source || !source->lives() || !is_same) {
+              return fork->is_new ? undo(fork, refusal(404, kNoSource)) : fork->answer;
+            }
+            if (!tail.value(noteName(fork->channel)).empty()) {
+              return fork->is_new ? Next(noting(fork, *source, tail)) : fork->answer;
+            }
+            if (source->forks >= kMostForks) return reusePlace(fork, *std::move(source), tail, looked, vacancy);
+            const auto place = source->forks++;
+            auto edit = noting(fork, *source, tail);
+            edit.values[placeName(place)] = fork->channel;
+            return edit;
+          }};
+}
+
+}  // namespace
+
+/// No fork can be made of a dead stream, so what is found of its forks stays true.
+Next whenDead(const std::string& channel, const Tail& tail, const WithStatus& then) {
+  const auto stream = Stream::of(tail);
+  if (!stream) return then(404);
+  return visit(std::make_shared<Search>(Search{{levelOf(channel, *stream, tail, 0)}, then}), 0, 0);
+}
+
+Next tellSource(NewFork fork) {
+  const bool has_asked = fork.is_new;
+  auto change = findPlace(std::make_shared<const NewFork>(std::move(fork)), 0, std::nullopt);
+  if (!has_asked) change.rights = {Action::Subscribe};
+  return change;
+}
+
+}  // namespace sse::durable

@@ -1,0 +1,101 @@
+#include <doctest/doctest.h>
+
+#include <nlohmann/json.hpp>
+
+#include "core/api/world.h"
+
+using namespace sse;
+using namespace sse::test;
+
+namespace {
+
+struct PollWorld : ApiWorld {
+  PollWorld() { auth.decision = decisionOf(Decision::Verdict::Allow); }
+
+  void add(std::string_view data) {
+    on([&] { book.publish("c", data); });
+  }
+  void waitForStreams(std::size_t count) {
+    waitFor([&] { return streamer.size() == count; });
+  }
+};
+
+std::string pollRequest(const std::string& query) {
+  return "GET /events?channel=c" + query + " HTTP/1.1\r\nHost: h\r\n\r\n";
+}
+
+nlohmann::json pollAnswer(Client& client) {
+  REQUIRE(client.readUntil(R"(,"last_event_id":)"));
+  REQUIRE(client.read([&] { return client.text.ends_with("\"}"); }));
+  return nlohmann::json::parse(client.text.substr(client.text.find("\r\n\r\n")));
+}
+
+nlohmann::json polled(const PollWorld& world, const std::string& query) {
+  Client client(world.port);
+  client.send(pollRequest(query));
+  return pollAnswer(client);
+}
+
+std::string behindPoll(const nlohmann::json& answer) {
+  return "&last_event_id=" + answer["last_event_id"].get<std::string>();
+}
+
+}  // namespace
+
+TEST_CASE("a poll without an id says where to begin, and the next one has what came since") {
+  PollWorld world;
+  world.add("before");
+  const auto first = polled(world, "");
+  CHECK(first["events"].empty());
+  world.add("since");
+  const auto second = polled(world, behindPoll(first));
+  REQUIRE(second["events"].size() == 1);
+  CHECK(second["events"][0]["data"] == "since");
+  CHECK(polled(world, behindPoll(second))["events"].empty());
+}
+
+TEST_CASE("a poll that waits is answered by the next event, or when its time is over") {
+  PollWorld world;
+  Client client(world.port);
+  client.send(pollRequest("&wait=1m"));
+  world.waitForStreams(1);
+  world.add("news");
+  CHECK(pollAnswer(client)["events"][0]["data"] == "news");
+  CHECK(polled(world, "&wait=20ms")["events"].empty());
+}
+
+TEST_CASE("a poll ends at about a mebibyte, and the next ones have the rest") {
+  PollWorld world;
+  auto limits = channel::Limits();
+  limits.history_bytes = 16 << 20;
+  world.on([&] { world.book.journal.setLimits(limits); });
+  auto answer = polled(world, "");
+  for (char letter = 'a'; letter < 'k'; ++letter) world.add(std::string(400'000, letter));
+  std::string letters;
+  for (answer = polled(world, behindPoll(answer)); !answer["events"].empty();
+       answer = polled(world, behindPoll(answer))) {
+    CHECK(answer["events"].size() < 10);
+    for (const auto& event : answer["events"]) letters += event["data"].get<std::string>().front();
+  }
+  CHECK(letters == "abcdefghij");
+}
+
+TEST_CASE("a poll that waits ends with its client") {
+  PollWorld world;
+  Client client(world.port);
+  client.send(pollRequest("&wait=2m"));
+  world.waitForStreams(1);
+  const auto closed_at = Clock::now();
+  SUBCASE("that closes") { client.close(); }
+  SUBCASE("that breaks") { client.abort(); }
+  world.waitForStreams(0);
+  CHECK(Clock::now() - closed_at < std::chrono::seconds(10));
+}
+
+TEST_CASE("a poll that does not wait is answered to a client that has ended its sending") {
+  const PollWorld world;
+  Client client(world.port);
+  client.send(pollRequest(""));
+  client.endSending();
+  CHECK(pollAnswer(client)["events"].empty());
+}

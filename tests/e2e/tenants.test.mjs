@@ -1,0 +1,245 @@
+// What one tenant with ordinary rights cannot do to another one.
+import assert from 'node:assert/strict';
+import { ask, closed, contentOf, everywhere, expect, forkOf, producer } from './support/durable.mjs';
+import { Put, put } from './support/growth.mjs';
+import { call, ndjson, publish, requestTo, text } from './support/http.mjs';
+import { connect, request } from './support/http2.mjs';
+import { engines, sharing } from './support/presence.mjs';
+import { scenario } from './support/stage.mjs';
+import { ann, bob, many, post, reached, tenantNode, user } from './support/tenants.mjs';
+import { until } from './support/wait.mjs';
+
+const countOf = (answers, status) => answers.filter((answer) => answer.status === status).length;
+const reader = await user('bob', { publish: ['bob/*'], admin: ['bob/*'], subscribe: ['ann/*'] });
+
+scenario('open PUTs count for their user, and an ended one frees its place', async (stage) => {
+  const node = await tenantNode(stage, { limits: { writers_per_identity: 3, streams_per_identity: 1 } });
+  const open = [1, 2, 3].map((n) => new Put(stage, node, `/publish/bob/${n}`, { ...text, ...bob }).write('x'));
+  const grows = async (n) => (await call(node, 'GET', `/channels/bob/${n}`, { headers: bob })).json().growth;
+  for (const n of [1, 2, 3]) await until('it grows', () => grows(n));
+  const refused = await put(node, '/publish/bob/4', 'x', { ...text, ...bob });
+  assert.deepEqual([refused.status, await reached(node, 'limits.writers_per_identity')], [429, 1]);
+  assert.match(refused.detail, /limits\.writers_per_identity/);
+  assert.equal((await put(node, '/publish/ann/1', 'x', { ...text, ...ann })).status, 200);
+  assert.equal((await open[0].end()).status, 200);
+  assert.equal((await put(node, '/publish/bob/4', 'x', { ...text, ...bob })).status, 200);
+});
+
+scenario('unfinished lines have an allowance, of which one user gets half', async (stage) => {
+  const node = await tenantNode(stage, { limits: { unfinished_lines: '4MiB' } });
+  const line = `"${'x'.repeat(900_000)}`;
+  const begin = (who, name) => new Put(stage, node, `/publish/${name}`, { ...ndjson, ...who }).write(line);
+  const bobs = [1, 2, 3, 4, 5, 6].map((n) => begin(bob, `bob/${n}`));
+  await until('all but two are refused', () => bobs.filter(({ answered }) => answered).length >= 4);
+  assert.ok((await reached(node, 'limits.unfinished_lines')) >= 4);
+  const refusal = bobs.find(({ answered }) => answered?.status === 503).answered;
+  assert.match(refusal.detail, /limits\.unfinished_lines/);
+  assert.equal((await begin(ann, 'ann/1').end('"\n')).status, 200);
+});
+
+scenario('large bodies that nobody has vouched for yet have an allowance', async (stage) => {
+  const node = await tenantNode(stage, { limits: { unfinished_lines: '8MiB' } });
+  const lines = ['POST /v1/stream/ann/s HTTP/1.1', 'Host: h', `Content-Length: ${3 << 20}`, 'Expect: 100-continue'];
+  const head = `${lines.join('\r\n')}\r\n\r\n`;
+  const [first, second] = [await stage.wire(node), await stage.wire(node)];
+  first.send(head);
+  await first.expect(/100 Continue/);
+  second.send(head);
+  await second.expect(/^HTTP\/1.1 503 [^]*limits\.unfinished_lines/);
+  const session = await connect(stage, node);
+  const make = (size) => request(session, 'PUT', '/v1/stream/ann/s', { body: 'x'.repeat(size), headers: ann });
+  assert.equal((await make(3 << 20)).status, 503);
+  assert.equal((await make(1 << 20)).status, 201);
+  first.close();
+  await until('its room is free', async () => (await make(3 << 20)).status === 200);
+});
+
+for (const path of ['/events?channel=ann/s&wait=2m&last=0', '/v1/stream/ann/s?offset=now&live=long-poll']) {
+  scenario(`a poll whose client has gone frees its place: ${path}`, async (stage) => {
+    const node = await tenantNode(stage, { limits: { streams_per_identity: 2 } });
+    await expect(201, node, 'PUT', 'ann/s', '', ann);
+    const subscribers = async () => (await call(node, 'GET', '/channels/ann/s', { headers: ann })).json().subscribers;
+    const session = await connect(stage, node);
+    const polls = [requestTo(node, { path, headers: ann, agent: false }), session.request({ ':path': path, ...ann })];
+    for (const poll of polls) poll.on('error', () => {}).end();
+    await until('both wait', async () => (await subscribers()) === 2);
+    assert.equal((await call(node, 'GET', path, { headers: ann })).status, 429);
+    for (const poll of polls) poll.destroy();
+    await until('both are gone', async () => (await subscribers()) === 0, 2000);
+  });
+}
+
+scenario('the rate counts beginnings, last events, streams and forks', async (stage) => {
+  const node = await tenantNode(stage, { limits: { publish_rate: 5 } });
+  const someone = (name) => user(name, { publish: ['*'], subscribe: ['*'] });
+  await expect(201, node, 'PUT', 'source', '', await someone('owner'));
+  const kinds = {
+    last: (who, n) => post(node, who, `/publish/last/${n}?end=true`),
+    stream: (who, n) => ask(node, 'PUT', `stream/${n}`, '', who),
+    fork: (who, n) => ask(node, 'PUT', `fork/${n}`, '', { ...who, ...forkOf('source') }),
+  };
+  for (const [kind, send] of Object.entries(kinds)) {
+    const who = await someone(kind);
+    const answers = await many(100, (n) => send(who, n));
+    assert.ok(countOf(answers, 429) > 50, `${kind}: ${countOf(answers, 429)} were refused`);
+  }
+  const who = await someone('writer');
+  const began = Date.now();
+  const runs = await many(15, (n) => put(node, `/publish/run/${n}`, '', { ...text, ...who }));
+  assert.equal(countOf(runs, 200), 15);
+  assert.ok(Date.now() - began > 1500, 'writers are held back');
+});
+
+scenario('the rate refuses no read, and no stop or close', async (stage) => {
+  const node = await tenantNode(stage, { limits: { publish_rate: 3 } });
+  await expect(201, node, 'PUT', 'ann/s', 'a', { ...ann, 'stream-ttl': 8 });
+  const writer = new Put(stage, node, '/publish/ann/run', { ...text, ...ann }).write('a');
+  await (await stage.subscribe(node, '/subscribe/ann/run', { headers: ann })).take(1);
+  await call(node, 'POST', '/publish', {
+    headers: { ...ndjson, ...ann },
+    body: '{"channel":"ann/c","data":1}\n'.repeat(300),
+  });
+  await until('a debt', async () => (await post(node, ann, '/publish/ann/c')).status === 429);
+  await expect(200, node, 'GET', 'ann/s', undefined, ann);
+  await expect(204, node, 'POST', 'ann/s', '', { ...ann, ...closed });
+  assert.equal((await call(node, 'POST', '/publish/ann/run?end=stopped', { headers: ann })).status, 200);
+  assert.equal((await writer.answer()).status, 409);
+});
+
+scenario("a refusal is the same whatever another tenant's channel is", async (stage) => {
+  const node = await tenantNode(stage);
+  await post(node, ann, '/publish/ann/plain');
+  await post(node, ann, '/publish/ann/listed/clients');
+  await put(node, '/publish/ann/ended', 'x', { ...text, ...ann });
+  await put(node, '/publish/ann/grows?end=false', 'x', { ...text, ...ann });
+  await expect(201, node, 'PUT', 'ann/stream', 'x', ann);
+  const requests = [
+    ...['', '?end=stopped', '?end=true'].flatMap((query) => [
+      ['POST', `/publish/NAME${query}`, 'x'],
+      ['POST', `/publish/NAME${query}`, ''],
+    ]),
+    ['PUT', '/publish/NAME', 'x'],
+    ['HEAD', '/publish/NAME'],
+    ['GET', '/channels/NAME'],
+    ['GET', '/channels/NAME/clients'],
+    ['GET', '/events?channel=NAME'],
+    ...['GET', 'PUT', 'POST', 'DELETE'].map((method) => [method, '/v1/stream/NAME', 'x']),
+    ['PUT', '/v1/stream/bob/fork', '', (name) => forkOf(name)],
+  ];
+  for (const [method, path, body, more = () => ({})] of requests) {
+    const answers = new Set();
+    for (const name of ['none', 'plain', 'listed', 'ended', 'grows', 'stream'].map((each) => `ann/${each}`)) {
+      const headers = { ...text, ...bob, ...more(name) };
+      const answer = await call(node, method, path.replace('NAME', name), { body, headers });
+      answers.add(`${answer.status} ${answer.body.replaceAll(name, 'NAME')}`);
+    }
+    assert.equal(answers.size, 1, `${method} ${path}: ${[...answers].join('\n')}`);
+    assert.match([...answers][0], /^403/);
+  }
+});
+
+scenario('a chain of empty forks ends at 32', async (stage) => {
+  const node = await tenantNode(stage);
+  await expect(201, node, 'PUT', 'bob/0', '', bob);
+  for (let n = 1; n <= 33; n += 1) {
+    await expect(n <= 32 ? 201 : 400, node, 'PUT', `bob/${n}`, '', { ...bob, ...forkOf(`bob/${n - 1}`) });
+  }
+});
+
+scenario(
+  "forks take nothing from the source's producers, and a deleted one frees its place",
+  async (stage) => {
+    const node = await tenantNode(stage);
+    await expect(201, node, 'PUT', 'ann/s', 'a', ann);
+    const session = await connect(stage, node);
+    const headers = { ...reader, ...forkOf('ann/s') };
+    const name = (n) => `bob/${n}`.padEnd(200, 'x');
+    const forks = await many(5001, (n) => request(session, 'PUT', `/v1/stream/${name(n)}`, { headers, body: '' }));
+    assert.deepEqual([countOf(forks, 201), countOf(forks, 429)], [5000, 1]);
+    await expect(200, node, 'POST', 'ann/s', 'b', { ...ann, ...producer('new', 0) });
+    await expect(204, node, 'DELETE', name(2500), undefined, reader);
+    await expect(201, node, 'PUT', 'bob/next', '', headers);
+    await expect(429, node, 'PUT', 'bob/further', '', headers);
+  },
+  { seconds: 90 },
+);
+
+scenario('a repeated PUT of a fork needs the right to read its source, and pins no later stream', async (stage) => {
+  const node = await tenantNode(stage);
+  await expect(201, node, 'PUT', 'ann/s', 'a', ann);
+  await expect(201, node, 'PUT', 'bob/f', '', { ...reader, ...forkOf('ann/s') });
+  await expect(200, node, 'GET', 'bob/f', undefined, bob);
+  await call(node, 'DELETE', '/channel/ann%2Fs', { headers: ann });
+  await expect(201, node, 'PUT', 'ann/s', 'new', ann);
+  await expect(403, node, 'PUT', 'bob/f', '', { ...bob, ...forkOf('ann/s') });
+  await expect(200, node, 'PUT', 'bob/f', '', { ...reader, ...forkOf('ann/s') });
+  await expect(204, node, 'DELETE', 'ann/s', undefined, ann);
+  await expect(201, node, 'PUT', 'ann/s', 'third', ann);
+});
+
+scenario('the state of streams has a budget, of which one tenant cannot take the last', async (stage) => {
+  const node = await tenantNode(stage, { grow: { state_budget: '256KiB' } });
+  await expect(201, node, 'PUT', 'ann/s', 'a', ann);
+  const made = await many(600, (n) => ask(node, 'PUT', `bob/${n}`, '', bob));
+  assert.ok(countOf(made, 201) > 100 && countOf(made, 503) > 100, `${countOf(made, 201)} were made`);
+  assert.match(made.at(-1).body, /grow\.state_budget/);
+  assert.equal(await reached(node, 'grow.state_budget'), countOf(made, 503));
+  assert.equal((await put(node, '/publish/bob/run?end=false', 'x', { ...text, ...bob })).status, 503);
+  await expect(204, node, 'POST', 'ann/s', 'b', ann);
+  await expect(201, node, 'PUT', 'ann/t', '', ann);
+  assert.equal((await put(node, '/publish/ann/run?end=false', 'x', { ...text, ...ann })).status, 200);
+  assert.equal((await post(node, ann, '/publish/ann/plain')).status, 200);
+  await many(100, (n) => ask(node, 'DELETE', `bob/${n}`, undefined, bob));
+  await expect(201, node, 'PUT', 'bob/next', '', bob);
+});
+
+everywhere(
+  'with a log, idle streams make room for new ones, and come back from it',
+  async (_stage, [a, b]) => {
+    for (let n = 0; n < 600; n += 1) {
+      await until('there is room', async () => (await ask(a, 'PUT', `s${n}`, `${n}`)).status === 201);
+    }
+    assert.ok((await a.metric('sse_channel_state_bytes')) <= 256 << 10);
+    await expect(204, a, 'POST', 's0', '+');
+    assert.deepEqual([await contentOf(b, 's0'), await contentOf(a, 's1')], ['0+', '1']);
+  },
+  { config: { grow: { state_budget: '256KiB' } }, only: ['disk', 'redis'] },
+);
+
+scenario(
+  'appends that wait in line for a log that is away get their 503 together',
+  async (stage) => {
+    const server = await engines.redis.begin(stage);
+    const { nodes, proxies } = await sharing(stage, 'redis', server, 1, {}, { protocol: ['durable'] });
+    await expect(201, nodes[0], 'PUT', 's');
+    proxies[0].cut();
+    const answers = await many(8, () => ask(nodes[0], 'POST', 's', 'x'));
+    assert.equal(countOf(answers, 503), 8);
+    proxies[0].restore();
+  },
+  { seconds: 40 },
+);
+
+scenario('255 new patterns find their events, while others publish', async (stage) => {
+  const node = await stage.node();
+  const lines = Array.from({ length: 20_000 }, (_, n) => `{"channel":"c${n}/x${n % 255}","data":${n}}\n`).join('');
+  assert.equal((await call(node, 'POST', '/publish', { body: lines, headers: ndjson })).status, 200);
+  const query = Array.from({ length: 255 }, (_, n) => `match=*/x${n}`).join('&');
+  const opening = stage.subscribe(node, `/subscribe?${query}&last=3`);
+  await publish(node, '/publish/other', { data: 1 });
+  assert.deepEqual(await (await opening).take(3), ['19997', '19998', '19999']);
+});
+
+everywhere(
+  'among many patterns a batch goes in slices, whole and in order',
+  async (stage, [node]) => {
+    const query = Array.from({ length: 254 }, (_, n) => `match=c*x${n}`).join('&');
+    const stream = await stage.subscribe(node, `/subscribe?${query}&match=c*`);
+    const lines = Array.from({ length: 600 }, (_, n) => (n % 100 === 99 ? 'bad' : `{"channel":"c${n}","data":${n}}`));
+    const { results } = (await call(node, 'POST', '/publish', { body: lines.join('\n'), headers: ndjson })).json();
+    const good = [...lines.keys()].filter((n) => n % 100 !== 99);
+    assert.deepEqual([...results.keys()].filter((n) => results[n].id), good);
+    assert.deepEqual((await stream.take(good.length)).map(Number), good);
+  },
+  { only: ['memory', 'disk', 'redis'] },
+);
