@@ -3,10 +3,13 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'node:test';
-import { folder } from './support/disk.mjs';
+import { folder, range } from './support/disk.mjs';
 import { call, publish } from './support/http.mjs';
-import { Postgres, cluster, readerOf, schema, skip } from './support/postgres.mjs';
-import { scenario } from './support/stage.mjs';
+import { freePort } from './support/node.mjs';
+import { Database, Postgres, cluster, pooled, readerOf, reading } from './support/postgres.mjs';
+import { schema, skip, withReader } from './support/postgres.mjs';
+import { Proxy } from './support/proxy.mjs';
+import { linked, scenario } from './support/stage.mjs';
 import { calms, warns } from './support/told.mjs';
 import { until } from './support/wait.mjs';
 
@@ -30,13 +33,15 @@ COMMIT;
 \\endif
 `;
 
-async function scene(stage, transport) {
+/** With `cuts`, so many relay nodes whose links can be cut. */
+async function scene(stage, transport, cuts = 0) {
   const server = await Postgres.begin(stage);
   const database = await server.database(schema + counters);
   const file = join(folder(stage), 'changes.sql');
   writeFileSync(file, script);
   const load = (seconds) => database.tool('pgbench', ['-n', '-c', '6', '-R', '250', '-T', `${seconds}`, '-f', file]);
-  return { server, database, load, ...(await cluster(stage, transport, database)) };
+  const nodes = cuts ? await cuttable(stage, cuts, reading(database)) : await cluster(stage, transport, database);
+  return { server, database, load, ...nodes };
 }
 
 /** Waits until `node` has published some more rows. */
@@ -47,15 +52,19 @@ async function busy(node) {
 }
 
 /** Each node has each committed change once, and those of a row in the order of their commits. */
-async function assertWhole(stage, { database, nodes }) {
+async function assertWhole(stage, { database, nodes, keeps = false, cutOff }) {
   await database.query("SELECT sse_publish('c', 'last')");
-  await database.emptied();
+  if (!keeps) await database.emptied();
   const rows = await database.query('TABLE counters');
   for (const node of nodes) {
     const reader = await stage.subscribe(node, '/subscribe/c?last_event_id=earliest');
-    await until('the last event', () => reader.datas.includes('last'));
+    const total = rows.reduce((sum, { count }) => sum + count, 1);
+    await until('all events', () => reader.datas.includes('last') && reader.datas.length >= total, 30000);
     const counts = new Map(rows.map(({ id }) => [id, 0]));
-    for (const data of reader.datas.slice(0, -1)) {
+    const datas = reader.datas.filter((data) => data !== 'last');
+    // The relay orders only the events of one node, and a cut lets those of the next reading node overtake.
+    if (cutOff) datas.sort((a, b) => a.split(' ')[1] - b.split(' ')[1]);
+    for (const data of datas) {
       const [id, count] = data.split(' ').map(Number);
       assert.equal(count, counts.get(id) + 1, `${node.config.node.name} has "${data}"`);
       counts.set(id, count);
@@ -64,25 +73,44 @@ async function assertWhole(stage, { database, nodes }) {
   }
 }
 
-/** Keeps the offset from being saved, so that a published page is read again. Returns what ends that. */
-async function blockOffset(stage, database) {
+/** Keeps rows from being deleted, so that a published page is read again. Returns what ends that. */
+async function blockDeletion(stage, database) {
   const session = await database.session(stage);
-  await session.query('BEGIN; SELECT FROM sse_offset FOR UPDATE');
+  await session.query('BEGIN; LOCK sse_refused');
   const saving = "SELECT pid FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%WITH saved%'";
-  const { pid } = await until('a page waits to be saved', async () => (await database.query(saving))[0]);
+  const { pid } = await until('a page waits to be deleted', async () => (await database.query(saving))[0]);
   return () => session.query(`SELECT pg_terminate_backend(${pid}, 5000); ROLLBACK`);
+}
+
+/** Relay nodes that read each other by proxies. `cutOff(node)` cuts all its links, and returns what mends them. */
+async function cuttable(stage, count, config) {
+  const ports = await Promise.all(range(1, count).map(freePort));
+  const ways = await Promise.all(ports.map(() => Promise.all(ports.map((port) => Proxy.to({ port })))));
+  stage.defer(() => ways.flat().forEach((way) => way.close()));
+  const start = (port, i) => {
+    const peers = ways[i].filter((_, to) => to !== i).map((way) => `127.0.0.1:${way.port}`);
+    return stage.node({ ...config, node: { name: `n${i}` }, http: { port }, hosts: { peers } });
+  };
+  const nodes = await Promise.all(ports.map(start));
+  await linked(nodes);
+  const cutOff = (node) => {
+    const own = [...ways[nodes.indexOf(node)], ...ways.map((row) => row[nodes.indexOf(node)])];
+    for (const way of own) way.cut();
+    return () => own.forEach((way) => way.restore());
+  };
+  return { nodes, cutOff };
 }
 
 describe('input/postgres', { skip, concurrency: 5 }, () => {
   for (const transport of ['relay', 'disk', 'nats', 'redis']) {
     scenario(
-      `${transport}: the reading node is killed between a page and its offset`,
+      `${transport}: the reading node is killed between a page and its deletion`,
       async (stage) => {
         const all = await scene(stage, transport);
         const loading = all.load(5);
         const reader = await readerOf(all.nodes);
         await busy(reader);
-        const unblock = await blockOffset(stage, all.database);
+        const unblock = await blockDeletion(stage, all.database);
         await reader.kill();
         await unblock();
         await reader.start();
@@ -136,10 +164,11 @@ describe('input/postgres', { skip, concurrency: 5 }, () => {
     { seconds: 90 },
   );
 
+  for (const transport of ['relay', 'redis']) {
   scenario(
-    'a node that stood still for longer than its lease publishes nothing twice',
+    `${transport}: a node that stood still for longer than its lease publishes nothing twice`,
     async (stage) => {
-      const all = await scene(stage, 'redis');
+      const all = await scene(stage, transport);
       const loading = all.load(4);
       const first = await readerOf(all.nodes);
       await busy(first);
@@ -147,12 +176,112 @@ describe('input/postgres', { skip, concurrency: 5 }, () => {
       stage.defer(() => first.program.signal('SIGCONT'));
       await readerOf(
         all.nodes.filter((node) => node !== first),
-        20000,
+        40000,
       );
       first.program.signal('SIGCONT');
       await until('it has let go', async () => (await first.metric('sse_postgres_reading')) === 0);
       await loading;
       await assertWhole(stage, all);
+    },
+    { seconds: 120 },
+  );
+  }
+
+  for (const count of [2, 3]) {
+    scenario(
+      `relay of ${count}: the reading node loses its peers, and is then stopped`,
+      async (stage) => {
+        const all = await scene(stage, 'relay', count);
+        const loading = all.load(6);
+        const first = await readerOf(all.nodes);
+        await busy(first);
+        all.cutOff(first);
+        await loading;
+        await first.kill();
+        await assertWhole(stage, { ...all, nodes: all.nodes.filter((node) => node !== first), keeps: count === 2 });
+      },
+      { seconds: 90 },
+    );
+
+    scenario(
+      `relay of ${count}: the reading node loses its peers, and finds them again`,
+      async (stage) => {
+        const all = await scene(stage, 'relay', count);
+        const loading = all.load(6);
+        const first = await readerOf(all.nodes);
+        await busy(first);
+        const mend = all.cutOff(first);
+        if (count === 2) await warns(first, /postgres-keeps/);
+        await loading;
+        mend();
+        await linked(all.nodes);
+        await assertWhole(stage, all);
+        await calms(first, /postgres-keeps/);
+      },
+      { seconds: 90 },
+    );
+  }
+
+  scenario('a node that reaches no peer deletes no row, unless that has left in order', async (stage) => {
+    const database = await (await Postgres.begin(stage)).database();
+    const ports = [await freePort(), await freePort()];
+    const hosts = { peers: ports.map((port) => `127.0.0.1:${port}`) };
+    const [first, second] = ports.map((port, i) =>
+      stage.prepare(reading(database, { hosts, node: { name: `n${i}` }, http: { port } })),
+    );
+    await first.start();
+    await database.query("SELECT sse_publish('c', 'kept')");
+    await warns(first, /postgres-keeps/);
+    await first.stop();
+    await second.start();
+    assert.deepEqual(await (await stage.subscribe(second, '/subscribe/c?last=1')).take(1), ['kept']);
+    await first.start();
+    await database.emptied();
+    await linked([first, second]);
+    await first.stop();
+    await database.query("SELECT sse_publish('c', 'alone')");
+    await database.emptied();
+  }, { seconds: 90 });
+
+  for (const transport of ['nats', 'redis']) {
+    scenario(
+      `${transport}: a reading node that has lost its log yields to one that has it`,
+      async (stage) => {
+        const all = await scene(stage, transport);
+        const loading = all.load(4);
+        const first = await readerOf(all.nodes);
+        await busy(first);
+        const proxy = all.proxies[all.nodes.indexOf(first)];
+        proxy.cut();
+        await loading;
+        await all.database.emptied();
+        proxy.restore();
+        await assertWhole(stage, all);
+      },
+      { seconds: 90 },
+    );
+  }
+
+  scenario(
+    'a replica that lags takes over behind PgBouncer, and gives out xids and ids again',
+    async (stage) => {
+      const server = await Postgres.begin(stage);
+      const database = await server.database();
+      const link = await Proxy.to(server);
+      stage.defer(() => link.close());
+      const replica = new Database((await server.replica(stage, link.port)).port, database.name);
+      const behind = await pooled(stage, database, 'transaction');
+      const { reader, publish } = await withReader(stage, behind);
+      link.cut();
+      for (const n of range(1, 50)) await publish(`old ${n}`);
+      await reader.take(50);
+      await behind.pause();
+      await server.kill();
+      await replica.query('SELECT pg_promote()');
+      for (const n of range(1, 100)) await replica.query("SELECT sse_publish('c', $1)", [n]);
+      await behind.moveTo(replica.port);
+      assert.deepEqual((await reader.take(100, 30000)).map(Number), range(1, 100));
+      await replica.emptied();
     },
     { seconds: 90 },
   );

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe } from 'node:test';
 import { call } from './support/http.mjs';
-import { Postgres, pooled, readerOf, reading, schema, skip } from './support/postgres.mjs';
+import { Postgres, pooled, readerOf, reading, schema, skip, sleeps, withReader } from './support/postgres.mjs';
 import { root, run } from './support/process.mjs';
 import { Stage, scenario } from './support/stage.mjs';
 import { calms, warns } from './support/told.mjs';
@@ -13,16 +13,7 @@ import { until } from './support/wait.mjs';
 const shared = new Stage();
 let server;
 
-/** A node that reads a new database, and a stream of the channel `c`. */
-async function begin(stage, more, made) {
-  const database = made ?? (await server.database());
-  const node = await stage.node(reading(database, more));
-  await readerOf([node]);
-  const publish = (data) => database.query("SELECT sse_publish('c', $1)", [data]);
-  return { database, node, publish, reader: await stage.subscribe(node, '/subscribe/c') };
-}
-
-const sleeps = (database) => until('the node sleeps', async () => (await database.query('TABLE sse_offset'))[0].asleep);
+const begin = async (stage, more, made) => withReader(stage, made ?? (await server.database()), more);
 
 describe('input/postgres', { skip, concurrency: 3 }, () => {
   before(async () => (server = await Postgres.begin(shared)));
@@ -206,21 +197,19 @@ describe('input/postgres', { skip, concurrency: 3 }, () => {
     const page = readFileSync(join(root, 'docs/postgres.md'), 'utf8');
     const blocks = (language) =>
       [...page.matchAll(RegExp(`\`\`\`${language}\n([^]*?)\`\`\``, 'g'))].map(([, text]) => text);
-    const [first, grants, trigger] = blocks('sql');
+    const [first, grants] = blocks('sql');
     const database = await server.database(`${schema}; CREATE ROLE app; CREATE ROLE nodes LOGIN; ${grants}
       CREATE TABLE orders AS SELECT 42 AS id, 'new' AS state; GRANT ALL ON orders TO app`);
     const node = await stage.node(reading({ url: database.url.replace('postgres@', 'nodes@') }));
     const reader = await stage.subscribe(node, '/subscribe/orders%2F42');
     const client = await database.session(stage);
     await client.query(`SET ROLE app; ${first}`);
-    await (async () => {}).constructor('client', 'id', blocks('js')[0])(client, 42);
-    await database.query(trigger);
-    await client.query("UPDATE orders SET state = 'done'; SELECT sse_publish('', 'refused')");
+    await (async () => {}).constructor('client', 'id', blocks('js')[1])(client, 42);
+    await client.query("SELECT sse_publish('', 'refused')");
     assert.deepEqual(
-      (await reader.take(3)).map((data) => JSON.parse(data).state),
-      ['shipped', 'paid', 'done'],
+      (await reader.take(2)).map((data) => JSON.parse(data).state),
+      ['shipped', 'paid'],
     );
-    assert.equal(reader.events[2].event, 'update');
     await database.emptied();
   });
 

@@ -2,12 +2,29 @@
 
 #include <array>
 #include <poll.h>
+#include <sstream>
 #include <utility>
 
 namespace sse::postgres {
 namespace {
 
-std::string firstLineOf(std::string_view message) { return std::string(message.substr(0, message.find('\n'))); }
+constexpr Duration kSecondLook{20};
+
+/// libpq writes a line for each host that it has tried, and indents its advice.
+std::string asOneLine(const std::string& message) {
+  std::istringstream lines(message);
+  std::string joined;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.empty() || line.starts_with('\t')) continue;
+    joined += (joined.empty() ? "" : "; ") + line;
+  }
+  return joined;
+}
+
+std::string_view encodingOf(const PGconn* connection) {
+  const char* encoding = PQparameterStatus(connection, "server_encoding");
+  return encoding != nullptr ? encoding : "UTF8";
+}
 
 /// What the URL says wins over the settings before it, and not over those behind it. [worker]
 std::shared_ptr<PGconn> connectTo(const std::string& url) {
@@ -17,8 +34,7 @@ std::shared_ptr<PGconn> connectTo(const std::string& url) {
   const std::array<const char*, 8> values = {"5", "10000", "5", "read-write", "sse-cluster", url.c_str(), "UTF8"};
   std::shared_ptr<PGconn> connection(PQconnectdbParams(kNames.data(), values.data(), 1), PQfinish);
   // Such a database may hold any bytes, and one row that is no UTF-8 would fail its whole page.
-  const char* encoding = PQparameterStatus(connection.get(), "server_encoding");
-  if (encoding != nullptr && std::string_view(encoding) == "SQL_ASCII") PQsetClientEncoding(connection.get(), encoding);
+  if (encodingOf(connection.get()) == "SQL_ASCII") PQsetClientEncoding(connection.get(), "SQL_ASCII");
   return connection;
 }
 
@@ -26,7 +42,7 @@ std::string problemOf(const PGresult* result) {
   constexpr std::string_view kNoSuchTable = "42P01";
   const char* state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
   const char* message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
-  const auto text = firstLineOf(message != nullptr ? message : PQresultErrorMessage(result));
+  const std::string text = message != nullptr ? message : PQresultErrorMessage(result);
   return state != nullptr && state == kNoSuchTable ? text + "; run postgres.sql in this database" : text;
 }
 
@@ -38,13 +54,6 @@ bool Rows::has(int row, const char* column) const {
 
 std::string Rows::text(int row, const char* column) const {
   return has(row, column) ? PQgetvalue(result_.get(), row, PQfnumber(result_.get(), column)) : "";
-}
-
-Result<void> Connection::check(const std::string& url) {
-  PQconninfoOption* parsed = PQconninfoParse(url.c_str(), nullptr);
-  if (parsed != nullptr) PQconninfoFree(parsed);
-  if (parsed != nullptr && !url.empty()) return {};
-  return invalid("postgres.url: expected postgresql://user:password@host:5432/database, or key=value pairs of libpq");
 }
 
 void Connection::open(const std::string& url, std::function<void()> opened) {
@@ -82,11 +91,16 @@ bool Connection::watch() {
 }
 
 void Connection::exchange() {
+  second_look_.cancel();
   watch_.cancel();
   PGconn* connection = connection_.get();
   if (PQconsumeInput(connection) == 0) return fail(PQerrorMessage(connection));
-  if (!takeResults()) return;
+  if (!readResults()) return;
   if (!watch()) return fail(PQerrorMessage(connection));
+  // Before 15.20, libpq leaves the rest of a large TLS record with OpenSSL, and the socket does not tell of that.
+  if (patience_.active() && PQsslInUse(connection) != 0) {
+    second_look_ = host_.loop().after(kSecondLook, [this] { exchange(); });
+  }
   bool notified = false;
   for (; PGnotify* notice = PQnotifies(connection); notified = true) PQfreemem(notice);
   if (done_ && !patience_.active()) std::exchange(done_, nullptr)(std::exchange(rows_, Rows()));
@@ -94,7 +108,7 @@ void Connection::exchange() {
 }
 
 /// Ends `patience_` behind the last result. False: the connection has failed.
-bool Connection::takeResults() {
+bool Connection::readResults() {
   while (done_ && patience_.active() && PQisBusy(connection_.get()) == 0) {
     PGresult* result = PQgetResult(connection_.get());
     if (result == nullptr) {
@@ -102,7 +116,9 @@ bool Connection::takeResults() {
       break;
     }
     rows_ = Rows(result);
-    if (PQresultStatus(result) == PGRES_FATAL_ERROR) return fail(problemOf(result)), false;
+    if (PQresultStatus(result) != PGRES_FATAL_ERROR) continue;
+    fail(problemOf(result));
+    return false;
   }
   return true;
 }
@@ -118,6 +134,7 @@ void Connection::finish(Duration limit) {
 void Connection::close() {
   watch_.cancel();
   patience_.cancel();
+  second_look_.cancel();
   opening_.reset();
   connection_.reset();
   done_ = nullptr;
@@ -126,13 +143,12 @@ void Connection::close() {
 
 void Connection::fail(const std::string& why) {
   close();
-  callbacks_.failed(firstLineOf(why));
+  callbacks_.failed(asOneLine(why));
 }
 
-std::string Connection::literal(std::string_view text) const {
-  const std::unique_ptr<char, void (*)(void*)> quoted(PQescapeLiteral(connection_.get(), text.data(), text.size()),
-                                                      PQfreemem);
-  return quoted ? quoted.get() : "NULL";
+bool Connection::converts() const {
+  const auto encoding = encodingOf(connection_.get());
+  return encoding != "UTF8" && encoding != "SQL_ASCII";
 }
 
 }  // namespace sse::postgres

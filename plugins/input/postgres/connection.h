@@ -19,6 +19,7 @@ class Rows {
   [[nodiscard]] bool has(int row, const char* column) const;
   /// Empty for NULL.
   [[nodiscard]] std::string text(int row, const char* column) const;
+  [[nodiscard]] bool isTrue(int row, const char* column) const { return text(row, column) == "t"; }
 
  private:
   std::shared_ptr<PGresult> result_;
@@ -40,28 +41,26 @@ class Connection {
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  /// Whether libpq can read `url`. The error does not repeat it, as it may hold a password. [any]
-  static Result<void> check(const std::string& url);
-
   void open(const std::string& url, std::function<void()> opened);
   /// Runs statements as one transaction, and hands over the rows of the last one. [idle]
   void run(const std::string& statements, std::function<void(const Rows& rows)> done);
   /// Blocks until no query is under way, for `limit` at most.
   void finish(Duration limit);
   void close();
+  /// Closes, and calls `failed`.
+  void fail(const std::string& why);
 
   /// It is open, and no query is under way.
   [[nodiscard]] bool idle() const { return connection_ && !done_; }
   /// The server's process, as it was told at the login. A pooler makes one up. [open]
   [[nodiscard]] std::string process() const { return std::to_string(PQbackendPID(connection_.get())); }
-  /// `text` as a constant of SQL. [open]
-  [[nodiscard]] std::string literal(std::string_view text) const;
+  /// The server converts texts, and fails where one has a character that UTF-8 lacks. [open]
+  [[nodiscard]] bool converts() const;
 
  private:
   bool watch();
   void exchange();
-  bool takeResults();
-  void fail(const std::string& why);
+  bool readResults();
 
   Host& host_;
   const Callbacks callbacks_;
@@ -71,6 +70,7 @@ class Connection {
   Rows rows_;
   Registration watch_;
   Registration patience_;
+  Registration second_look_;
 };
 
 }  // namespace sse::postgres

@@ -1,53 +1,105 @@
--- What sse-cluster needs in a database of PostgreSQL 13 or newer. It may be run again, and then changes no data.
+-- What sse-cluster needs in a database of PostgreSQL 13 or newer. It goes into the first schema of the search_path.
+-- Run it again to upgrade: that changes no data, takes no right away, and holds up neither nodes nor applications.
 --
 --   SELECT sse_publish('orders/42', row_to_json(o), 'changed') FROM orders o WHERE id = 42;
-
--- Events that wait to be published. The node deletes a row when it is done with it.
-CREATE TABLE IF NOT EXISTS sse_events (
-  id      bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-  xid     xid8 NOT NULL DEFAULT pg_current_xact_id(),
-  at      timestamptz NOT NULL DEFAULT clock_timestamp(),
-  channel text NOT NULL,
-  event   text,
-  data    text NOT NULL
-);
-CREATE INDEX IF NOT EXISTS sse_events_xid ON sse_events (xid, id);
-
--- Events that the node cannot publish, and why. They stay until you delete them.
-CREATE TABLE IF NOT EXISTS sse_refused (
-  number  bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-  at      timestamptz NOT NULL,
-  channel text NOT NULL,
-  event   text,
-  data    text NOT NULL,
-  reason  text NOT NULL
-);
-
--- How far the nodes have read, and which of them reads. Only nodes change this one row.
-CREATE TABLE IF NOT EXISTS sse_offset (
-  one     boolean PRIMARY KEY DEFAULT true CHECK (one),
-  past    pg_snapshot NOT NULL DEFAULT '1:1:',        -- what this snapshot shows is published
-  upto    pg_snapshot NOT NULL DEFAULT '1:1:',        -- and so is what this one shows,
-  last    bigint NOT NULL DEFAULT 0,                  -- up to this id
-  node    text,                                       -- has the lease
-  until   timestamptz,                                -- when that ends
-  asleep  boolean NOT NULL DEFAULT false,             -- the node wants to be notified
-  written xid8 NOT NULL DEFAULT pg_current_xact_id()  -- differs from the row's xmin if a dump was restored
-);
-INSERT INTO sse_offset DEFAULT VALUES ON CONFLICT DO NOTHING;
-
-CREATE OR REPLACE FUNCTION sse_publish(channel text, data text, event text DEFAULT NULL) RETURNS void
-LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
+DO $install$
+DECLARE
+  callers_path text = current_setting('search_path');
+  home oid = (SELECT oid FROM pg_namespace WHERE nspname = current_schema());
+  tables_before oid[] = ARRAY(SELECT oid FROM pg_class WHERE relnamespace = home);
+  inherited record;
 BEGIN
-  INSERT INTO sse_events (channel, event, data) VALUES ($1, $3, $2);
-  -- A transaction that notifies takes one lock of the whole server while it commits.
-  IF (SELECT asleep FROM sse_offset) THEN
-    PERFORM pg_notify('sse_events', '');
+  IF home IS NULL THEN
+    RAISE 'postgres.sql: expected a schema in the search_path; name one with SET search_path';
   END IF;
-END $$;
+  -- The functions keep this path. "$user" would mean another schema for each caller.
+  PERFORM set_config('search_path', home::regnamespace || ', pg_temp', true);
 
-CREATE OR REPLACE FUNCTION sse_publish(channel text, data json, event text DEFAULT NULL) RETURNS void
-LANGUAGE sql SET search_path FROM CURRENT AS 'SELECT sse_publish($1, $2::text, $3)';
+  -- Events that wait to be published. The node deletes a row when it is done with it.
+  CREATE TABLE IF NOT EXISTS sse_events (
+    id      bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    xid     xid8 NOT NULL DEFAULT pg_current_xact_id(),
+    at      timestamptz NOT NULL DEFAULT clock_timestamp(),
+    channel text NOT NULL,
+    event   text,
+    data    text NOT NULL
+  );
+  -- IF NOT EXISTS would wait for each open transaction that has published, and block new ones.
+  IF to_regclass('sse_events_xid') IS NULL THEN
+    CREATE INDEX sse_events_xid ON sse_events (xid, id);
+  END IF;
 
-CREATE OR REPLACE FUNCTION sse_publish(channel text, data jsonb, event text DEFAULT NULL) RETURNS void
-LANGUAGE sql SET search_path FROM CURRENT AS 'SELECT sse_publish($1, $2::text, $3)';
+  -- Events that the node cannot publish, and why. They stay until you delete them.
+  CREATE TABLE IF NOT EXISTS sse_refused (
+    number  bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    at      timestamptz NOT NULL,
+    channel text NOT NULL,
+    event   text,
+    data    text NOT NULL,
+    reason  text NOT NULL
+  );
+
+  -- Which node reads. Only nodes change this one row.
+  CREATE TABLE IF NOT EXISTS sse_offset (
+    one     boolean PRIMARY KEY DEFAULT true CHECK (one),
+    past    pg_snapshot NOT NULL DEFAULT '1:1:',        -- older nodes say here what is published:
+    upto    pg_snapshot NOT NULL DEFAULT '1:1:',        -- all that past shows, and what upto shows
+    last    bigint NOT NULL DEFAULT 0,                  -- up to this id
+    node    text,                                       -- has the lease
+    until   timestamptz,                                -- when that ends
+    asleep  boolean NOT NULL DEFAULT false,             -- the node wants to be notified
+    written xid8 NOT NULL DEFAULT pg_current_xact_id()  -- differs from the row's xmin if a dump was restored
+  );
+
+  -- A copy of sse_offset.asleep. A table keeps each version of its row while a snapshot is open, a sequence only one.
+  CREATE SEQUENCE IF NOT EXISTS sse_asleep MINVALUE 0 MAXVALUE 1 START 1;
+
+  CREATE OR REPLACE FUNCTION sse_copy_asleep() RETURNS trigger
+  LANGUAGE plpgsql SECURITY DEFINER SET search_path FROM CURRENT AS $$
+  BEGIN
+    PERFORM pg_catalog.setval('sse_asleep', NEW.asleep::int) FROM sse_asleep WHERE last_value <> NEW.asleep::int;
+    RETURN NULL;
+  END $$;
+  IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'sse_offset'::regclass AND tgname = 'sse_copy_asleep') THEN
+    CREATE TRIGGER sse_copy_asleep AFTER UPDATE ON sse_offset FOR EACH ROW EXECUTE FUNCTION sse_copy_asleep();
+  END IF;
+  INSERT INTO sse_offset DEFAULT VALUES ON CONFLICT DO NOTHING;
+
+  -- A transaction that notifies takes one lock of the whole server while it commits, and cannot be prepared.
+  -- Everybody may call this: all that it does is to make a node look at the table.
+  CREATE OR REPLACE FUNCTION sse_wake() RETURNS void
+  LANGUAGE plpgsql SECURITY DEFINER SET search_path FROM CURRENT AS $$
+  BEGIN
+    IF (SELECT last_value = 1 FROM sse_asleep) AND pg_catalog.current_setting('max_prepared_transactions') = '0' THEN
+      PERFORM pg_catalog.pg_notify('sse_events', '');
+    END IF;
+  END $$;
+  GRANT EXECUTE ON FUNCTION sse_wake TO PUBLIC;
+
+  CREATE OR REPLACE FUNCTION sse_publish(channel text, data text, event text DEFAULT NULL) RETURNS void
+  LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
+  BEGIN
+    INSERT INTO sse_events (channel, event, data) VALUES ($1, $3, $2);
+    PERFORM sse_wake();
+  END $$;
+
+  CREATE OR REPLACE FUNCTION sse_publish(channel text, data json, event text DEFAULT NULL) RETURNS void
+  LANGUAGE sql SET search_path FROM CURRENT AS 'SELECT sse_publish($1, $2::text, $3)';
+
+  CREATE OR REPLACE FUNCTION sse_publish(channel text, data jsonb, event text DEFAULT NULL) RETURNS void
+  LANGUAGE sql SET search_path FROM CURRENT AS 'SELECT sse_publish($1, $2::text, $3)';
+
+  -- What is new here belongs to its owner alone, whatever the default privileges say.
+  FOR inherited IN
+    SELECT DISTINCT 'TABLE ' || oid::regclass AS object, grantee FROM pg_class, aclexplode(relacl)
+    WHERE relnamespace = home AND oid <> ALL (tables_before) AND starts_with(relname, 'sse_') AND grantee <> relowner
+    UNION
+    SELECT 'FUNCTION sse_copy_asleep', grantee FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner)))
+    WHERE oid = 'sse_copy_asleep'::regproc AND grantee <> proowner
+  LOOP
+    EXECUTE 'REVOKE ALL ON ' || inherited.object || ' FROM '
+      || CASE WHEN inherited.grantee = 0 THEN 'PUBLIC' ELSE inherited.grantee::regrole::text END;
+  END LOOP;
+
+  PERFORM set_config('search_path', callers_path, true);
+END $install$;

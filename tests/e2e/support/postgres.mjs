@@ -68,10 +68,23 @@ export class Database {
 export class Postgres {
   #databases = 0;
 
-  static async begin(stage) {
-    const server = Object.assign(new Postgres(), { port: await freePort(), data: join(folderOf(stage), 'data') });
-    const args = ['--no-sync', '--auth=trust', '--username=postgres', '--encoding=UTF8', '--locale=C', server.data];
-    const made = await run(args, { program: join(programs, 'initdb'), prefix, cwd: '/', deadline: 30000 });
+  /** `settings` are such as `max_connections=9`. */
+  static begin(stage, settings = []) {
+    const args = ['--auth=trust', '--encoding=UTF8', '--locale=C'];
+    return Postgres.#make(stage, settings, 'initdb', args);
+  }
+
+  /** A server that follows this one by way of `port`. */
+  replica(stage, port) {
+    const args = ['--host=127.0.0.1', `--port=${port}`, '--checkpoint=fast', '--write-recovery-conf'];
+    return Postgres.#make(stage, [], 'pg_basebackup', args);
+  }
+
+  static async #make(stage, settings, tool, args) {
+    const data = join(folderOf(stage), 'data');
+    const server = Object.assign(new Postgres(), { port: await freePort(), data, settings });
+    const all = ['--no-sync', '--username=postgres', `--pgdata=${data}`, ...args];
+    const made = await run(all, { program: join(programs, tool), prefix, cwd: '/', deadline: 30000 });
     assert.equal(made.code, 0, made.output);
     stage.defer(async () => (server.program.signal('SIGQUIT'), server.program.exited));
     return server.start();
@@ -79,6 +92,7 @@ export class Postgres {
 
   async start() {
     const args = ['-D', this.data, '-h', '127.0.0.1', '-p', String(this.port), '-k', '', '-c', 'fsync=off'];
+    args.push(...this.settings.flatMap((setting) => ['-c', setting]));
     this.program = new Program(args, { program: join(programs, 'postgres'), prefix, cwd: '/' });
     await new Database(this.port, 'postgres').answers();
     return this;
@@ -103,19 +117,30 @@ export class Postgres {
   }
 }
 
-/** `database` behind PgBouncer, whose `mode` is session or transaction. */
+/** `database` behind PgBouncer, whose `mode` is session or transaction. `moveTo(port)` gives it another server. */
 export async function pooled(stage, database, mode) {
-  const [folder, port] = [folderOf(stage), await freePort()];
-  const target = `${database.name} = host=127.0.0.1 port=${database.port} user=postgres`;
+  const [file, port] = [join(folderOf(stage), 'pgbouncer.ini'), await freePort()];
   const settings = `listen_addr = 127.0.0.1\nlisten_port = ${port}\nunix_socket_dir =\nauth_type = any`;
-  writeFileSync(
-    join(folder, 'pgbouncer.ini'),
-    `[databases]\n${target}\n[pgbouncer]\n${settings}\npool_mode = ${mode}\n`,
-  );
-  const program = new Program([join(folder, 'pgbouncer.ini')], { program: '/usr/sbin/pgbouncer', prefix });
+  const pointAt = (server) => {
+    const target = `${database.name} = host=127.0.0.1 port=${server} user=postgres`;
+    writeFileSync(file, `[databases]\n${target}\n[pgbouncer]\n${settings}\npool_mode = ${mode}\n`);
+  };
+  pointAt(database.port);
+  const program = new Program([file], { program: '/usr/sbin/pgbouncer', prefix });
   stage.defer(async () => (program.signal('SIGKILL'), program.exited));
   const behind = new Database(port, database.name);
   await behind.answers();
+  const signal = (name, sign) => {
+    const seen = program.output.length;
+    program.signal(name);
+    return until(`PgBouncer says ${sign}`, () => program.output.includes(sign, seen));
+  };
+  behind.pause = () => signal('SIGUSR1', 'SIGUSR1');
+  behind.moveTo = async (server) => {
+    pointAt(server);
+    await signal('SIGHUP', 'SIGHUP');
+    await signal('SIGUSR2', 'SIGUSR2');
+  };
   return behind;
 }
 
@@ -131,6 +156,17 @@ export function readerOf(nodes, ms) {
   const reads = async (node) => ((await node.metric('sse_postgres_reading').catch(() => 0)) ? node : Promise.reject());
   return until('a node reads the table', () => Promise.any(nodes.map(reads)).catch(() => false), ms);
 }
+
+/** A node that reads `database`, and a stream of the channel `c`. */
+export async function withReader(stage, database, more) {
+  const node = await stage.node(reading(database, more));
+  await readerOf([node]);
+  const publish = (data) => database.query("SELECT sse_publish('c', $1)", [data]);
+  return { database, node, publish, reader: await stage.subscribe(node, '/subscribe/c') };
+}
+
+export const sleeps = (database) =>
+  until('the node sleeps', async () => (await database.query('TABLE sse_offset'))[0].asleep);
 
 /** Running nodes of a transport that read `database`: two, or one with `disk`. */
 export async function cluster(stage, transport, database) {

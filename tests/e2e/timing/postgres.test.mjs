@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { folder } from '../support/disk.mjs';
 import { Postgres, cluster, readerOf } from '../support/postgres.mjs';
 import { scenario } from '../support/stage.mjs';
-import { pause } from '../support/wait.mjs';
+import { pause, until } from '../support/wait.mjs';
 
 /** Milliseconds from the end of each commit to its event at `reader`, sorted. */
 async function latencies(session, reader, count, pauseMs) {
@@ -47,5 +47,31 @@ for (const transport of ['relay', 'disk', 'nats', 'redis']) {
       assert.ok(figures.p50_ms <= 10 && rate >= 5000);
     },
     { seconds: 90 },
+  );
+}
+
+for (const transport of ['nats', 'redis']) {
+  scenario(
+    `${transport}: a page whose answer was lost comes once, after an outage that is longer than the life of a key`,
+    async (stage) => {
+      const database = await (await Postgres.begin(stage)).database();
+      const { nodes, proxies } = await cluster(stage, transport, database);
+      const first = await readerOf(nodes);
+      const other = await stage.subscribe(nodes[1 - nodes.indexOf(first)], '/subscribe/c');
+      await database.query("SELECT sse_publish('c', 'first')");
+      await database.emptied();
+      proxies[nodes.indexOf(first)].delay();
+      await database.query("SELECT sse_publish('c', 'once')");
+      await other.take(2);
+      for (const proxy of proxies) proxy.cut();
+      await pause(130_000);
+      for (const proxy of proxies) proxy.restore();
+      await database.query("SELECT sse_publish('c', 'last')");
+      await database.emptied(60_000);
+      const reader = await stage.subscribe(first, '/subscribe/c?last_event_id=earliest');
+      await until('the last event', () => reader.datas.includes('last'));
+      assert.deepEqual(reader.datas, ['first', 'once', 'last']);
+    },
+    { seconds: 240 },
   );
 }

@@ -1,0 +1,90 @@
+#include "input/postgres/database.h"
+
+#include <utility>
+
+namespace sse::postgres {
+namespace {
+
+constexpr const char* kAway = "postgres-away";
+constexpr const char* kPooled = "notifications do not arrive, as behind PgBouncer in transaction mode";
+constexpr Duration kReconnect{1'000};
+constexpr Duration kNotificationWay{500};
+constexpr Duration kLastWords{500};
+
+}  // namespace
+
+Database::Database(Host& host, Url url)
+    : host_(host),
+      url_(std::move(url)),
+      statements_(host.node().name + " " + std::string(text(host.node().tag)), url_.schema()),
+      connected_(host.metrics().gauge("sse_postgres_connected", "1 while the node has a connection to the database")),
+      connection_(host, {[this](const std::string& why) { failed(url_.mask(why)); },
+                         [this] { probing_ ? begin(true) : reader_.wake(); }}),
+      probe_(host, {[this](const std::string&) { poll(kPooled); }}),
+      reader_(host, connection_, statements_),
+      state_(host.bus().subscribe<NodeStateChanged>([this](const NodeStateChanged& message) {
+        if (message.state == NodeStateChanged::State::Ready) connect();
+        if (message.state == NodeStateChanged::State::Draining) reader_.leave();
+      })) {}
+
+void Database::end() {
+  reader_.leave();
+  connection_.finish(kLastWords);
+  warnings_.clear();
+}
+
+void Database::connect() {
+  connection_.open(url_.text(),
+                   [this] { connection_.run(statements_.greet(), [this](const Rows& rows) { greeted(rows); }); });
+}
+
+void Database::greeted(const Rows& rows) {
+  if (rows.isTrue(0, "prepares")) return poll("transactions may be prepared here, and such a one must not notify");
+  rows.text(0, "process") == connection_.process() ? begin(true) : probe();
+}
+
+/// There is a pooler in between. In transaction mode it takes LISTEN, and passes on no notification.
+void Database::probe() {
+  probing_ = true;
+  timer_ = host_.loop().after(Connection::kPatience / 10, [this] { poll(kPooled); });
+  probe_.open(url_.text(), [this] {
+    probe_.run("NOTIFY sse_events",
+               [this](const Rows&) { timer_ = host_.loop().after(kNotificationWay, [this] { poll(kPooled); }); });
+  });
+}
+
+void Database::endProbe() {
+  probing_ = false;
+  probe_.close();
+}
+
+void Database::poll(const std::string& why) {
+  host_.log().write(Level::Info, "postgres-polling", why + ": polling every 100 ms");
+  begin(false);
+}
+
+void Database::begin(bool notified) {
+  endProbe();
+  connected_.set(1);
+  timer_ = host_.loop().after(kReconnect, [this] { recovered(); });
+  reader_.begin(notified);
+}
+
+/// Only now, as a statement that the server refuses fails each connection at once.
+void Database::recovered() {
+  if (std::exchange(problem_, {}).empty()) return;
+  warnings_.clear();
+  host_.log().write(Level::Info, "postgres-back", "the database can be read again");
+}
+
+void Database::failed(const std::string& why) {
+  endProbe();
+  reader_.interrupt();
+  connected_.set(0);
+  const auto text = "the database cannot be read, and its events wait there: " + why;
+  if (std::exchange(problem_, why) != why) host_.log().write(Level::Warning, kAway, text);
+  warnings_.tell(host_, {kAway, text, ""});
+  timer_ = host_.loop().after(kReconnect, [this] { connect(); });
+}
+
+}  // namespace sse::postgres

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <unordered_set>
+#include <vector>
+
+#include "input/postgres/connection.h"
+#include "input/postgres/statements.h"
+#include "sse/host.h"
+#include "sse/standing_warnings.h"
+
+namespace sse::postgres {
+
+/// Publishes the rows of one page after the other, and repeats those for which the node has no room. It remembers the
+/// newest rows that it has published and leaves them out: after a crash of the database they may be read again, however
+/// much later. Owned by the Reader. [control]
+class PagePublisher {
+ public:
+  static constexpr Duration kAgain{500};
+  static constexpr std::size_t kRemembered = 20'000;  ///< rows, at least
+
+  /// `done` is called when each row of a page is published or refused for good, never from within `begin`.
+  PagePublisher(Host& host, std::function<void(const Settled& page)> done);
+
+  /// `rows` are those of Statements::readPage, and at least one.
+  void begin(const Rows& rows);
+  /// Gives the page up. Rows that are on their way may still be published.
+  void cancel();
+  [[nodiscard]] bool busy() const { return current_ != nullptr; }
+
+ private:
+  struct Row {
+    std::string id;
+    std::string key;
+    Publication event;
+    bool settled = false;
+  };
+
+  void offer();
+  void settle(Row& row, const Result<std::string>& outcome);
+  void remember(const std::string& key);
+  void end();
+
+  Host& host_;
+  const std::function<void(const Settled&)> done_;
+  Counter& published_;
+  Counter& refused_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::shared_ptr<bool> current_;  ///< exists while a page is under way
+  std::vector<Row> rows_;
+  std::size_t open_ = 0;  ///< rows without an answer
+  Settled page_;
+  std::string problem_;  ///< why a row has to be repeated
+  std::unordered_set<std::string> newer_;
+  std::unordered_set<std::string> older_;
+  StandingWarnings warnings_;
+  bool warned_ = false;
+  Registration timer_;
+};
+
+}  // namespace sse::postgres

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+
+#include "input/postgres/statements.h"
+
+namespace sse::postgres {
+
+/// The rows that this node has published and not deleted yet, oldest first. As a rule that is one page. While the node
+/// is cut off from its peers the rows stay in the table, so that another node can publish them, too. Owned by the
+/// Reader. [control]
+class SettledRows {
+ public:
+  static constexpr std::size_t kMostKept = 1'000'000;
+
+  void add(const Settled& page);
+  void clear();
+  [[nodiscard]] std::size_t size() const { return size_; }
+
+  /// Whether there are rows to delete. With `keeps`, only those beyond kMostKept.
+  [[nodiscard]] bool due(bool keeps) const { return size_ > (keeps ? kMostKept : 0); }
+  /// The oldest rows, as many as one statement deletes. [due]
+  Settled pop();
+
+ private:
+  std::deque<Settled> batches_;
+  std::size_t size_ = 0;
+};
+
+}  // namespace sse::postgres

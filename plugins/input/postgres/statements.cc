@@ -1,0 +1,250 @@
+#include "input/postgres/statements.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <utility>
+
+namespace sse::postgres {
+namespace {
+
+/// The table is mostly dead rows, so its statistics mislead the planner. A deletion that a crash of the server takes
+/// back only makes rows be read again.
+constexpr std::string_view kBegin = R"(SET TRANSACTION ISOLATION LEVEL {isolation};
+SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL synchronous_commit = off;
+SET LOCAL statement_timeout = '30s';
+)";
+constexpr std::string_view kCommitted = "READ COMMITTED";
+constexpr std::string_view kOneSnapshot = "REPEATABLE READ";
+
+constexpr std::string_view kGreet = R"(LISTEN sse_events;
+SELECT pg_backend_pid() AS process, current_setting('max_prepared_transactions') <> '0' AS prepares,
+  'sse_events'::regclass)";
+
+/// A role is named if everybody can have it, or if default privileges gave it more than an application needs.
+constexpr std::string_view kInspect = R"(WITH tables AS (
+  SELECT * FROM pg_class WHERE oid IN ('sse_events'::regclass, 'sse_offset'::regclass, 'sse_refused'::regclass)
+), open AS (
+  SELECT DISTINCT CASE WHEN grantee = 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS role
+  FROM tables, aclexplode(relacl) rights
+  WHERE grantee <> relowner AND (
+    grantee = 0 OR grantee::regrole::text IN ('anon', 'authenticated')
+    OR (NOT pg_has_role(grantee, 'USAGE')
+      AND (relname::text, privilege_type) NOT IN (('sse_events', 'INSERT'), ('sse_offset', 'SELECT'))
+      AND EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl) given WHERE given.grantee = rights.grantee
+        AND defaclobjtype = 'r' AND defaclrole = relowner AND defaclnamespace IN (0, relnamespace))))
+), policies AS (
+  SELECT * FROM pg_policy WHERE polrelid = 'sse_events'::regclass AND polcmd IN ('r', '*')
+    AND EXISTS (SELECT FROM unnest(polroles) role WHERE role = 0 OR pg_has_role(role, 'USAGE'))
+)
+SELECT to_regclass('sse_asleep') IS NULL AS old, roles,
+  'REVOKE ALL ON ' || (SELECT string_agg(relnamespace::regnamespace || '.' || relname, ', ' ORDER BY relname)
+    FROM tables) || ' FROM ' || roles AS revoke,
+  row_security_active('sse_events') AND (SELECT bool_and(polpermissive)
+    AND bool_or(pg_get_expr(polqual, polrelid) = 'true') FROM policies) IS NOT TRUE AS hides
+FROM (SELECT string_agg(role, ', ' ORDER BY role) AS roles FROM open) named)";
+
+/// Rows of a restored dump have the xids of another server, which may lie anywhere, also in the future. A node of
+/// abd4bb8 saves its cursor here, and leaves published rows behind it.
+constexpr std::string_view kTake = R"(WITH old AS (
+  SELECT past, upto, last,
+    xmin <> written::xid OR pg_snapshot_xmax(upto) > pg_snapshot_xmax(pg_current_snapshot()) AS restored
+  FROM sse_offset
+  WHERE node IS NULL OR node IN ({node}, {yielding}) OR ({expired} AND until < clock_timestamp())
+    OR ({yielded} AND node LIKE '% yields')
+  FOR UPDATE
+), unread AS (
+  UPDATE sse_events SET xid = pg_current_xact_id() WHERE (SELECT restored FROM old)
+), swept AS (
+  DELETE FROM sse_events USING old WHERE NOT restored AND xid < pg_snapshot_xmax(upto)
+    AND (pg_visible_in_snapshot(xid, past) OR (id <= last AND pg_visible_in_snapshot(xid, upto)))
+), taken AS (
+  UPDATE sse_offset SET {renewed}, node = {node}, asleep = false, past = '1:1:', upto = '1:1:', last = 0
+  FROM old RETURNING restored
+)
+SELECT EXISTS (SELECT FROM taken) AS taken, (SELECT restored FROM taken) AS restored,
+  NOT EXISTS (SELECT FROM sse_offset) AS emptied)";
+
+constexpr std::string_view kRenewed = "until = clock_timestamp() + '10s', written = pg_current_xact_id()";
+constexpr std::string_view kServer = "(extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint";
+constexpr std::string_view kWrittenAt =
+    "(CASE WHEN isfinite(at) THEN extract(epoch FROM at) * 1000000 ELSE 0 END)::bigint";
+
+/// A statement sees exactly what pg_current_snapshot() shows. Both halves go by the index of xid.
+constexpr std::string_view kFirstPage = R"(SELECT id, place FROM (
+  SELECT id, ctid AS place FROM sse_events WHERE xid >= pg_snapshot_xmax({past})
+  UNION ALL
+  SELECT id, ctid FROM sse_events WHERE xid = ANY (ARRAY(SELECT pg_snapshot_xip({past})))
+  OFFSET 0) since)";
+/// By the index of id: else each page of a large window would sort all of it.
+constexpr std::string_view kNextPage = R"(SELECT id, ctid AS place FROM sse_events
+  WHERE id > {last} AND pg_visible_in_snapshot(xid, {upto}) AND NOT pg_visible_in_snapshot(xid, {past}))";
+
+/// A page has 4 MiB and one more row at most.
+constexpr std::string_view kPage = R"(SELECT * FROM (
+  SELECT e.*, count(*) OVER () AS found, sum(size) OVER (ORDER BY e.id) - size AS before
+  FROM ({wanted} ORDER BY id LIMIT {rows}) wanted,
+    LATERAL (SELECT *, octet_length(data) AS size FROM sse_events WHERE ctid = place OFFSET 0) e
+) sized WHERE before < 4 << 20)";
+
+/// One character that UTF-8 lacks would fail the whole page, so the server tries each row first.
+constexpr std::string_view kTryRows = R"(DO $try$
+DECLARE
+  tried record;
+  failed bigint[] = ARRAY[0];
+BEGIN
+  FOR tried IN {page} AND size <= 64 << 20 LOOP
+    BEGIN
+      PERFORM convert_to(concat(tried.channel, tried.event, tried.data), 'UTF8');
+    EXCEPTION WHEN untranslatable_character OR character_not_in_repertoire THEN
+      failed = failed || tried.id;
+    END;
+  END LOOP;
+  PERFORM set_config('sse.failed', failed::text, true);
+END $try$;
+)";
+constexpr std::string_view kHasFailed = "id = ANY (current_setting('sse.failed')::bigint[])";
+
+constexpr std::string_view kRead = R"(WITH page AS (
+  SELECT *, CASE WHEN size > 64 << 20 THEN 'data: expected at most 64 MiB'
+    WHEN {failed} THEN 'expected characters that UTF-8 has, too; this row has another one' END AS flaw
+  FROM ({page}) cut
+)
+SELECT {upto} AS upto, {server} AS server, pg_snapshot_xmax({was}) > pg_snapshot_xmax(pg_current_snapshot()) AS ahead,
+  id, id || '/' || extract(epoch FROM at) AS key, {written_at} AS at_us, found, flaw,
+  greatest(0, extract(epoch FROM clock_timestamp()) - {written_at} / 1000000)::bigint AS age,
+  CASE WHEN flaw IS NULL THEN left(channel, 4096) END AS channel,
+  CASE WHEN flaw IS NULL THEN left(event, 4096) END AS event,
+  CASE WHEN flaw IS NULL THEN data END AS data
+FROM (SELECT) one LEFT JOIN page ON true ORDER BY id)";
+
+constexpr std::string_view kNamed = "id = ANY ('{ids}'::bigint[]) AND {written_at} <= {newest} AND {server} = {then}";
+
+constexpr std::string_view kSave = R"(WITH saved AS (
+  UPDATE sse_offset SET {renewed}, asleep = {asleep}, node = {holder}
+  WHERE {renews} AND node IN ({node}, {yielding}) RETURNING 1
+), deleted AS (
+  DELETE FROM sse_events WHERE {named} RETURNING *
+), refused AS (
+  INSERT INTO sse_refused (at, channel, event, data, reason)
+  SELECT at, channel, event, data, reason
+  FROM deleted JOIN unnest(ARRAY[{refused}]::bigint[], ARRAY[{reasons}]::text[]) refusals (id, reason) USING (id)
+  ORDER BY id
+)
+SELECT EXISTS (SELECT FROM saved) AS held,
+  CASE WHEN (SELECT count(*) FROM deleted) < {count}
+    THEN (SELECT count(*) FROM deleted) < (SELECT count(*) FROM sse_events WHERE {named}) END AS stuck)";
+
+using Values = std::initializer_list<std::pair<std::string_view, std::string_view>>;
+
+/// `text` with its {names} replaced. What is put in is not looked at again.
+std::string filled(std::string_view text, Values values) {
+  std::string out;
+  for (auto open = text.find('{'); open != std::string_view::npos; open = text.find('{')) {
+    const auto close = text.find('}', open);
+    out += text.substr(0, open);
+    for (const auto& [name, value] : values) out += name == text.substr(open + 1, close - open - 1) ? value : "";
+    text.remove_prefix(close + 1);
+  }
+  return out.append(text);
+}
+
+/// A constant of SQL that fits into a database of any encoding: all but ASCII becomes "?".
+std::string literal(std::string_view text) {
+  std::string out = "E'";
+  for (const char each : text) {
+    if (each == '\'' || each == '\\') out += each;
+    out += each >= ' ' && each <= '~' ? each : '?';
+  }
+  return out + "'";
+}
+
+std::string identifier(std::string_view name) {
+  std::string out = "\"";
+  for (const char each : name) out.append(each == '"' ? 2 : 1, each);
+  return out + "\"";
+}
+
+std::string snapshot(const std::string& text) { return literal(text) + "::pg_snapshot"; }
+std::string_view truth(bool value) { return value ? "true" : "false"; }
+
+void addToList(std::string& list, std::string_view item) {
+  if (!list.empty()) list += ',';
+  list += item;
+}
+
+}  // namespace
+
+void Settled::add(const Settled& other) {
+  addToList(ids, other.ids);
+  count += other.count;
+  newest_us = std::max(newest_us, other.newest_us);
+  refused.insert(other.refused.begin(), other.refused.end());
+}
+
+Statements::Statements(std::string_view node, std::string_view schema)
+    : node_(literal(node)),
+      yielding_node_(literal(std::string(node) + " yields")),
+      search_path_(schema.empty() ? "" : "SET LOCAL search_path = " + identifier(schema) + ", public;\n") {}
+
+std::string Statements::transaction(std::string_view isolation, const std::string& statements) const {
+  return filled(kBegin, {{"isolation", isolation}}) + search_path_ + statements;
+}
+
+std::string Statements::greet() const { return search_path_ + std::string(kGreet); }
+
+std::string Statements::inspect() const { return transaction(kCommitted, std::string(kInspect)); }
+
+std::string Statements::takeLease(bool expired, bool yielded) const {
+  return transaction(kCommitted, filled(kTake, {{"node", node_},
+                                                {"yielding", yielding_node_},
+                                                {"expired", truth(expired)},
+                                                {"yielded", truth(yielded)},
+                                                {"renewed", kRenewed}}));
+}
+
+std::string Statements::repairOffset() const {
+  return transaction(kCommitted, "INSERT INTO sse_offset DEFAULT VALUES ON CONFLICT DO NOTHING");
+}
+
+std::string Statements::readPage(const Cursor& cursor, bool converts) const {
+  const auto upto = cursor.between() ? "pg_current_snapshot()" : snapshot(cursor.upto);
+  const auto wanted = filled(cursor.between() ? kFirstPage : kNextPage,
+                             {{"past", snapshot(cursor.past)}, {"upto", upto}, {"last", cursor.last}});
+  const auto page = filled(kPage, {{"wanted", wanted}, {"rows", std::to_string(kPageRows)}});
+  const auto read = filled(kRead, {{"page", page},
+                                   {"failed", converts ? kHasFailed : truth(false)},
+                                   {"upto", upto},
+                                   {"was", snapshot(cursor.upto)},
+                                   {"server", kServer},
+                                   {"written_at", kWrittenAt}});
+  if (!converts) return transaction(kCommitted, read);
+  return transaction(kOneSnapshot, filled(kTryRows, {{"page", page}}) + read);
+}
+
+std::string Statements::save(const Settled& rows, const Lease* lease) const {
+  std::string refused;
+  std::string reasons;
+  for (const auto& [id, reason] : rows.refused) {
+    addToList(refused, id);
+    addToList(reasons, literal(reason));
+  }
+  const auto named = filled(kNamed, {{"ids", "{" + rows.ids + "}"},
+                                     {"written_at", kWrittenAt},
+                                     {"newest", std::to_string(rows.newest_us)},
+                                     {"server", kServer},
+                                     {"then", rows.server}});
+  const auto written = lease != nullptr ? *lease : Lease();
+  const auto& holder = written.hold == Lease::Hold::Yielding ? yielding_node_ : node_;
+  return transaction(kCommitted, filled(kSave, {{"renews", truth(lease != nullptr)},
+                                                {"renewed", kRenewed},
+                                                {"asleep", truth(written.asleep)},
+                                                {"holder", written.hold == Lease::Hold::GivenUp ? "NULL" : holder},
+                                                {"node", node_},
+                                                {"yielding", yielding_node_},
+                                                {"named", named},
+                                                {"count", std::to_string(rows.count)},
+                                                {"refused", refused},
+                                                {"reasons", reasons}}));
+}
+
+}  // namespace sse::postgres

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sse/result.h"
+
+namespace sse::postgres {
+
+/// Where the database is: the option `postgres.url`, checked and made fit for libpq. A value, for any thread.
+///
+/// Example: "postgresql+asyncpg://u@db/shop?schema=sales&pgbouncer=true" has the text "postgresql://u@db/shop" and the
+/// schema "sales".
+class Url {
+ public:
+  /// Takes what libpq takes, and the URLs of Prisma and SQLAlchemy. An error has no part of the password.
+  static Result<Url> parse(std::string_view written);
+
+  /// For libpq.
+  [[nodiscard]] const std::string& text() const { return text_; }
+  /// Where the tables are looked for first; empty for the role's search_path.
+  [[nodiscard]] const std::string& schema() const { return schema_; }
+
+  /// `message` without what may be a part of the password. libpq takes "u:12/x@db" for the host "u" and the port 12,
+  /// and quotes both in its errors.
+  [[nodiscard]] std::string mask(std::string message) const;
+
+ private:
+  Result<void> readUrl(std::string_view scheme, std::string_view rest);
+  Result<void> readQuery(std::string_view query);
+
+  std::string text_;
+  std::string schema_;
+  std::vector<std::string> suspects_;  ///< the words before an "@" that is not where libpq expects it
+};
+
+}  // namespace sse::postgres

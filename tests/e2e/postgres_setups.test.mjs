@@ -1,0 +1,200 @@
+// PostgreSQL as people set it up: their rights, schemas, encodings and addresses, and the upgrade of its tables.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, describe } from 'node:test';
+import { range } from './support/disk.mjs';
+import { freePort } from './support/node.mjs';
+import { Postgres, readerOf, reading, schema, skip, sleeps, withReader } from './support/postgres.mjs';
+import { released } from './support/released.mjs';
+import { Stage, scenario } from './support/stage.mjs';
+import { calms, warns } from './support/told.mjs';
+import { pause, until } from './support/wait.mjs';
+
+const shared = new Stage();
+let server;
+
+const ofPostgres = { only: (release) => release.commit === 'abd4bb8', sources: true, seconds: 60 };
+const schemaOf = (release) => readFileSync(release.sources('plugins/input/postgres/postgres.sql'), 'utf8');
+const grants = `GRANT INSERT ON sse_events TO app; GRANT SELECT ON sse_offset TO app;
+  GRANT SELECT, INSERT, UPDATE, DELETE ON sse_events, sse_offset, sse_refused TO nodes;`;
+const likeSupabase = ['TABLES', 'FUNCTIONS', 'SEQUENCES']
+  .map((kind) => `ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON ${kind} TO anon, web;`)
+  .join('');
+const asNodes = (database) => ({ postgres: { url: database.url.replace('postgres@', 'nodes@') } });
+const postgresWarnings = async (node) => (await node.status()).warnings.filter(({ id }) => id.startsWith('postgres'));
+
+describe('input/postgres', { skip, concurrency: 4 }, () => {
+  before(async () => {
+    server = await Postgres.begin(shared);
+    await server.database(['anon', 'web', 'app', 'shop', 'nodes'].map((role) => `CREATE ROLE ${role} LOGIN`).join(';'));
+  });
+  after(() => shared.close());
+
+  scenario('a first installation gives default privileges nothing, and a second one takes nothing', async (stage) => {
+    const database = await server.database(likeSupabase + schema + grants + schema);
+    const rights = await database.query(`SELECT relname FROM pg_class, aclexplode(relacl)
+      WHERE relname LIKE 'sse%' AND grantee IN (0, 'anon'::regrole, 'web'::regrole)`);
+    assert.deepEqual(rights, []);
+    await assert.rejects(database.query("SET ROLE anon; SELECT sse_publish('c', 'x')"), /permission denied/);
+    const { node, reader } = await withReader(stage, database, asNodes(database));
+    await database.query("SET ROLE app; SELECT sse_publish('c', 'own')");
+    assert.deepEqual(await reader.take(1), ['own']);
+    assert.deepEqual(await postgresWarnings(node), []);
+  });
+
+  released(
+    'a node reads its tables, and names what the new file brings and who has too much',
+    async (stage, release) => {
+      const database = await server.database(likeSupabase + schemaOf(release) + grants);
+      const { node, reader, publish } = await withReader(stage, database, asNodes(database));
+      await publish('old tables');
+      assert.match((await warns(node, /postgres-old-tables/)).text, /run the new postgres\.sql/);
+      await database.query(schema);
+      await calms(node, /postgres-old-tables/);
+      await database.query("SET ROLE anon; SELECT sse_publish('c', 'nothing is revoked')");
+      assert.deepEqual(await reader.take(2), ['old tables', 'nothing is revoked']);
+      const [revoke] = (await warns(node, /postgres-open/)).text.match(/REVOKE .* FROM anon, web$/);
+      await database.query(revoke);
+      await calms(node, /postgres-open/);
+    },
+    { ...ofPostgres, starts: false },
+  );
+
+  released(
+    'the upgrade waits for no transaction, and its node is still woken and hands over',
+    async (stage, release) => {
+      const database = await server.database(schemaOf(release) + grants);
+      const first = await stage.node(reading(database, asNodes(database)), release.options);
+      await readerOf([first]);
+      const reader = await stage.subscribe(first, '/subscribe/c');
+      const [open, listener] = [await database.session(stage), await database.session(stage)];
+      await open.query("SET ROLE app; BEGIN; SELECT sse_publish('c', 'waited')");
+      await database.query(schema);
+      await open.query('COMMIT');
+      assert.deepEqual(await reader.take(1), ['waited']);
+      await sleeps(database);
+      let notified = false;
+      await listener.on('notification', () => (notified = true)).query('LISTEN sse_events');
+      await open.query("SELECT sse_publish('c', 'wakes')");
+      await until('a notification', () => notified);
+      assert.deepEqual(await reader.take(1), ['wakes']);
+      await first.stop();
+      // As that release leaves a row that it has published and not deleted yet.
+      await database.query(`INSERT INTO sse_events (xid, channel, data) VALUES ('3', 'c', 'published already');
+        SELECT sse_publish('c', 'next')`);
+      const second = await stage.node(reading(database, asNodes(database)));
+      await database.emptied();
+      assert.deepEqual(await (await stage.subscribe(second, '/subscribe/c?last=9')).take(1), ['next']);
+      await second.stop();
+      await database.query("SELECT sse_publish('c', 'back')");
+      await first.start();
+      assert.deepEqual(await (await stage.subscribe(first, '/subscribe/c?last_event_id=earliest')).take(1), ['back']);
+    },
+    ofPostgres,
+  );
+
+  scenario("sse_publish works from its owner's schema, which Prisma's URL names", async (stage) => {
+    const database = await server.database(`CREATE SCHEMA shop AUTHORIZATION shop; SET ROLE shop; ${schema} ${grants}
+      GRANT USAGE ON SCHEMA shop TO app, nodes`);
+    const url = `${asNodes(database).postgres.url}?schema=shop&pgbouncer=true&connection_limit=1`;
+    const { reader } = await withReader(stage, database, { postgres: { url } });
+    await database.query("SET ROLE app; SELECT shop.sse_publish('c', '[1]'::jsonb)");
+    assert.deepEqual(await reader.take(1), ['[1]']);
+  });
+
+  scenario('sse_publish reads no more under an old snapshot', async (stage) => {
+    const database = await server.database();
+    const [report, session] = [await database.session(stage), await database.session(stage)];
+    const blocks = async () => {
+      await session.query("SELECT sse_publish('c', 'x') FROM generate_series(1, 9)");
+      const { rows } = await session.query("EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) SELECT sse_publish('c', 'x')");
+      return rows[0]['QUERY PLAN'][0].Plan['Shared Hit Blocks'];
+    };
+    const first = await blocks();
+    await report.query('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
+    await session.query("DO $$ BEGIN FOR n IN 1..3000 LOOP UPDATE sse_offset SET until = now(); END LOOP; END $$");
+    assert.ok((await blocks()) <= first + 2);
+  });
+
+  scenario('rows that UTF-8 cannot hold are refused, and those around them come', async (stage) => {
+    const database = await server.database(schema, "ENCODING 'WIN1252' TEMPLATE template0");
+    const { reader } = await withReader(stage, database);
+    await database.query(`SELECT sse_publish('c', CASE WHEN n % 500 = 0 THEN E'\\x81' ELSE 'ä' || n END)
+      FROM generate_series(1, 1500) n; SELECT sse_publish(E'\\x9d', 'x'), sse_publish('c', 'x', E'\\x9d')`);
+    const good = range(1, 1500).filter((n) => n % 500 !== 0);
+    assert.deepEqual(await reader.take(good.length), good.map((n) => `ä${n}`));
+    await database.emptied();
+    const refused = await database.query("SELECT FROM sse_refused WHERE reason LIKE '%UTF-8%'");
+    assert.equal(refused.length, 5);
+  });
+
+  scenario(
+    'rows that row security hides wait, and come once a policy shows them',
+    async (stage) => {
+      const database = await server.database(`${schema} ${grants} ALTER TABLE sse_events ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY some_rows ON sse_events TO nodes USING (data <> 'hidden')`);
+      const { node, reader, publish } = await withReader(stage, database, asNodes(database));
+      await publish('hidden');
+      await publish('shown');
+      assert.deepEqual(await reader.take(1), ['shown']);
+      const [policy] = (await warns(node, /postgres-row-security/)).text.match(/CREATE POLICY.*/);
+      await database.query(policy.replace('its_role', 'nodes'));
+      assert.deepEqual(await reader.take(1, 20000), ['hidden']);
+      await calms(node, /postgres-row-security/);
+    },
+    { seconds: 60 },
+  );
+
+  scenario('a row that cannot be deleted is told, and comes once', async (stage) => {
+    const database = await server.database(`${schema} ${grants} ALTER TABLE sse_events ENABLE ROW LEVEL SECURITY;
+      CREATE POLICY reads ON sse_events FOR SELECT TO nodes USING (true)`);
+    const { node, reader, publish } = await withReader(stage, database, asNodes(database));
+    await publish('once');
+    await warns(node, /postgres-away/, /not deleted/);
+    await database.query('ALTER TABLE sse_events DISABLE ROW LEVEL SECURITY');
+    await publish('next');
+    assert.deepEqual(await reader.take(2), ['once', 'next']);
+  });
+
+  scenario('rows that replication brings with the xids of another server are published', async (stage) => {
+    const database = await server.database();
+    const { reader } = await withReader(stage, database);
+    await database.query("INSERT INTO sse_events (xid, channel, data) VALUES ('3', 'c', 'a'), ('9000000', 'c', 'b')");
+    assert.deepEqual((await reader.take(2, 20000)).sort(), ['a', 'b']);
+    await database.query("INSERT INTO sse_events (at, channel, data) VALUES ('infinity', 'c', 'of any time')");
+    assert.deepEqual(await reader.take(1), ['of any time']);
+    await database.emptied();
+  });
+
+  scenario('emptied tables are noticed, and events go on', async (stage) => {
+    const database = await server.database();
+    const { node, reader, publish } = await withReader(stage, database);
+    await publish('before');
+    await database.emptied();
+    await database.query('TRUNCATE sse_events, sse_offset, sse_refused RESTART IDENTITY');
+    await warns(node, /postgres-emptied/);
+    await publish('after');
+    assert.deepEqual(await reader.take(2), ['before', 'after']);
+  });
+
+  scenario('a transaction can be prepared after a quiet time', async (stage) => {
+    const database = await (await Postgres.begin(stage, ['max_prepared_transactions=2'])).database();
+    const session = await database.session(stage);
+    await session.query("UPDATE sse_offset SET asleep = true");
+    await session.query("BEGIN; SELECT sse_publish('c', 'prepared'); PREPARE TRANSACTION 't'");
+    const { reader } = await withReader(stage, database);
+    await pause(1500);
+    await session.query("COMMIT PREPARED 't'");
+    assert.deepEqual(await reader.take(1), ['prepared']);
+  });
+
+  scenario('the fault of each host is told, and no part of a password', async (stage) => {
+    const at = (rest) => stage.node(reading({ url: `postgresql://${rest}` }));
+    const two = await at(`postgres@127.0.0.1:${await freePort()},127.0.0.1:${server.port}/no`);
+    assert.match((await warns(two, /postgres-away/)).text, /refused.*"no" does not exist/);
+    const node = await at(`127.0.0.1:${server.port}/hunter2@db/shop?user=postgres`);
+    const { text } = await warns(node, /postgres-away/);
+    assert.match(text, /database "\*\*\*@db\/shop" does not exist/);
+    assert.doesNotMatch(node.log, /hunter2/);
+  });
+});
