@@ -14,6 +14,7 @@ const claims = { sub: '7', sse: { publish: ['news'] } };
 const accepted = 'accepted';
 const unknownKey = "the token's key is not known";
 const wrongSignature = "the token's signature is wrong";
+const wrongSecret = `${wrongSignature}; often the secret was read with its line break, which the node leaves out`;
 const otherAlgorithm = 'token header: alg is none that is accepted';
 const extension = 'token header: crit names extensions, and none is understood';
 const otherParts = 'token: expected three parts';
@@ -63,7 +64,7 @@ async function cases({ rsa, ec, ed448, rs512, encrypting }) {
     ["a stranger's key in the header", await sign(ec, { jwk: stranger.jwk }), accepted],
 
     ['alg none without a signature', new UnsecuredJWT(claims).encode(), otherAlgorithm],
-    ['HS256 by the text of a public key', await sign(hmacByPem), wrongSignature],
+    ['HS256 by the text of a public key', await sign(hmacByPem), wrongSecret],
     ['HS512 by the secret for HS256', await sign(hmac, { alg: 'HS512' }), unknownKey],
     ['PS256 by a key for RS256', await sign(rsa, { alg: 'PS256' }), unknownKey],
     ['RS256 by a key for RS512', await sign(rs512), unknownKey],
