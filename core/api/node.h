@@ -99,6 +99,7 @@ struct ApiMetrics : publish::Counters {
   Counter& limited_identity = limited("limits.streams_per_identity");
   Counter& limited_writers = limited("limits.writers_per_identity");
   Counter& limited_lines = limited("limits.unfinished_lines");
+  Counter& limited_batches = limited("batches that wait");
   Counter& limited_patterns = limited("time for patterns");
   Counter& limited_values = limited("values of a channel");
   Counter& edits_again = metrics.counter("sse_api_edits_again_total",

@@ -273,7 +273,10 @@ void PublishHandler::appendBatch(const Request& request, const Batch& batch, con
     const auto key = idempotencyOf(request, publisher, event.channel, std::to_string(i), text);
     entries[i] = makeEntry(event, kind, event.channel, "", key);
   }
-  parts_.publisher.addBatch(std::move(entries), request.connection, std::move(reply));
+  if (parts_.publisher.addBatch(std::move(entries), request.connection, std::move(reply))) return;
+  parts_.counters.limited_batches.add();
+  parts_.errors.retryLater(request, 503,
+                           "batch: too many large ones wait here, so none of it is published; send it again");
 }
 
 }  // namespace sse::api

@@ -71,7 +71,7 @@ void Publisher::add(channel::EntryRef entry, server::Exchange& connection, std::
   if (answersLater()) connection.hold();
 }
 
-void Publisher::addBatch(std::vector<channel::EntryRef> lines, server::Exchange& connection,
+bool Publisher::addBatch(std::vector<channel::EntryRef> lines, server::Exchange& connection,
                          std::shared_ptr<BatchReply> batch) {
   const auto& shared = parts_.appender.shared();
   std::size_t channels = 0;
@@ -81,12 +81,15 @@ void Publisher::addBatch(std::vector<channel::EntryRef> lines, server::Exchange&
     for (std::size_t i = 0; i < lines.size(); ++i) {
       if (lines[i]) add(std::move(lines[i]), connection, batch, i);
     }
-    return;
+    return true;
   }
+  if (waiting_bytes_ >= kMostWaiting) return false;
+  for (const auto& line : lines) waiting_bytes_ += line ? line->footprint() : 0;
   flush();
   const Waiter first{connection.hold(), connection.framing(), std::move(batch), 0, {}, true};
   large_.push_back(std::make_shared<LargeBatch>(LargeBatch{std::move(lines), first}));
   if (!timer_.active()) appendLarge();
+  return true;
 }
 
 void Publisher::enqueue(std::shared_ptr<LargeBatch> batch) {
@@ -115,6 +118,7 @@ void Publisher::appendPart(const std::shared_ptr<LargeBatch>& batch) {
   for (std::size_t channels = 0; line < batch->lines.size() && channels < most; ++line) {
     if (!batch->lines[line]) continue;
     channels += channelsOfLine(batch->lines[line]);
+    waiting_bytes_ -= batch->lines[line]->footprint();
     some.push_back({std::move(batch->lines[line])});
     waiters.push_back(batch->next);
   }

@@ -50,6 +50,8 @@ class Publisher {
     Refusals& refusals;
     Logger& logger;
   };
+  static constexpr std::size_t kMostWaiting = 64 << 20;
+
   explicit Publisher(const Parts& parts) : parts_(parts) {}
   /// Before the first request. [loop]
   void attach(server::HttpServer& server) { server_ = &server; }
@@ -59,8 +61,10 @@ class Publisher {
   /// Line `line` of a batch. [loop]
   void add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch, std::size_t line);
   /// The lines of `POST /publish`, null where one is refused. Lines that would hold the node for long go in slices
-  /// over several turns, so other events may come between them. [loop]
-  void addBatch(std::vector<channel::EntryRef> lines, server::Exchange& connection, std::shared_ptr<BatchReply> batch);
+  /// over several turns, so other events may come between them. False, and nothing is added: kMostWaiting bytes of such
+  /// lines wait already. [loop]
+  [[nodiscard]] bool addBatch(std::vector<channel::EntryRef> lines, server::Exchange& connection,
+                              std::shared_ptr<BatchReply> batch);
   /// Appends what was added and answers. [loop]
   void flush() { append(publish::Source::Post); }
   /// Appends an event without content, which closes streams or deletes a channel. The answer is 204. [loop]
@@ -97,6 +101,7 @@ class Publisher {
   publish::Submissions submissions_;
   std::vector<Waiter> waiters_;
   std::deque<std::shared_ptr<LargeBatch>> large_;
+  std::size_t waiting_bytes_ = 0;  ///< of the lines of large batches that are not appended yet
   Registration timer_;
 };
 

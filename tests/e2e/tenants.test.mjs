@@ -6,7 +6,7 @@ import { call, ndjson, publish, requestTo, text } from './support/http.mjs';
 import { connect, request } from './support/http2.mjs';
 import { engines, sharing } from './support/presence.mjs';
 import { scenario } from './support/stage.mjs';
-import { ann, bob, many, post, reached, tenantNode, user } from './support/tenants.mjs';
+import { ann, bob, many, peakMemory, post, reached, tenantNode, user } from './support/tenants.mjs';
 import { until } from './support/wait.mjs';
 
 const countOf = (answers, status) => answers.filter((answer) => answer.status === status).length;
@@ -243,3 +243,26 @@ everywhere(
   },
   { only: ['memory', 'disk', 'redis'] },
 );
+
+scenario('batches that wait for their slices have a limit, also if their clients have gone', async (stage) => {
+  const node = await stage.node({ http: { threads: 1 } });
+  stage.defer(() => node.kill());
+  for (let stream = 0; stream < 8; stream += 1) {
+    const query = Array.from({ length: 255 }, (_, n) => `match=c*x${stream}y${n}*z`).join('&');
+    await stage.subscribe(node, `/subscribe?${query}`);
+  }
+  const session = await connect(stage, node);
+  const refusals = [];
+  for (let batch = 0; batch < 40 && refusals.length === 0; batch += 1) {
+    const body = Array.from({ length: 28_000 }, (_, n) => `{"channel":"c${batch}-${n}","data":1}\n`).join('');
+    const post = session.request({ ':method': 'POST', ':path': '/publish', ...ndjson }).on('error', () => {});
+    post.on('response', (head) => head[':status'] === 503 && refusals.push(batch));
+    await new Promise((sent) => post.end(body, sent));
+    await publish(node, '/publish/other', { data: 1 });
+    post.close();
+  }
+  assert.ok((await node.metric('sse_api_limited_total{limit="batches that wait"}')) > 0);
+  const small = await call(node, 'POST', '/publish', { body: '{"channel":"a","data":1}', headers: ndjson });
+  assert.equal(small.status, 200);
+  console.log(`note: batches that wait: ${Math.round(peakMemory(node))} MiB`);
+}, { seconds: 90 });

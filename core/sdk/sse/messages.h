@@ -271,10 +271,10 @@ struct PeersMissing {
   bool any = false;
 };
 
-/// Whether this node has events that no other node has, though there are others: none of them reads it, and not all
-/// have said that they leave. It lasts until a peer has those events. Published by: transports without a log, each time
-/// it changes and where somebody wants it, before the PeersAcknowledged that follows from the change. For: inputs,
-/// which keep at their source what only this node has.
+/// Whether this node is cut off: it has peers, and none of them reads it. A peer that has left in order does not count.
+/// That lasts until a peer has what was published meanwhile. Published by: transports without a log, each time it
+/// changes and where somebody wants it. It comes before the PeersAcknowledged that follows from the change. For:
+/// inputs, which keep at their source what only this node has.
 struct ReachChanged {
   static constexpr std::string_view kTopic = "transport.reach/1";
   bool cut_off = false;
