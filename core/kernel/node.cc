@@ -387,11 +387,11 @@ Result<void> Node::startPlugins() {
   Result<void> outcome;
   control_.run([&] {
     subscriptions_ = wireBus(bus_, {control_.loop(), *warnings_, api_.shared(), loops_});
+    outcome = outcomeOf(configurePlugins());
+    if (!outcome) return;
     const bool has_inputs = !parts_.values.list("input").empty();
     api_.publishing().peers.follow(bus_, has_inputs || api_.publishing().wait_for_peers,
                                    parts_.plugins.guarantees().acknowledges);
-    outcome = outcomeOf(configurePlugins());
-    if (!outcome) return;
     api_.usePlugins();
     if (parts_.plugins.guarantees().log) useLog();
     if (has_inputs) {
