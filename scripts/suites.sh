@@ -140,7 +140,7 @@ suite_tidy-new() { run_file lint/clang-tidy scripts/lint clang-tidy; }
 suite_long() {
   build_node && build test unit && node_packages || return 1
   ctest_suite test 1 -R _simulation
-  node_suite test 1 1 tests/judge/rules.test.mjs
+  node_suite test 1 4 tests/judge/rules.test.mjs # it compiles a room for each rule
   SSE_GOSSIP_SECONDS=60 SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{gossip,framing,client_ids}.test.mjs
   SSE_NATS_SERVER=$(scripts/find-nats) node_suite test 1 1 tests/e2e/timing/*.test.mjs
 }
