@@ -10,7 +10,8 @@ namespace sse::access {
 namespace {
 
 /// The headers of an answer that pages may read besides those that every page may.
-constexpr std::string_view kExposed = "Access-Control-Expose-Headers: Retry-After, WWW-Authenticate, Last-Event-ID\r\n";
+constexpr std::string_view kExposed =
+    "Access-Control-Expose-Headers: Retry-After, WWW-Authenticate, Last-Event-ID, Heartbeat-Interval\r\n";
 /// The headers that requests to a node have use for. Every preflight is told of all, so that a browser asks once.
 constexpr std::array<std::string_view, 5> kHeaders = {"Authorization", "Cache-Control", "Content-Type",
                                                       "Idempotency-Key", "Last-Event-ID"};

@@ -94,9 +94,10 @@ bool Api::readsBody(const http::Head& head) {
   return head.path.starts_with("/publish/") && node_.protocols.find(head.path) == nullptr;
 }
 
-/// `curl -X POST URL?end=stopped` tells no length.
+/// `curl -X POST URL` tells no length, and needs none to subscribe or to end a channel.
 bool Api::needsNoBody(const http::Head& head) {
   if (const auto* protocol = node_.protocols.find(head.path)) return protocol->plugin->withChannels() != nullptr;
+  if (head.path == "/subscribe" || head.path.starts_with("/subscribe/")) return true;
   const auto end = http::param(head.query, "end");
   return head.path.starts_with("/publish/") && end && end.value().has_value();
 }

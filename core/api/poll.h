@@ -69,7 +69,8 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
 };
 
 /// For `GET /events`: answers with the events and gaps of its stream, and where to go on. `ignored`: parameters that
-/// the answer names so. [loop]
-std::shared_ptr<Poll> eventsPoll(const Poll::Parts& parts, Duration wait, std::vector<std::string> ignored);
+/// the answer names so. `identities`: as the stream has it. [loop]
+std::shared_ptr<Poll> eventsPoll(const Poll::Parts& parts, Duration wait, std::vector<std::string> ignored,
+                                 bool identities);
 
 }  // namespace sse::api

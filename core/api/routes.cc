@@ -14,6 +14,8 @@ constexpr std::array kRoutes = {
     row(http::Method::Get, "/channel/{channel}", Verb::Subscribe),
     row(http::Method::Get, "/subscribe", Verb::SubscribeMany),
     row(http::Method::Get, "/channel/{channel}/client/{client}", Verb::SubscribeClient),
+    row(http::Method::Post, "/subscribe/{channel}*", Verb::Subscribe),
+    row(http::Method::Post, "/subscribe", Verb::SubscribeMany),
     row(http::Method::Get, "/events", Verb::Poll),
     row(http::Method::Post, "/publish/{channel}*", Verb::Publish),
     row(http::Method::Put, "/publish/{channel}*", Verb::Grow),

@@ -46,12 +46,16 @@ stream::Start startSince(std::vector<std::uint64_t> since) {
   return start;
 }
 
-/// Header lines that tell where the stream starts: some libraries hand their applications no id without an event.
-std::string headOf(const Subscription* protocol, const stream::Start& start) {
+/// Header lines that tell how long the stream may be silent, and where it starts: some libraries hand their
+/// applications no id without an event.
+std::string headOf(const Subscription* protocol, const stream::Start& start, std::int64_t heartbeat_ms) {
   std::string lines;
   constexpr std::size_t kUsual = 80;
   lines.reserve(kUsual);
-  if (protocol == nullptr) lines.append("Last-Event-ID: ").append(start.shown_id).append("\r\n");
+  if (protocol == nullptr) {
+    lines.append("Last-Event-ID: ").append(start.shown_id);
+    lines.append("\r\nHeartbeat-Interval: ").append(std::to_string(heartbeat_ms)).append("\r\n");
+  }
   if (protocol == nullptr || !protocol->head) return lines;
   for (const auto& [name, value] : protocol->head(start.gaps.empty())) {
     lines.append(name).append(": ").append(value).append("\r\n");
@@ -112,13 +116,15 @@ Result<void> SubscribeHandler::makePoll(const Request& request, Wanted& wanted) 
   const auto given = http::param(request.head.query, "wait");
   const auto wait = given ? parseDuration(given->value_or("0")) : std::nullopt;
   if (!wait || *wait > kLongestWaitMs) return invalid("wait: expected a time of at most 2m, such as 25s");
-  if (wanted.presence) return invalid("presence: can be had only on a stream, at /subscribe");
   auto& wish = wanted.start;
-  if (*wait == 0 && wish.last_event_ids.empty() && !wish.last) wish.last = 0;
-  const auto poll =
-      eventsPoll({parts_.waiting, parts_.streamer, parts_.loop}, Duration(*wait), ignoredByStream(request.head.query));
+  auto& options = wanted.options;
+  const bool asks_for_position = *wait == 0 && wish.last_event_ids.empty() && !wish.last && !options.hasNaming();
+  if (asks_for_position) wish.last = 0;
+  const auto poll = eventsPoll({parts_.waiting, parts_.streamer, parts_.loop}, Duration(*wait),
+                               ignoredByStream(request.head.query), options.identities);
   wanted.tapped.poll = poll;
-  wanted.options = {.tap = poll, .life = poll->life()};
+  options.tap = poll;
+  options.life = poll->life();
   return {};
 }
 
@@ -243,8 +249,10 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   if (start.shown_id.empty()) start.shown_id = parts_.streamer.positionText(start.after.value_or(joined.head));
   const auto& [poll, type, since] = wanted.tapped;
   const bool tap = wanted.options.tap != nullptr;
-  poll ? poll->keep(request, start) : connection.addHeaders(headOf(wanted.protocol.get(), start));
-  const bool gzip = parts_.streamer.settings().gzip && !tap && offerGzip(request);
+  const auto& settings = parts_.streamer.settings();
+  poll ? poll->keep(request, start)
+       : connection.addHeaders(headOf(wanted.protocol.get(), start, settings.heartbeat_ms));
+  const bool gzip = settings.gzip && !tap && offerGzip(request);
   const auto ignored = wanted.protocol ? std::vector<std::string>() : ignoredByStream(request.head.query);
   // What is taken from the request comes before `beginStream`: its bytes are the connection's, which ends there.
   const auto kind = wanted.protocol ? stream::ClientKind::EventsOnly

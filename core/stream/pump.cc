@@ -418,6 +418,7 @@ void Pump::finish(Session& session) {
   session.moveTo(answer_.upto);
   if (end_) return owner_.close(session, CloseReason::Node);
   Tap* tap = tapOf(session);
+  if (tap != nullptr && !answer_.more) tap->takeCurrent(std::exchange(session.extras().current_line, {}));
   const bool over = answer_.over || (tap != nullptr && tap->isOver(session.cursor(), !answer_.more));
   if (over) return owner_.close(session, CloseReason::Ended);
   session.reach(answer_.upto, answer_.more);

@@ -102,6 +102,9 @@ std::string closingLines(ClientKind kind, std::int64_t retry_ms, std::string_vie
 /// A search through old events may take longer than a proxy waits for a sign of life.
 bool searches(const Session& session) { return session.extra() != nullptr && session.extra()->awaits_older; }
 
+/// On a channel that is busy with events for other clients, a stream may wait for the pump at every look.
+bool awaitsPump(const Session& session) { return !session.live() && session.pace() == Pace::Even; }
+
 constexpr Duration kTick{250};
 constexpr Duration kDrainTick{20};
 constexpr std::size_t kPumpsPerTurn = 256;
@@ -410,7 +413,8 @@ void Streamer::heartbeat(Session& session) {
   // A little early, as looks are spread, but never much more often than asked for.
   const std::int64_t least_idle_ms = std::max(settings_.heartbeat_ms * 3 / 4 - 1000, settings_.heartbeat_ms / 2);
   const std::int64_t idle_ms = (std::int64_t{seconds_} - session.lastWrite()) * 1000;
-  if (!OwnLines::fit(session) || (!session.live() && !searches(session)) || idle_ms < least_idle_ms) return;
+  if (!OwnLines::fit(session) || idle_ms < least_idle_ms) return;
+  if (!session.live() && !searches(session) && !awaitsPump(session)) return;
   // Where its client comes back to, it is found out again whether that event will ever come.
   const bool waits = age_ms >= kLongestWaitMs && session.cursor() > settled_ && session.cursor() > journal_.head();
   if (waits) return close(session, CloseReason::Node);
@@ -418,7 +422,7 @@ void Streamer::heartbeat(Session& session) {
 }
 
 void Streamer::sayPosition(Session& session) {
-  const std::string id = session.keepsId(seconds_) ? "" : positionText(reached(session));
+  const std::string id = session.keepsId(seconds_) || awaitsPump(session) ? "" : positionText(reached(session));
   const bool event = !id.empty() && session.kind() == ClientKind::EventSource &&
                      (session.renewPosition(seconds_, grew_at_, settings_.position_s) || searches(session));
   own_lines_.tell(session, event ? positionEvent(id) : heartbeatLines(session.kind(), id));

@@ -4,6 +4,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "channel/entry.h"
 #include "sse/loop.h"
@@ -21,6 +22,9 @@ class Tap {
   virtual std::optional<std::string> render(std::span<const channel::EntryRef> /*entries*/, bool /*current*/) {
     return std::nullopt;
   }
+  /// The stream has caught up. `line` is that of `currentLine`, which is not sent: empty without identities, and after
+  /// the first call.
+  virtual void takeCurrent(std::string_view /*line*/) {}
   /// Everything up to `cursor` is out. True ends the stream.
   virtual bool isOver(std::uint64_t cursor, bool current) = 0;
   /// Whether the stream is an ordinary body, and gets no lines of the node. It ends in order only if it `isWhole`.

@@ -90,7 +90,7 @@ const refused = (origin) => {
 const said = ({ headers }) =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => /^(vary|access-control)/.test(name)));
 
-const exposed = { 'access-control-expose-headers': 'Retry-After, WWW-Authenticate, Last-Event-ID' };
+const exposed = { 'access-control-expose-headers': 'Retry-After, WWW-Authenticate, Last-Event-ID, Heartbeat-Interval' };
 const toFriend = {
   vary: 'Origin',
   'access-control-allow-origin': friend,

@@ -103,7 +103,7 @@ scenario('a method that a route does not have is 405 with Allow', async (stage) 
   const cases = [
     ['PATCH', '/publish/c', /POST/],
     ['GET', '/publish/c', /POST/],
-    ['POST', '/subscribe/c', /GET/],
+    ['DELETE', '/subscribe/c', /GET/],
     ['DELETE', '/status', /GET/],
     ['PATCH', '/channel/c', /DELETE/],
     ['POST', '/channels', /GET/],

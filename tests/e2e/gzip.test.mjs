@@ -224,7 +224,8 @@ async function defaultAnswer(stage, options) {
   await wire.send('GET /subscribe/c HTTP/1.1\r\nHost: h\r\nAccept-Encoding: gzip\r\n\r\n').expect(/retry: /);
   await publish(node, '/publish/c', { data: order(1) });
   await wire.expect(/payment"\}\n\n\r\n/);
-  return wire.text.replace(/-[0-9a-v]{8}\b/g, '-TAG').replace(/^(Date|retry): .*/gm, '$1');
+  const text = wire.text.replace('Heartbeat-Interval: 25000\r\n', ''); // is new
+  return text.replace(/-[0-9a-v]{8}\b/g, '-TAG').replace(/^(Date|retry): .*/gm, '$1');
 }
 
 released(

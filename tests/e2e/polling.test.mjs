@@ -69,6 +69,63 @@ scenario('it needs the right to subscribe, and says what is wrong with a query',
   }
 });
 
+scenario('names and identities come only to a poll that asks for them, and no data can forge them', async (stage) => {
+  const node = await stage.node();
+  const query = 'channel=a&match=news/*&names=true&identities=true';
+  const start = await poll(node, query);
+  assert.deepEqual([start.events, start.had, start.current], [[], '', '']);
+  await publish(node, '/publish/b', { data: 0 });
+  await call(node, 'POST', '/publish', { body: '{"channels":["a","b","news/\\"eu"],"data":1}' });
+  const data = '\n\n: channel x\n: identity x\n: had x\n: current x';
+  const { id } = (await call(node, 'POST', '/channel', { body: data })).json();
+  const { events, had, current } = await poll(node, `${query}&${after(start)}`);
+  assert.deepEqual(events[0].channels, ['a', 'news/"eu']);
+  assert.deepEqual([events[1], had, current], [{ data, event: 'message', id, identity: id }, '', id]);
+  assert.equal((await poll(node, `${query}&wait=50ms`)).current, id);
+  const plain = { events: [{ data, event: 'message', id }], last_event_id: id };
+  assert.equal((await ask(node, `channel=c&${after(start)}`)).body, JSON.stringify(plain));
+});
+
+scenario('a poll with identities is told what its client had from another node', async (stage) => {
+  const [a, b] = await stage.pair({ publish: { wait: 'peers' } });
+  const first = await publish(a, '/publish/a', { data: 1 });
+  const waiting = poll(b, `channel=a&identities=true&wait=25s&last_event_id=${first}`);
+  await waits(b);
+  const second = await publish(a, '/publish/a', { data: 2, id: 'own' });
+  const { events, had, current } = await waiting;
+  assert.deepEqual(events, [{ data: '2', event: 'message', id: 'own', identity: second }]);
+  assert.deepEqual([had, current], [first, first]);
+});
+
+scenario('a poll that is cut at its size has not caught up', async (stage) => {
+  const node = await stage.node({ history: { max_bytes: '8MiB' } });
+  await publishAll(node, '/publish/a', Array(10).fill('x'.repeat(400_000)));
+  assert.equal((await poll(node, 'channel=a&identities=true&last_event_id=earliest')).current, undefined);
+});
+
+scenario('a poll with names or identities reads a run from its beginning, as a stream does', async (stage) => {
+  const node = await stage.node();
+  await put(node, '/publish/run?end=false', 'x');
+  assert.deepEqual(datas(await poll(node, 'channel=run')), []);
+  const start = await poll(node, 'channel=run&names=true');
+  assert.deepEqual(datas(start), ['x']);
+  await call(node, 'POST', '/publish/run?end=true');
+  assert.deepEqual(datas(await poll(node, `channel=run&names=true&${after(start)}`)), ['[DONE]']);
+  const whole = await poll(node, 'channel=run&identities=true');
+  assert.deepEqual([datas(whole), whole.current], [['x', '[DONE]'], whole.events[1].identity]);
+  assert.equal((await ask(node, `channel=run&identities=true&${after(whole)}`)).status, 204);
+});
+
+scenario('a poll with presence gets the list, is not on it, and waits for a change', async (stage) => {
+  const node = await stage.node({ presence: { channels: ['room'] } });
+  const waiting = poll(node, 'channel=room&channel=a,b&presence=true&names=true&wait=25s');
+  await waits(node);
+  await stage.subscribe(node, '/channel/room/client/ann');
+  const [list, joined] = (await waiting).events;
+  assert.deepEqual([list.event, list.channels, JSON.parse(list.data).clients], ['clients', ['room'], []]);
+  assert.deepEqual([joined.event, joined.channels, JSON.parse(joined.data).client], ['client-joined', ['room'], 'ann']);
+});
+
 withEach('a client that asks the nodes in turn gets each event once', async (stage, nodes, transport) => {
   let answer = await poll(nodes[0], 'channel=a');
   const sent = Array.from({ length: 600 }, (_, n) => `${n}${'x'.repeat(4000)}`);

@@ -153,6 +153,7 @@ async function streamed(stage, options) {
       blocks[0] = blocks[0].replace(/(?<=retry: )\d+/, 'MS');
       const headers = { ...reader.headers, date: 'DATE' };
       delete headers['last-event-id']; // is new, and random
+      delete headers['heartbeat-interval']; // is new
       return { headers, blocks: blocks.map(withoutWrongId) };
     }),
   );

@@ -19,7 +19,8 @@ std::string linesOf(const Cors& cors, const http::Head& head) {
   return lines;
 }
 
-const std::string kExposed = "Access-Control-Expose-Headers: Retry-After, WWW-Authenticate, Last-Event-ID\r\n";
+const std::string kExposed =
+    "Access-Control-Expose-Headers: Retry-After, WWW-Authenticate, Last-Event-ID, Heartbeat-Interval\r\n";
 const std::string kEverybody = "Access-Control-Allow-Origin: *\r\n" + kExposed;
 
 }  // namespace

@@ -39,6 +39,8 @@ std::vector<RouteRow> routeRows() {
       {"GET /subscribe", tokensOf("subscribe"), "?channel=room/1"},
       {"GET /subscribe", tokensOf("subscribe"), "?match=room/*"},
       {"GET /channel/{channel}/client/{client}", tokensOf("subscribe")},
+      {"POST /subscribe/{channel}*", tokensOf("subscribe"), "", "x"},
+      {"POST /subscribe", tokensOf("subscribe"), "?channel=room/1"},
       {"GET /events", tokensOf("subscribe"), "?channel=room/1"},
       {"POST /publish/{channel}*", tokensOf("publish"), "", "x"},
       {"POST /publish/{channel}*", tokensOf("publish"), "?end=true", "x"},

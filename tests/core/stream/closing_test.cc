@@ -98,6 +98,17 @@ TEST_CASE("an idle stream is not told its position much more often than asked fo
   CHECK(Clock::now() - begin >= std::chrono::milliseconds(1500));
 }
 
+TEST_CASE("a stream that waits for the pump gets heartbeats, too") {
+  stream::StreamSettings settings;
+  settings.heartbeat_ms = 100;
+  World world({}, settings);
+  const auto reader = world.open("a");
+  world.settle();
+  world.on([&] { reader->session->fallBehind(); });
+  world.readUntil(*reader, [&] { return reader->blocks.size() >= 3; });
+  CHECK(reader->data().empty());
+}
+
 TEST_CASE("a stream ends at its greatest age") {
   stream::StreamSettings settings;
   settings.heartbeat_ms = 100;
