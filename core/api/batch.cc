@@ -22,7 +22,7 @@ std::vector<std::string_view> channelsOf(const PublishEvent& event) {
 }
 
 Result<Batch::Line> readLine(std::string_view text) {
-  auto event = parsePublish(http::MediaType::Json, text);
+  auto event = parsePublish(http::MediaType::Json, text, Sender::Batch);
   if (!event && text.substr(std::min(text.find_first_not_of(" \t\r\n"), text.size())).starts_with('[')) {
     return invalid("body: expected one object on each line, sent as application/x-ndjson; got an array");
   }

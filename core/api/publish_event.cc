@@ -8,6 +8,7 @@
 #include "http/form.h"
 #include "http/json_scanner.h"
 #include "http/uri.h"
+#include "publish/body_cutter.h"
 #include "publish/publication.h"
 
 namespace sse::api {
@@ -40,6 +41,12 @@ Result<void> takeBeenTo(http::PublishBody& body, PublishEvent& out) {
   return {};
 }
 
+/// For data that does not stand in the body as it is published.
+void keepData(std::string data, PublishEvent& out) {
+  out.kept = std::make_unique<const std::string>(std::move(data));
+  out.data = *out.kept;
+}
+
 /// Moves what was found into `out`, checked.
 Result<void> takeFound(http::PublishBody& found, PublishEvent& out) {
   if (found.id) {
@@ -51,6 +58,7 @@ Result<void> takeFound(http::PublishBody& found, PublishEvent& out) {
     out.event = std::move(*found.event);
   }
   out.data = found.data;
+  if (found.text) keepData(std::move(*found.text), out);
   out.retry_ms = found.retry_ms;
   if (found.channel) out.channel = std::move(*found.channel);
   out.lists_channels = !found.channel && !found.channels.empty();
@@ -72,7 +80,7 @@ Result<PublishEvent> parseText(std::string_view text) {
 
 Result<PublishEvent> parseJson(std::string_view text, Sender sender) {
   const auto read = [&](PublishEvent& out) -> Result<void> {
-    auto found = http::scanPublish(text);
+    auto found = http::scanPublish(text, sender == Sender::Batch);
     if (!found) return found.error();
     out.names_client = found->has_client;
     out.names_nodes = found->has_been_to;
@@ -94,6 +102,36 @@ Result<PublishEvent> parseForm(std::string_view text, std::string_view charset, 
   PublishEvent out;
   out.kept = std::move(data);
   if (auto taken = takeFound(*found, out); !taken) return taken.error();
+  return out;
+}
+
+/// The names of the fields of `blocks` that are not published.
+std::vector<std::string> ignoredFields(std::string_view blocks) {
+  http::PublishBody found;
+  while (!blocks.empty()) {
+    const auto line = blocks.substr(0, blocks.find_first_of("\r\n"));
+    blocks.remove_prefix(std::min(blocks.size(), line.size() + 1));
+    const auto name = line.substr(0, line.find(':'));
+    if (!name.empty() && name != "event" && name != "data") found.ignore(name);
+  }
+  return std::move(found.ignored);
+}
+
+/// The event is written anew from its name and data, so no other line of the publisher reaches a stream.
+Result<PublishEvent> parseBlock(std::string_view text) {
+  publish::BodyCutter cutter(publish::BodyCutter::Kind::Blocks, text.size());
+  PublishEvent out;
+  for (auto rest = text; !rest.empty();) {
+    const auto cut = cutter.cut(rest, false, true);
+    if (!cut) return cut.error();
+    rest.remove_prefix(cut->size);
+    if (!cut->data) continue;
+    if (out.data) return invalid("body: expected one event, got several; post each by itself, or send a batch");
+    out.event = cut->event;
+    keepData(std::string(*cut->data), out);
+  }
+  if (!out.data) return invalid("body: expected a line that begins with data:, as Content-Type is text/event-stream");
+  out.ignored = ignoredFields(text);
   return out;
 }
 
@@ -124,10 +162,14 @@ Result<PublishEvent> parseUtf8(http::MediaType type, std::string_view text, Send
   switch (type) {
     case http::MediaType::Json: return parseJson(text, sender);
     case http::MediaType::Text: return parseNamedText(text);
+    case http::MediaType::Html: return parseText(text);
+    case http::MediaType::EventStream: return parseBlock(text);
     case http::MediaType::None:
     case http::MediaType::Form: return parseUnsaid(text, sender, charset);
     case http::MediaType::Multipart: return parseForm(text, charset, http::scanMultipart);
-    default: return Error{Code::Unsupported, "content-type: expected application/json, text/plain or a form"};
+    default:
+      return Error{Code::Unsupported,
+                   "content-type: expected application/json, text/plain, text/html, text/event-stream or a form"};
   }
 }
 

@@ -34,8 +34,8 @@ struct PublishEvent {
   std::unique_ptr<const std::string> kept;  ///< the text, where it is not published as it came
 };
 
-/// The kind of publisher: `been_to` counts only from an original node.
-enum class Sender : std::uint8_t { Client, OriginalNode };
+/// The kind of publisher: `been_to` counts only from an original node, and `text` only in a line of a batch.
+enum class Sender : std::uint8_t { Client, OriginalNode, Batch };
 
 /// Reads a body by its media type and charset. Code::Unsupported: the node does not take that type. If a client names
 /// no type, or Form, which curl names by itself, the body decides: one that begins with '{' is JSON, one with a field

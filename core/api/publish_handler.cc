@@ -252,6 +252,7 @@ void PublishHandler::appendBatch(const Request& request, const Batch& batch, con
   if (!nodeAccepts(request) || !underRate(request, publisher, lines.size())) return;
   auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(lines.size());
+  reply->ignored = ignoredByPublish(request.head.query);
   std::vector<bool> refused;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     auto refusal = refusalOf(lines[i]);

@@ -225,7 +225,9 @@ void Publisher::answerBatch(server::Exchange& connection, const BatchReply& batc
       text += jsonText(acceptance(line.id, {line.ignored}));
     }
   }
-  connection.respond(failed ? 207 : 200, "application/json", text + "]}");
+  text += ']';
+  if (!batch.ignored.empty()) text += R"(,"ignored":)" + jsonText(batch.ignored);
+  connection.respond(failed ? 207 : 200, "application/json", text + '}');
 }
 
 }  // namespace sse::api

@@ -34,8 +34,9 @@ struct BatchReply {
     std::vector<std::string> ignored;  ///< accepted: names of members that meant nothing
   };
   std::vector<Line> lines;
-  std::size_t open = 0;     ///< lines that are not decided yet
-  std::string unconfirmed;  ///< why peers have not confirmed one of the events; then that is the whole answer
+  std::vector<std::string> ignored;  ///< parameters of the query that meant nothing
+  std::size_t open = 0;              ///< lines that are not decided yet
+  std::string unconfirmed;           ///< why peers have not confirmed one of the events; then that is the whole answer
   /// Writes the answer, if it is not that of `POST /publish`.
   std::function<void(server::Exchange& connection, const BatchReply& batch)> respond = {};
 };

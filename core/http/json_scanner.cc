@@ -227,9 +227,21 @@ std::optional<std::string> decodeString(std::string_view rest) {
   return out;
 }
 
-constexpr std::string_view kMembers[] = {"data",    "id",     "event",    "channel",   "retry",
-                                         "been_to", "client", "channels", "restricted"};
-enum Member : std::size_t { kData, kId, kEvent, kChannel, kRetry, kBeenTo, kClient, kChannels, kRestricted, kUnknown };
+constexpr std::string_view kMembers[] = {"data",    "id",     "event",    "channel",    "retry",
+                                         "been_to", "client", "channels", "restricted", "text"};
+enum Member : std::size_t {
+  kData,
+  kId,
+  kEvent,
+  kChannel,
+  kRetry,
+  kBeenTo,
+  kClient,
+  kChannels,
+  kRestricted,
+  kText,
+  kUnknown
+};
 
 Member memberOf(std::string_view raw_key) {
   std::optional<std::string> decoded;
@@ -289,9 +301,17 @@ Result<void> setMember(Member member, std::string_view json, PublishBody& into) 
     case kClient: into.has_client = true; break;
     case kChannels: into.channels = textsOf(json); break;
     case kRestricted: into.restricted = json == "true"; break;
+    case kText:
     case kUnknown: break;
   }
   return {};
+}
+
+/// Only the whole object shows whether `text` counts, so it has been noted as ignored. `json`: its value, if any.
+Result<void> takeTextMember(std::string_view json, PublishBody& into) {
+  if (into.data || json.empty() || json == "null") return {};
+  std::erase(into.ignored, kMembers[kText]);
+  return setText(kText, json, into.text);
 }
 
 }  // namespace
@@ -302,26 +322,30 @@ bool validJson(std::string_view text) {
   return scanner.value(1) && scanner.ended();
 }
 
-Result<PublishBody> scanPublish(std::string_view json) {
+Result<PublishBody> scanPublish(std::string_view json, bool takes_text) {
   // The one variable that is returned: so the body is made in its place, and never moved.
   Result<PublishBody> result = PublishBody();
   PublishBody& body = *result;
   Result<void> outcome;
   unsigned seen = 0;
+  std::string_view text;
   Scanner scanner(json);
   scanner.skipSpace();
   const auto each = [&](std::string_view key) {
     const auto member = memberOf(key);
     const char* const begin = scanner.at();
     if (!scanner.value(2)) return false;
-    if (member == kUnknown) return ignore(key, body), true;
+    const std::string_view value(begin, scanner.at());
+    if (member == kText) text = value;
+    if (member == kText || member == kUnknown) return ignore(key, body), true;
     const auto bit = 1U << member;
     outcome = (seen & bit) != 0 ? Result<void>(memberError(kMembers[member], "expected once, got a second"))
-                                : setMember(member, {begin, static_cast<std::size_t>(scanner.at() - begin)}, body);
+                                : setMember(member, value, body);
     seen |= bit;
     return outcome.ok();
   };
   const bool scanned = scanner.object(1, each) && scanner.ended();
+  if (scanned && takes_text) outcome = takeTextMember(text, body);
   if (outcome) outcome = scanned ? body.checkComplete() : invalid(scanner.faultText());
   if (!outcome) result = std::move(outcome).error();
   return result;

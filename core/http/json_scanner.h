@@ -20,6 +20,7 @@ inline constexpr std::size_t kMaxJsonDepth = 64;
 /// null counts as absent for all but `data`. A known member twice (however its name is escaped) is an error, also a
 /// lone surrogate in a string that is needed; other members are checked and named in `ignored`. What `id`, `event` and
 /// `channel` say is not judged here. The error's text is for the publisher.
-[[nodiscard]] Result<PublishBody> scanPublish(std::string_view json);
+/// With `takes_text`, the string `text` counts in an object without `data`.
+[[nodiscard]] Result<PublishBody> scanPublish(std::string_view json, bool takes_text = false);
 
 }  // namespace sse::http

@@ -16,6 +16,9 @@ constexpr std::pair<std::string_view, MediaType> kTypes[] = {
     {"application/ndjson", MediaType::Ndjson},
     {"application/jsonl", MediaType::Ndjson},
     {"multipart/form-data", MediaType::Multipart},
+    {"text/html", MediaType::Html},
+    {"text/vnd.turbo-stream.html", MediaType::Html},
+    {"text/event-stream", MediaType::EventStream},
 };
 
 /// Without the "x-" that some have in front.

@@ -6,12 +6,14 @@
 namespace sse::http {
 
 enum class MediaType : std::uint8_t {
-  None,       ///< the header is missing or empty
-  Json,       ///< application/json
-  Text,       ///< text/plain
-  Ndjson,     ///< application/x-ndjson and its other names
-  Form,       ///< application/x-www-form-urlencoded; also what curl and other clients say unless told otherwise
-  Multipart,  ///< multipart/form-data
+  None,         ///< the header is missing or empty
+  Json,         ///< application/json
+  Text,         ///< text/plain
+  Ndjson,       ///< application/x-ndjson and its other names
+  Form,         ///< application/x-www-form-urlencoded; also what curl and other clients say unless told otherwise
+  Multipart,    ///< multipart/form-data
+  Html,         ///< text/html, and the type of Turbo Streams
+  EventStream,  ///< text/event-stream
   Other,
 };
 

@@ -35,7 +35,7 @@ Result<void> PublishBody::setRetry(std::string_view digits) {
 }
 
 Result<void> PublishBody::checkComplete() const {
-  if (data || retry_ms) return {};
+  if (data || text || retry_ms) return {};
   std::string got;
   for (const auto& name : ignored) {
     got.append(got.empty() ? "only \"" : ", \"").append(name).append("\"");

@@ -18,6 +18,7 @@ struct PublishBody {
   static constexpr std::size_t kMaxIgnoredName = 64;
 
   std::optional<std::string_view> data;  ///< of JSON exactly as it stood, without the white space around it
+  std::optional<std::string> text;       ///< in place of `data`, decoded
   std::optional<std::string> id;
   std::optional<std::string> event;
   std::optional<std::string> channel;

@@ -67,7 +67,7 @@ scenario('channel and client names have their limits', async (stage) => {
 
 scenario('other content types are 415', async (stage) => {
   const node = await stage.node();
-  for (const type of ['application/xml', 'application/jsonx', 'text/html', 'application/x-ndjson']) {
+  for (const type of ['application/xml', 'application/jsonx', 'text/css', 'application/x-ndjson']) {
     assertProblem(await post(node, '/publish/c', '{"data":1}', { 'content-type': type }), 415);
   }
   assert.equal(
