@@ -28,6 +28,9 @@ bool isPolyfill(const http::Head& head) {
          contains(head.header("Cache-Control"), "no-cache");
 }
 
+/// htmx 4 reads by `fetch`, and takes an id only from a block that ends. htmx 2 has an `EventSource`.
+bool isHtmx(const http::Head& head) { return head.count("HX-Request") > 0; }
+
 }  // namespace
 
 bool acceptsStream(const http::Head& head) { return contains(head.header("Accept"), "text/event-stream"); }
@@ -38,7 +41,9 @@ stream::ClientKind clientKind(const http::Head& head) {
   if (!acceptsStream(head)) return stream::ClientKind::Plain;
   // An EventSource reads past every cache (WHATWG HTML 9.2.2, Fetch 4.6), and libraries on `fetch` do not.
   if (contains(head.header("Pragma"), "no-cache")) return stream::ClientKind::EventSource;
-  return isCommand(head) || isPolyfill(head) ? stream::ClientKind::KeepsId : stream::ClientKind::Plain;
+  return isCommand(head) || isPolyfill(head) || isHtmx(head) ? stream::ClientKind::KeepsId : stream::ClientKind::Plain;
 }
+
+bool isDatastar(const http::Head& head) { return head.count("Datastar-Request") > 0; }
 
 }  // namespace sse::api

@@ -14,4 +14,7 @@ namespace sse::api {
 /// The kind of the client that asks for a stream, by the headers that it sends. [any]
 [[nodiscard]] stream::ClientKind clientKind(const http::Head& head);
 
+/// Whether the client is a page of Datastar: see stream::StreamOptions::datastar. [any]
+[[nodiscard]] bool isDatastar(const http::Head& head);
+
 }  // namespace sse::api

@@ -12,11 +12,9 @@ constexpr const char* kForSeveralDevices =
     "with an identity (auth jwt or token) several devices may have one client id; or use a channel for each user";
 
 /// No empty line ends what the stream says: that would clear the client's id, and some clients would show an event.
-void tellToComeBack(server::Exchange& connection, std::string_view why, std::int64_t retry_ms) {
-  // Some clients read a stream to the end of its connection, whatever its length says.
-  if (auto* whole = connection.wholeConnection()) whole->closeSoon();
+void tellToComeBack(const Request& request, std::string_view why, std::int64_t retry_ms) {
   const std::string body = ": " + std::string(why) + "\nretry: " + std::to_string(retry_ms) + "\n";
-  connection.respond(200, server::kStreamType, body, server::kStreamLines);
+  request.connection.refuseStream(body, isDatastar(request.head));
 }
 
 /// Whether one of the channels has `most` streams; 0: any number.
@@ -33,7 +31,7 @@ void StreamAdmission::refuse(const Request& request, std::string_view why, int s
   if (!acceptsStream(request.head)) return request.connection.retryLater(status, why, retryAfter());
   const bool closing = parts_.state.load(std::memory_order_acquire) >= publish::NodeState::Closing;
   const auto& settings = parts_.streamer.settings();
-  tellToComeBack(request.connection, why, stream::jittered(closing ? settings.drain_retry_ms : settings.retry_ms, 0.5));
+  tellToComeBack(request, why, stream::jittered(closing ? settings.drain_retry_ms : settings.retry_ms, 0.5));
 }
 
 bool StreamAdmission::isOpen(const Request& request) const {
@@ -105,7 +103,7 @@ void StreamAdmission::refuseClient(const Request& request) const {
       "client: \"" + std::string(request.client) + "\" is connected to this channel already; " + kForSeveralDevices;
   if (!acceptsStream(request.head)) return request.connection.problem(409, why);
   parts_.counters.clients_waiting.add();
-  tellToComeBack(request.connection, why, stream::LifeCheck::retryMs());
+  tellToComeBack(request, why, stream::LifeCheck::retryMs());
 }
 
 /// A stream that takes another's place counts beside it until that one is closed.

@@ -252,7 +252,8 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   const auto& settings = parts_.streamer.settings();
   poll ? poll->keep(request, start)
        : connection.addHeaders(headOf(wanted.protocol.get(), start, settings.heartbeat_ms));
-  const bool gzip = settings.gzip && !tap && offerGzip(request);
+  wanted.options.datastar = !tap && isDatastar(request.head);
+  const bool gzip = settings.gzip && !tap && !wanted.options.datastar && offerGzip(request);
   const auto ignored = wanted.protocol ? std::vector<std::string>() : ignoredByStream(request.head.query);
   // What is taken from the request comes before `beginStream`: its bytes are the connection's, which ends there.
   const auto kind = wanted.protocol ? stream::ClientKind::EventsOnly

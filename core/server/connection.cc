@@ -401,6 +401,16 @@ Upstream Connection::beginStream(std::string_view type) {
   return up;
 }
 
+void Connection::refuseStream(std::string_view lines, bool breaks_off) {
+  if (closed_) return;
+  // Some clients read a stream to the end of its connection, whatever its length says.
+  framing_.keep_alive = false;
+  if (!breaks_off || framing_.head_only) return respond(200, kStreamType, lines, kStreamLines);
+  // A body that is one byte shorter than its head says is an error in HTTP/1.0 too.
+  respond(200, kStreamType, std::string(lines) + '\n', kStreamLines);
+  out_.pop_back();
+}
+
 std::string Connection::takeUnsent() {
   std::string unsent = out_.substr(sent_);
   out_.clear();

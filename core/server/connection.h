@@ -42,13 +42,12 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   void readBody(BodyReader& reader) override;
   void pauseBody() override;
   Upstream beginStream(std::string_view type) override;
+  void refuseStream(std::string_view lines, bool breaks_off) override;
   Connection* wholeConnection() override { return this; }
   /// Gives the socket away together with what came behind the request. The connection is gone at the turn's end. [loop]
   net::Connected detach(std::string* received = nullptr);
   /// Answers to earlier requests that are not written yet: to be sent first by whoever takes the socket over. [loop]
   [[nodiscard]] std::string takeUnsent();
-  /// What was sent but not answered goes first, then the connection closes. [loop]
-  void closeSoon() { framing_.keep_alive = false; }
 
  private:
   friend class HttpServer;

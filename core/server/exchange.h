@@ -114,6 +114,9 @@ class Exchange {
 
   /// Answers with the head of a stream of events and gives the way for what follows; the exchange is over. [loop]
   virtual Upstream beginStream(std::string_view type) = 0;
+  /// Answers with a stream of events that is over behind `lines`, which say why. `breaks_off`: the client sees an error
+  /// in place of its end. [loop]
+  virtual void refuseStream(std::string_view lines, bool breaks_off) = 0;
   /// The connection, where it is this request's alone; else none. [loop]
   virtual Connection* wholeConnection() { return nullptr; }
 

@@ -59,6 +59,17 @@ Upstream Http2Exchange::beginStream(std::string_view type) {
   return up;
 }
 
+void Http2Exchange::refuseStream(std::string_view lines, bool breaks_off) {
+  if (!breaks_off || framing_.head_only) return respond(200, kStreamType, lines, kStreamLines);
+  if (closed_ || answering() || streaming_) return;
+  connection_.server_.handler_.onRefused(*this, 200, kStreamType, lines);
+  beginStream(kStreamType);
+  static constexpr net::Keeper kNoKeeper{};  // bytes without an owner are copied
+  const net::Piece piece{lines};
+  send({&piece, 1}, kNoKeeper);
+  leave();
+}
+
 ConnectionId Http2Exchange::hold() {
   held_ = true;
   return id();

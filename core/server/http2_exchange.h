@@ -27,6 +27,7 @@ class Http2Exchange final : public Exchange, public net::Outlet, public http::Ht
                std::span<const http::Header> extra = {}) override;
   void respondId(std::string_view id) override;
   Upstream beginStream(std::string_view type) override;
+  void refuseStream(std::string_view lines, bool breaks_off) override;
   ConnectionId hold() override;
   void answered() override { held_ = false; }
   void readBody(BodyReader& reader) override;

@@ -12,7 +12,7 @@ enum class ClientKind : std::uint8_t {
   /// its position as an event too, for which no application listens.
   EventSource,
   /// Keeps the id of each block that ends, and shows its application events alone, of every name: this program's own
-  /// commands, and an `EventSource` made with XMLHttpRequest, as in React Native.
+  /// commands, htmx 4, and an `EventSource` made with XMLHttpRequest, as in React Native.
   KeepsId,
   /// A client of another protocol (sse/protocol.h): it gets events and comments, and no position or `gap` of ours.
   EventsOnly,

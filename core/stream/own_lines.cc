@@ -46,7 +46,8 @@ void OwnLines::end(Session& session, std::string_view lines) {
   std::string bytes;
   if (!lines.empty()) add(bytes, session, lines, stateOf(session));
   if (session.gzipped()) addFramed(bytes, session, stateOf(session).trailer());
-  session.sayGoodbye(std::move(bytes));
+  const bool breaks_off = !lines.empty() && extra != nullptr && extra->datastar;
+  session.sayGoodbye(std::move(bytes), breaks_off);
 }
 
 }  // namespace sse::stream

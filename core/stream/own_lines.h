@@ -24,7 +24,8 @@ class OwnLines {
   void begin(Session& session, std::string head);
   /// Lines to be sent before any event. Only where they `fit`.
   void tell(Session& session, std::string_view lines);
-  /// Writes the last lines and the end of the stream, if all before them is out.
+  /// Writes the last lines and the end of the stream, if all before them is out. `lines` tell the client to come
+  /// back; empty: it is not to.
   void end(Session& session, std::string_view lines);
   /// Appends lines for a stream that has had `state` when their turn comes.
   void add(std::string& out, const Session& session, std::string_view lines, GzipState& state) const;

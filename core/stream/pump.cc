@@ -17,6 +17,13 @@ namespace {
 constexpr std::size_t kMaxParts = 512;  ///< of gaps and events in one write; the system takes 1,024
 constexpr int kMostLooks = 8;           ///< at a history that goes on falling away
 
+/// Appends `block` with its first line, the id, moved to the end of its event.
+void appendWithIdLast(std::string& out, std::string_view block) {
+  const auto id = block.substr(0, block.find('\n') + 1);
+  const auto end = std::min(block.find("\n\n"), block.size() - 1) + 1;
+  out.append(block.substr(id.size(), end - id.size())).append(id).append(block.substr(end));
+}
+
 }  // namespace
 
 void Pump::run(Session& session, const channel::OlderEvents::Page* older) {
@@ -229,7 +236,7 @@ std::string_view Pump::frameOf(const Session& session, const channel::Entry& ent
 
 void Pump::addEvent(const Session& session, const channel::EntryRef& entry) {
   const Part part{What::Entry, entry->position(), entry.get()};
-  if (session.extra() != nullptr && session.extra()->hasNaming()) return addNamed(session, entry, part);
+  if (session.extra() != nullptr && session.extra()->hasOwnFrames()) return addOwnFrame(session, entry, part);
   if (!session.gzipped()) return add(frameOf(session, *entry), part);
   Packer& packer = *owner_.settings_.packer;
   const auto packed = packer.pack(entry, takesPlainBlocks(session.kind()), gzipReaders(session, *entry));
@@ -238,7 +245,7 @@ void Pump::addEvent(const Session& session, const channel::EntryRef& entry) {
 }
 
 /// Comments and event are one frame. Else a write could end between them, and another event follow the comments.
-void Pump::addNamed(const Session& session, const channel::EntryRef& entry, Part part) {
+void Pump::addOwnFrame(const Session& session, const channel::EntryRef& entry, Part part) {
   const bool plain = takesPlainBlocks(session.kind());
   const auto block = plain ? entry->plainBlock() : entry->block();
   std::string bytes = block.ends_with("\n\n") ? namingLines(*session.extra(), *entry) : "";
@@ -251,6 +258,8 @@ void Pump::addNamed(const Session& session, const channel::EntryRef& entry, Part
       bytes += each->frame->block();
       gzip_.add(*each);
     }
+  } else if (session.extra()->datastar) {
+    appendWithIdLast(bytes, block);
   } else {
     bytes += block;
   }

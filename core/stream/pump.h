@@ -44,7 +44,7 @@ class Pump {
   void tellGone(Session& session, std::string_view channel, std::uint64_t deleted) const;
   void addEntries(Session& session, std::size_t first);
   void addEvent(const Session& session, const channel::EntryRef& entry);
-  void addNamed(const Session& session, const channel::EntryRef& entry, Part part);
+  void addOwnFrame(const Session& session, const channel::EntryRef& entry, Part part);
   void addPacked(const Session& session, const Packed& packed, Part part);
   [[nodiscard]] static std::uint32_t gzipReaders(const Session& session, const channel::Entry& entry);
   void add(std::string_view bytes, Part part);

@@ -53,7 +53,7 @@ Session::Session(Streamer& owner, Parts parts)
       kind_(parts.kind),
       framing_(parts.framing),
       resumed_(parts.resumed),
-      tapped_(parts.options.tap != nullptr || parts.options.hasNaming()),
+      tapped_(parts.options.tap != nullptr || parts.options.hasOwnFrames()),
       gzipped_(parts.gzip),
       ahead_(parts.replay.ahead),
       told_at_(static_cast<std::uint16_t>(parts.now_s)),
@@ -147,13 +147,13 @@ bool Session::renewPosition(std::uint32_t now_s, std::uint32_t grew_at, std::int
   return old;
 }
 
-void Session::sayGoodbye(std::string bytes) {
+void Session::sayGoodbye(std::string bytes, bool breaks_off) {
   if (outlet_ != nullptr) {
     const net::Piece piece{bytes};
-    if (outlet_->send({&piece, 1}, kEntryKeeper) == bytes.size()) outlet_->finish();
+    if (outlet_->send({&piece, 1}, kEntryKeeper) == bytes.size() && !breaks_off) outlet_->finish();
     return;
   }
-  if (framing_ == Framing::Chunked) bytes += "0\r\n\r\n";
+  if (framing_ == Framing::Chunked && !breaks_off) bytes += "0\r\n\r\n";
   [[maybe_unused]] const auto sent = socket_.send(bytes);
   socket_.sayGoodbye();
 }

@@ -195,8 +195,9 @@ class alignas(64) Session final : public net::Pollable {
   /// event, and counts as having got it. `grew_at`: when the journal last grew; `most`: seconds that a position may
   /// age.
   bool renewPosition(std::uint32_t now_s, std::uint32_t grew_at, std::int64_t most);
-  /// Writes the last bytes of a stream and its end, as far as the socket takes them.
-  void sayGoodbye(std::string bytes);
+  /// Writes the last bytes of a stream and its end, as far as the socket takes them. `breaks_off`: without the end, so
+  /// that the client sees an error.
+  void sayGoodbye(std::string bytes, bool breaks_off = false);
   void close() { progress_ = Progress::Closed; }
 
   // What only some streams need.
@@ -231,7 +232,7 @@ class alignas(64) Session final : public net::Pollable {
   ClientKind kind_ : 2;
   Framing framing_ : 2;
   bool resumed_ : 1;
-  bool tapped_ : 1;  ///< it has a tap or a naming
+  bool tapped_ : 1;  ///< it has a tap, or frames of its own
   bool gzipped_ : 1;
   bool ahead_ : 1;
   std::uint16_t told_at_ = 0;  ///< the low bits of the second at which it last got an id together with data

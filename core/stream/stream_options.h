@@ -18,9 +18,14 @@ struct StreamOptions {
   Duration life = {};                             ///< with a tap: the stream ends after so long; 0: it does not
   std::shared_ptr<const ChannelSet> named = {};   ///< `?names=true`: its channels, to name them before each event
   bool identities = false;                        ///< `?identities=true`
+  /// Datastar reconnects only after an error, so its stream is broken off where it is to come back. It also keeps an id
+  /// before it has the whole event, so `id:` is the last line of its events. Never with gzip.
+  bool datastar = false;
 
   /// Whether comments stand before its events: see naming.h.
   [[nodiscard]] bool hasNaming() const { return named != nullptr || identities; }
+  /// Whether the bytes of each event are made for this stream alone.
+  [[nodiscard]] bool hasOwnFrames() const { return hasNaming() || datastar; }
 };
 
 }  // namespace sse::stream

@@ -68,6 +68,7 @@ TEST_CASE("clients are told apart by their headers") {
       {"a page with another type", "Accept: text/html\r\nPragma: no-cache\r\n", ClientKind::Plain},
       {"subscribe", stream + "Cache-Control: no-store\r\nConnection: Close\r\n", ClientKind::KeepsId},
       {"probe, by a proxy", stream + "X-Forwarded-For: 192.0.2.1\r\n", ClientKind::KeepsId},
+      {"htmx 4", "Accept: text/html, text/event-stream\r\nHX-Request: true\r\n", ClientKind::KeepsId},
       {"a device", stream, ClientKind::Plain},
       {"react-native-sse on Android", stream + xhr + "Cache-Control: no-cache\r\nUser-Agent: okhttp/4.12.0\r\n",
        ClientKind::KeepsId},

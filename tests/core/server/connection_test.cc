@@ -306,8 +306,7 @@ TEST_CASE("a connection that is gone is not found again under its old name") {
   world.on([&] { id = world.answers.held; });
   world.on([&] {
     auto* connection = world.server.find(id);
-    connection->wholeConnection()->closeSoon();
-    connection->respond(200, "text/plain", "");
+    connection->refuseStream(": later\n", false);
     world.server.answered(*connection);
   });
   client.endSending();
