@@ -32,6 +32,21 @@ function(joined variable)
   set(${variable} "${all}" PARENT_SCOPE)
 endfunction()
 
+# bundled(<variable> <file>...): these modules of JavaScript as one scope, without their imports and exports.
+function(bundled variable)
+  joined(text ${ARGN})
+  string(REGEX REPLACE "\n(/\\*\\* @)?import [^\n]*" "" text "\n${text}")
+  string(REPLACE "\nexport " "\n" text "${text}")
+  set(${variable} "${text}" PARENT_SCOPE)
+endfunction()
+
+# strip_comments(<variable>): drops the lines of a script that begin with a comment.
+function(strip_comments variable)
+  string(REGEX REPLACE "\n *(/?\\*|//)[^\n]*" "" text "${${variable}}")
+  set(${variable} "${text}" PARENT_SCOPE)
+endfunction()
+
+set(js ../../clients/js/src)
 set(documents "")
 
 # document(<name> <type> <policy> <text>): a row of the C++ file.
@@ -48,8 +63,7 @@ endfunction()
 # page(<name> <page> <style> <script>): a document of HTML, where @STYLE@ and @SCRIPT@ stand for these texts.
 function(page name page style script)
   # Comments and indentation are for those who read the sources.
-  string(REGEX REPLACE "\n */?\\*[^\n]*" "" script "${script}")
-  string(REGEX REPLACE "\n *//[^\n]*" "" script "${script}")
+  strip_comments(script)
   foreach(text script style page)
     string(REGEX REPLACE "\n[\n ]+" "\n" ${text} "${${text}}")
   endforeach()
@@ -67,9 +81,7 @@ function(page name page style script)
   set(documents "${documents}" PARENT_SCOPE)
 endfunction()
 
-joined(reader ../api/events/reader.mjs)
-string(REPLACE "\nexport " "\n" reader "\n${reader}")
-
+bundled(reader ${js}/vector.mjs ${js}/parser.mjs ${js}/refusal.mjs console/follow.mjs)
 joined(html console/page.html)
 joined(style colors.css console/page.css)
 joined(script console/page.js console/ask.js console/metrics.js console/charts.js console/live.js console/tables.js
@@ -89,11 +101,13 @@ foreach(name StartPage StartPageWithConsole)
   page(${name} "${text}" "${style}" "")
 endforeach()
 
-joined(module ../api/events/events.mjs)
-joined(parts ../api/events/feed.mjs ../api/events/shared.mjs)
-string(REPLACE "\nexport " "\n" parts "\n${parts}")
-string(REGEX REPLACE "\nimport [^\n]*" "" module "${module}${parts}")
-document(EventsModule "text/javascript; charset=utf-8" "" "${module}${reader}")
+file(GLOB files RELATIVE ${folder} ${folder}/${js}/*.mjs)
+list(FILTER files EXCLUDE REGEX "/(events|index|react)\\.mjs$")
+bundled(parts ${files})
+strip_comments(parts)
+bundled(entry ${js}/events.mjs)
+string(REPLACE "\nfunction " "\nexport function " entry "${entry}")
+document(EventsModule "text/javascript; charset=utf-8" "" "${entry}${parts}")
 
 file(WRITE ${out} "// Made by cmake/Documents.cmake.
 #include \"web/documents.h\"

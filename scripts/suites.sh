@@ -11,7 +11,7 @@ packages_of() {
     lint) echo lint node ;;
     unit) echo nats redis ;;
     house) echo node ;;
-    e2e) echo node e2e ;;
+    clients | e2e) echo node e2e ;;
     helm | image | kubernetes) echo node helm nats redis "$1" ;;
     checked) echo clang nats redis ;;
     tidy | tidy-new) echo clang tidy node ;;
@@ -130,6 +130,7 @@ suite_house() {
   ctest_suite test 2 -R '^example_(plugin|auth_fetched)$'
   node_suite test 2 1 tests/house/*.test.mjs
 }
+suite_clients() { build_node && node_packages && node_suite test "$jobs" 1 clients/js/test/*.test.mjs; }
 suite_e2e() { build_node && node_packages && e2e_of test 8 1; }
 suite_helm() { helm_tools && node_suite test 3 1 tests/helm/*.test.mjs; }
 

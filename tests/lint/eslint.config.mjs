@@ -5,7 +5,7 @@ import globals from 'globals';
 export default [
   js.configs.recommended,
   { languageOptions: { ecmaVersion: 2023, sourceType: 'module', globals: globals.node } },
-  { files: ['core/web/console/**'], languageOptions: { sourceType: 'script', globals: globals.browser } },
-  { files: ['core/api/events/**'], languageOptions: { globals: globals.browser } },
+  { files: ['core/web/console/*.js'], languageOptions: { sourceType: 'script', globals: globals.browser } },
+  { files: ['clients/js/src/**'], languageOptions: { globals: globals.browser } },
   { files: ['tests/e2e/browsers*', 'tests/e2e/support/**'], languageOptions: { globals: globals.browser } },
 ];

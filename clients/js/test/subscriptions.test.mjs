@@ -1,40 +1,17 @@
 // The subscriptions of one page, by the package's own files, in node. browsers_page has several tabs.
 import assert from 'node:assert/strict';
-import { describe } from 'node:test';
-import { subscribe } from '../../core/api/events/index.mjs';
-import { call, publish, publishAll } from './support/http.mjs';
-import { freePort } from './support/node.mjs';
-import { Proxy } from './support/proxy.mjs';
-import { scenario } from './support/stage.mjs';
-import { bearer, newToken, TokenFile } from './support/tokens.mjs';
-import { until } from './support/wait.mjs';
-import { Writer } from './support/writer.mjs';
+import test, { describe } from 'node:test';
+import { call, publish, publishAll } from '../../../tests/e2e/support/http.mjs';
+import { freePort } from '../../../tests/e2e/support/node.mjs';
+import { Proxy } from '../../../tests/e2e/support/proxy.mjs';
+import { scenario } from '../../../tests/e2e/support/stage.mjs';
+import { bearer, newToken, TokenFile } from '../../../tests/e2e/support/tokens.mjs';
+import { until } from '../../../tests/e2e/support/wait.mjs';
+import { Writer } from '../../../tests/e2e/support/writer.mjs';
+import { subscribe } from '../src/index.mjs';
+import { reads, watch } from './watch.mjs';
 
 const quick = { stream: { retry: '100ms' } };
-
-/** A subscription that notes what comes. */
-function watch(stage, { port }, channels, options) {
-  const source = subscribe(channels, { node: `http://127.0.0.1:${port}`, ...options });
-  stage.defer(() => source.close());
-  const seen = Object.assign(source, { got: [], channels: [], errors: [] });
-  source.onmessage = ({ data, channel }) => (seen.got.push(Number(data)), seen.channels.push(channel));
-  source.ongap = () => seen.got.push('gap');
-  source.onerror = ({ message }) => seen.errors.push(message);
-  seen.opened = () => until('it is open', () => source.readyState === 1).then(() => seen);
-  seen.gets = async (wanted) => {
-    await until(`${wanted}`, () => seen.got.length >= wanted.length).catch(() => {});
-    assert.deepEqual(seen.got, wanted);
-  };
-  return seen;
-}
-
-/** Waits until the node has `count` streams, which read these channels. */
-const reads = (node, channels, count = 1) =>
-  until(`${count} stream of ${channels}`, async () => {
-    const { totals, channels: all } = await node.status();
-    const read = Object.keys(all).filter((name) => all[name].length > 0);
-    return totals.subscribers === count && read.sort().join() === channels.join();
-  });
 
 /** A `load` that waits until the test answers it. */
 function loader() {
@@ -176,4 +153,26 @@ describe('subscribe', { concurrency: 6 }, () => {
     await watch(stage, proxy, 'c').opened();
     await until('it tries again', async () => (await b.metric('sse_stream_opened_total')) > 1);
   });
+
+  scenario('`last` starts so many events back, for this subscription alone', async (stage) => {
+    const node = await stage.node(quick);
+    await publishAll(node, '/publish/c', [1, 2, 3]);
+    const all = [watch(stage, node, 'c', { last: 2 }), watch(stage, node, 'c')];
+    await Promise.all(all.map((each) => each.opened()));
+    all.push(await watch(stage, node, { match: 'c*' }, { last: 1 }).opened());
+    await publish(node, '/publish/c', { data: 4 });
+    await Promise.all([all[0].gets([2, 3, 4]), all[1].gets([4]), all[2].gets([3, 4])]);
+  });
+});
+
+test('a * in a plain name and an unknown option get a warning', (t) => {
+  const warn = t.mock.method(console, 'warn', () => {});
+  const node = 'http://127.0.0.1';
+  subscribe(['a', { match: 'b/*' }], { node, last: 0 }).close();
+  subscribe('orders/*', { node, lats: 1, last: -1 }).close();
+  const [star, unknown, last, ...others] = warn.mock.calls.map((each) => each.arguments[0]);
+  assert.match(star, /write \{ match: "orders\/\*" \}/);
+  assert.match(unknown, /"lats" is unknown/);
+  assert.match(last, /expected a whole number, got -1/);
+  assert.deepEqual(others, []);
 });

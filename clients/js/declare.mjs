@@ -1,0 +1,36 @@
+// node clients/js/declare.mjs [--check]: checks the types of src/, and writes their declarations to types/.
+// With --check it writes nothing there, and fails if they are out of date. `scripts/lint tsc` installs the compiler.
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+
+process.chdir(`${import.meta.dirname}/../..`);
+/** @type {string[]} */
+const declarations = Object.values(JSON.parse(readFileSync('package.json', 'utf8')).exports).map(({ types }) => types);
+
+/** @param {string[]} words */
+function tsc(...words) {
+  if (spawnSync('tests/lint/node_modules/.bin/tsc', words, { stdio: 'inherit' }).status !== 0) process.exit(1);
+}
+
+/**
+ * Comments can declare only aliases. Applications add to interfaces, such as `ontick` to `Subscription`.
+ * @param {string} text
+ */
+function withInterfaces(text) {
+  const alias = /^export type (\w+) = (?:(\S+) & )?(\{\n(?: .*\n)*\});$/gm;
+  return text.replace(
+    alias,
+    (_, name, base, body) => `export interface ${name} ${base ? `extends ${base} ` : ''}${body}`,
+  );
+}
+
+tsc('--project', 'clients/js');
+for (const path of declarations) {
+  const generated = readFileSync(path.replace('clients/js', 'build'), 'utf8');
+  const text = `// Made by clients/js/declare.mjs.\n${withInterfaces(generated)}`;
+  if (!process.argv.includes('--check')) writeFileSync(path, text);
+  if (readFileSync(path, 'utf8') === text) continue;
+  console.error(`${path} is out of date; run: node clients/js/declare.mjs`);
+  process.exitCode = 1;
+}
+tsc('--noEmit', '--strict', '--module', 'nodenext', ...declarations);

@@ -1,0 +1,172 @@
+// The only file that touches the browser and the network. The simulation puts a platform of its own in its place.
+/** @import { Route } from './endpoint.mjs' */
+/** @import { Group } from './group.mjs' */
+/** @import { NumberedPost, Wish } from './leader.mjs' */
+
+/**
+ * @typedef {typeof browser} Platform
+ * @typedef {'frozen' | 'resumed' | 'online'} PageChange
+ * @typedef {{ status: number, headers: Pick<Headers, 'get'> }} Head
+ * @typedef {object} Receiver Gets an answer. It hears nothing after the request is aborted.
+ * @property {(head: Head) => void} [onHead]
+ * @property {(text: string, head: Head) => void} [onText]
+ * @property {(head?: Head) => void} [onEnd] Also if the connection broke. No head: there was no answer.
+ */
+
+export const browser = {
+  pageName: uniqueName(),
+  /** @type {Map<string, Group>} */
+  groups: new Map(),
+  /** @type {Map<string, Route>} */
+  routes: new Map(),
+  storage: { get: getStored, set: setStored },
+  now: () => Date.now(),
+  uniqueName,
+  baseUrl,
+  after,
+  request,
+  meetTabs,
+  watchPage,
+};
+
+function uniqueName() {
+  return Math.random().toString(36).slice(2);
+}
+
+/** A bundler may give the module an address that is no server's. */
+function baseUrl() {
+  return /^https?:/.test(import.meta.url) ? import.meta.url : globalThis.location?.href;
+}
+
+/**
+ * @param {number} ms
+ * @param {() => void} call
+ * @returns {() => void} Cancels it.
+ */
+function after(ms, call) {
+  const timer = setTimeout(call, ms);
+  return () => clearTimeout(timer);
+}
+
+/** @param {string} key */
+function getStored(key) {
+  try {
+    return sessionStorage.getItem(key) ?? '';
+  } catch {
+    return '';
+  }
+}
+
+/**
+ * @param {string} key
+ * @param {string} value Empty removes it.
+ */
+function setStored(key, value) {
+  try {
+    if (value) sessionStorage.setItem(key, value);
+    else sessionStorage.removeItem(key);
+  } catch {
+    // A sandboxed frame has no storage. After a reload it starts as a new tab does.
+  }
+}
+
+/**
+ * @param {URL} url
+ * @param {RequestInit} init
+ * @param {Receiver} receiver
+ * @returns {() => void} Aborts it.
+ */
+function request(url, init, receiver) {
+  const controller = new AbortController();
+  const { signal } = controller;
+  fetch(url, { ...init, signal }).then(
+    (response) => readResponse(response, signal, receiver),
+    () => signal.aborted || receiver.onEnd?.(),
+  );
+  return () => controller.abort();
+}
+
+/**
+ * @param {Response} response
+ * @param {AbortSignal} signal
+ * @param {Receiver} receiver
+ */
+async function readResponse(response, signal, { onHead, onText, onEnd }) {
+  const reader = response.body?.getReader();
+  const decoder = new TextDecoder();
+  if (!signal.aborted) onHead?.(response);
+  for (;;) {
+    const piece = await reader?.read().catch(() => undefined);
+    if (signal.aborted) return;
+    if (!piece?.value) return onEnd?.(response);
+    onText?.(decoder.decode(piece.value, { stream: true }), response);
+  }
+}
+
+/**
+ * Messages go by a BroadcastChannel, and the turn is a Web Lock. Plain HTTP has locks only on localhost, and a sandbox
+ * refuses them. There each tab is alone, and always gets the turn.
+ * @param {string} name
+ * @param {(message: Wish | NumberedPost) => void} onMessage
+ */
+function meetTabs(name, onMessage) {
+  let channel = globalThis.navigator?.locks ? new BroadcastChannel(name) : null;
+  channel?.addEventListener('message', ({ data }) => onMessage(data));
+
+  /** @param {Wish | NumberedPost} message */
+  function post(message) {
+    channel?.postMessage(message);
+  }
+
+  function close() {
+    channel?.close();
+    channel = null;
+  }
+
+  /**
+   * @param {boolean} steal
+   * @param {(outcome: 'granted' | 'ousted') => void} onOutcome
+   * @returns {() => void} Gives up the turn, or the place in line.
+   */
+  function requestTurn(steal, onOutcome) {
+    const controller = new AbortController();
+    const { signal } = controller;
+    const released = new Promise((resolve) => signal.addEventListener('abort', resolve));
+    const hold = () => {
+      if (!signal.aborted) onOutcome('granted');
+      return released;
+    };
+    /** @param {Error} [error] */
+    const onRejected = (error) => {
+      if (signal.aborted) return;
+      if (error?.name === 'AbortError') return onOutcome('ousted');
+      close();
+      hold();
+    };
+    if (channel) navigator.locks.request(name, steal ? { steal } : { signal }, hold).catch(onRejected);
+    else queueMicrotask(hold);
+    return () => controller.abort();
+  }
+
+  return { post, close, requestTurn };
+}
+
+/**
+ * @param {(change: PageChange) => void} onChange
+ * @returns {() => void} Stops it.
+ */
+function watchPage(onChange) {
+  const controller = new AbortController();
+  /** @type {[EventTarget | undefined, string, PageChange][]} */
+  const changes = [
+    [globalThis, 'pagehide', 'frozen'],
+    [globalThis, 'pageshow', 'resumed'],
+    [globalThis.document, 'freeze', 'frozen'],
+    [globalThis.document, 'resume', 'resumed'],
+    [globalThis, 'online', 'online'],
+  ];
+  for (const [target, type, change] of changes) {
+    target?.addEventListener?.(type, () => onChange(change), { signal: controller.signal });
+  }
+  return () => controller.abort();
+}

@@ -1,0 +1,312 @@
+import { EventParser } from './parser.mjs';
+import { parseJson, Refusal } from './refusal.mjs';
+import { Timer } from './timer.mjs';
+import { parseVector } from './vector.mjs';
+/** @import { Head } from './browser.mjs' */
+/** @import { Endpoint } from './endpoint.mjs' */
+/** @import { StreamEvent } from './parser.mjs' */
+/** @import { Vector } from './vector.mjs' */
+
+const ANSWER_MS = 20_000;
+const USUAL_HEARTBEAT_MS = 25_000; // of nodes that do not tell theirs
+const SHORTEST_HEARTBEAT_MS = 1000; // nodes count silence in whole seconds
+const SILENT_HEARTBEATS = 2.5;
+const FIRST_BYTE_MS = 1000; // then a poll is tried beside the stream
+const HEAD_START_MS = 2000; // that the stream still gets when this poll has answered
+const POLL_WAIT_MS = 20_000;
+const POLLING_MS = 300_000; // then a stream is tried again
+
+/**
+ * What a connection reports. Each report also has the `id` to resume from.
+ * - `open`: the node has accepted the credentials.
+ * - `had`, `current`: the node's comments of these names. `current` says that the connection has caught up.
+ * - `moved`: only the id is new.
+ * - `broken`: it was open, and is over.
+ * - `failed`: it did not open; or with status 204, all its channels have ended. `final`: the node refuses for good.
+ * @typedef {{ type: 'open' }
+ *   | { type: 'event', event: StreamEvent }
+ *   | { type: 'had' | 'current', vector: Vector }
+ *   | { type: 'moved' }
+ *   | { type: 'broken', message: string }
+ *   | { type: 'failed', message: string, status: number, final: boolean }} News
+ * @typedef {News & { id: string }} Report
+ */
+
+/**
+ * @typedef {object} Query
+ * @property {string[]} keys
+ * @property {string} id Empty: it starts now, and a run at its beginning.
+ * @property {number} [last] Without an id, it starts so many events back.
+ * @property {'read' | 'replay' | 'verify'} purpose To `verify`, it only reports `open` or `failed`.
+ */
+
+/**
+ * Reads from the node until something goes wrong, and never reconnects. It reads a stream, or polls where a proxy holds
+ * the stream back. Silence is a fault: every request has a deadline.
+ */
+export class Connection {
+  token = '';
+  #endpoint;
+  #query;
+  #listener;
+  #id;
+  #isOpen = false;
+  #isClosed = false;
+  #deadline;
+  #fallback;
+  #abortStream = () => {};
+  #abortPoll = () => {};
+
+  /**
+   * @param {Endpoint} endpoint
+   * @param {Query} query
+   * @param {(report: Report) => void} listener Is not called after `close`.
+   */
+  constructor(endpoint, query, listener) {
+    this.#endpoint = endpoint;
+    this.#query = query;
+    this.#listener = listener;
+    this.#id = query.id;
+    this.#deadline = new Timer(endpoint.platform);
+    this.#fallback = new Timer(endpoint.platform);
+    this.#start();
+  }
+
+  get isOverdue() {
+    return this.#deadline.isOverdue;
+  }
+
+  close() {
+    this.#isClosed = true;
+    this.#deadline.clear();
+    this.#abortStream();
+    this.#stopPolling();
+  }
+
+  async #start() {
+    this.#expect(ANSWER_MS, 'no token');
+    try {
+      this.token = await this.#endpoint.token();
+    } catch (error) {
+      return this.#fail(new Refusal(0, messageOf(error)));
+    }
+    this.#request(0);
+  }
+
+  /** @param {number} wait How long a poll waits for events. */
+  #request(wait) {
+    if (this.#isClosed) return;
+    const { platform, route, options } = this.#endpoint;
+    this.#expect(ANSWER_MS + wait, 'no answer');
+    if (this.#query.purpose === 'verify') return this.#verify();
+    // A poll cannot have a client id.
+    if (options.client) return this.#stream();
+    if (platform.now() < route.pollUntil) return this.#poll(wait, (head, body) => this.#readPoll(head, body));
+    this.#stream();
+    this.#fallback.set(FIRST_BYTE_MS, () => this.#tryPolling());
+  }
+
+  #verify() {
+    /** @param {Head} head */
+    const onHead = (head) => (isStream(head) ? this.#open() : this.#refused(head, ''));
+    const url = this.#endpoint.streamUrl(this.#query.keys);
+    const receiver = { onHead, onEnd: () => this.#refused(undefined, '') };
+    this.#abortStream = this.#endpoint.request(url, { token: this.token, method: 'HEAD' }, receiver);
+  }
+
+  #stream() {
+    const parser = new EventParser({ lastId: this.#id });
+    const url = this.#completed(this.#endpoint.streamUrl(this.#query.keys));
+    const init = { token: this.token, headers: { Accept: 'text/event-stream' } };
+    let refusal = '';
+    this.#abortStream = this.#endpoint.request(url, init, {
+      onHead: ({ headers }) => {
+        // If only the head gets through, polls go on from there. A replay needs a start without an id: only runs.
+        if (this.#query.purpose === 'read') this.#id ||= headers.get('Last-Event-ID') ?? '';
+      },
+      onText: (text, head) => {
+        if (!this.#isOpen) refusal += text;
+        if (isStream(head)) this.#readStream(parser, text, head);
+      },
+      // A stream may break right behind the end of one of its runs. Only a 204 says that all have ended.
+      onEnd: (head) => (parser.behindEnd ? this.#request(0) : this.#refused(head, refusal)),
+    });
+  }
+
+  /**
+   * @param {EventParser} parser
+   * @param {string} text
+   * @param {Head} head
+   */
+  #readStream(parser, text, head) {
+    this.#stopPolling();
+    this.#expect(SILENT_HEARTBEATS * heartbeatOf(head), 'no heartbeat');
+    /** @type {(word: string, value: string) => void} */
+    const onNote = (word, value) => {
+      this.#id = parser.lastId || this.#id;
+      if (word === 'had' || word === 'current') return this.#report({ type: word, vector: parseVector(value) });
+      // A node that refuses for now answers 200, too, but sends no id.
+      this.#id ||= value;
+      this.#open();
+    };
+    parser.feed(text, (event) => this.#reportEvent(event), onNote);
+    this.#endpoint.route.retry = parser.retry ?? this.#endpoint.route.retry;
+    this.#moveTo(parser.lastId);
+  }
+
+  /** On a slow network the stream comes before the poll's answer, or soon after. Then the poll is dropped. */
+  #tryPolling() {
+    const { platform, route } = this.#endpoint;
+    this.#poll(0, (head, body) => {
+      if (!parsePoll(head, body)) return;
+      this.#fallback.set(HEAD_START_MS, () => {
+        this.#abortStream();
+        route.pollUntil = platform.now() + POLLING_MS;
+        this.#readPoll(head, body);
+      });
+    });
+  }
+
+  #stopPolling() {
+    this.#fallback.clear();
+    this.#abortPoll();
+  }
+
+  /**
+   * @param {number} wait
+   * @param {(head: Head | undefined, body: string) => void} onAnswer
+   */
+  #poll(wait, onAnswer) {
+    const url = this.#completed(this.#endpoint.pollUrl(this.#query.keys));
+    if (wait > 0) url.searchParams.set('wait', `${wait}ms`);
+    let body = '';
+    const init = { token: this.token };
+    this.#abortPoll = this.#endpoint.request(url, init, {
+      onText: (text) => (body += text),
+      onEnd: (head) => onAnswer(head, body),
+    });
+  }
+
+  /**
+   * @param {Head | undefined} head
+   * @param {string} body
+   */
+  #readPoll(head, body) {
+    const poll = parsePoll(head, body);
+    if (!poll) return this.#refused(head, body);
+    this.#open();
+    if (poll.had) this.#report({ type: 'had', vector: parseVector(poll.had) });
+    for (const { id = this.#id, event: type, data, ended: reason, channels, identity } of poll.events) {
+      this.#reportEvent({ id, type, data, reason, channels, identity: identity && parseVector(identity) });
+    }
+    this.#moveTo(poll.last_event_id);
+    const isCurrent = poll.current !== undefined && !poll.events.at(-1)?.ended;
+    if (isCurrent) this.#report({ type: 'current', vector: parseVector(poll.current) });
+    this.#request(isCurrent ? POLL_WAIT_MS : 0);
+  }
+
+  /** @param {URL} url */
+  #completed(url) {
+    const { last } = this.#query;
+    url.searchParams.set('names', 'true');
+    url.searchParams.set('identities', 'true');
+    if (this.#id) url.searchParams.set('last_event_id', this.#id);
+    else if (last !== undefined) url.searchParams.set('last', String(last));
+    return url;
+  }
+
+  /**
+   * @param {number} ms
+   * @param {string} lack
+   */
+  #expect(ms, lack) {
+    this.#deadline.set(ms, () => this.#fail(new Refusal(0, `${lack} for ${ms / 1000} s`)));
+  }
+
+  #open() {
+    if (this.#isOpen) return;
+    this.#isOpen = true;
+    this.#report({ type: 'open' });
+  }
+
+  /** @param {string} id */
+  #moveTo(id) {
+    if (!id || id === this.#id) return;
+    this.#id = id;
+    this.#report({ type: 'moved' });
+  }
+
+  /** @param {StreamEvent} event */
+  #reportEvent(event) {
+    this.#id = event.id;
+    this.#report({ type: 'event', event });
+  }
+
+  /** @param {News} news */
+  #report(news) {
+    if (!this.#isClosed) this.#listener({ ...news, id: this.#id });
+  }
+
+  /**
+   * A request is over, and has brought nothing to go on with.
+   * @param {Head | undefined} head
+   * @param {string} body
+   */
+  #refused(head, body) {
+    if (!head) return this.#fail(new Refusal(0, 'no answer'));
+    if (head.status !== 200) return this.#fail(Refusal.of(head.status, body), isFinal(head));
+    if (this.#isOpen) return this.#fail(new Refusal(200, 'ended'));
+    if (!isStream(head)) return this.#fail(new Refusal(0, 'the answer is no event stream'));
+    this.#fail(new Refusal(200, body.match(/^: (.+)/)?.[1] ?? 'ended'));
+  }
+
+  /** @param {Refusal} refusal */
+  #fail({ status, message }, final = false) {
+    if (this.#isClosed) return;
+    this.close();
+    if (this.#isOpen && status !== 204) this.#listener({ type: 'broken', message, id: this.#id });
+    else this.#listener({ type: 'failed', message, status, final, id: this.#id });
+  }
+}
+
+/**
+ * Whether a status is about what was asked, and not about the moment.
+ * @param {number} status
+ */
+export function blamesRequest(status) {
+  return status >= 400 && status < 500 && status !== 408 && status !== 429;
+}
+
+/** @param {any} error What a function of the page has thrown. */
+export function messageOf(error) {
+  return String(error?.message ?? error);
+}
+
+/**
+ * Only the node's own refusals are final. A proxy may answer 404 or 521 while the node restarts.
+ * @param {Head} head
+ */
+function isFinal({ status, headers }) {
+  return blamesRequest(status) && /^application\/problem\+json\b/.test(headers.get('Content-Type') ?? '');
+}
+
+/** @param {Head} head */
+function isStream({ status, headers }) {
+  return status === 200 && /^text\/event-stream\b/.test(headers.get('Content-Type') ?? '');
+}
+
+/** @param {Head} head */
+function heartbeatOf({ headers }) {
+  const told = headers.get('Heartbeat-Interval');
+  return told === '0' ? Infinity : Math.max(Number(told) || USUAL_HEARTBEAT_MS, SHORTEST_HEARTBEAT_MS);
+}
+
+/**
+ * Undefined for a refusal, and for the answer of an older node, which does not tell the channels of its events.
+ * @param {Head | undefined} head
+ * @param {string} body
+ */
+function parsePoll(head, body) {
+  const poll = head?.status === 200 ? parseJson(body) : undefined;
+  return poll?.had === undefined ? undefined : poll;
+}

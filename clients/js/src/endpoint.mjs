@@ -1,0 +1,94 @@
+import { parseJson } from './refusal.mjs';
+import { PRESENCE_KEY } from './selection.mjs';
+/** @import { Platform, Receiver } from './browser.mjs' */
+/** @import { Options } from './index.mjs' */
+
+const LONGEST_TRUST_MS = 300_000;
+const SHORTEST_TRUST_MS = 2000;
+
+/**
+ * What a page has learned about the way to a node.
+ * @typedef {object} Route
+ * @property {number} retry The node's pause before a reconnect, in milliseconds.
+ * @property {number} pollUntil A proxy has held a stream back, so none is tried before this time.
+ */
+
+/** Makes requests to the node, with the credentials of one subscription. */
+export class Endpoint {
+  #names;
+
+  /**
+   * @param {Platform} platform
+   * @param {string[]} names The subscription's channels.
+   * @param {Partial<Options>} options
+   */
+  constructor(platform, names, options) {
+    this.#names = names;
+    this.platform = platform;
+    this.options = options;
+    this.node = new URL(options.node ?? '.', platform.baseUrl());
+    this.route = platform.routes.get(this.node.href) ?? { retry: 2000, pollUntil: 0 };
+    platform.routes.set(this.node.href, this.route);
+  }
+
+  /** @param {string[]} keys */
+  streamUrl(keys) {
+    const { client } = this.options;
+    if (!client) return new URL(`subscribe?${keys.join('&')}`, this.node);
+    const path = `channel/${this.#names.map(encodeURIComponent)}/client/${encodeURIComponent(client)}`;
+    return new URL(keys.includes(PRESENCE_KEY) ? `${path}?${PRESENCE_KEY}` : path, this.node);
+  }
+
+  /** @param {string[]} keys */
+  pollUrl(keys) {
+    return new URL(`events?${keys.join('&')}`, this.node);
+  }
+
+  /** Empty if the subscription has none. */
+  async token() {
+    const { token } = this.options;
+    return (typeof token === 'function' ? await token() : token) || '';
+  }
+
+  /**
+   * @param {URL} url
+   * @param {{ token: string, method?: string, headers?: Record<string, string>, body?: string }} init
+   * @param {Receiver} receiver
+   * @returns {() => void} Aborts it.
+   */
+  request(url, { token, ...init }, receiver) {
+    const headers = { ...init.headers, ...(token && { Authorization: `Bearer ${token}` }) };
+    const credentials = this.options.withCredentials ? 'include' : 'same-origin';
+    return this.platform.request(url, { ...init, headers, credentials, cache: 'no-store' }, receiver);
+  }
+
+  /**
+   * Gives an open stream a new token.
+   * @param {string} body The data of the event `token-expiring`.
+   */
+  async renew(body) {
+    const init = { token: await this.token(), method: 'POST', headers: { 'Content-Type': 'application/json' }, body };
+    this.request(new URL('auth/renew', this.node), init, {});
+  }
+
+  /**
+   * The node has just accepted `token`: until when does that count? At most until a JSON Web Token expires. If it has
+   * expired already, this device's clock is ahead, and the pauses grow by that much.
+   * @param {string} token
+   */
+  acceptedUntil(token) {
+    const now = this.platform.now();
+    const distance = Math.abs(expiryOf(token) - now);
+    return now + Math.min(LONGEST_TRUST_MS, Math.max(SHORTEST_TRUST_MS, distance));
+  }
+}
+
+/** @param {string} token */
+function expiryOf(token) {
+  try {
+    const claims = atob(token.split('.')[1]?.replaceAll('-', '+').replaceAll('_', '/') ?? '');
+    return parseJson(claims)?.exp * 1000 || Infinity;
+  } catch {
+    return Infinity;
+  }
+}

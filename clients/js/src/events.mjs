@@ -1,0 +1,20 @@
+// One event stream for a whole page, and for all tabs of a site. A node of sse-cluster serves this as /events.js.
+//
+//   import { subscribe } from 'http://127.0.0.1:8080/events.js';
+//
+//   const news = subscribe('news');
+//   news.onmessage = (event) => console.log(event.data);
+//   news.ongap = (event) => console.warn('events were missed:', event.data);
+//
+// The manual is docs/pages.md, and the sources are in clients/js.
+import { browser } from './browser.mjs';
+import { PageSubscription } from './subscription.mjs';
+/** @import { Channel, Options } from './index.mjs' */
+
+/**
+ * @param {Channel | readonly Channel[]} channels
+ * @param {Partial<Options>} [options] Without `node`, it reads from the node that has served the module.
+ */
+export function subscribe(channels, options = {}) {
+  return new PageSubscription(browser, channels, options);
+}

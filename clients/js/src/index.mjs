@@ -1,0 +1,67 @@
+// The entry of the package, and its public types. Importing it does nothing, so a server may render the page.
+import { browser } from './browser.mjs';
+import { withNode } from './options.mjs';
+import { PageSubscription } from './subscription.mjs';
+
+/**
+ * All subscriptions of a page, and of the site's other tabs, share one stream.
+ * @param {Channel | readonly Channel[]} channels
+ * @param {Options} options
+ * @returns {Subscription}
+ */
+export function subscribe(channels, options) {
+  return /** @type {Subscription} */ (new PageSubscription(browser, channels, withNode(options)));
+}
+
+/**
+ * A channel by its name, or all channels that fit a pattern such as `news/*`.
+ * @typedef {string | { match: string }} Channel
+ */
+
+/**
+ * Why a run has ended. `unknown`: the node only says that it is over.
+ * @typedef {'done' | 'lost' | 'stopped' | 'unknown'} Ending
+ */
+
+/**
+ * @typedef {object} Options
+ * @property {string | URL} node The address of the node.
+ * @property {() => Loaded | Promise<Loaded>} [load] Fetches the state. Events wait for it, and it is called again
+ *   after a gap. Events begin after its `lastEventId`.
+ * @property {number} [last] Starts so many events back, also after a reload.
+ * @property {boolean} [resume] `false`: a page that is reloaded starts as a new tab does.
+ * @property {string | (() => string | Promise<string>)} [token] A function is called for each connection, and before
+ *   the token expires.
+ * @property {string} [user] Tabs of different users share no stream.
+ * @property {string} [client] A client id, for events to one client. Only with one channel.
+ * @property {boolean} [presence] Adds the events `clients`, `client-joined` and `client-left`.
+ * @property {boolean} [withCredentials] Sends cookies to a node of another origin.
+ */
+
+/** @typedef {{ lastEventId?: string | null } | object | void} Loaded */
+
+/**
+ * An event to all channels has no `channel`. Only the end of a run has a `reason`.
+ * @typedef {MessageEvent<string> & { readonly channel?: string, readonly reason?: Ending }} ChannelEvent
+ */
+
+/** @typedef {Event & { readonly message: string }} ProblemEvent */
+
+/**
+ * `readyState` is 0 while it connects, 1 when it is open, and 2 when it is closed. `finished` settles when all channels
+ * have ended, or after `close`. It is rejected if the node refuses for good.
+ * @typedef {{
+ *   readonly readyState: 0 | 1 | 2,
+ *   readonly lastEventId: string,
+ *   readonly finished: Promise<Ending | 'closed'>,
+ *   onopen?: ((event: Event) => void) | null,
+ *   onerror?: ((event: ProblemEvent) => void) | null,
+ *   onmessage?: ((event: ChannelEvent) => void) | null,
+ *   ongap?: ((event: ChannelEvent) => void) | null,
+ *   onend?: ((event: ChannelEvent) => void) | null,
+ *   addEventListener(type: 'error', listener: (event: ProblemEvent) => void, options?: AddEventListenerOptions): void,
+ *   addEventListener(type: string, listener: (event: ChannelEvent) => void, options?: AddEventListenerOptions): void,
+ *   removeEventListener(type: string, listener: (event: never) => void): void,
+ *   close(): void,
+ * }} Subscription
+ */

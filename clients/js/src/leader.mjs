@@ -1,0 +1,220 @@
+import { blamesRequest, Connection } from './connection.mjs';
+import { isNodeId } from './position.mjs';
+import { sortedSet } from './selection.mjs';
+import { Timer } from './timer.mjs';
+import { raise } from './vector.mjs';
+/** @import { Platform } from './browser.mjs' */
+/** @import { Report } from './connection.mjs' */
+/** @import { Endpoint } from './endpoint.mjs' */
+/** @import { Feed } from './feed.mjs' */
+/** @import { StreamEvent } from './parser.mjs' */
+/** @import { Vector } from './vector.mjs' */
+
+const FORGET_TAB_MS = 180_000; // a hidden tab may get to send its wish only once a minute
+
+/**
+ * What a tab wants of the leader. `reopen`: a new stream, also if the keys stay.
+ * @typedef {{ type: 'wish', tab: string, keys: string[], reopen: boolean }} Wish
+ */
+
+/**
+ * What the leader posts to all tabs: each report of its connection, with these additions, and a reply to each wish.
+ * - `open`: the stream reads `keys` from the id `from`. It has the very credentials of the feeds in `owners`.
+ * - `offer`: a feed may join here, if it has the events of `vector`.
+ * - `alive`: there is no offer yet.
+ * - `failed`: the feeds of the keys in `suspects` have to find out by themselves why.
+ * @typedef {{ keys: string[], owners: string[], id: string }} Listing
+ * @typedef {Exclude<Report, { type: 'open' | 'failed' }>
+ *   | Listing & { type: 'open', from: string }
+ *   | Listing & { type: 'offer', vector: Vector }
+ *   | { type: 'alive', id: string }
+ *   | Report & { type: 'failed', suspects: string[] }} Post
+ * @typedef {Post & { series: string, number: number }} NumberedPost Posts of one series count up, and lack no event.
+ */
+
+/**
+ * @typedef {object} SharedStream
+ * @property {Connection} connection
+ * @property {Endpoint} endpoint
+ * @property {string[]} keys
+ * @property {string[]} owners
+ * @property {string} from
+ * @property {Vector} reached
+ * @property {boolean} isCurrent
+ * @property {boolean} canOffer False after a gap: `reached` does not include what the stream has passed over.
+ */
+
+/** Reads the shared stream during one turn of its tab. To change the channels, it reopens from the last id. */
+export class Leader {
+  #platform;
+  #feeds;
+  #broadcast;
+  /** @type {Map<string, { keys: string[], at: number }>} */
+  #wishes = new Map();
+  #mustReopen = false;
+  /** @type {SharedStream | null} */
+  #stream = null;
+  /** @type {string[]} */
+  #acceptedKeys = [];
+  #id;
+  #series;
+  #number = 0;
+  #retry;
+  #renewedAt = -Infinity;
+
+  /**
+   * @param {Platform} platform
+   * @param {() => Feed[]} feeds Those of this tab that want the shared stream.
+   * @param {(post: NumberedPost) => void} broadcast
+   */
+  constructor(platform, feeds, broadcast) {
+    this.#platform = platform;
+    this.#feeds = feeds;
+    this.#broadcast = broadcast;
+    this.#retry = new Timer(platform);
+    this.#series = platform.uniqueName();
+    this.#id = feeds()[0]?.position.id ?? '';
+  }
+
+  /** @param {Wish} wish */
+  receive({ tab, keys, reopen }) {
+    // Without timers it would not notice a dead stream. If it keeps quiet, another tab takes over.
+    if (this.#retry.isOverdue || this.#stream?.connection.isOverdue) return;
+    this.#wishes.set(tab, { keys, at: this.#platform.now() });
+    this.#mustReopen ||= reopen;
+    this.#update();
+    this.#reply();
+  }
+
+  stop() {
+    this.#wishes.clear();
+    this.#retry.clear();
+    this.#stream?.connection.close();
+    this.#stream = null;
+  }
+
+  #wantedKeys() {
+    for (const [tab, { at }] of this.#wishes) {
+      if (this.#platform.now() > at + FORGET_TAB_MS) this.#wishes.delete(tab);
+    }
+    return sortedSet([...this.#wishes.values()].flatMap(({ keys }) => keys));
+  }
+
+  /** A new stream is left alone until it is current. Else frequent changes on a slow network would starve all feeds. */
+  #update() {
+    const stream = this.#stream;
+    if (stream && !stream.isCurrent) return;
+    const keys = this.#wantedKeys();
+    const mayStay = stream ? keys.join() === stream.keys.join() : this.#retry.isSet;
+    if (this.#mustReopen || !mayStay) this.#open(keys);
+  }
+
+  /** @param {string[]} keys */
+  #open(keys) {
+    const feeds = this.#feeds();
+    const endpoint = (feeds.find((feed) => feed.endpoint.options.token) ?? feeds[0])?.endpoint;
+    if (!endpoint || keys.length === 0) return;
+    this.#mustReopen = false;
+    this.#retry.clear();
+    this.#stream?.connection.close();
+    if (!isNodeId(this.#id) && keys.join() !== this.#acceptedKeys.join()) {
+      this.#id = '';
+      this.#series = this.#platform.uniqueName();
+    }
+    /** @type {SharedStream} */
+    const stream = {
+      connection: new Connection(endpoint, { keys, id: this.#id, purpose: 'read' }, (each) => this.#pass(stream, each)),
+      endpoint,
+      keys,
+      owners: feeds.filter((feed) => feed.endpoint.options.token === endpoint.options.token).map(({ name }) => name),
+      from: this.#id,
+      reached: {},
+      isCurrent: false,
+      canOffer: false,
+    };
+    this.#stream = stream;
+  }
+
+  /**
+   * @param {SharedStream} stream
+   * @param {Report} report
+   */
+  #pass(stream, report) {
+    if (report.type === 'failed') return this.#passFailure(stream, report);
+    if (report.type === 'event') return this.#passEvent(stream, report.event);
+    this.#id = report.id;
+    if (report.type === 'open') {
+      this.#acceptedKeys = stream.keys;
+      return this.#post({ ...report, keys: stream.keys, owners: stream.owners, from: stream.from });
+    }
+    if (report.type === 'broken') {
+      this.#stream = null;
+      this.#retry.set(stream.endpoint.route.retry, () => this.#update());
+    }
+    this.#post(report);
+    if (report.type !== 'current') return;
+    raise(stream.reached, report.vector);
+    stream.isCurrent = true;
+    stream.canOffer = true;
+    this.#reply();
+    this.#update();
+  }
+
+  /**
+   * @param {SharedStream} stream
+   * @param {StreamEvent} event
+   */
+  #passEvent(stream, event) {
+    if (event.type === 'token-expiring') return this.#renew(stream, event);
+    if (!event.identity && !['gap', 'clients'].includes(event.type) && stream.keys.length > 1) {
+      const message = 'this node is too old to tell the channel of an event';
+      return this.#passFailure(stream, { type: 'failed', message, status: 0, final: false, id: this.#id });
+    }
+    this.#id = event.id;
+    raise(stream.reached, event.identity);
+    if (event.type === 'gap') stream.canOffer = false;
+    this.#post({ type: 'event', event, id: event.id });
+  }
+
+  /**
+   * If the node refuses a longer list, the new keys are the suspects, and the stream goes on without them.
+   * @param {SharedStream} stream
+   * @param {Report & { type: 'failed' }} failure
+   */
+  #passFailure(stream, failure) {
+    const added = stream.keys.filter((key) => !this.#acceptedKeys.includes(key));
+    const blamesKeys = blamesRequest(failure.status) && failure.status !== 401 && added.length > 0;
+    const suspects = blamesKeys ? added : stream.keys;
+    for (const wish of this.#wishes.values()) wish.keys = wish.keys.filter((key) => !suspects.includes(key));
+    stream.connection.close();
+    this.#stream = null;
+    this.#post({ ...failure, id: this.#id, suspects });
+    this.#update();
+  }
+
+  /**
+   * @param {SharedStream} stream
+   * @param {StreamEvent} event
+   */
+  #renew({ endpoint }, event) {
+    for (const feed of this.#feeds()) feed.listener.onEvent(event);
+    // A token that lives shorter than the node's warning is warned of at once, again and again.
+    const halfOfRest = (JSON.parse(event.data).expires_in * 1000) / 2;
+    if (typeof endpoint.options.token !== 'function' || this.#platform.now() < this.#renewedAt + halfOfRest) return;
+    this.#renewedAt = this.#platform.now();
+    // If this fails, the stream ends with its token, and the next one asks for a new token.
+    endpoint.renew(event.data).catch(() => {});
+  }
+
+  #reply() {
+    if (!this.#stream?.canOffer) return this.#post({ type: 'alive', id: this.#id });
+    const { keys, owners, reached } = this.#stream;
+    this.#post({ type: 'offer', keys, owners, vector: { ...reached }, id: this.#id });
+  }
+
+  /** @param {Post} post */
+  #post(post) {
+    this.#number += 1;
+    this.#broadcast({ ...post, series: this.#series, number: this.#number });
+  }
+}

@@ -1,0 +1,98 @@
+import { messageOf } from './connection.mjs';
+import { Timer } from './timer.mjs';
+/** @import { Platform } from './browser.mjs' */
+/** @import { FeedEvent } from './feed.mjs' */
+
+const FIRST_RELOAD_MS = 500;
+const LONGEST_RELOAD_MS = 30_000;
+
+/**
+ * @typedef {{ event?: FeedEvent, isLast: boolean }} Delivery
+ * @typedef {object} LoaderListener
+ * @property {(delivery: Delivery) => void} deliver
+ * @property {(id: string) => void} startAt Lets the feed begin anew after this id; without one, now.
+ * @property {(message: string) => void} onError
+ */
+
+/**
+ * The option `load`. The feed takes its position first, and then the page loads its state, so nothing lies between the
+ * two. Events are held back meanwhile. After a gap, all this is done again.
+ */
+export class Loader {
+  #load;
+  #listener;
+  #timer;
+  /** @type {'placing' | 'loading' | 'loaded' | 'pausing' | 'closed'} */
+  #step = 'placing';
+  /** @type {Delivery[]} */
+  #held = [];
+  #loadsSinceEvent = 0;
+  #loadedId = '';
+
+  /**
+   * @param {Platform} platform
+   * @param {() => any} load
+   * @param {LoaderListener} listener
+   */
+  constructor(platform, load, listener) {
+    this.#load = load;
+    this.#listener = listener;
+    this.#timer = new Timer(platform);
+  }
+
+  /** @param {Delivery} delivery */
+  receive(delivery) {
+    const isGap = delivery.event?.type === 'gap';
+    // The state will have what was lost before it is loaded.
+    if (this.#step === 'loading' || (this.#step === 'placing' && !isGap)) this.#held.push(delivery);
+    if (this.#step !== 'loaded') return;
+    if (isGap) this.#loadAgain();
+    if (delivery.event?.identity) this.#loadsSinceEvent = 0;
+    this.#listener.deliver(delivery);
+  }
+
+  /** The feed has its position. */
+  onCurrent() {
+    if (this.#step !== 'placing') return;
+    this.#step = 'loading';
+    new Promise((resolve) => resolve(this.#load())).then(
+      (state) => this.#onLoaded(state?.lastEventId),
+      (error) => this.#onFailure(error),
+    );
+  }
+
+  close() {
+    this.#step = 'closed';
+    this.#timer.clear();
+  }
+
+  /** @param {string} [id] */
+  #onLoaded(id) {
+    if (this.#step === 'closed') return;
+    this.#step = 'loaded';
+    const held = this.#held.splice(0);
+    // The same id again has just brought a gap. The state has not changed since, so it has none of the held events.
+    if (!id || id === this.#loadedId) return held.forEach((delivery) => this.receive(delivery));
+    this.#loadedId = id;
+    this.#listener.startAt(id);
+  }
+
+  /** @param {unknown} error */
+  #onFailure(error) {
+    if (this.#step === 'closed') return;
+    this.#loadAgain();
+    this.#listener.onError(`load: ${messageOf(error)}`);
+  }
+
+  #loadAgain() {
+    const loads = this.#loadsSinceEvent;
+    const pause = loads === 0 ? 0 : Math.min(LONGEST_RELOAD_MS, FIRST_RELOAD_MS * 2 ** (loads - 1));
+    this.#loadsSinceEvent += 1;
+    this.#step = 'pausing';
+    this.#held = [];
+    this.#timer.set(pause, () => {
+      this.#step = 'placing';
+      this.#listener.startAt('');
+    });
+  }
+}

@@ -1,0 +1,79 @@
+import { parseJson } from './refusal.mjs';
+import { covers, raise } from './vector.mjs';
+/** @import { Platform } from './browser.mjs' */
+/** @import { Vector } from './vector.mjs' */
+
+/** How far a subscription has read. `id` says where to resume, and `seen` tells the events that then come again. */
+export class Position {
+  /**
+   * The events that it has got, and those from before its start.
+   * @type {Vector}
+   */
+  seen = {};
+  /**
+   * A reload loses the text of a run. Until the page has it again, this says how far that replay has come.
+   * @type {Position | null}
+   */
+  replay = null;
+  #knowsStart = false;
+
+  /** Without an id it starts now, and a run at its beginning. */
+  constructor(id = '') {
+    this.id = id;
+  }
+
+  /**
+   * Notes an event. False if it is a repeat.
+   * @param {Vector} [identity]
+   */
+  add(identity) {
+    const isNew = !identity || !covers(this.seen, identity);
+    raise(this.seen, identity);
+    return isNew;
+  }
+
+  /**
+   * Notes what lies before its start, which a node that lags may still send. Later vectors of a node do not count: they
+   * include pieces of a run that this node has left out, and that another one may send in place of its own.
+   * @param {'had' | 'current'} comment
+   * @param {Vector} vector
+   */
+  noteStart(comment, vector) {
+    if (this.#knowsStart) return;
+    raise(this.seen, vector);
+    this.#knowsStart = comment === 'current';
+  }
+
+  /**
+   * Keeps it for the page that this tab loads next.
+   * @param {Platform['storage']} storage
+   * @param {string} key
+   */
+  save(storage, key) {
+    storage.set(key, this.id);
+    storage.set(`${key} had`, this.id && JSON.stringify(this.seen));
+  }
+
+  /**
+   * @param {Platform['storage']} storage
+   * @param {string} key
+   * @param {boolean} mayHaveRuns
+   */
+  static restore(storage, key, mayHaveRuns) {
+    const position = new Position(storage.get(key));
+    const seen = parseJson(storage.get(`${key} had`)) ?? {};
+    if (!position.id || Object.keys(seen).length === 0) return position;
+    position.noteStart('current', seen);
+    if (mayHaveRuns) position.replay = new Position();
+    return position;
+  }
+}
+
+/**
+ * An id that a node has made resumes any list of channels. A publisher's own id, such as `7`, does not: in another
+ * channel it is unknown, or names another event.
+ * @param {string} id
+ */
+export function isNodeId(id) {
+  return /^\d+-[0-9a-v]{8}(~\d+-[0-9a-v]{8})?$/.test(id);
+}

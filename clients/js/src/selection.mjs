@@ -1,0 +1,63 @@
+/** @import { Channel } from './index.mjs' */
+/** @import { StreamEvent } from './parser.mjs' */
+
+export const PRESENCE_KEY = 'presence=true';
+
+/** The channels and patterns of one subscription. */
+export class ChannelSelection {
+  /**
+   * @param {Channel | readonly Channel[]} channels
+   * @param {boolean} [presence]
+   */
+  constructor(channels, presence) {
+    const all = [channels].flat();
+    if (all.length === 0) throw new TypeError('subscribe: expected a channel, { match }, or a list of these');
+    this.names = sortedSet(all.filter((each) => typeof each !== 'object').map(String));
+    this.patterns = sortedSet(all.filter((each) => typeof each === 'object').map(({ match }) => match));
+    /** Its parts of a stream's query, such as `channel=news`. The shared stream has the keys of all its feeds. */
+    this.keys = [
+      ...this.names.map((name) => `channel=${encodeURIComponent(name)}`),
+      ...this.patterns.map((pattern) => `match=${encodeURIComponent(pattern)}`),
+      ...(presence ? [PRESENCE_KEY] : []),
+    ];
+  }
+
+  /** @param {string} name */
+  includes(name) {
+    return this.names.includes(name) || this.patterns.some((pattern) => fits(pattern, name));
+  }
+
+  /**
+   * The first of the event's channels that is selected: empty for an event to all, undefined if there is none.
+   * @param {StreamEvent} event
+   * @returns {string | undefined}
+   */
+  channelOf({ type, data, channels }) {
+    if (type !== 'gap') return channels ? channels.find((name) => this.includes(name)) : '';
+    const { channel } = JSON.parse(data);
+    return this.names.includes(channel) || this.patterns.includes(channel) ? channel : undefined;
+  }
+}
+
+/** @param {string[]} texts */
+export function sortedSet(texts) {
+  return [...new Set(texts)].sort();
+}
+
+/**
+ * Each `*` stands for any characters. A regular expression could take minutes for a pattern with many of them.
+ * @param {string} pattern
+ * @param {string} name
+ */
+function fits(pattern, name) {
+  const [first, ...middle] = pattern.split('*');
+  const last = middle.pop();
+  if (last === undefined) return name === pattern;
+  let end = first.length;
+  for (const text of middle) {
+    const at = name.indexOf(text, end);
+    if (at < 0) return false;
+    end = at + text.length;
+  }
+  return name.startsWith(first) && name.slice(end).endsWith(last);
+}

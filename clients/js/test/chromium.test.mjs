@@ -1,0 +1,140 @@
+// What only a browser shows: frozen tabs, cookies, reloads and React. tests/e2e/browsers_tabs has all three browsers.
+import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { after } from 'node:test';
+import { browsers } from '../../../tests/e2e/support/clients.mjs';
+import { call, publish, text } from '../../../tests/e2e/support/http.mjs';
+import { root } from '../../../tests/e2e/support/process.mjs';
+import { scenario } from '../../../tests/e2e/support/stage.mjs';
+import { Site } from '../../../tests/e2e/support/tabs.mjs';
+import { until } from '../../../tests/e2e/support/wait.mjs';
+import { Writer } from '../../../tests/e2e/support/writer.mjs';
+import { nodeWithUsers } from './users.mjs';
+
+const { chromium } = browsers;
+const cors = { http: { cors: { enabled: true } }, stream: { retry: '100ms' } };
+const test = (what, body) => scenario(what, body, { seconds: 90 });
+after(() => chromium.quit());
+
+test('a frozen tab passes the turn on, and has missed nothing when it resumes', async (stage) => {
+  const node = await stage.node(cors);
+  const site = (await Site.open(stage)).from(node.port);
+  const [behind, front] = [await site.tab(chromium), await site.tab(chromium)];
+  const devTools = await behind.page.createCDPSession();
+  await devTools.send('Page.setWebLifecycleState', { state: 'frozen' });
+  await publish(node, '/publish/news', { data: 1 });
+  await front.gets([1]);
+  assert.deepEqual(await behind.got(), []);
+  await devTools.send('Page.setWebLifecycleState', { state: 'active' });
+  await publish(node, '/publish/news', { data: 2 });
+  for (const tab of [front, behind]) await tab.gets([1, 2]);
+});
+
+test('after a reload a run is read from its beginning, and another channel from where it was', async (stage) => {
+  const node = await stage.node(cors);
+  const site = (await Site.open(stage, { channels: ['news', 'run'] })).from(node.port);
+  const writer = await Writer.begun(stage, node, 'run', ['--format', 'lines']);
+  const tab = await site.tab(chromium);
+  await writer.write('one\n');
+  await tab.gets(['one']);
+  await publish(node, '/publish/news', { data: 1 });
+  await tab.gets(['one', 1]);
+  await tab.page.goto('about:blank');
+  await publish(node, '/publish/news', { data: 2 });
+  await writer.finish('two\n');
+  await tab.page.goto(site.origin);
+  await tab.gets(['one', 2, 'two']);
+});
+
+/** A page of the node's own origin, so that it sends its cookies. */
+async function pageAt(stage, node) {
+  const page = await chromium.page();
+  stage.defer(() => page.close());
+  await page.goto(`http://127.0.0.1:${node.port}/livez`);
+  return page;
+}
+
+const signIn = (page, token) => page.evaluate(`document.cookie = 'access_token=${token}; max-age=${token ? 600 : 0}'`);
+const holds = (page, condition) => until(condition, () => page.evaluate(condition), 20000);
+
+test("the next user does not read by the stream of the last one's tab", async (stage) => {
+  const { node, tokenOf, backend } = await nodeWithUsers(stage);
+  const [left, used] = [await pageAt(stage, node), await pageAt(stage, node)];
+  const script = `import('/events.js').then(({ subscribe }) => {
+    Object.assign(window, { got: [], source: subscribe('user-ann') });
+    source.onmessage = ({ data }) => got.push(data);
+  })`;
+  await signIn(left, await tokenOf('ann'));
+  for (const page of [left, used]) {
+    await page.evaluate(script);
+    await holds(page, 'source.readyState === 1');
+  }
+  for (const token of [await tokenOf('bob'), '']) {
+    await signIn(used, token);
+    await used.reload();
+    await used.evaluate(script);
+    await holds(used, 'source.readyState > 0');
+    await publish(node, '/publish/user-ann', { data: 1 }, backend);
+    assert.deepEqual(await used.evaluate('[source.readyState, got]'), [2, []]);
+  }
+});
+
+/** A page with the hook. `show(props)` renders it, and `write(piece)` adds to the run that it reads. */
+async function reactPage(stage, { node, backend }) {
+  const contents = `
+    import { Activity, StrictMode, useState } from 'react';
+    import { flushSync } from 'react-dom';
+    import { createRoot } from 'react-dom/client';
+    import { useSubscription } from '../src/react.mjs';
+    function Answer({ token }) {
+      const [text, setText] = useState('');
+      const on = { message: ({ data }) => setText((before) => before + data) };
+      window.hook = { text, ...useSubscription('user-ann', { node: location.origin, token, on }) };
+    }
+    const root = createRoot(document.body);
+    window.show = ({ mode, token }) =>
+      flushSync(() => root.render(<StrictMode><Activity mode={mode}><Answer token={token} /></Activity></StrictMode>));`;
+  const modules = join(root, 'tests/e2e/node_modules');
+  const stdin = { contents, loader: 'jsx', resolveDir: import.meta.dirname };
+  const how = { stdin, bundle: true, write: false, jsx: 'automatic', logLevel: 'error', nodePaths: [modules] };
+  const page = await pageAt(stage, node);
+  await page.evaluate(createRequire(modules)('esbuild').buildSync(how).outputFiles[0].text);
+  return {
+    page,
+    show: (props) => page.evaluate(`show(${JSON.stringify(props)})`),
+    write: (body, query = '?end=false') =>
+      call(node, 'PUT', `/publish/user-ann${query}`, { body, headers: { ...text, ...backend } }),
+  };
+}
+
+test("React's hook doubles nothing when its token changes or <Activity> hides it", async (stage) => {
+  const users = await nodeWithUsers(stage);
+  const { page, show, write } = await reactPage(stage, users);
+  await write('a');
+  await show({ token: await users.tokenOf('ann', 500) });
+  await holds(page, "hook.text === 'a'");
+  const token = await users.tokenOf('ann');
+  await show({ token });
+  await write('b');
+  await holds(page, "hook.text === 'ab'");
+  await show({ token, mode: 'hidden' });
+  await write('c', '');
+  await show({ token });
+  await holds(page, "hook.text === 'abc' && hook.ended === 'done'");
+  await show({ token, mode: 'hidden' });
+  await show({ token });
+  await holds(page, "hook.text === 'abc' && hook.ended === 'done'");
+});
+
+test("React's hook tries again after a login", async (stage) => {
+  const users = await nodeWithUsers(stage);
+  const { page, show, write } = await reactPage(stage, users);
+  await signIn(page, '');
+  await write('a');
+  await show({});
+  await holds(page, 'hook.readyState === 2 && hook.error !== null');
+  await signIn(page, await users.tokenOf('ann'));
+  await page.evaluate('hook.reconnect()');
+  await holds(page, "hook.text === 'a' && hook.readyState === 1 && hook.error === null");
+});

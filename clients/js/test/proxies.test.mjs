@@ -1,0 +1,88 @@
+// The module behind proxies that fail, fall silent or hold streams back, with real nodes.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import http from 'node:http';
+import { describe } from 'node:test';
+import { publish, publishAll } from '../../../tests/e2e/support/http.mjs';
+import { Proxy } from '../../../tests/e2e/support/proxy.mjs';
+import { scenario } from '../../../tests/e2e/support/stage.mjs';
+import { until } from '../../../tests/e2e/support/wait.mjs';
+import { Writer } from '../../../tests/e2e/support/writer.mjs';
+import { watch } from './watch.mjs';
+
+const quick = { stream: { retry: '100ms' } };
+
+/** With a `status`, it answers by itself. `holds`: 'body' or 'all' of an answer, until its end. */
+async function proxyTo(stage, nodes, holds) {
+  const proxy = { asked: 0 };
+  proxy.server = http.createServer(({ method, url: path, headers }, response) => {
+    proxy.asked += 1;
+    if (proxy.status) return response.writeHead(proxy.status).end('<h1>Away</h1>');
+    const { port } = nodes[proxy.asked % nodes.length];
+    const onward = http.request({ host: '127.0.0.1', port, method, path, headers, agent: false }, async (answer) => {
+      response.writeHead(answer.statusCode, answer.headers);
+      if (holds !== 'all') response.flushHeaders();
+      if (holds) response.end(Buffer.concat(await answer.toArray().catch(() => [])));
+      else answer.pipe(response);
+    });
+    onward.on('error', () => response.destroy()).end();
+    response.on('close', () => onward.destroy());
+  });
+  await once(proxy.server.listen(0, '127.0.0.1'), 'listening');
+  proxy.port = proxy.server.address().port;
+  stage.defer(() => proxy.server.close().closeAllConnections());
+  return proxy;
+}
+
+describe('behind a proxy', { concurrency: 4 }, () => {
+  for (const status of [200, 403, 404, 408, 500, 521]) {
+    scenario(`its own ${status} is not final, and nothing is missed`, async (stage) => {
+      const node = await stage.node(quick);
+      const proxy = await proxyTo(stage, [node]);
+      const news = await watch(stage, proxy, 'news').opened();
+      proxy.status = status;
+      proxy.server.closeAllConnections();
+      await publish(node, '/publish/news', { data: 1 });
+      await until('it has tried several times', () => news.errors.length > 2);
+      proxy.status = undefined;
+      await news.gets([1]);
+    });
+  }
+
+  scenario('a stream is kept while heartbeats come, and given up when it falls silent', async (stage) => {
+    const node = await stage.node({ stream: { ...quick.stream, heartbeat: '2s' } });
+    const proxy = await Proxy.to(node);
+    stage.defer(() => proxy.close());
+    const news = await watch(stage, proxy, 'news').opened();
+    const begin = Date.now();
+    await until('three intervals have passed', () => Date.now() > begin + 6000, 10000);
+    assert.deepEqual(news.errors, []);
+    proxy.hold();
+    await publish(node, '/publish/news', { data: 1 });
+    await news.gets([1]);
+    assert.equal(news.errors[0], 'no heartbeat for 5 s');
+  });
+
+  for (const holds of ['body', 'all']) {
+    scenario(
+      `that holds back ${holds === 'all' ? 'all' : 'the body'} of a stream, polls bring every event`,
+      async (stage) => {
+        const nodes = await stage.pair({ ...quick, publish: { wait: 'peers' } });
+        const proxy = await proxyTo(stage, nodes, holds);
+        const writer = await Writer.begun(stage, nodes[0], 'run', ['--format', 'lines']);
+        await writer.write('1\n');
+        const [a, b, run] = ['a', { match: 'b/*' }, 'run'].map((each) => watch(stage, proxy, each));
+        await until('it tries a poll', () => proxy.asked > 1);
+        if (holds === 'all') await a.opened();
+        await publishAll(nodes[0], '/publish/a', [1, 2, 3]);
+        await publishAll(nodes[1], '/publish/b/1', [4, 5]);
+        await Promise.all([a.gets([1, 2, 3]), b.gets([4, 5]), run.gets([1])]);
+        const late = await watch(stage, proxy, ['a', 'c']).opened();
+        await writer.finish('2\n');
+        await publish(nodes[1], '/publish/a', { data: 6 });
+        await Promise.all([a.gets([1, 2, 3, 6]), late.gets([6]), run.gets([1, 2])]);
+        assert.deepEqual([await run.finished, b.channels, a.errors], ['done', ['b/1', 'b/1'], []]);
+      },
+    );
+  }
+});

@@ -1,0 +1,62 @@
+import { formatWithOptions } from 'node:util';
+
+const ONE_LINE = { breakLength: Infinity, compact: true };
+
+/** Simulated time, and the seeded luck of one course. */
+export class Clock {
+  now = 0;
+  /** Set by whoever has handed the module a promise: time stands until its continuations have run. */
+  hasPromises = false;
+  #tasks = [];
+  #state;
+
+  constructor(seed, isVerbose) {
+    this.#state = Math.imul(seed, 0x9e3779b1) | 1;
+    this.log = isVerbose ? (...words) => console.log(formatWithOptions(ONE_LINE, this.now, ...words)) : () => {};
+  }
+
+  /** A whole number below `limit`, by xorshift. */
+  below(limit) {
+    this.#state ^= this.#state << 13;
+    this.#state ^= this.#state >>> 17;
+    this.#state ^= this.#state << 5;
+    return Math.floor(((this.#state >>> 0) / 2 ** 32) * limit);
+  }
+
+  oneIn(count) {
+    return this.below(count) === 0;
+  }
+
+  pick(list) {
+    return list[this.below(list.length)];
+  }
+
+  after(ms, call) {
+    const at = this.now + ms;
+    this.#tasks.splice(this.#tasks.findLastIndex((task) => task.at > at) + 1, 0, { at, call });
+  }
+
+  /** A wire: calls that are sent on it take up to `mostMs`, and keep their order. */
+  wire(mostMs) {
+    let busyUntil = 0;
+    return (call) => {
+      busyUntil = Math.max(busyUntil, this.now + 1 + this.below(mostMs));
+      this.after(busyUntil - this.now, call);
+    };
+  }
+
+  async run(ms) {
+    const end = this.now + ms;
+    for (;;) {
+      while (this.hasPromises) {
+        this.hasPromises = false;
+        for (let i = 0; i < 8; i += 1) await null;
+      }
+      if (!(this.#tasks.at(-1)?.at <= end)) break;
+      const { at, call } = this.#tasks.pop();
+      this.now = at;
+      call();
+    }
+    this.now = end;
+  }
+}

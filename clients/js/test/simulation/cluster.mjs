@@ -1,0 +1,220 @@
+// Three nodes of the relay behind a balancer, as docs/http.md describes them. Each has the events in its own order.
+import { mayRead, userOf } from './users.mjs';
+
+const HEARTBEAT_MS = 8000;
+const textOf = (vector) =>
+  Object.entries(vector)
+    .map(([epoch, number]) => `${number}-${epoch}`)
+    .join(' ');
+export const fits = (wanted, name) => wanted === name || (wanted.endsWith('*') && name.startsWith(wanted.slice(0, -1)));
+
+export class Cluster {
+  /** All that was published. */
+  events = [];
+  /** What a client with each id has. */
+  vectors = new Map();
+  epochs = 0;
+
+  constructor(clock, { history, lagMs, maxChannels }) {
+    Object.assign(this, { clock, history, lagMs, maxChannels });
+    this.nodes = [0, 1, 2].map(() => new Node(this));
+  }
+
+  /** `fields`: channels, and perhaps restricted, isEnd or a publisher's id. The run is written at the first node. */
+  publish(fields) {
+    const origin = fields.channels[0] === 'run' ? this.nodes[0] : this.clock.pick(this.nodes);
+    const place = { epoch: origin.epoch, number: origin.journal.length + 1 };
+    const event = { ...fields, ...place, data: String(this.events.length), at: this.clock.now };
+    this.clock.log('publish', JSON.stringify(event));
+    this.events.push(event);
+    origin.append(event);
+    for (const node of this.nodes.filter((each) => each !== origin)) node.link(() => node.append(event));
+  }
+
+  /** Its successor has a new epoch, and has copied the history. */
+  kill(index) {
+    for (const reader of this.nodes[index].readers) reader.answer.end();
+    this.nodes[index] = new Node(this);
+  }
+}
+
+class Node {
+  journal = [];
+  vector = {};
+  readers = new Set();
+
+  constructor(cluster) {
+    cluster.epochs += 1;
+    this.cluster = cluster;
+    this.epoch = String(cluster.epochs).padStart(8, 'e');
+    this.link = cluster.clock.wire(cluster.lagMs);
+    cluster.vectors.set(this.idAt(0), {});
+    for (const event of cluster.events) this.append(event);
+  }
+
+  idAt(position) {
+    return `${position}-${this.epoch}`;
+  }
+
+  append(event) {
+    this.journal.push(event);
+    this.vector = { ...this.vector, [event.epoch]: event.number };
+    this.cluster.vectors.set(this.idAt(this.journal.length), this.vector);
+    for (const reader of this.readers) reader.sendLive(event);
+  }
+
+  /** `answer` has head(status, headers), write(text), end() and onClose. */
+  serve(url, method, token, answer) {
+    const wanted = [...url.searchParams.getAll('channel'), ...url.searchParams.getAll('match')];
+    const user = userOf(token);
+    const status = this.#refusalOf(user, wanted);
+    if (status || method === 'HEAD') {
+      answer.head(status ?? 200, { 'Content-Type': status ? 'application/problem+json' : 'text/event-stream' });
+      return answer.end();
+    }
+    const Kind = url.pathname === '/events' ? Poll : Stream;
+    new Kind(this, wanted, answer).start(url.searchParams);
+    if (user.expires < Infinity) this.cluster.clock.after(user.expires - this.cluster.clock.now, answer.end);
+  }
+
+  #refusalOf(user, wanted) {
+    if (wanted.length > this.cluster.maxChannels) return 400;
+    if (user.expires <= this.cluster.clock.now) return 401;
+    return wanted.every((name) => mayRead(user, name)) ? undefined : 403;
+  }
+}
+
+/** What a stream and a poll have in common: which events they send. */
+class Reader {
+  constructor(node, wanted, answer) {
+    Object.assign(this, { node, wanted, answer, clock: node.cluster.clock });
+    node.readers.add(this);
+    answer.onClose = () => node.readers.delete(this);
+  }
+
+  get headId() {
+    return this.node.idAt(this.node.journal.length);
+  }
+
+  start(query) {
+    const { journal, cluster } = this.node;
+    const id = query.get('last_event_id');
+    const had = id ? this.#vectorOf(id) : {};
+    const lacks = (event) => (id ? !(had?.[event.epoch] >= event.number) : event.channels[0] === 'run');
+    const missed = journal.filter((event) => this.#reads(event) && lacks(event));
+    if (journal.some((event) => this.#isLast(event) && !lacks(event))) {
+      this.answer.head(204, {});
+      return this.answer.end();
+    }
+    const dropped = missed.filter((event) => !event.isEnd && journal.indexOf(event) < journal.length - cluster.history);
+    this.begin(id ?? (missed.length > 0 ? this.node.idAt(journal.indexOf(missed[0])) : this.headId), textOf(had ?? {}));
+    for (const channel of this.wanted) {
+      const hasLost = !had || dropped.some((event) => event.channels.some((name) => fits(channel, name)));
+      if (hasLost) this.write({ event: 'gap', data: JSON.stringify({ channel }) });
+    }
+    for (const event of missed.filter((each) => !dropped.includes(each))) this.#send(event);
+    this.caughtUp(parseInt(query.get('wait') ?? '0'));
+  }
+
+  sendLive(event) {
+    if (!this.#reads(event)) return;
+    this.#send(event);
+    this.flush();
+  }
+
+  /** A publisher's id names the oldest event of the wanted channels that has it. Such events have one order. */
+  #vectorOf(id) {
+    const { vectors, events } = this.node.cluster;
+    if (vectors.has(id)) return vectors.get(id);
+    const event = events.find((each) => each.id === id && this.#reads(each));
+    return event && vectors.get(`${event.number}-${event.epoch}`);
+  }
+
+  #namesIn(event) {
+    return event.channels.filter((name) => this.wanted.some((each) => fits(each, name)));
+  }
+
+  #reads(event) {
+    return this.#namesIn(event).some((name) => !event.restricted || name.startsWith('user-'));
+  }
+
+  #isLast(event) {
+    return event.isEnd && this.wanted.join() === 'run';
+  }
+
+  #send(event) {
+    this.write({
+      id: event.id ?? this.node.idAt(this.node.journal.indexOf(event) + 1),
+      event: event.isEnd ? 'end' : 'message',
+      data: event.data,
+      channels: this.#namesIn(event),
+      identity: `${event.number}-${event.epoch}`,
+      ended: event.isEnd ? 'done' : undefined,
+    });
+    if (this.#isLast(event)) this.finish();
+  }
+}
+
+class Stream extends Reader {
+  begin(id, had) {
+    const headers = {
+      'Content-Type': 'text/event-stream',
+      'Last-Event-ID': id,
+      'Heartbeat-Interval': `${HEARTBEAT_MS}`,
+    };
+    this.answer.head(200, headers);
+    this.answer.write(`: \nretry: 1000\nid: ${id}\n\n${had && `: had ${had}\n`}`);
+  }
+
+  write({ channels = [], identity, ended, ...fields }) {
+    const comments = [
+      ...channels.map((name) => `channel ${name}`),
+      identity && `identity ${identity}`,
+      ended && `ended ${ended}`,
+    ];
+    const lines = [...comments.filter(Boolean).map((text) => ['', text]), ...Object.entries(fields)];
+    this.answer.write(`${lines.map((line) => line.join(': ')).join('\n')}\n\n`);
+  }
+
+  caughtUp() {
+    this.#beat();
+    this.answer.write(`: current ${textOf(this.node.vector)}\n`);
+  }
+
+  flush() {}
+
+  finish() {
+    this.answer.end();
+  }
+
+  #beat() {
+    this.answer.write(`id: ${this.headId}\n\n`);
+    if (this.node.readers.has(this)) this.clock.after(HEARTBEAT_MS, () => this.#beat());
+  }
+}
+
+class Poll extends Reader {
+  body = { events: [], current: textOf(this.node.vector) };
+
+  begin(id, had) {
+    this.body.had = had;
+  }
+
+  write(event) {
+    this.body.events.push(event);
+  }
+
+  caughtUp(waitMs) {
+    this.clock.after(this.body.events.length > 0 ? 0 : waitMs, () => this.finish());
+  }
+
+  flush() {
+    this.finish();
+  }
+
+  finish() {
+    this.answer.head(200, { 'Content-Type': 'application/json' });
+    this.answer.write(JSON.stringify({ ...this.body, last_event_id: this.headId }));
+    this.answer.end();
+  }
+}

@@ -1,0 +1,189 @@
+import { Clock } from './clock.mjs';
+import { Cluster } from './cluster.mjs';
+import { Judge } from './judge.mjs';
+import { Network } from './network.mjs';
+import { Page } from './page.mjs';
+import { tokenOf } from './users.mjs';
+
+const STEPS = 70;
+/** The deadline of a poll, the longest pause, and a takeover. */
+const RECOVERY_MS = 80_000;
+const REST_MS = 10_000;
+const DELIVERY_MS = 2000;
+const CHANNELS = ['a', 'b/1', 'b/2', 'user-ann', 'user-bob'];
+const LISTS = [
+  ['a'],
+  ['b/1'],
+  ['b/*'],
+  ['a', 'b/2'],
+  ['user-ann'],
+  ['user-bob'],
+  ['a', 'user-ann'],
+  ['run'],
+  ['a', 'run'],
+];
+
+/** What may happen in a step, and how often beside the others. */
+const HAPPENINGS = [
+  [20, (course) => course.publish()],
+  [5, (course) => course.writeRun()],
+  [4, (course) => course.openTab()],
+  [5, (course, page) => page && course.subscribe(page)],
+  [2, (course) => course.unsubscribe()],
+  [3, (course, page) => page && course.reload(page)],
+  [1, (course, page) => page?.close()],
+  [1, (course, page) => page?.crash()],
+  [1, (course, page) => page?.freeze()],
+  [1, (course, page) => page?.hang()],
+  [2, (course) => course.clock.pick(course.pagesThatAre('frozen', 'hung'))?.wake()],
+  [1, (course) => course.signIn(course.clock.pick(['ann', 'bob', undefined]))],
+  [1, (course, page) => page && (page.hasNoToken = !page.hasNoToken)],
+  [1, ({ browser }) => (browser.losesMessages = !browser.losesMessages)],
+  [2, ({ cluster, clock }) => cluster.kill(clock.below(3))],
+  [1, ({ network }) => network.answers.forEach((answer) => answer.die())],
+  [1, (course) => course.breakNetwork()],
+].flatMap(([weight, happening]) => Array(weight).fill(happening));
+
+/** One seeded course of a browser with several tabs, under faults. */
+export class Course {
+  findings = [];
+  deliveries = 0;
+  pages = [];
+  /** Of each subscription: its judge, and how the page makes it. */
+  #views = [];
+  #Subscription;
+  #hasOwnIds;
+
+  constructor(seed, Subscription, isVerbose = false) {
+    const clock = new Clock(seed, isVerbose);
+    this.#Subscription = Subscription;
+    this.#hasOwnIds = clock.oneIn(5);
+    const setting = {
+      history: clock.pick([Infinity, Infinity, 4]),
+      maxChannels: clock.pick([100, 100, 100, 3]),
+      lagMs: this.#hasOwnIds ? 0 : clock.pick([5, 500]),
+      latencyMs: clock.pick([5, 100]),
+      holds: clock.pick(['nothing', 'nothing', 'nothing', 'nothing', 'body', 'all']),
+    };
+    clock.log(setting);
+    this.clock = clock;
+    this.cluster = new Cluster(clock, setting);
+    this.network = new Network(clock, this.cluster, setting);
+    this.browser = { clock, network: this.network, locks: new Map(), channels: new Set(), names: 0 };
+    this.signIn('ann');
+  }
+
+  /** Tabs that are frozen, hang or get no token stay so, as do dead streams. The others must not suffer from them. */
+  async run() {
+    const { clock } = this;
+    for (let step = 0; step < STEPS; step += 1) {
+      const happening = clock.pick(HAPPENINGS);
+      const page = clock.pick(this.pagesThatAre('running'));
+      clock.log('step', page?.pageName, String(happening));
+      happening(this, page);
+      await clock.run(2 + clock.below(clock.pick([10, 100, 1000, 4000])));
+    }
+    this.browser.losesMessages = false;
+    await clock.run(RECOVERY_MS);
+    await this.#expectRest();
+    for (const channel of CHANNELS.slice(0, 4)) this.cluster.publish({ channels: [channel] });
+    await clock.run(DELIVERY_MS);
+    for (const { judge, credentials } of this.#views) {
+      const hasNoToken = credentials === 'function' && judge.page.hasNoToken;
+      if (judge.page.state === 'running' && !hasNoToken) judge.judgeEnd();
+    }
+  }
+
+  async #expectRest() {
+    const { requests } = this.network;
+    await this.clock.run(REST_MS);
+    if (this.network.requests > requests) this.findings.push('the tabs do not come to rest');
+  }
+
+  pagesThatAre(...states) {
+    return this.pages.filter(({ state }) => states.includes(state));
+  }
+
+  /** Publishers' own ids count in each channel by itself, so one id names several events. */
+  publish() {
+    const { clock, cluster } = this;
+    if (clock.oneIn(8)) return cluster.publish({ channels: ['a', 'user-ann'], restricted: clock.oneIn(2) });
+    const channel = clock.pick(CHANNELS);
+    const count = cluster.events.filter(({ channels }) => channels[0] === channel).length;
+    cluster.publish({ channels: [channel], id: this.#hasOwnIds ? `own-${count}` : undefined });
+  }
+
+  writeRun() {
+    if (this.cluster.events.some(({ isEnd }) => isEnd)) return;
+    this.cluster.publish({ channels: ['run'], isEnd: this.clock.oneIn(8) });
+  }
+
+  signIn(name) {
+    this.browser.cookie = name ? tokenOf(name) : '';
+    for (const { judge, credentials } of this.#views) {
+      if (credentials === 'cookie' || credentials === 'function') judge.noteToken(this.browser.cookie);
+    }
+  }
+
+  breakNetwork() {
+    this.network.outage = this.clock.pick([0, 404, 500, 502, 521]);
+    this.network.answers.forEach((answer) => answer.end());
+    this.clock.after(this.clock.below(8000), () => (this.network.outage = undefined));
+  }
+
+  openTab() {
+    this.pages.push(new Page(this.browser));
+    this.subscribe(this.pages.at(-1));
+  }
+
+  /** Subscriptions of a page with the same channels would keep their positions in one place. */
+  subscribe(page) {
+    const wanted = this.clock.pick(LISTS);
+    if (this.#views.some(({ judge }) => judge.page === page && judge.wanted === wanted)) return;
+    const credentials = this.clock.pick(['cookie', 'cookie', 'function', 'function', 'text', 'expiring']);
+    const state = this.clock.pick([undefined, undefined, undefined, 'with id', 'without id']);
+    this.#views.push({ judge: new Judge(this, wanted, Boolean(state)), credentials, state });
+    this.#start(this.#views.at(-1), page);
+  }
+
+  unsubscribe() {
+    const view = this.clock.pick(this.#views.filter(({ judge }) => judge.page.state === 'running'));
+    view?.judge.subscription.close();
+    this.#views = this.#views.filter((each) => each !== view);
+  }
+
+  reload(page) {
+    const next = new Page(this.browser, page.stored);
+    page.close();
+    this.pages.push(next);
+    for (const view of this.#views.filter(({ judge }) => judge.page === page)) this.#start(view, next);
+  }
+
+  #start({ judge, credentials, state }, page) {
+    const { clock, browser } = this;
+    const token = {
+      function: async () => (page.hasNoToken ? Promise.reject(new Error('no token')) : browser.cookie),
+      text: tokenOf(clock.pick(['ann', 'bob'])),
+      expiring: tokenOf('ann', clock.now + 1 + clock.below(20_000)),
+    }[credentials];
+    clock.log(page.pageName, 'subscribes', judge.wanted, credentials, state);
+    judge.users = [];
+    judge.noteToken(typeof token === 'string' ? token : browser.cookie);
+    const channels = judge.wanted.map((name) => (name.endsWith('*') ? { match: name } : name));
+    const load = state && (() => this.#load(judge, page, state === 'with id'));
+    judge.watch(new this.#Subscription(page, channels, { token, load }), page);
+  }
+
+  #load(judge, page, hasId) {
+    const node = this.clock.pick(this.cluster.nodes);
+    const lastEventId = hasId ? node.idAt(node.journal.length) : undefined;
+    this.clock.log(page.pageName, 'loads', judge.wanted, lastEventId);
+    judge.noteState(hasId ? node.journal : this.cluster.events, !hasId);
+    return new Promise((resolve) => {
+      page.after(this.clock.below(300), () => {
+        this.clock.hasPromises = true;
+        resolve({ lastEventId });
+      });
+    });
+  }
+}

@@ -1,0 +1,89 @@
+import { fits } from './cluster.mjs';
+import { mayRead, userOf } from './users.mjs';
+
+/** The node has accepted a token a moment before the module learns of it. */
+const EXPIRY_GRACE_MS = 3000;
+
+/**
+ * Watches one subscription, also across reloads of its page. It gets each event once and in order, or a gap, soon after
+ * the faults end, and never an event without the right to it.
+ */
+export class Judge {
+  /** The credentials that the subscription has had on this load of the page. */
+  users = [];
+  #course;
+  #got = new Set();
+  #lastGap = new Map();
+  /** It is owed the events from this one on, and all of the run. */
+  #owedFrom = Infinity;
+
+  constructor(course, wanted, hasState) {
+    this.#course = course;
+    this.wanted = wanted;
+    this.hasState = hasState;
+  }
+
+  watch(subscription, page) {
+    const { events } = this.#course.cluster;
+    this.subscription = subscription;
+    this.page = page;
+    this.#got = new Set([...this.#got].filter((event) => event.channels[0] !== 'run'));
+    subscription.onopen = () => (this.#owedFrom = Math.min(this.#owedFrom, events.length));
+    subscription.onmessage = ({ data, channel }) => this.#judgeEvent(events[data], channel);
+    subscription.onend = ({ data, channel }) => data && this.#judgeEvent(events[data], channel);
+    subscription.ongap = ({ channel }) => {
+      if (this.#course.cluster.history === Infinity) this.#fail('a needless gap');
+      this.#lastGap.set(channel, events.length);
+    };
+  }
+
+  noteToken(token) {
+    this.users.push(userOf(token));
+  }
+
+  /** The page has loaded a state with these events. Those that `mayComeAgain` it does not count as had. */
+  noteState(events, mayComeAgain) {
+    this.#got = new Set(mayComeAgain ? [] : events);
+    this.#owedFrom = mayComeAgain ? events.length : 0;
+  }
+
+  /** Call it when all events have had their time. */
+  judgeEnd() {
+    const { cluster, clock } = this.#course;
+    const isClosed = this.subscription.readyState === 2;
+    if (isClosed && this.users.some((user) => !this.#allows(user, clock.now))) return;
+    if (isClosed && this.wanted.join() !== 'run') this.#fail('closed without a refusal');
+    if (this.subscription.readyState === 0) this.#fail('starved: it is not open');
+    if (this.users.every((user) => user.expires <= clock.now)) return;
+    for (const [index, event] of cluster.events.entries()) {
+      const names = event.channels.filter((name) => !event.restricted || name.startsWith('user-'));
+      const by = this.wanted.filter((each) => names.some((name) => fits(each, name)));
+      const isOwed = by.length > 0 && (index >= this.#owedFrom || (names[0] === 'run' && !this.hasState));
+      const isTold = by.some((each) => this.#lastGap.get(each) > index);
+      if (isOwed && !isTold && !this.#got.has(event)) this.#fail(`starved: it lacks ${index}, without a gap`);
+    }
+  }
+
+  #allows(user, time) {
+    return time < user.expires && this.wanted.every((name) => mayRead(user, name));
+  }
+
+  #judgeEvent(event, channel) {
+    this.#course.clock.log(this.page.pageName, this.wanted.join(), 'gets', event.data);
+    this.#course.deliveries += 1;
+    const hasRight = (user) =>
+      this.#allows(user, event.at - EXPIRY_GRACE_MS) &&
+      (!event.restricted || event.channels.includes(`user-${user.name}`));
+    const isBefore = (other) => other.epoch === event.epoch && other.number > event.number;
+    if (!this.users.some(hasRight)) this.#fail(`${event.data} without the right`);
+    if (!this.wanted.some((each) => fits(each, channel))) this.#fail(`${event.data} of another channel`);
+    if (this.#got.has(event)) this.#fail(`${event.data} twice`);
+    const ofChannel = [...this.#got].filter((other) => other.channels.includes(channel));
+    if (ofChannel.some(isBefore)) this.#fail(`${event.data} out of order`);
+    this.#got.add(event);
+  }
+
+  #fail(what) {
+    this.#course.findings.push(`at ${this.#course.clock.now}, ${this.wanted} in page ${this.page.pageName}: ${what}`);
+  }
+}

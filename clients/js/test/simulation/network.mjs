@@ -1,0 +1,57 @@
+/** What stands between the browser and the nodes, with its faults. */
+export class Network {
+  /** The answers that are under way. */
+  answers = new Set();
+  /** If set, a proxy answers with this status; with 0 nobody does. */
+  outage = undefined;
+  /** Polls do not count. */
+  requests = 0;
+
+  /** `holds`: what a proxy holds back of a stream until its end: 'nothing', 'body' or 'all'. */
+  constructor(clock, cluster, { holds, latencyMs }) {
+    Object.assign(this, { clock, cluster, holds, latencyMs });
+  }
+
+  /** `inPage` runs a call in the page, as soon as that runs. Returns a function that aborts the request. */
+  request(url, method, token, receiver, inPage) {
+    const wire = this.clock.wire(this.latencyMs);
+    let isAborted = false;
+    const pass = (call) => wire(() => inPage(() => isAborted || call()));
+    const answer = this.#answer(url.pathname === '/subscribe' ? this.holds : 'nothing', receiver, pass);
+    if (url.pathname === '/subscribe') this.requests += 1;
+    this.answers.add(answer);
+    wire(() => {
+      if (!this.answers.has(answer)) return;
+      if (this.outage === undefined) return this.clock.pick(this.cluster.nodes).serve(url, method, token, answer);
+      if (this.outage) answer.head(this.outage, { 'Content-Type': 'text/html' });
+      answer.end();
+    });
+    return () => {
+      isAborted = true;
+      answer.die();
+    };
+  }
+
+  #answer(holds, { onHead, onText, onEnd }, pass) {
+    const held = [];
+    let head;
+    const send = (isHeld, call) => this.answers.has(answer) && (isHeld ? held.push(call) : pass(call));
+    const answer = {
+      head: (status, headers) => {
+        if (this.answers.has(answer)) head = { status, headers: new Map(Object.entries(headers)) };
+        send(holds === 'all', () => onHead?.(head));
+      },
+      write: (text) => send(holds !== 'nothing', () => onText?.(text, head)),
+      end: () => {
+        for (const call of [...held, () => onEnd?.(head)]) send(false, call);
+        answer.die();
+      },
+      /** Without a word to the browser. */
+      die: () => {
+        this.answers.delete(answer);
+        answer.onClose?.();
+      },
+    };
+    return answer;
+  }
+}

@@ -1,0 +1,89 @@
+// Made by clients/js/declare.mjs.
+/**
+ * All subscriptions of a page, and of the site's other tabs, share one stream.
+ * @param {Channel | readonly Channel[]} channels
+ * @param {Options} options
+ * @returns {Subscription}
+ */
+export function subscribe(channels: Channel | readonly Channel[], options: Options): Subscription;
+/**
+ * A channel by its name, or all channels that fit a pattern such as `news/*`.
+ */
+export type Channel = string | {
+    match: string;
+};
+/**
+ * Why a run has ended. `unknown`: the node only says that it is over.
+ */
+export type Ending = "done" | "lost" | "stopped" | "unknown";
+export interface Options {
+    /**
+     * The address of the node.
+     */
+    node: string | URL;
+    /**
+     * Fetches the state. Events wait for it, and it is called again
+     * after a gap. Events begin after its `lastEventId`.
+     */
+    load?: (() => Loaded | Promise<Loaded>) | undefined;
+    /**
+     * Starts so many events back, also after a reload.
+     */
+    last?: number | undefined;
+    /**
+     * `false`: a page that is reloaded starts as a new tab does.
+     */
+    resume?: boolean | undefined;
+    /**
+     * A function is called for each connection, and before
+     * the token expires.
+     */
+    token?: string | (() => string | Promise<string>) | undefined;
+    /**
+     * Tabs of different users share no stream.
+     */
+    user?: string | undefined;
+    /**
+     * A client id, for events to one client. Only with one channel.
+     */
+    client?: string | undefined;
+    /**
+     * Adds the events `clients`, `client-joined` and `client-left`.
+     */
+    presence?: boolean | undefined;
+    /**
+     * Sends cookies to a node of another origin.
+     */
+    withCredentials?: boolean | undefined;
+}
+export type Loaded = {
+    lastEventId?: string | null;
+} | object | void;
+/**
+ * An event to all channels has no `channel`. Only the end of a run has a `reason`.
+ */
+export interface ChannelEvent extends MessageEvent<string> {
+    readonly channel?: string;
+    readonly reason?: Ending;
+}
+export interface ProblemEvent extends Event {
+    readonly message: string;
+}
+/**
+ * `readyState` is 0 while it connects, 1 when it is open, and 2 when it is closed. `finished` settles when all channels
+ * have ended, or after `close`. It is rejected if the node refuses for good.
+ */
+export interface Subscription {
+    readonly readyState: 0 | 1 | 2;
+    readonly lastEventId: string;
+    readonly finished: Promise<Ending | "closed">;
+    onopen?: ((event: Event) => void) | null;
+    onerror?: ((event: ProblemEvent) => void) | null;
+    onmessage?: ((event: ChannelEvent) => void) | null;
+    ongap?: ((event: ChannelEvent) => void) | null;
+    onend?: ((event: ChannelEvent) => void) | null;
+    addEventListener(type: "error", listener: (event: ProblemEvent) => void, options?: AddEventListenerOptions): void;
+    addEventListener(type: string, listener: (event: ChannelEvent) => void, options?: AddEventListenerOptions): void;
+    removeEventListener(type: string, listener: (event: never) => void): void;
+    close(): void;
+}
