@@ -93,6 +93,21 @@ describe('input/postgres', { skip, concurrency: 4 }, () => {
     ofPostgres,
   );
 
+  released(
+    'after an upgrade by an administrator, backups go on, and the owner can run the file again',
+    async (_stage, release) => {
+      const database = await server.database(`GRANT ALL ON SCHEMA public TO shop; SET ROLE shop;
+        ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO web;
+        ALTER DEFAULT PRIVILEGES GRANT SELECT ON SEQUENCES TO web; ${schemaOf(release)} ${grants}`);
+      await database.query(schema);
+      for (const role of ['web', 'shop']) await database.tool('pg_dump', [`--role=${role}`]);
+      await database.query(`SET ROLE shop; ${schema}`);
+      await database.query("SET ROLE app; SELECT sse_publish('c', 'x')");
+      await database.query('SET ROLE nodes; UPDATE sse_offset SET asleep = false');
+    },
+    { ...ofPostgres, starts: false },
+  );
+
   scenario("sse_publish works from its owner's schema, which Prisma's URL names", async (stage) => {
     const database = await server.database(`CREATE SCHEMA shop AUTHORIZATION shop; SET ROLE shop; ${schema} ${grants}
       GRANT USAGE ON SCHEMA shop TO app, nodes`);
@@ -163,6 +178,14 @@ describe('input/postgres', { skip, concurrency: 4 }, () => {
     assert.deepEqual((await reader.take(2, 20000)).sort(), ['a', 'b']);
     await database.query("INSERT INTO sse_events (at, channel, data) VALUES ('infinity', 'c', 'of any time')");
     assert.deepEqual(await reader.take(1), ['of any time']);
+    await database.emptied();
+  });
+
+  scenario('a row with the latest time that the server knows holds up no other', async (stage) => {
+    const { database, reader, publish } = await withReader(stage, await server.database());
+    await database.query("INSERT INTO sse_events (at, channel, data) VALUES ('294276-12-01', 'c', 'late')");
+    await publish('next');
+    assert.deepEqual(await reader.take(2), ['late', 'next']);
     await database.emptied();
   });
 

@@ -8,6 +8,7 @@ DECLARE
   home oid = (SELECT oid FROM pg_namespace WHERE nspname = current_schema());
   tables_before oid[] = ARRAY(SELECT oid FROM pg_class WHERE relnamespace = home);
   inherited record;
+  role_name text;
 BEGIN
   IF home IS NULL THEN
     RAISE 'postgres.sql: expected a schema in the search_path; name one with SET search_path';
@@ -100,6 +101,27 @@ BEGIN
     EXECUTE 'REVOKE ALL ON ' || inherited.object || ' FROM '
       || CASE WHEN inherited.grantee = 0 THEN 'PUBLIC' ELSE inherited.grantee::regrole::text END;
   END LOOP;
+
+  IF 'sse_asleep'::regclass <> ALL (tables_before) THEN
+    -- pg_dump reads every sequence. Who could make a backup before an upgrade can do so afterwards.
+    FOR role_name IN
+      SELECT CASE WHEN grantee = 0 THEN 'PUBLIC' ELSE grantee::regrole::text END
+      FROM pg_class, aclexplode(coalesce(relacl, acldefault('s', relowner)))
+      WHERE oid = pg_get_serial_sequence('sse_events', 'id')::regclass AND privilege_type = 'SELECT'
+    LOOP
+      EXECUTE 'GRANT SELECT ON sse_asleep TO ' || role_name;
+    END LOOP;
+
+    -- The helpers run with the rights of the tables' owner, not with those of an administrator who upgrades.
+    role_name = (SELECT relowner::regrole::text FROM pg_class WHERE oid = 'sse_offset'::regclass);
+    BEGIN
+      EXECUTE 'ALTER SEQUENCE sse_asleep OWNER TO ' || role_name;
+      EXECUTE 'ALTER FUNCTION sse_copy_asleep OWNER TO ' || role_name;
+      EXECUTE 'ALTER FUNCTION sse_wake OWNER TO ' || role_name;
+    EXCEPTION WHEN insufficient_privilege THEN
+      RAISE NOTICE 'postgres.sql: the helpers stay yours, as you may not give them to the owner of the tables';
+    END;
+  END IF;
 
   PERFORM set_config('search_path', callers_path, true);
 END $install$;

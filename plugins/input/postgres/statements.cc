@@ -66,8 +66,9 @@ SELECT EXISTS (SELECT FROM taken) AS taken, (SELECT restored FROM taken) AS rest
 
 constexpr std::string_view kRenewed = "until = clock_timestamp() + '10s', written = pg_current_xact_id()";
 constexpr std::string_view kServer = "(extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint";
+/// The microseconds of the last years that the server knows do not fit into a bigint.
 constexpr std::string_view kWrittenAt =
-    "(CASE WHEN isfinite(at) THEN extract(epoch FROM at) * 1000000 ELSE 0 END)::bigint";
+    "(CASE WHEN isfinite(at) THEN least(extract(epoch FROM at), 9e12) * 1000000 ELSE 0 END)::bigint";
 
 /// A statement sees exactly what pg_current_snapshot() shows. Both halves go by the index of xid.
 constexpr std::string_view kFirstPage = R"(SELECT id, place FROM (
