@@ -4,6 +4,7 @@ import { DurableStream, IdempotentProducer, stream } from '@durable-streams/clie
 import { range } from './support/disk.mjs';
 import { ask, closed, contentOf, durable, everywhere, expect, forkOf, offsetOf } from './support/durable.mjs';
 import { call, ndjson } from './support/http.mjs';
+import { NatsServer, missing as noNats, natsNodes } from './support/nats.mjs';
 import { Proxy } from './support/proxy.mjs';
 import { redisNodes, redisServer, safe } from './support/redis.mjs';
 import { scenario } from './support/stage.mjs';
@@ -13,15 +14,24 @@ const urlOf = (node, name = 's') => `http://127.0.0.1:${node.port}/v1/stream/${n
 const create = (node, contentType = 'application/json') => DurableStream.create({ url: urlOf(node), contentType });
 const idsAt = async (node) => (await (await stream({ url: urlOf(node), live: false })).json()).map(({ id }) => id);
 
-everywhere(
-  "a producer's full batches are stored, and `live: false` reads all of them",
-  async (_stage, [a, b]) => {
-    const producer = new IdempotentProducer(await create(a), 'shop-1');
-    for (const id of range(1, 3000)) producer.append(JSON.stringify({ id, text: 'x'.repeat(1000) }));
-    await producer.close();
-    assert.deepEqual(await idsAt(b), range(1, 3000));
+async function storesFullBatches(_stage, [a, b]) {
+  const producer = new IdempotentProducer(await create(a), 'shop-1');
+  for (const id of range(1, 3000)) producer.append(JSON.stringify({ id, text: 'x'.repeat(1000) }));
+  await producer.close();
+  assert.deepEqual(await idsAt(b), range(1, 3000));
+}
+
+everywhere("a producer's full batches are stored, and `live: false` reads all of them", storesFullBatches, {
+  only: ['memory', 'disk', 'redis'],
+});
+
+scenario(
+  "nats: a producer's full batches are stored with the max_payload that the manual names",
+  async (stage) => {
+    const server = await NatsServer.start(stage, 'max_payload: 8MB\n');
+    await storesFullBatches(stage, await natsNodes(stage, server, 2, durable()));
   },
-  { only: ['memory', 'disk', 'redis'] },
+  { skip: noNats },
 );
 
 everywhere('a read of many large appends is whole, as JSON and as bytes', async (_stage, [a, b]) => {
@@ -148,3 +158,10 @@ everywhere(
   },
   { only: ['nats', 'redis'], log: { max_bytes: '4MiB' } },
 );
+
+scenario('each kind of line break begins a line of data, and a blank behind it stays', async (stage) => {
+  const node = await stage.node(durable());
+  await expect(201, node, 'PUT', 's', ' a\r\nb\r c\n\nd\r', closed);
+  const { body } = await expect(200, node, 'GET', 's?offset=-1&live=sse');
+  assert.equal(body.split('\n\n')[0], 'event: data\ndata:  a\ndata:b\ndata:  c\ndata:\ndata:d\ndata:');
+});

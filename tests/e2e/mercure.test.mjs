@@ -312,3 +312,13 @@ scenario('a publish by our own route reaches a topic of the same name, and the o
   assert.deepEqual(await theirs.take(2), ['1', '2']);
   assert.deepEqual(await ours.take(2), ['1', '2']);
 });
+
+scenario('a refusal names the metadata at the public URL, and they tell of subscriptions', async (stage) => {
+  const origin = 'https://events.example.org';
+  const path = '/.well-known/oauth-protected-resource/.well-known/mercure';
+  const mercure = { audience: [`${origin}/.well-known/mercure`], subscriptions: true };
+  const node = await stage.node(hubConfig({ mercure }));
+  const refused = await call(node, 'GET', '/.well-known/mercure/subscriptions');
+  assert.equal(refused.headers['www-authenticate'], `Bearer resource_metadata="${origin}${path}"`);
+  assert.equal((await call(node, 'GET', path)).json().mercure_subscriptions, true);
+});
