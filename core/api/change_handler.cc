@@ -55,7 +55,12 @@ struct ChangeHandler::Task {
   bool current = false;       ///< the node has all that was stored when the request came
   bool paused = false;        ///< it has made a pause, or asked for one
   bool counted = false;       ///< by the rates
+
+  std::shared_ptr<access::WriterQuota> bodies = {};  ///< a task may outlive its handler
+  std::unique_ptr<access::WriterQuota::Place> body = {};
 };
+
+ChangeHandler::ChangeHandler(const Parts& parts) : parts_(parts) { bodies_->set({SIZE_MAX, kMostWaiting}); }
 
 void respond(server::Exchange& connection, const Reply& reply) {
   std::vector<http::Header> headers;
@@ -129,8 +134,22 @@ bool ChangeHandler::isPrivate(const Request& request, const Decision& decision, 
   return !parts_.node.cors.fromListed(request.head) && !parts_.authorizer.closed({channel}).empty();
 }
 
+/// A client may hang up and send the next one, so connections do not bound these bodies.
+bool ChangeHandler::holdBody(const Request& request, Task& task) const {
+  constexpr std::size_t kBesideBody = 1 << 10;
+  if (task.body || request.body.empty() || parts_.appender.shared().log == nullptr) return true;
+  task.bodies = bodies_;
+  task.body = bodies_->enter(parts_.publishes.nameOf(request, task.decision));
+  return task.body->resize(request.body.size() + kBesideBody);
+}
+
 ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& task, Change change) {
   auto& node = parts_.node;
+  if (!holdBody(request, *task)) {
+    node.counters->limited_batches.add();
+    parts_.errors.retryLater(request, 503, "body: too many wait for the log, so this one is not stored; send it again");
+    return {};
+  }
   const auto& runs = node.journal->runs();
   const auto state = runs.state(change.channel);
   const auto name = change.channel;

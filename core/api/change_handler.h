@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "access/writer_quota.h"
 #include "api/authorizer.h"
 #include "api/error_responder.h"
 #include "api/node.h"
@@ -36,7 +37,7 @@ class ChangeHandler {
     stream::Streamer& streamer;
     net::EventLoop& loop;
   };
-  explicit ChangeHandler(const Parts& parts) : parts_(parts) {}
+  explicit ChangeHandler(const Parts& parts);
 
   /// `first` asks the plugin. [loop]
   void answer(const Request& request, const std::function<Next()>& first);
@@ -45,6 +46,8 @@ class ChangeHandler {
   static constexpr Duration kLongestTry{10'000};
   /// Steps of one request, after which the loop does its other work first.
   static constexpr int kSlice = 64;
+  /// Bytes of the bodies that wait for a log. One publisher gets half.
+  static constexpr std::size_t kMostWaiting = 128 << 20;
 
  private:
   struct Task;
@@ -54,6 +57,8 @@ class ChangeHandler {
   void run(const Request& request, const Shared& task, const std::function<Step()>& first);
   Step look(const Request& request, const Shared& task, Change change);
   Step decide(const Request& request, const Shared& task, Change change);
+  /// Counts the body for as long as its request may wait for a log. False: there is no room for it.
+  [[nodiscard]] bool holdBody(const Request& request, Task& task) const;
   /// Keeps the request. What this returns goes on with `change`; with false it refuses for now.
   std::function<void(bool)> later(const Request& request, const Shared& task, Change change);
   Step edit(const Request& request, const Shared& task, Change change, Edit edit, const channel::ChannelState& state);
@@ -69,6 +74,7 @@ class ChangeHandler {
   [[nodiscard]] bool isPrivate(const Request& request, const Decision& decision, const std::string& channel) const;
 
   const Parts parts_;
+  const std::shared_ptr<access::WriterQuota> bodies_ = std::make_shared<access::WriterQuota>();
   /// Channels with an Edit on its way into the log, and the requests that wait for it, as `later` gives them.
   std::map<std::string, std::deque<std::function<void(bool)>>, std::less<>> busy_;
   std::map<const Task*, Registration> paused_;

@@ -7,6 +7,7 @@
 #include "api/wanted_channels.h"
 #include "http/json_scanner.h"
 #include "http/uri.h"
+#include "match/allowance.h"
 #include "sse/credentials.h"
 
 namespace sse::api {
@@ -76,7 +77,12 @@ void ProtocolHandler::ask(const Request& request, const Protocols::Entry& protoc
     return changes_.answer(request, [&] { return plugin->answer(question); });
   std::variant<Reply, Publication, Subscription> answer;
   try {
+    match::Allowance allowance;
     answer = protocol.plugin->handle(question);
+    // The plugin may have passed over a pattern that was refused.
+    if (const auto left = allowance.check(); !left) {
+      return parts_.errors.problem(request, 400, "patterns: " + left.error().text);
+    }
   } catch (const std::exception& error) {
     parts_.log.write(Level::Error, "protocol-failed", "a protocol plugin failed on a request",
                      {{"what", error.what()}});

@@ -5,6 +5,7 @@
 
 #include "base/name.h"
 #include "http/uri.h"
+#include "match/allowance.h"
 #include "match/pattern.h"
 #include "sse/channel_pattern.h"
 
@@ -32,6 +33,7 @@ constexpr std::pair<const char*, Read> kParameters[] = {
 }  // namespace
 
 Result<std::vector<std::string>> channelsIn(std::string_view query) {
+  match::Allowance allowance;
   std::vector<std::string> channels;
   for (const auto& [parameter, read] : kParameters) {
     auto values = http::params(query, parameter);

@@ -3,19 +3,42 @@
 #include <cstdint>
 #include <re2/re2.h>
 
+#include "match/allowance.h"
+
 namespace sse::match {
 namespace {
 
-constexpr std::int64_t kMostMemory = 1 << 20;  ///< of one compiled expression
+constexpr std::int64_t kMostMemory = 1 << 20;    ///< of one compiled expression
+constexpr std::int64_t kTrialMemory = 64 << 10;  ///< enough for about 5,000 instructions
+
+std::shared_ptr<const re2::RE2> compileWithin(const std::string& text, std::int64_t memory) {
+  re2::RE2::Options options(re2::RE2::Quiet);
+  options.set_encoding(re2::RE2::Options::EncodingLatin1);
+  options.set_max_mem(memory);
+  return std::make_shared<const re2::RE2>(text, options);
+}
+
+/// With little memory RE2 gives up before its slow part, which may take seconds. Only counts make a short text large.
+bool isTooLarge(const std::string& text) {
+  constexpr std::size_t kShort = 512;
+  if (text.size() <= kShort && text.find('{') == std::string::npos) return false;
+  return compileWithin(text, kTrialMemory)->error_code() == re2::RE2::ErrorPatternTooLarge;
+}
 
 }  // namespace
 
 Result<Expression> Expression::compile(const std::string& text) {
-  re2::RE2::Options options(re2::RE2::Quiet);
-  options.set_encoding(re2::RE2::Options::EncodingLatin1);
-  options.set_max_mem(kMostMemory);
-  auto compiled = std::make_shared<const re2::RE2>(text, options);
+  Allowance* allowance = Allowance::current();
+  if (allowance != nullptr) {
+    if (allowance->check() && isTooLarge(text)) allowance->charge(Allowance::kMost);
+    if (const auto left = allowance->check(); !left) return left.error();
+  }
+  auto compiled = compileWithin(text, kMostMemory);
   if (!compiled->ok()) return Error{Code::Unsupported, "a regular expression: " + compiled->error()};
+  if (allowance != nullptr) {
+    allowance->charge(static_cast<std::size_t>(compiled->ProgramSize()));
+    if (const auto left = allowance->check(); !left) return left.error();
+  }
   return Expression(std::move(compiled));
 }
 

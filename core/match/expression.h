@@ -15,7 +15,7 @@ namespace sse::match {
 /// A regular expression over bytes. The time of a match grows with the length of the text alone. Immutable. [any]
 class Expression {
  public:
-  /// Code::Unsupported: it looks ahead or behind, say, or takes too much memory.
+  /// Code::Unsupported: it looks ahead or behind, say, takes too much memory, or is beyond the thread's Allowance.
   static Result<Expression> compile(const std::string& text);
 
   /// True if the whole text fits.

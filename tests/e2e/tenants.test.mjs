@@ -6,7 +6,7 @@ import { call, ndjson, publish, requestTo, text } from './support/http.mjs';
 import { connect, request } from './support/http2.mjs';
 import { engines, sharing } from './support/presence.mjs';
 import { scenario } from './support/stage.mjs';
-import { ann, bob, many, peakMemory, post, reached, tenantNode, user } from './support/tenants.mjs';
+import { ann, bob, many, peakMemory, post, reached, secret, tenantNode, user } from './support/tenants.mjs';
 import { until } from './support/wait.mjs';
 
 const countOf = (answers, status) => answers.filter((answer) => answer.status === status).length;
@@ -220,6 +220,33 @@ scenario(
   { seconds: 40 },
 );
 
+scenario('appends that wait for the log have a limit, of which one tenant gets half', async (stage) => {
+  const server = await engines.redis.begin(stage);
+  const config = { auth: ['jwt'], jwt: { secret }, protocol: ['durable'] };
+  const { nodes, proxies } = await sharing(stage, 'redis', server, 1, {}, config);
+  const [node] = nodes;
+  await expect(201, node, 'PUT', 'ann/s', '', ann);
+  await expect(201, node, 'PUT', 'bob/s', '', bob);
+  // One connection, so that one event loop has them all.
+  const session = await connect(stage, node, { maxSessionMemory: 1000 });
+  const body = Buffer.alloc(1 << 20, 'x');
+  const append = (name, who) => request(session, 'POST', `/v1/stream/${name}`, { body, headers: { ...text, ...who } });
+  const release = proxies[0].delay();
+  const statuses = [];
+  for (let n = 0; n < 70; n += 1) {
+    const sent = session.request({ ':method': 'POST', ':path': '/v1/stream/bob/s', ...text, ...bob });
+    sent.on('error', () => {}).on('response', (head) => statuses.push(head[':status']));
+    await new Promise((done) => sent.resume().end(body, done));
+  }
+  await until('seven are refused', async () => (await reached(node, 'batches that wait')) === 7);
+  const other = append('ann/s', ann);
+  release();
+  assert.equal((await other).status, 204);
+  await until('all are answered', () => statuses.length === 70, 20000);
+  assert.deepEqual(statuses, [...Array(7).fill(503), ...Array(63).fill(204)]);
+  assert.equal((await append('bob/s', bob)).status, 204);
+});
+
 scenario('255 new patterns find their events, while others publish', async (stage) => {
   const node = await stage.node();
   const lines = Array.from({ length: 20_000 }, (_, n) => `{"channel":"c${n}/x${n % 255}","data":${n}}\n`).join('');
@@ -266,3 +293,13 @@ scenario('batches that wait for their slices have a limit, also if their clients
   assert.equal(small.status, 200);
   console.log(`note: batches that wait: ${Math.round(peakMemory(node))} MiB`);
 }, { seconds: 90 });
+
+for (const path of ['/subscribe', '/.well-known/mercure']) {
+  scenario(`regular expressions that would take long to compile are refused: ${path}`, async (stage) => {
+    const node = await tenantNode(stage, { protocol: ['mercure'] });
+    const query = Array.from({ length: 20 }, (_, n) => `match_urlpattern=/(.{1,999})x${n}`).join('&');
+    const answer = await call(node, 'GET', `${path}?${query}`);
+    assert.equal(answer.status, 400);
+    assert.match(answer.json().detail, /fewer or smaller regular expressions/);
+  });
+}

@@ -1,0 +1,33 @@
+#include "match/allowance.h"
+
+#include <utility>
+
+namespace sse::match {
+namespace {
+
+Allowance*& allowanceOfThread() {
+  thread_local Allowance* allowance = nullptr;
+  return allowance;
+}
+
+}  // namespace
+
+Allowance::Allowance() : outer_(std::exchange(allowanceOfThread(), this)) {}
+
+Allowance::~Allowance() { allowanceOfThread() = outer_; }
+
+Allowance* Allowance::current() { return allowanceOfThread(); }
+
+/// The time that RE2 takes for a repeat grows with the square of its count.
+void Allowance::charge(std::size_t instructions) {
+  constexpr std::size_t kOfAny = 32;
+  constexpr std::size_t kCountsTwice = 512;
+  used_ += kOfAny + instructions + instructions * instructions / kCountsTwice;
+}
+
+Result<void> Allowance::check() const {
+  if (used_ <= kMost) return {};
+  return Error{Code::Unsupported, "expected fewer or smaller regular expressions; write + for a count such as {1,999}"};
+}
+
+}  // namespace sse::match
