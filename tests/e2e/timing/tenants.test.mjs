@@ -1,5 +1,6 @@
 // How long one tenant's request holds up another one, and how much memory ten times the usual load takes.
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
 import { range } from '../support/disk.mjs';
 import { forkOf, producer } from '../support/durable.mjs';
@@ -65,6 +66,11 @@ scenario(
         await stage.subscribe(node, `/subscribe?${queryOf(255, (n) => `match=m*x${n}*y`)}`);
         const lineOf = (n) => JSON.stringify({ channels: range(1, 100).map((each) => `m${n}/${each}`), data: 1 });
         return batch(range(1, 128).map(lineOf).join('\n'));
+      },
+      'an event for 100 long names, among as many slow expressions as are let in': async () => {
+        for (const n of range(1, 40)) await poll(`match_urlpattern=${encodeURIComponent(`/r/(.*[0-7].{70})x${n}`)}`);
+        const nameOf = (n) => `/r/${createHash('shake256', { outputLength: 120 }).update(`${n}`).digest('hex')}`;
+        return batch(JSON.stringify({ channels: range(1, 100).map(nameOf), data: 1 }));
       },
       'a body of 500,000 lines': () =>
         call(node, 'PUT', '/publish/run', { body: '1\n'.repeat(500_000), headers: ndjson, ...patient }),
