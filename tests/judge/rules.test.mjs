@@ -48,7 +48,12 @@ const rules = {
   'nor in a channel that has forked': ['relay', 'channel/runs.cc', ' || forked ||', ' ||'],
   'nor in one that is broken': ['relay', 'channel/relay_rules.cc', 'broken_us_ = now_us;', '{}'],
   'a doubt is kept until a run begins': ['relay', 'channel/mark_intake.cc', '(verdict.counts && doubted)', 'false'],
-  'a lost range says that its channel had grown': ['relay', 'channel/runs.cc', 'lost_at == INT64_MIN', 'true'],
+  'a lost range says that its channel had grown': [
+    'relay',
+    'channel/runs.cc',
+    'log.extra().loss.of_run_at != INT64_MIN',
+    'false',
+  ],
 };
 
 /** The words of the command that links the judge, without those of the shell around it. */
