@@ -110,8 +110,11 @@ std::optional<Checkpoint> History::checkpointAt(std::uint64_t position) const {
   auto checkpoint = parts_.checkpoint(position);
   for (const Entry* entry = store.newest(); entry != nullptr && entry->position() > position;
        entry = Store::previous(*entry)) {
-    if (entry->kind() == EventKind::Hole) return std::nullopt;
-    if (entry->identity().origin == parts_.own) continue;
+    const bool own = entry->identity().origin == parts_.own;
+    // A gap that the rules of a run have added stands for no event of a peer.
+    const bool by_rules = own && entry->breaksRun() && !entry->syncLoss();
+    if (entry->kind() == EventKind::Hole && !by_rules) return std::nullopt;
+    if (own) continue;
     const auto known = std::ranges::find(checkpoint.highest, entry->identity().origin, &Identity::origin);
     if (known == checkpoint.highest.end()) return std::nullopt;
     // A client from before an epoch's first event must not seem to have some of it: the next node may not know it yet.

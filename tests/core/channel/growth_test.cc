@@ -258,3 +258,16 @@ TEST_CASE("other bytes under one key are told as a gap") {
   node.get(kFar, second.piece(0, 3));
   CHECK(node.read() == "ab|aXc");
 }
+
+TEST_CASE("a gap that the rules add leaves the checkpoints before it exact") {
+  Listener node;
+  Pen first(1, "a");
+  Pen rival(1, "b", 2);
+  node.get(kPeer, first.step(Step::Begin));
+  node.get(kPeer, first.piece(0, 1));
+  node.get(kFar, rival.step(Step::Begin));
+  REQUIRE(node.read() == "a|");
+  const auto checkpoint = node.book.journal.history().checkpointAt(1);
+  REQUIRE(checkpoint);
+  CHECK((highestOf(checkpoint->highest, kPeer) == 1 && highestOf(checkpoint->highest, kFar) == 0));
+}
