@@ -16,7 +16,7 @@ namespace sse::channel {
 
 class EntryRef;
 
-/// The numbers are stored. Events from Begin on have no body, and no reader is shown them.
+/// The numbers are stored. Begin, Open, Alive, Away and Close have no data, and no reader is shown them.
 enum class Step : std::uint8_t {
   None,   ///< an ordinary event
   Piece,  ///< a part of a writer's body
@@ -52,7 +52,7 @@ struct WriterMark {
   Step step = Step::None;
   Ending ending = Ending::None;
   std::uint64_t run = 0;     ///< a later run of the channel has a higher number
-  std::uint64_t writer = 0;  ///< so has a later writer of the run. 0 in an End that counts whoever writes
+  std::uint64_t writer = 0;  ///< a later writer of the run has a higher number. 0: an End for any writer
   std::uint64_t count = 0;   ///< of this writer's marks. The End of a lost writer names its last one
   std::uint64_t key = 0;     ///< stands for the Idempotency-Key of the request; 0: it has none
   std::uint64_t from = 0;    ///< the place in the body where the event begins…
@@ -88,7 +88,7 @@ struct EditMark {
   bool ended = false;                ///< the channel has ended, by this Edit or before
   std::uint64_t run = 0;             ///< random, and the same until the channel is made anew
   std::uint64_t count = 0;           ///< of the channel's Edits; 1 makes the channel
-  std::uint64_t follows = 0;         ///< stands for the Edit before it. A log stores one Edit with this number
+  std::uint64_t follows = 0;         ///< stands for the Edit before it. Of two Edits with the same, a log stores one
   std::uint64_t previous_event = 0;  ///< number of the channel's event before it
   std::uint64_t first_edit = 0;      ///< number of the Edit that has made the channel; 0: this one
   std::uint64_t nonce = 0;           ///< so that a log takes no Edit for the repeat of another
@@ -124,7 +124,7 @@ inline constexpr std::size_t kShortestMark = 83;  ///< bytes
 /// How long ago the End with this EventView::idempotency was made, by the clocks of two nodes; 0 if it does not say.
 [[nodiscard]] std::int64_t ageUsOfEnd(std::string_view idempotency);
 
-/// The entry of `mark`. Only a Piece has `event` and `data`. An End gets its own, and the time unless it has one.
+/// The entry of `mark`. Only a Piece uses `event` and `data`. An End whose `ended_ms` is 0 gets the present time.
 [[nodiscard]] EntryRef entryOf(std::string_view channel, const WriterMark& mark, std::string_view event = {},
                                std::optional<std::string_view> data = {});
 

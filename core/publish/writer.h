@@ -14,13 +14,15 @@
 namespace sse::publish {
 
 /// One request that writes a body into a channel that grows. It opens the channel, appends the body piece by piece, and
-/// closes it. A body that the channel has a part of, by its key, goes on there. It knows no HTTP: its Client does. Kept
-/// alive by whoever ticks it, and by its own appends. Lives on the thread of its Appender.
+/// closes it. If the channel has the start of a body with the same key, the writer skips that part and appends the
+/// rest. It knows no HTTP: its Client does. Kept alive by whoever ticks it, and by its own appends. Lives on the thread
+/// of its Appender.
 ///
-/// Always holds: each piece begins where the one before has ended, and the client gets one reply at most. That may
-/// come within any call, or after `isOver`. A refusal takes back nothing that is stored.
+/// Always holds: each piece begins where the one before has ended, and the client gets one reply at most. The reply
+/// may come during any call of the writer, or even after `isOver` has become true. A refusal takes back nothing that is
+/// stored.
 ///
-/// A slow log slows the writer. While one lot of pieces is on its way, what comes waits in a buffer, and text then
+/// A slow log slows the writer. While one lot of pieces is on its way, new bytes wait in a buffer, and text then
 /// becomes one larger event. With a full buffer the client is not read. All writers share a WriterRoom.
 class Writer final : public std::enable_shared_from_this<Writer> {
  public:
@@ -54,7 +56,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     virtual bool setReading(bool reading) = 0;
     /// Takes one event from the rates. If they have none, the writer asks again at the next tick.
     virtual bool mayPublish() = 0;
-    /// The same for the beginning of a run.
+    /// Takes the beginning of a run from the rates, as `mayPublish` takes an event.
     virtual bool mayBegin() { return true; }
     /// Whether a run that outlives the request may begin, though `grow.state_budget` is nearly used up.
     virtual bool mayUseReserve() { return false; }
@@ -74,8 +76,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   void onBodyEnd();
   /// Call it ten times a second: it finds ends from elsewhere, and tells other nodes that the writer is there.
   void tick();
-  /// Ends the request, unless its last mark is on its way. The channel waits for the writer to come back. None: the
-  /// client has gone, and gets no reply.
+  /// Ends the request, unless its last mark is on its way. The channel waits for the writer to come back.
+  /// Pass no `refusal` if the client has gone: it gets no reply then.
   void abort(std::optional<Error> refusal);
 
   [[nodiscard]] bool isOver() const { return state_ == State::Over; }
@@ -156,7 +158,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
 /// `done` has to stand behind all bodies that got 200. So it waits for as long as marks of peers may be held back.
 inline constexpr Duration kPatienceOfDone{6000};
 
-/// The End of the channel's run, which counts whoever writes. `key`: as WriterMark::key. [any]
+/// An End for the channel's run. It counts no matter which writer has the run. `key`: as WriterMark::key. [any]
 [[nodiscard]] channel::EntryRef endOf(const Shared& shared, std::string_view channel,
                                       const channel::ChannelState& found, channel::Ending ending, std::uint64_t key);
 
