@@ -196,14 +196,15 @@ bool GrowHandler::end(const Request& request) {
   const auto given = http::param(request.head.query, "end");
   const auto end = given ? given->value_or("false") : "false";
   if (end == "false") return false;
-  // With a body it needs the right to publish either way. Without one, the right must not depend on the channel.
-  const auto found = parts_.node.journal->runs().state(request.channel);
-  if (!request.body.empty() && !found.run.begun() && !found.unknown) return false;
-  parts_.publisher.flush();
-  if (!parts_.publishes.mayBegin(request)) return true;
   const auto ending = end == "true" || end == "done" ? channel::Ending::Done
                       : end == "stopped"             ? channel::Ending::Stopped
                                                      : channel::Ending::None;
+  const bool may_lag = ending != channel::Ending::None && parts_.appender.shared().log != nullptr;
+  // With a body it needs the right to publish either way. Without one, the right must not depend on the channel.
+  const auto found = parts_.node.journal->runs().state(request.channel);
+  if (!request.body.empty() && !found.run.begun() && !found.unknown && !may_lag) return false;
+  parts_.publisher.flush();
+  if (!parts_.publishes.mayBegin(request)) return true;
   const auto action = request.body.empty() ? Action::End : Action::Publish;
   parts_.authorizer.authorize(
       request, {action, {&request.channel, 1}}, [this, ending](const Request& asked, const Decision& publisher) {
@@ -215,12 +216,13 @@ bool GrowHandler::end(const Request& request) {
 /// The run that is to end may have begun at another node a moment ago, or have got a body there.
 void GrowHandler::endWhenCurrent(const Request& request, const Decision& publisher, channel::Ending ending) {
   const auto append = [this, ending, publisher](const Request& kept) { appendEnd(kept, publisher, ending); };
-  const bool growing = parts_.node.journal->runs().state(request.channel).run.growing();
-  const bool waits = parts_.appender.shared().log != nullptr
-                         ? !growing
-                         : ending == channel::Ending::Done && parts_.appender.hasPeers();
+  const bool waits =
+      parts_.appender.shared().log != nullptr || (ending == channel::Ending::Done && parts_.appender.hasPeers());
   if (!waits) return append(request);
-  parts_.appender.catchUp(later(request, append), publish::kPatienceOfDone);
+  // The End of a run that grows here waits for a log that is away, as any publish does.
+  const bool growing = parts_.node.journal->runs().state(request.channel).run.growing();
+  parts_.appender.catchUp([growing, go_on = later(request, append)](bool current) { go_on(current || growing); },
+                          publish::kPatienceOfDone);
 }
 
 void GrowHandler::appendEnd(const Request& request, const Decision& publisher, channel::Ending ending) const {

@@ -8,6 +8,8 @@ namespace {
 
 using Outcome = channel::Submission::Outcome;
 
+constexpr const char* kOpenAgain = "channel: it has begun again a moment ago; repeat the request";
+
 /// For an entry with a mark. An Edit may have its event and the End in one entry.
 bool hasPublishersEvent(const channel::Entry& entry) {
   if (entry.step() != channel::Step::End) return entry.step() == channel::Step::Piece;
@@ -61,8 +63,32 @@ void Appender::appendToLog(Submissions submissions, Source source, Done done) {
     loop_.post([this, source, done = std::move(done), outcomes = std::move(stored)]() mutable {
       shared_.journal.review(outcomes);
       count(outcomes, source);
-      for (std::size_t i = 0; i < outcomes.size(); ++i) done(i, outcomes[i]);
+      answerFromLog(outcomes, source, std::move(done));
     });
+  });
+}
+
+/// A publisher takes "it has ended" for final, and this node may not have read the Begin of the next run yet.
+/// Such an event is not appended afterwards, as later ones of its batch are in the log by then.
+void Appender::answerFromLog(const Submissions& outcomes, Source source, Done done) {
+  Submissions ended;
+  std::vector<std::size_t> indexes;
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    if (source == Source::Post && outcomes[i].isLeftOut() && outcomes[i].identity.number == 0) {
+      ended.push_back({outcomes[i].entry});
+      indexes.push_back(i);
+    } else {
+      done(i, outcomes[i]);
+    }
+  }
+  if (ended.empty()) return;
+  catchUp([this, ended = std::move(ended), indexes = std::move(indexes), done = std::move(done)](bool current) mutable {
+    if (current) shared_.journal.review(ended);
+    const auto for_now = std::make_shared<const Error>(Error{Code::Unavailable, current ? kOpenAgain : kLogAway});
+    for (std::size_t i = 0; i < ended.size(); ++i) {
+      if (!ended[i].problem) ended[i].problem = for_now;
+      done(indexes[i], ended[i]);
+    }
   });
 }
 

@@ -33,7 +33,7 @@ using Submissions = std::vector<channel::Submission>;
 ///   });
 class Appender {
  public:
-  /// `appended` is called after each append to the journal. Before the threads run.
+  /// `appended` is called after each append to the journal. Construct it before the threads start.
   Appender(Shared& shared, Loop& loop, std::function<void()> appended = {})
       : shared_(shared), loop_(loop), appended_(std::move(appended)), waits_(shared, loop) {}
 
@@ -47,19 +47,19 @@ class Appender {
 
   using Done = std::function<void(std::size_t index, const channel::Submission& outcome)>;
   /// Appends in order, and calls `done` once for each. That is within this call if `isImmediate`, and else later. The
-  /// calls are in order, too, unless they wait for peers.
+  /// calls are in order, too, except for those that wait for peers and for a `POST` to a channel that has ended.
   void append(Submissions submissions, Source source, Done done);
   /// The same as a direct call, if `isImmediate`. The outcomes are in `submissions` afterwards.
   void appendNow(std::span<channel::Submission> submissions, Source source);
   /// Step 4 by itself, for an event that was appended before. Calls `done` as `append` does.
   void confirm(const Identity& event, Source source, PeerWaits::Done done);
 
-  /// With a log: reads what it has of a channel whose channel::ChannelState is `unknown`. Calls `done` once, later;
-  /// false: the log cannot be read now.
+  /// Reads a channel's past from the log, for a channel::ChannelState that is `unknown`. Only with a log.
+  /// Calls `done` once, later: with false if the log cannot be read now.
   void recall(std::string channel, std::function<void(bool known)> done);
   /// Waits until the journal has all that the log has now, or all that peers have sent. Calls `done` as `recall` does.
-  /// Only with a log, or if `hasPeers`. Marks of peers may wait for earlier ones: `for_peers` is the patience with
-  /// those.
+  /// Only with a log, or if `hasPeers`. A peer's mark is held back until the event before it has come.
+  /// The call waits at most `for_peers` for such marks.
   void catchUp(std::function<void(bool current)> done, Duration for_peers = Duration(1000));
 
   [[nodiscard]] Shared& shared() const { return shared_; }
@@ -70,6 +70,7 @@ class Appender {
   /// False if the node's state has refused them.
   bool admit(std::span<channel::Submission> submissions, Source source) const;
   void appendToLog(Submissions submissions, Source source, Done done);
+  void answerFromLog(const Submissions& outcomes, Source source, Done done);
   void awaitPeers(Submissions submissions, Done done);
   void count(std::span<const channel::Submission> outcomes, Source source) const;
   [[nodiscard]] std::function<void(bool)> onThisThread(std::function<void(bool)> done) const;
@@ -83,7 +84,7 @@ class Appender {
 /// What a request is told if `recall` or `catchUp` has failed.
 inline constexpr const char* kLogAway = "log: cannot be asked now what the channel is";
 
-/// What it is told by channel::StateRoom.
+/// What a request is told if channel::StateRoom allows no new run.
 inline constexpr const char* kNoStateRoom = "channel: no new one can grow now, as grow.state_budget is used up";
 
 /// Why a submission was not accepted. [any]

@@ -20,13 +20,15 @@ void LostWriters::tick(bool marks_wait) {
   const bool stood_still = now - std::exchange(ticked_, now) > kStoodStill;
   if (stood_still || !appender_.check(Source::Lost)) unsure_until_ = now + kCatchingUp;
   // Those that are passed over come again in a second.
-  const bool sure = now >= unsure_until_ && !marks_wait && on_way_ == 0;
+  const bool sure = now >= unsure_until_ && !marks_wait && on_way_ == 0 && refused_.empty();
   for (auto& end : journal.runs().takeOverdue()) {
     if (sure) overdue_.push_back({std::move(end)});
   }
   if (appender_.shared().log == nullptr) return append(std::exchange(overdue_, {}));
   if (asking_) {
     if (now - asked_ > kSlowAnswer) restartTimeouts();
+  } else if (!refused_.empty()) {
+    if (on_way_ == 0 && now - asked_ >= kAskLogEvery) probe();
   } else if (!overdue_.empty() || (now - asked_ >= kAskLogEvery && journal.listing().totals().runs.written > 0)) {
     askLog();
   }
@@ -43,13 +45,25 @@ void LostWriters::askLog() {
   });
 }
 
+void LostWriters::probe() {
+  asked_ = appender_.loop().now();
+  ++on_way_;
+  const auto pause = channel::entryOf(refused_, channel::PauseMark{.nonce = appender_.shared().random()});
+  appender_.append({{pause}}, Source::Lost, [this](std::size_t /*index*/, const channel::Submission& outcome) {
+    --on_way_;
+    if (outcome.identity.number != 0) refused_.clear();
+    restartTimeouts();
+  });
+}
+
 void LostWriters::append(Submissions ends) {
   if (ends.empty()) return;
   on_way_ += ends.size();
   appender_.append(std::move(ends), Source::Lost, [this](std::size_t /*index*/, const channel::Submission& outcome) {
     --on_way_;
-    // A log may be read and take nothing, as when its disk is full.
-    if (outcome.problem && !outcome.isLeftOut()) restartTimeouts();
+    if (!outcome.problem || outcome.isLeftOut()) return;
+    if (appender_.shared().log != nullptr) refused_ = outcome.entry->channel();
+    restartTimeouts();
   });
 }
 

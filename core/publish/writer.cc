@@ -87,13 +87,14 @@ void Writer::decide() {
   const auto* body = run.find(terms_.key);
   stored_ = body != nullptr ? *body : channel::Body();
   last_id_ = run.last_id;
-  if (auto refusal = refusalBy(found)) {
-    // The client takes a refusal for final, and this node may not have read the last marks yet.
-    if (appender_.shared().log == nullptr || std::exchange(caught_up_, true)) return abort(std::move(refusal));
+  auto refusal = refusalBy(found);
+  // A refusal and the answer to a repeat are final, and this node may not have read the last marks or a deletion yet.
+  if ((refusal || stored_.complete) && appender_.shared().log != nullptr && !std::exchange(caught_up_, true)) {
     state_ = State::Opening;
     setReading(false);
     return appender_.catchUp([self = shared_from_this()](bool current) { self->decideIfKnown(current); });
   }
+  if (refusal) return abort(std::move(refusal));
   if (body != nullptr) return resume(found, *body);
   if (run.growing() && !terms_.renews) return open(found, Step::Open);
   beginRun(found);

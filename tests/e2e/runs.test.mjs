@@ -16,6 +16,26 @@ async function nodesOfRedis(stage, count, config = {}) {
   return { server, nodes: await redisNodes(stage, count, { ...config, redis: { servers: [server.address] } }) };
 }
 
+/** Two nodes of one Redis, which `a` reaches by `way`. */
+async function farAndNear(stage) {
+  const server = await redisServer(stage);
+  const way = await Proxy.to(server);
+  stage.defer(() => way.close());
+  const redis = [`127.0.0.1:${way.port}`, server.address].map((address) => ({ servers: [address] }));
+  const [a, b] = await redisNodes(stage, 2, { redis });
+  return { a, b, way };
+}
+
+/** The answer to `request`, which comes when the node behind `way` has not read what `change` has done. */
+async function whileBehind(way, change, request) {
+  const release = way.delay();
+  await change();
+  const answer = request();
+  await pause(300); // until the node has the request
+  release();
+  return answer;
+}
+
 withEach('a dead request that a frozen node wakes does not end the living writer', async (stage, [a, b]) => {
   await a.program.freeze();
   const dead = new Put(stage, a, '/publish/run', key()).write('one ');
@@ -29,11 +49,7 @@ withEach('a dead request that a frozen node wakes does not end the living writer
 }, { only: ['relay', 'nats', 'redis'] });
 
 scenario('redis: a Begin that is stored after its retry has finished wipes nothing', async (stage) => {
-  const server = await redisServer(stage);
-  const way = await Proxy.to(server);
-  stage.defer(() => way.close());
-  const redis = [`127.0.0.1:${way.port}`, server.address].map((address) => ({ servers: [address] }));
-  const [a, b] = await redisNodes(stage, 2, { redis });
+  const { a, b, way } = await farAndNear(stage);
   await put(a, '/publish/before', 'x');
   const release = way.delayRequests();
   const abandoned = new Put(stage, a, '/publish/run').write('first try');
@@ -43,6 +59,60 @@ scenario('redis: a Begin that is stored after its retry has finished wipes nothi
   assertRefused(await abandoned.answer(), 409, /ended/);
   for (const node of [a, b]) assert.deepEqual(await late(stage, node), ['the answer', '[done]']);
 });
+
+scenario('redis: a last event ends its run at a node that has not read the Begin', async (stage) => {
+  const { a, b, way } = await farAndNear(stage);
+  const end = (channel) => publish(a, `/publish/${channel}?end=true`, { data: 2 });
+  await whileBehind(way, () => put(b, '/publish/run?end=false', '1'), () => end('run'));
+  assert.equal((await growthOf(a, 'run')).state, 'done');
+  assert.deepEqual(await late(stage, b), ['1', '2', '[done]']);
+  await end('news');
+  assert.deepEqual(await growthOf(a, 'news'), {});
+});
+
+scenario('redis: a stop ends the newest run at a node that has not read its Begin', async (stage) => {
+  const { a, b, way } = await farAndNear(stage);
+  await put(a, '/publish/run?end=false', 'old');
+  const answer = await whileBehind(way, () => put(b, '/publish/run?new=true&end=false', 'new'), () => stop(a, 'run'));
+  assert.equal(answer.status, 200);
+  assert.deepEqual(await late(stage, a), ['new', '[stopped]']);
+});
+
+scenario('redis: a POST gets no 409 from a node that has not read the next Begin', async (stage) => {
+  const { a, b, way } = await farAndNear(stage);
+  const post = () => call(a, 'POST', '/publish/run', { body: 'more', headers: { 'content-type': 'text/plain' } });
+  await put(a, '/publish/run', 'old');
+  assert.equal((await post()).status, 409);
+  const answer = await whileBehind(way, () => put(b, '/publish/run?new=true&end=false', 'new'), post);
+  assert.equal((answer.status === 503 ? await post() : answer).status, 200);
+  await stop(a, 'run', 'true');
+  assert.deepEqual(await late(stage, a), ['new', 'more', '[done]']);
+});
+
+scenario('redis: a body is no repeat at a node that has not read the deletion of its channel', async (stage) => {
+  const { a, b, way } = await farAndNear(stage);
+  const write = () => put(a, '/publish/run', 'the answer', key());
+  const first = await write();
+  const second = await whileBehind(way, () => call(b, 'DELETE', '/channel/run'), write);
+  assert.notEqual(second.id, first.id);
+  assert.deepEqual(await late(stage, a), ['the answer', '[done]']);
+});
+
+scenario('redis: a writer has its whole timeout once a full log takes events again', async (stage) => {
+  const { server, nodes: [node] } = await nodesOfRedis(stage, 1);
+  const writer = new Put(stage, node, '/publish/run?writer_timeout=5s', key()).write('one ');
+  await has(node, 'run', 4);
+  writer.break();
+  await until('the writer has gone', async () => (await growthOf(node, 'run')).writer.connected === false);
+  await server.cli('config', 'set', 'maxmemory', '1');
+  await until('the End is refused', async () => (await node.metric('sse_log_failed_total')) > 0, 20_000);
+  await pause(4000); // most of another timeout
+  await server.cli('config', 'set', 'maxmemory', '0');
+  await pause(2500); // half of the timeout
+  assert.equal((await growthOf(node, 'run')).state, 'growing');
+  await until('the run is lost', async () => (await growthOf(node, 'run')).state === 'lost', 20_000);
+  assert.deepEqual(await late(stage, node), ['one ', '[lost]']);
+}, { seconds: 60 });
 
 scenario('redis: an outage of the log does not count for writer_timeout', async (stage) => {
   const { server, nodes } = await nodesOfRedis(stage, 2);
@@ -172,6 +242,9 @@ scenario('relay: a node that starts after a run was dropped tells its readers a 
 
 scenario('relay: a client that is ahead of its next node gets no event twice', async (stage) => {
   const { nodes: [a, b, c], ways } = await relayNodes(stage, 3);
+  // While `c` still copies from `b`, the events of `a` reach it that way too.
+  const warm = await stage.subscribe(c, '/subscribe/warm');
+  for (const node of [b, a, b]) await Promise.all([publish(node, '/publish/warm', { data: 0 }), warm.next()]);
   const reader = await stage.subscribe(b, '/subscribe/news');
   const release = ways[2].delay();
   await publish(a, '/publish/news', { data: 1 });

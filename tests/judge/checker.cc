@@ -19,7 +19,13 @@ channel::WriterMark markIn(const channel::Entry& entry) {
   return std::get<channel::WriterMark>(channel::parseMark(entry.idempotency()));
 }
 
+bool isPause(const channel::Entry& entry) {
+  return entry.step() != Step::None &&
+         std::holds_alternative<channel::PauseMark>(channel::parseMark(entry.idempotency()));
+}
+
 std::string described(const channel::Entry& entry) {
+  if (isPause(entry)) return "a pause";
   constexpr std::array kSteps{"Post", "Piece", "End", "Begin", "Open", "Alive", "Away", "Close"};
   std::string text = std::string(entry.channel()) + " " + kSteps.at(static_cast<std::size_t>(entry.step()));
   if (entry.step() == Step::None) return text;
@@ -44,7 +50,7 @@ std::optional<std::size_t> Checker::bodyNamed(std::uint64_t name) const {
 void Checker::noteMade(const channel::Entry& entry, const Identity& id) {
   if (dice_.tells()) dice_.tell("  made ", has_log_ ? "" : channel::identityText(id), " ", described(entry));
   if (!has_log_) made_[id] = {++order_, now_};
-  if (entry.step() == Step::None) return;
+  if (entry.step() == Step::None || isPause(entry)) return;
   const auto mark = markIn(entry);
   if (mark.completesBody()) last_marks_.at(names_.at(mark.bodyName())).push_back(id);
   if (mark.step != Step::Begin && mark.step != Step::Open) return;
@@ -60,7 +66,7 @@ void Checker::noteMade(const channel::Entry& entry, const Identity& id) {
 
 void Checker::noteStored(const channel::EntryRef& entry) {
   if (dice_.tells()) dice_.tell("  stored ", entry->position(), " ", described(*entry));
-  if (entry->channel() != kRun) return;
+  if (entry->channel() != kRun || isPause(*entry)) return;
   bool counts = false;
   if (entry->step() == Step::None) {
     counts = growth_.noteOrdinary(entry->identity());
