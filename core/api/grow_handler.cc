@@ -9,6 +9,7 @@
 
 #include "access/forwarded.h"
 #include "api/http_status.h"
+#include "api/ignored_parameters.h"
 #include "api/json_text.h"
 #include "api/upload.h"
 #include "channel/idempotency.h"
@@ -84,7 +85,11 @@ bool hasEvent(const Request& request) {
 /// The answer to the last event and the End: that of the first one that was refused.
 void answerEnd(server::Exchange& connection, const BatchReply& batch) {
   const auto refused = std::ranges::find_if(batch.lines, [](const auto& line) { return line.status != 0; });
-  if (refused == batch.lines.end()) return connection.respondId(batch.lines.back().id);
+  if (refused == batch.lines.end()) {
+    const auto& id = batch.lines.back().id;
+    if (batch.ignored.empty()) return connection.respondId(id);
+    return connection.respond(200, "application/json", jsonText({{"id", id}, {"ignored", batch.ignored}}));
+  }
   if (refused->status == 503) return connection.retryLater(503, refused->detail);
   connection.problem(refused->status, refused->detail);
 }
@@ -124,7 +129,7 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
                                          terms->channel, std::move(rate_name), std::move(place));
   Upload& client = *upload;
   const auto writer = std::make_shared<publish::Writer>(parts_.appender, *std::move(terms), std::move(upload));
-  client.attach(*writer);
+  client.attach(*writer, ignoredByWriter(request.head.query));
   writers_.push_back({writer, publisher.expires, publisher.credential});
   node.counters->writers.add(1);
   if (writers_.size() == 1) ticker_ = parts_.loop.after(kWriterTick, [this] { tick(); });
@@ -255,6 +260,7 @@ void GrowHandler::appendEnd(const Request& request, const Decision& publisher, c
   entries.push_back(publish::endOf(parts_.appender.shared(), request.channel, found, ending, key));
   const auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(reply->open = entries.size());
+  reply->ignored = ignoredByPublish(request.head.query);
   reply->respond = answerEnd;
   for (std::size_t i = 0; i < entries.size(); ++i) parts_.publisher.add(entries[i], request.connection, reply, i);
 }

@@ -13,6 +13,7 @@ constexpr std::size_t kMostNames = 8;
 constexpr std::size_t kLongestName = 32;
 
 constexpr std::string_view kOfPublishes[] = {"access_token", "subscribers", "end"};
+constexpr std::string_view kOfWriters[] = {"access_token", "new", "end", "writer_timeout", "ttl"};
 constexpr std::string_view kOfStreams[] = {
     "access_token", "channel", "match",   "match_template", "match_urlpattern", "last_event_id", "lastEventId",
     "lastEventID",  "last",    "growing", "names",          "identities",       "presence",      "wait"};
@@ -35,6 +36,8 @@ std::vector<std::string> ignoredIn(std::string_view query, std::span<const std::
 }  // namespace
 
 std::vector<std::string> ignoredByPublish(std::string_view query) { return ignoredIn(query, kOfPublishes); }
+
+std::vector<std::string> ignoredByWriter(std::string_view query) { return ignoredIn(query, kOfWriters); }
 
 std::vector<std::string> ignoredByStream(std::string_view query) { return ignoredIn(query, kOfStreams); }
 

@@ -10,6 +10,9 @@ namespace sse::api {
 /// Of a publish. Example: `event` of `?event=order&subscribers=true`.
 [[nodiscard]] std::vector<std::string> ignoredByPublish(std::string_view query);
 
+/// Of a `PUT` that grows. Example: `timeout` of `?new=true&timeout=5s`.
+[[nodiscard]] std::vector<std::string> ignoredByWriter(std::string_view query);
+
 /// Of a stream or a poll. Example: `latest` and `since` of `?channel=news&latest=true&since=5m`.
 [[nodiscard]] std::vector<std::string> ignoredByStream(std::string_view query);
 

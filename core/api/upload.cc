@@ -59,11 +59,12 @@ void Upload::reply(const publish::Writer::Reply& reply) {
   auto* connection = parts_.server.find(connection_);
   if (connection == nullptr) return;
   if (reply.refusal) return refuse(*connection, reply);
-  const auto text = jsonText({{"bytes", reply.bytes},
-                              {"ended", reply.ending != channel::Ending::None},
-                              {"events", reply.events},
-                              {"id", channel::identityText(reply.last_id)}});
-  connection->respond(200, "application/json", text);
+  nlohmann::json answer{{"bytes", reply.bytes},
+                        {"ended", reply.ending != channel::Ending::None},
+                        {"events", reply.events},
+                        {"id", channel::identityText(reply.last_id)}};
+  if (!ignored_.empty()) answer["ignored"] = ignored_;
+  connection->respond(200, "application/json", jsonText(answer));
   connection->answered();
 }
 
@@ -101,7 +102,7 @@ Result<publish::BodyCutter::Kind> bodyKindOf(std::string_view content_type) {
   using enum http::MediaType;
   const auto type = http::mediaType(content_type);
   if (type == Ndjson) return Kind::Lines;
-  if (is("text/event-stream")) return Kind::Blocks;
+  if (type == EventStream) return Kind::Blocks;
   if (type == Text || type == None || type == Form || is("application/octet-stream")) return Kind::Text;
   return Error{Code::Unsupported,
                "content-type: expected text/plain, application/x-ndjson or text/event-stream; for one event use POST"};

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/node.h"
 #include "publish/writer.h"
@@ -31,8 +32,11 @@ class Upload final : public server::BodyReader, public publish::Writer::Client {
         channel_(std::move(channel)),
         rate_name_(std::move(rate_name)),
         place_(std::move(place)) {}
-  /// Before the writer begins.
-  void attach(publish::Writer& writer) { writer_ = &writer; }
+  /// Before the writer begins. `ignored`: parameters that the reply names so.
+  void attach(publish::Writer& writer, std::vector<std::string> ignored) {
+    writer_ = &writer;
+    ignored_ = std::move(ignored);
+  }
 
   void onBody(std::string_view bytes) override { writer_->onBody(bytes); }
   void onBodyEnd() override { writer_->onBodyEnd(); }
@@ -56,6 +60,7 @@ class Upload final : public server::BodyReader, public publish::Writer::Client {
   const std::string rate_name_;
   std::unique_ptr<access::WriterQuota::Place> place_;
   publish::Writer* writer_ = nullptr;
+  std::vector<std::string> ignored_;
   bool body_lost_ = false;
   bool held_back_ = false;  ///< by a rate
 };

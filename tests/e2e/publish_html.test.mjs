@@ -62,3 +62,10 @@ scenario('a line of a batch may have text in place of data', async (stage) => {
   assert.deepEqual(await reader.take(3), [html, '', '"a"']);
   assertProblem(await call(node, 'POST', '/publish/c', { body: '{"text":"a"}', headers: json }), 400);
 });
+
+scenario('the answers to a PUT and to an end name the parameters that mean nothing', async (stage) => {
+  const node = await stage.node();
+  const put = await call(node, 'PUT', '/publish/c?end=false&ttl=1m&timeout=5s', { body: 'a' });
+  const end = await call(node, 'POST', '/publish/c?end=true&reason=full');
+  assert.deepEqual([put.json().ignored, end.json().ignored], [['timeout'], ['reason']]);
+});
