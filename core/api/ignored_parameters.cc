@@ -15,8 +15,9 @@ constexpr std::size_t kLongestName = 32;
 constexpr std::string_view kOfPublishes[] = {"access_token", "subscribers", "end"};
 constexpr std::string_view kOfWriters[] = {"access_token", "new", "end", "writer_timeout", "ttl"};
 constexpr std::string_view kOfStreams[] = {
-    "access_token", "channel", "match",   "match_template", "match_urlpattern", "last_event_id", "lastEventId",
-    "lastEventID",  "last",    "growing", "names",          "identities",       "presence",      "wait"};
+    "access_token",  "channel",     "match",       "match_template", "match_urlpattern",
+    "last_event_id", "lastEventId", "lastEventID", "last",           "growing",
+    "names",         "identities",  "presence",    "wait",           "restrictions"};
 /// What libraries and pages add to get past caches. So are all names of one or two letters.
 constexpr std::string_view kAgainstCaches[] = {"evs_preamble", "nocache", "timestamp", "rand", "random"};
 

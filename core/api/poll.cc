@@ -47,6 +47,7 @@ std::string polledEvent(std::string_view block, std::string_view name) {
   text += R"(,"event":)" + jsonString(name);
   if (const auto id = lineOf(block, "id: ")) text += R"(,"id":)" + jsonString(*id);
   if (const auto identity = lineOf(block, ": identity ")) text += R"(,"identity":)" + jsonString(*identity);
+  if (const auto restricted = lineOf(block, ": restricted ")) text.append(R"(,"restricted":)").append(*restricted);
   text += '}';
   return text;
 }

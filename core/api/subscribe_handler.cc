@@ -101,8 +101,9 @@ void SubscribeHandler::subscribe(const Request& request) {
   Wanted wanted{std::move(*channels), wishOf(request.head), {}, {}, presence->has_value()};
   wanted.options.client = request.client;
   bool names = false;
-  for (const auto& [name, flag] : {std::pair{"growing", &wanted.start.growing}, std::pair{"names", &names},
-                                   std::pair{"identities", &wanted.options.identities}}) {
+  for (const auto& [name, flag] :
+       {std::pair{"growing", &wanted.start.growing}, std::pair{"names", &names},
+        std::pair{"identities", &wanted.options.identities}, std::pair{"restrictions", &wanted.options.restrictions}}) {
     const auto set = request.head.query.empty() ? Result<bool>(false) : http::flag(request.head.query, name);
     if (!set) return request.connection.problem(400, set.error().text);
     *flag = *set;

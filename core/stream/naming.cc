@@ -28,6 +28,9 @@ std::string namingLines(const StreamOptions& options, const channel::Entry& entr
   if (options.named && !entry.channel().empty()) {
     name(entry.channel());
     forEachName(entry.moreChannels(), name);
+    if (options.restrictions && !entry.moreChannels().empty()) {
+      lines += entry.kind() == EventKind::Restricted ? ": restricted true\n" : ": restricted false\n";
+    }
   }
   if (options.identities) lines.append(": identity ").append(channel::identityText(entry.identity())).append("\n");
   return lines;

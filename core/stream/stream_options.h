@@ -18,6 +18,7 @@ struct StreamOptions {
   Duration life = {};                             ///< with a tap: the stream ends after so long; 0: it does not
   std::shared_ptr<const ChannelSet> named = {};   ///< `?names=true`: its channels, to name them before each event
   bool identities = false;                        ///< `?identities=true`
+  bool restrictions = false;                      ///< `?restrictions=true`; only beside `named`
   /// Datastar reconnects only after an error, so its stream is broken off where it is to come back. It also keeps an id
   /// before it has the whole event, so `id:` is the last line of its events. Never with gzip.
   bool datastar = false;

@@ -73,3 +73,15 @@ scenario('events have the same identity on every node, and a stream says when it
     [a.newest, b.newest].sort(),
   );
 });
+
+scenario('an event for several channels says whether it is restricted, to those who ask', async (stage) => {
+  const node = await stage.node();
+  await publish(node, '/publish/a', { data: 1 });
+  await call(node, 'POST', '/publish', { body: '{"channels":["a","b"],"data":2}', headers: ndjson });
+  const told = async (query) => {
+    const { events } = (await call(node, 'GET', `/events?channel=a&last=2&names=true${query}`)).json();
+    return events.map(({ restricted }) => restricted);
+  };
+  assert.deepEqual(await told('&restrictions=true'), [undefined, false]);
+  assert.deepEqual(await told(''), [undefined, undefined]);
+});
