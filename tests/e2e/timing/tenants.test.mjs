@@ -68,7 +68,9 @@ scenario(
         return batch(range(1, 128).map(lineOf).join('\n'));
       },
       'an event for 100 long names, among as many slow expressions as are let in': async () => {
-        for (const n of range(1, 40)) await poll(`match_urlpattern=${encodeURIComponent(`/r/(.*[0-7].{70})x${n}`)}`);
+        for (const n of range(1, 40)) {
+          await stage.subscribe(node, `/subscribe?match_urlpattern=/r/(.*[0-7].{70})x${n}`, { raw: true });
+        }
         const nameOf = (n) => `/r/${createHash('shake256', { outputLength: 120 }).update(`${n}`).digest('hex')}`;
         return batch(JSON.stringify({ channels: range(1, 100).map(nameOf), data: 1 }));
       },
