@@ -10,7 +10,8 @@
  * @typedef {object} Receiver Gets an answer. It hears nothing after the request is aborted.
  * @property {(head: Head) => void} [onHead]
  * @property {(text: string, head: Head) => void} [onText]
- * @property {(head?: Head) => void} [onEnd] Also if the connection broke. No head: there was no answer.
+ * @property {(head?: Head, error?: Error) => void} [onEnd] Also if the connection broke. Without a head there was no
+ *   answer, and `error` says why.
  */
 
 export const browser = {
@@ -81,7 +82,7 @@ function request(url, init, receiver) {
   const { signal } = controller;
   fetch(url, { ...init, signal }).then(
     (response) => readResponse(response, signal, receiver),
-    () => signal.aborted || receiver.onEnd?.(),
+    (error) => signal.aborted || receiver.onEnd?.(undefined, error),
   );
   return () => controller.abort();
 }

@@ -129,7 +129,7 @@ export class Connection {
         if (isStream(head)) this.#readStream(parser, text, head);
       },
       // A stream may break right behind the end of one of its runs. Only a 204 says that all have ended.
-      onEnd: (head) => (parser.behindEnd ? this.#request(0) : this.#refused(head, refusal)),
+      onEnd: (head, error) => (parser.behindEnd ? this.#request(0) : this.#refused(head, refusal, error)),
     });
   }
 
@@ -157,17 +157,28 @@ export class Connection {
   /** On a slow network the stream comes before the poll's answer, or soon after. Then the poll is dropped. */
   #tryPolling() {
     const { platform, route } = this.#endpoint;
+    if (route.scout) return this.#pollOnce();
+    route.scout = this;
     this.#poll(0, (head, body) => {
       if (!parsePoll(head, body)) return;
       this.#fallback.set(HEAD_START_MS, () => {
         this.#abortStream();
+        this.#stopPolling();
         route.pollUntil = platform.now() + POLLING_MS;
         this.#readPoll(head, body);
       });
     });
   }
 
+  /** Six streams that are held back would leave the browser no connection for a poll. So only the scout's stays. */
+  #pollOnce() {
+    this.#abortStream();
+    this.#poll(0, (head, body) => (parsePoll(head, body) ? this.#readPoll(head, body) : this.#stream()));
+  }
+
   #stopPolling() {
+    const { route } = this.#endpoint;
+    if (route.scout === this) route.scout = undefined;
     this.#fallback.clear();
     this.#abortPoll();
   }
@@ -196,8 +207,8 @@ export class Connection {
     if (!poll) return this.#refused(head, body);
     this.#open();
     if (poll.had) this.#report({ type: 'had', vector: parseVector(poll.had) });
-    for (const { id = this.#id, event: type, data, ended: reason, channels, identity } of poll.events) {
-      this.#reportEvent({ id, type, data, reason, channels, identity: identity && parseVector(identity) });
+    for (const { id = this.#id, event: type, ended: reason, identity, ...rest } of poll.events) {
+      this.#reportEvent({ ...rest, id, type, reason, identity: identity && parseVector(identity) });
     }
     this.#moveTo(poll.last_event_id);
     const isCurrent = poll.current !== undefined && !poll.events.at(-1)?.ended;
@@ -208,8 +219,7 @@ export class Connection {
   /** @param {URL} url */
   #completed(url) {
     const { last } = this.#query;
-    url.searchParams.set('names', 'true');
-    url.searchParams.set('identities', 'true');
+    for (const flag of ['names', 'identities', 'restrictions']) url.searchParams.set(flag, 'true');
     if (this.#id) url.searchParams.set('last_event_id', this.#id);
     else if (last !== undefined) url.searchParams.set('last', String(last));
     return url;
@@ -251,9 +261,10 @@ export class Connection {
    * A request is over, and has brought nothing to go on with.
    * @param {Head | undefined} head
    * @param {string} body
+   * @param {Error} [error]
    */
-  #refused(head, body) {
-    if (!head) return this.#fail(new Refusal(0, 'no answer'));
+  #refused(head, body, error) {
+    if (!head) return this.#fail(new Refusal(0, error?.message ?? 'no answer'));
     if (head.status !== 200) return this.#fail(Refusal.of(head.status, body), isFinal(head));
     if (this.#isOpen) return this.#fail(new Refusal(200, 'ended'));
     if (!isStream(head)) return this.#fail(new Refusal(0, 'the answer is no event stream'));

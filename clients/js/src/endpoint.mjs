@@ -11,6 +11,7 @@ const SHORTEST_TRUST_MS = 2000;
  * @typedef {object} Route
  * @property {number} retry The node's pause before a reconnect, in milliseconds.
  * @property {number} pollUntil A proxy has held a stream back, so none is tried before this time.
+ * @property {object} [scout] The connection that is finding out whether a proxy does so.
  */
 
 /** Makes requests to the node, with the credentials of one subscription. */

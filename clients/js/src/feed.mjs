@@ -84,7 +84,17 @@ export class Feed {
   startAt(position) {
     this.#machine.send('stop');
     this.position = position;
-    this.#machine.send(position.replay ? 'replay' : 'start');
+    this.#machine.send(this.#startsAlone() ? 'startAlone' : 'start');
+  }
+
+  #startsAlone() {
+    const { options } = this.endpoint;
+    // Once the shared stream has its client id, the node may refuse the request for the last events.
+    if (this.position.replay || (options.client && hasLast(options))) return true;
+    // The shared stream would take its token, and the others would wait for a function that may wait for a login.
+    const others = this.#group.wantingFeeds();
+    const isFirstToken = others.length > 0 && others.every((feed) => !feed.endpoint.options.token);
+    return isFirstToken && typeof options.token === 'function';
   }
 
   close() {
@@ -206,7 +216,8 @@ export class Feed {
   #readSharedEvent(event) {
     const isSelected = this.selection.channelOf(event) !== undefined;
     // An event for `news` and `user-ann` may be restricted to Ann. Only the node knows whether this feed may have it.
-    const mayBeRestricted = !this.#isOwner && event.channels?.some((name) => !this.selection.includes(name));
+    const hasOtherChannel = event.channels?.some((name) => !this.selection.includes(name));
+    const mayBeRestricted = !this.#isOwner && hasOtherChannel && event.restricted !== false;
     if (isSelected && mayBeRestricted) return this.#loseTrack();
     if (isNodeId(event.id) || (isSelected && event.type !== 'gap' && event.type !== 'clients'))
       this.position.id = event.id;

@@ -9,6 +9,8 @@ const GATHER_MS = 20; // changes within this time become one wish
 const WATCH_MS = 1500;
 const UNANSWERED_WISHES = 2;
 const REPEAT_WISH_MS = 30_000;
+const MOST_KEYS = 250; // below the default of stream.max_channels
+const LONGEST_QUERY = 7000; // proxies take about 8 KB
 
 /**
  * The feeds of this tab that share one stream, and the tab's part in it: see `STATES.tab`. Groups of the same name in
@@ -34,15 +36,20 @@ export class Group {
   #quietWatches = 0;
 
   /**
+   * Adds the feed to the first group of this name whose stream has room for it.
    * @param {Platform} platform
    * @param {string} name
    * @param {Feed} feed
    */
   static join(platform, name, feed) {
-    const group = platform.groups.get(name) ?? new Group(platform, name);
-    platform.groups.set(name, group);
-    group.#feeds.add(feed);
-    return group;
+    for (let number = 1; ; number += 1) {
+      const numbered = `${name} ${number}`;
+      const group = platform.groups.get(numbered) ?? new Group(platform, numbered);
+      if (!group.#hasRoomFor(feed)) continue;
+      platform.groups.set(numbered, group);
+      group.#feeds.add(feed);
+      return group;
+    }
   }
 
   /**
@@ -55,7 +62,7 @@ export class Group {
     this.#tab = platform.uniqueName();
     this.#gather = new Timer(platform);
     this.#watch = new Timer(platform);
-    this.#tabs = platform.meetTabs(name, (message) => this.#receive(message));
+    this.#tabs = this.#meetTabs();
     this.#stopWatchingPage = platform.watchPage((change) => this.#onPageChange(change));
   }
 
@@ -75,12 +82,24 @@ export class Group {
     if (!this.#gather.isSet && this.#feeds.size > 0) this.#gather.set(GATHER_MS, () => this.#wish());
   }
 
-  #wantingFeeds() {
+  wantingFeeds() {
     return this.#machine.is('frozen') ? [] : [...this.#feeds].filter((feed) => feed.wantsToShare);
   }
 
+  /** @param {Feed} feed */
+  #hasRoomFor(feed) {
+    const before = new Set([...this.#feeds].flatMap(({ selection }) => selection.keys));
+    const after = [...new Set([...before, ...feed.selection.keys])];
+    if (before.size === 0 || after.length === before.size) return true;
+    return after.length <= MOST_KEYS && after.join('&').length <= LONGEST_QUERY;
+  }
+
+  #meetTabs() {
+    return this.#platform.meetTabs(this.#name, (message) => this.#receive(message));
+  }
+
   #wish() {
-    const keys = this.#wantingFeeds().flatMap((feed) => feed.selection.keys);
+    const keys = this.wantingFeeds().flatMap((feed) => feed.selection.keys);
     /** @type {Wish} */
     const wish = { type: 'wish', tab: this.#tab, keys, reopen: this.#reopen };
     this.#gather.clear();
@@ -111,7 +130,7 @@ export class Group {
       this.#tabs.post(post);
       this.#distribute(post);
     };
-    const leader = new Leader(this.#platform, () => this.#wantingFeeds(), broadcast);
+    const leader = new Leader(this.#platform, () => this.wantingFeeds(), broadcast);
     this.#leader = leader;
     this.#wish();
   }
@@ -128,7 +147,7 @@ export class Group {
   /** @param {Wish | NumberedPost} message */
   #receive(message) {
     if (message.type === 'wish') this.#leader?.receive(message);
-    else if (!this.#machine.is('leading', 'frozen')) this.#distribute(message);
+    else if (!this.#leader) this.#distribute(message);
   }
 
   /** @param {NumberedPost} post */
@@ -144,8 +163,11 @@ export class Group {
   /** @param {PageChange} change */
   #onPageChange(change) {
     if (change === 'resumed' && !this.#machine.is('frozen')) return;
+    if (change === 'resumed') this.#tabs = this.#meetTabs();
     if (change !== 'online') this.#machine.send(change);
     for (const feed of [...this.#feeds]) feed.onPageChange(change);
     this.#wish();
+    // A message would make the browser drop a page that it keeps for its "back" button.
+    if (change === 'frozen') this.#tabs.close();
   }
 }

@@ -30,6 +30,7 @@ export function warnOfMistakes(names, options) {
   for (const name of Object.keys(options).filter((each) => !OPTION_NAMES.includes(each))) {
     warn(`the option ${JSON.stringify(name)} is unknown, and ignored. There are: ${OPTION_NAMES.join(', ')}`);
   }
+  if (options.client && names.length !== 1) warn(`the option client: expected one channel, got ${names.length}`);
   if (options.last !== undefined && !hasLast(options)) {
     warn(`the option last is ignored: expected a whole number, got ${options.last}`);
   }

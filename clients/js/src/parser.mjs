@@ -11,6 +11,7 @@ import { parseVector } from './vector.mjs';
  * @property {boolean} [cut] The data was longer than the parser keeps.
  * @property {Ending} [reason] Only the end of a run has one.
  * @property {string[]} [channels] None for an event to all channels.
+ * @property {boolean} [restricted] Of an event for several channels. Older nodes do not tell.
  * @property {Vector} [identity] None for the node's own events, such as `gap`.
  */
 
@@ -87,6 +88,7 @@ export class EventParser {
     const [word, text = ''] = comment.split(/ ([^]*)/);
     if (word === 'ended' && text) block.reason = /** @type {Ending} */ (text);
     if (word === 'channel') block.channels = [...(block.channels ?? []), text];
+    if (word === 'restricted') block.restricted = text === 'true';
     if (word === 'identity') block.identity = parseVector(text);
     // The id before this comment is a position, which some kinds of client get without an empty line.
     if (word === 'current') this.lastId = block.id ?? this.lastId;

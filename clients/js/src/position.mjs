@@ -16,6 +16,7 @@ export class Position {
    */
   replay = null;
   #knowsStart = false;
+  #hasEvents = false;
 
   /** Without an id it starts now, and a run at its beginning. */
   constructor(id = '') {
@@ -29,6 +30,7 @@ export class Position {
   add(identity) {
     const isNew = !identity || !covers(this.seen, identity);
     raise(this.seen, identity);
+    this.#hasEvents ||= isNew;
     return isNew;
   }
 
@@ -52,6 +54,7 @@ export class Position {
   save(storage, key) {
     storage.set(key, this.id);
     storage.set(`${key} had`, this.id && JSON.stringify(this.seen));
+    storage.set(`${key} events`, this.#hasEvents ? 'true' : '');
   }
 
   /**
@@ -64,7 +67,8 @@ export class Position {
     const seen = parseJson(storage.get(`${key} had`)) ?? {};
     if (!position.id || Object.keys(seen).length === 0) return position;
     position.noteStart('current', seen);
-    if (mayHaveRuns) position.replay = new Position();
+    position.#hasEvents = storage.get(`${key} events`) === 'true';
+    if (mayHaveRuns && position.#hasEvents) position.replay = new Position();
     return position;
   }
 }

@@ -4,7 +4,7 @@
 export const STATES = /** @type {const} */ ({
   // The events of one subscription. The usual way is waiting, sharing; or waiting, catchingUp, sharing.
   feed: {
-    stopped: { start: 'waiting', replay: 'alone' },
+    stopped: { start: 'waiting', startAlone: 'alone' },
     // Has asked the leader to read its channels.
     waiting: {
       inStep: 'sharing',

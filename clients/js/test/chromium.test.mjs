@@ -10,6 +10,7 @@ import { scenario } from '../../../tests/e2e/support/stage.mjs';
 import { Site } from '../../../tests/e2e/support/tabs.mjs';
 import { until } from '../../../tests/e2e/support/wait.mjs';
 import { Writer } from '../../../tests/e2e/support/writer.mjs';
+import { proxyTo } from './http_proxy.mjs';
 import { nodeWithUsers } from './users.mjs';
 
 const { chromium } = browsers;
@@ -77,6 +78,21 @@ test("the next user does not read by the stream of the last one's tab", async (s
     await holds(used, 'source.readyState > 0');
     await publish(node, '/publish/user-ann', { data: 1 }, backend);
     assert.deepEqual(await used.evaluate('[source.readyState, got]'), [2, []]);
+  }
+});
+
+test('behind a proxy that holds streams back, more subscriptions than connections outlive a reload', async (stage) => {
+  const node = await stage.node();
+  const page = await pageAt(stage, await proxyTo(stage, [node], 'all'));
+  for (const data of [1, 2]) {
+    await page.reload();
+    await page.evaluate(`import('/events.js').then(({ subscribe }) => {
+      Object.assign(window, { got: '', sources: [...'abcdefgh'].map((name) => subscribe(name)) });
+      for (const source of sources) source.onmessage = ({ data }) => (got += data);
+    })`);
+    await holds(page, 'sources.every(({ readyState }) => readyState === 1)');
+    await publish(node, '/channel', { data });
+    await holds(page, `got === '${String(data).repeat(8)}'`);
   }
 });
 

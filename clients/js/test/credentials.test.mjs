@@ -1,6 +1,6 @@
 // Subscriptions share a stream, but not their rights.
 import assert from 'node:assert/strict';
-import { describe } from 'node:test';
+import { describe, mock } from 'node:test';
 import { call, ndjson, publish } from '../../../tests/e2e/support/http.mjs';
 import { scenario } from '../../../tests/e2e/support/stage.mjs';
 import { until } from '../../../tests/e2e/support/wait.mjs';
@@ -39,6 +39,17 @@ describe('a subscription', { concurrency: 4 }, () => {
     const body = lines.map((line) => JSON.stringify(line)).join('\n');
     await call(node, 'POST', '/publish', { body, headers: { ...ndjson, ...backend } });
     await Promise.all([ann.gets([0, 1]), guest.gets([1])]);
+    const requests = mock.method(globalThis, 'fetch');
+    stage.defer(() => requests.mock.restore());
+    for (const data of [2, 3, 4]) {
+      await call(node, 'POST', '/publish', {
+        body: JSON.stringify({ ...lines[1], data }),
+        headers: { ...ndjson, ...backend },
+      });
+      await until('the guest has it', () => guest.got.includes(data));
+    }
+    const own = requests.mock.calls.filter((each) => each.arguments[0].port === String(node.port));
+    assert.equal(own.length, 0, 'events that are not restricted take no request');
   });
 
   scenario('that gets no token holds up no other, and goes on once it gets one', async (stage) => {

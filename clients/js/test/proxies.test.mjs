@@ -1,38 +1,15 @@
 // The module behind proxies that fail, fall silent or hold streams back, with real nodes.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import http from 'node:http';
 import { describe } from 'node:test';
 import { publish, publishAll } from '../../../tests/e2e/support/http.mjs';
 import { Proxy } from '../../../tests/e2e/support/proxy.mjs';
 import { scenario } from '../../../tests/e2e/support/stage.mjs';
 import { until } from '../../../tests/e2e/support/wait.mjs';
 import { Writer } from '../../../tests/e2e/support/writer.mjs';
+import { proxyTo } from './http_proxy.mjs';
 import { watch } from './watch.mjs';
 
 const quick = { stream: { retry: '100ms' } };
-
-/** With a `status`, it answers by itself. `holds`: 'body' or 'all' of an answer, until its end. */
-async function proxyTo(stage, nodes, holds) {
-  const proxy = { asked: 0 };
-  proxy.server = http.createServer(({ method, url: path, headers }, response) => {
-    proxy.asked += 1;
-    if (proxy.status) return response.writeHead(proxy.status).end('<h1>Away</h1>');
-    const { port } = nodes[proxy.asked % nodes.length];
-    const onward = http.request({ host: '127.0.0.1', port, method, path, headers, agent: false }, async (answer) => {
-      response.writeHead(answer.statusCode, answer.headers);
-      if (holds !== 'all') response.flushHeaders();
-      if (holds) response.end(Buffer.concat(await answer.toArray().catch(() => [])));
-      else answer.pipe(response);
-    });
-    onward.on('error', () => response.destroy()).end();
-    response.on('close', () => onward.destroy());
-  });
-  await once(proxy.server.listen(0, '127.0.0.1'), 'listening');
-  proxy.port = proxy.server.address().port;
-  stage.defer(() => proxy.server.close().closeAllConnections());
-  return proxy;
-}
 
 describe('behind a proxy', { concurrency: 4 }, () => {
   for (const status of [200, 403, 404, 408, 500, 521]) {

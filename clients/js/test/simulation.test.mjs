@@ -41,7 +41,7 @@ const rules = [
   ['a lost post is noticed', 'feed', '!isNext || ', '', /starved/],
   ['a feed joins only where nothing lies between', 'feed', ' && covers(reached, offer.vector)', '', /starved/],
   ["a publisher's id resumes only its own channel", 'feed', 'isNodeId(event.id) ||', 'true ||', /starved|needless gap/],
-  ['a run is replayed after a reload', 'position', 'if (mayHaveRuns)', 'if (false)', /starved/],
+  ['a run is replayed after a reload', 'position', 'mayHaveRuns &&', 'false &&', /starved/],
 ];
 
 for (const [rule, file, code, without, finding] of rules) {

@@ -154,6 +154,33 @@ describe('subscribe', { concurrency: 6 }, () => {
     await until('it tries again', async () => (await b.metric('sse_stream_opened_total')) > 1);
   });
 
+  scenario('a thousand subscriptions take four streams', async (stage) => {
+    const node = await stage.node(quick);
+    const all = Array.from({ length: 1000 }, (_, n) => watch(stage, node, `c${n}`));
+    for (const each of all) await each.opened();
+    await publish(node, '/channel', { data: 1 });
+    for (const each of all) await each.gets([1]);
+    await until('four streams', async () => (await node.status()).totals.subscribers === 4);
+  });
+
+  scenario('`last` works with a client id', async (stage) => {
+    const node = await stage.node(quick);
+    await publishAll(node, '/publish/c', [1, 2]);
+    const me = await watch(stage, node, 'c', { client: 'me', last: 1 }).opened();
+    await publish(node, '/channel/c/client/me', { data: 3 });
+    await me.gets([2, 3]);
+  });
+
+  scenario('a token that does not come holds up no other subscription', async (stage) => {
+    const node = await stage.node(quick);
+    const news = await watch(stage, node, 'news').opened();
+    const { load: token, next } = loader();
+    watch(stage, node, 'mine', { token });
+    await next(1);
+    await publish(node, '/publish/news', { data: 1 });
+    await news.gets([1]);
+  });
+
   scenario('`last` starts so many events back, for this subscription alone', async (stage) => {
     const node = await stage.node(quick);
     await publishAll(node, '/publish/c', [1, 2, 3]);
