@@ -75,6 +75,17 @@ function buildJudge(folder, file, changed) {
   return program;
 }
 
+/** Plays up to 200,000 courses. They go in rounds, as the judge plays on after a fault. */
+function firstFault(judge, transport) {
+  for (let first = 1; first < 100_000; first += 500) {
+    const options = { encoding: 'utf8', env: { SSE_COURSES: '1000', SSE_FIRST_COURSE: String(first) } };
+    const { stdout } = spawnSync(judge, [`--test-case=* ${transport} *`], options);
+    const fault = stdout.match(/ERROR: (.*: in course \d+)/);
+    if (fault) return fault[1];
+  }
+  return undefined;
+}
+
 for (const [rule, [transport, file, code, without]] of Object.entries(rules)) {
   test(`the judge fails without the rule: ${rule}`, (context) => {
     const text = readFileSync(join(core, file), 'utf8');
@@ -82,10 +93,8 @@ for (const [rule, [transport, file, code, without]] of Object.entries(rules)) {
     const folder = mkdtempSync(join(tmpdir(), 'sse-judge-'));
     context.after(() => rmSync(folder, { recursive: true }));
     const judge = buildJudge(folder, file, text.replace(code, without));
-    const options = { encoding: 'utf8', env: { SSE_COURSES: '200000' } };
-    const { stdout } = spawnSync(judge, [`--test-case=* ${transport} *`, '--abort-after=1'], options);
-    const fault = stdout.match(/ERROR: (.*: in course \d+)/);
-    assert.ok(fault, stdout);
-    context.diagnostic(fault[1]);
+    const fault = firstFault(judge, transport);
+    assert.ok(fault, 'no course has failed');
+    context.diagnostic(fault);
   });
 }
