@@ -77,7 +77,7 @@ class Pump {
   channel::Answer answer_;
   const channel::OlderEvents::Page* older_ = nullptr;  ///< of this round
   std::size_t gaps_ = 0;                               ///< of the session's, how many were collected
-  bool skips_duplicates_ = false;                      ///< as Session::wary
+  bool skips_duplicates_ = false;                      ///< as Session::skipsDuplicates
   bool end_ = false;                                   ///< the stream ends behind what was collected
 };
 
