@@ -309,7 +309,9 @@ scenario('slow regular expressions are limited for the channels that they may fi
   const ask = (pattern) => call(node, 'GET', `/events?match_urlpattern=${encodeURIComponent(pattern)}`);
   const slow = (beginning, n) => `${beginning}/:slug-:id([0-9a-f-]{36})/${n}`;
   const readers = [];
-  for (const n of [1, 2, 3, 1]) readers.push(await stage.subscribe(node, `/subscribe?match_urlpattern=${slow('/bob', n)}`));
+  for (const n of [1, 2, 3, 1]) {
+    readers.push(await stage.subscribe(node, `/subscribe?match_urlpattern=${slow('/bob', n)}`));
+  }
   for (const beginning of ['/bob', '/bob/x', '']) {
     const answer = await ask(slow(beginning, 4));
     assert.equal(answer.status, 429);

@@ -109,8 +109,8 @@ async function reactPage(stage, { node, backend }) {
       window.hook = { text, ...useSubscription('user-ann', { node: location.origin, token, on }) };
     }
     const root = createRoot(document.body);
-    window.show = ({ mode, token }) =>
-      flushSync(() => root.render(<StrictMode><Activity mode={mode}><Answer token={token} /></Activity></StrictMode>));`;
+    window.show = ({ mode, token }) => flushSync(() =>
+      root.render(<StrictMode><Activity mode={mode}><Answer token={token} /></Activity></StrictMode>));`;
   const modules = join(root, 'tests/e2e/node_modules');
   const stdin = { contents, loader: 'jsx', resolveDir: import.meta.dirname };
   const how = { stdin, bundle: true, write: false, jsx: 'automatic', logLevel: 'error', nodePaths: [modules] };
