@@ -168,7 +168,8 @@ export class Feed {
   }
 
   /**
-   * True if the shared stream goes on just as a stream of its own would.
+   * True if the shared stream goes on just as a stream of its own would, so that there is nothing to catch up with.
+   * That is so if it opens from the feed's id, or if both start now. At an offer, it is so after `#placeClient`.
    * @param {Post & { type: 'open' | 'offer' }} post
    */
   #isInStep(post) {
@@ -219,8 +220,9 @@ export class Feed {
     const hasOtherChannel = event.channels?.some((name) => !this.selection.includes(name));
     const mayBeRestricted = !this.#isOwner && hasOtherChannel && event.restricted !== false;
     if (isSelected && mayBeRestricted) return this.#loseTrack();
-    if (isNodeId(event.id) || (isSelected && event.type !== 'gap' && event.type !== 'clients'))
-      this.position.id = event.id;
+    // The node's own events only repeat the id before them, which may be a publisher's id in another channel.
+    const hasOwnId = isSelected && event.type !== 'gap' && event.type !== 'clients';
+    if (isNodeId(event.id) || hasOwnId) this.position.id = event.id;
     if (isSelected) this.#deliver(event);
   }
 
