@@ -78,6 +78,17 @@ const Url& base() {
   return url;
 }
 
+/// A new channel is matched with one pattern after the other, and to parse its name takes far longer than a match.
+const std::optional<Url>& urlOfChannel(std::string_view channel) {
+  thread_local std::optional<std::string> last_channel;
+  thread_local std::optional<Url> last_url;
+  if (last_channel != channel) {
+    last_url = parseUrl(channel, &base());
+    last_channel = channel;
+  }
+  return last_url;
+}
+
 }  // namespace
 
 Result<Pattern> Pattern::url(std::string_view text) {
@@ -86,7 +97,7 @@ Result<Pattern> Pattern::url(std::string_view text) {
   auto pattern = UrlPattern::parse(text, &base());
   if (!pattern) return Error{pattern.error().code, "\"" + std::string(text) + "\": " + pattern.error().text};
   return Pattern(*name, beginningOf(text), [pattern = *std::move(pattern)](std::string_view channel) {
-    const auto url = parseUrl(channel, &base());
+    const auto& url = urlOfChannel(channel);
     return url && pattern.matches(*url);
   });
 }

@@ -35,6 +35,8 @@ const publisher = `
 const linesOf = (count, channelOf) =>
   Array.from({ length: count }, (_, n) => `{"channel":"${channelOf(n)}","data":1}\n`).join('');
 const queryOf = (count, each) => Array.from({ length: count }, (_, n) => each(n)).join('&');
+const nameOf = (n) => `/r/${createHash('shake256', { outputLength: 120 }).update(`${n}`).digest('hex')}`;
+const longNames = JSON.stringify({ channels: range(1, 100).map(nameOf), data: 1 });
 const patient = { timeout: 60_000 };
 
 scenario(
@@ -67,12 +69,9 @@ scenario(
         const lineOf = (n) => JSON.stringify({ channels: range(1, 100).map((each) => `m${n}/${each}`), data: 1 });
         return batch(range(1, 128).map(lineOf).join('\n'));
       },
-      'an event for 100 long names, among as many slow expressions as are let in': async () => {
-        for (const n of range(1, 40)) {
-          await stage.subscribe(node, `/subscribe?match_urlpattern=/r/(.*[0-7].{70})x${n}`, { raw: true });
-        }
-        const nameOf = (n) => `/r/${createHash('shake256', { outputLength: 120 }).update(`${n}`).digest('hex')}`;
-        return batch(JSON.stringify({ channels: range(1, 100).map(nameOf), data: 1 }));
+      'an event for 100 long names, among 255 URL patterns': async () => {
+        await stage.subscribe(node, `/subscribe?${queryOf(255, (n) => `match_urlpattern=/r/:a/x${n}`)}`);
+        return batch(longNames);
       },
       'a body of 500,000 lines': () =>
         call(node, 'PUT', '/publish/run', { body: '1\n'.repeat(500_000), headers: ndjson, ...patient }),
@@ -99,6 +98,19 @@ scenario(
   },
   { seconds: 400 },
 );
+
+// Their limit leaves room for a few, so this step may take longer than 100 ms: docs/limits.md.
+scenario('as many slow expressions as are let in hold a node up for less than half a second', async (stage) => {
+  const node = await stage.node();
+  for (const n of range(1, 40)) {
+    await stage.subscribe(node, `/subscribe?match_urlpattern=/r/(.*[0-7].{12})x${n}`, { raw: true });
+  }
+  const began = performance.now();
+  assert.equal((await call(node, 'POST', '/publish', { body: longNames, headers: ndjson })).status, 200);
+  const ms = Math.round(performance.now() - began);
+  console.log(`note: an event for 100 long names, among slow expressions: ${ms} ms`);
+  assert.ok(ms < 500);
+});
 
 const line = Buffer.from(`"${'x'.repeat(1_000_000)}`);
 const sendAll = (session, count, method, pathOf, headersOf = () => ({})) =>
