@@ -22,9 +22,6 @@ namespace {
 
 using Verdict = Decision::Verdict;
 
-constexpr const char* kTooHeavy =
-    "match_urlpattern: the regular expressions for these channels would be too slow; write + for a count such as {64}";
-
 stream::Opening openingOf(const Decision& decision, server::Upstream upstream, Clock::time_point now) {
   stream::Opening opening;
   opening.identity = decision.identity;
@@ -196,10 +193,6 @@ std::shared_ptr<const ChannelSet> SubscribeHandler::rightsOf(const Decision& dec
 void SubscribeHandler::open(const Request& request, Wanted&& wanted, const Decision& decision) {
   const auto joined = wanted.presence ? parts_.streamer.join(withPresence(parts_.presence, wanted.channels))
                                       : parts_.streamer.join(wanted.channels);
-  if (joined.logs.empty() && parts_.views.isTooHeavy(wanted.channels)) {
-    parts_.counters.limited_weight.add();
-    return parts_.admission.refuse(request, kTooHeavy, 429);
-  }
   if (!parts_.admission.hasRoom(request, joined)) return parts_.streamer.abandon(joined);
   auto found = wanted.tapped.since.empty()
                    ? parts_.starts.find(joined, request.client, wanted.start, wanted.options.rights.get())

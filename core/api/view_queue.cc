@@ -1,6 +1,5 @@
 #include "api/view_queue.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/clock.h"
@@ -19,19 +18,8 @@ bool ViewQueue::prepare(const std::vector<std::string>& channels, Clock::time_po
     while (ChannelPattern::isName(channel) && !journal_.prepareView(channel, base::microseconds(loop_.now()))) {
       if (Clock::now() - began >= kSlice) return false;
     }
-    // The journal has no room for it, so the request will be refused.
-    if (lacksView(channel)) break;
   }
   return true;
-}
-
-bool ViewQueue::isTooHeavy(const std::vector<std::string>& channels) const {
-  const auto first = std::ranges::find_if(channels, [this](const std::string& each) { return lacksView(each); });
-  return first != channels.end() && journal_.history().isTooHeavy(*first);
-}
-
-bool ViewQueue::lacksView(std::string_view channel) const {
-  return ChannelPattern::isName(channel) && !journal_.history().hasView(channel);
 }
 
 void ViewQueue::add(WaitingRequests::Ticket ticket, std::vector<std::string> channels,

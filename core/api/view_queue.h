@@ -3,7 +3,6 @@
 #include <deque>
 #include <functional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "api/waiting_requests.h"
@@ -27,8 +26,6 @@ class ViewQueue {
   /// Goes on in later turns for the request that waits with `ticket`. Calls `done` once; false: kPatience is over, or
   /// the client has gone. What was found until then serves its next try. [loop]
   void add(WaitingRequests::Ticket ticket, std::vector<std::string> channels, std::function<void(bool ready)> done);
-  /// For channels that could not be joined: whether channel::Views::kMostWeight is the cause. [loop]
-  [[nodiscard]] bool isTooHeavy(const std::vector<std::string>& channels) const;
 
  private:
   struct Waiting {
@@ -39,7 +36,6 @@ class ViewQueue {
   };
 
   bool prepare(const std::vector<std::string>& channels, Clock::time_point began);
-  [[nodiscard]] bool lacksView(std::string_view channel) const;
   void work();
 
   channel::Journal& journal_;

@@ -136,16 +136,6 @@ std::size_t History::eventsPerStep() const {
   return crowd == 0 ? SIZE_MAX : 1 + kMatchesPerStep / crowd;
 }
 
-bool History::hasView(std::string_view pattern) const {
-  const base::Lock lock(parts_.mutex);
-  return parts_.store.find(pattern) != nullptr;
-}
-
-bool History::isTooHeavy(std::string_view pattern) const {
-  const base::Lock lock(parts_.mutex);
-  return parts_.store.views.isTooHeavy(pattern);
-}
-
 std::optional<Identity> History::findKey(std::string_view key, std::int64_t now_us) const {
   const base::Lock lock(parts_.mutex);
   return parts_.intake.findKey(key, now_us);

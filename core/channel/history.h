@@ -42,10 +42,6 @@ class History {
   /// How many events may be appended in one step, for what the patterns add to each. An event counts once for each of
   /// its channels. At least 1.
   [[nodiscard]] std::size_t eventsPerStep() const;
-  /// Whether the journal keeps the events of this pattern.
-  [[nodiscard]] bool hasView(std::string_view pattern) const;
-  /// As Views::isTooHeavy.
-  [[nodiscard]] bool isTooHeavy(std::string_view pattern) const;
   /// As Intake::findKey.
   [[nodiscard]] std::optional<Identity> findKey(std::string_view key, std::int64_t now_us) const;
   /// True if the event is here, or was, or is known to be lost.

@@ -19,7 +19,7 @@ constexpr std::size_t kStateBytes = sizeof(StoredLog) + sizeof(KeptGrowth) + 320
 
 StoredLog* Retention::findOrMake(std::string_view channel, std::int64_t now_us) {
   if (StoredLog* found = store_.find(channel)) return found;
-  if (store_.views.isTooHeavy(channel) || !makeRoom()) return nullptr;
+  if (!makeRoom()) return nullptr;
   StoredLog& log = store_.make(channel, forgotten_floor_);
   store_.idle.touch(log, now_us);
   return &log;

@@ -14,8 +14,7 @@ bool belongsInViews(const Entry& entry) {
 bool ViewFill::advance(Store& store, const Terms& terms) {
   if (!searched_) {
     const auto add = [&](const StoredLog& channel) { addChannel(channel, terms.policy.events); };
-    const std::size_t steps = store.views.weightOf(view_) == 0 ? kSlice : kSlice / 32;
-    searched_ = store.search(store.views.patternOf(view_), search_, steps, add);
+    searched_ = store.search(store.views.patternOf(view_), search_, kSlice, add);
     return false;
   }
   for (std::size_t step = 0; step < kSlice; ++step) {

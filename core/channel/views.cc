@@ -6,29 +6,9 @@
 
 namespace sse::channel {
 
-bool Views::isTooHeavy(std::string_view name) const {
-  if (!ChannelPattern::urlPatternOf(name)) return false;
-  const auto pattern = match::Pattern::named(name);
-  const std::string_view beginning = pattern.beginning();
-  std::size_t sum = pattern.weight();
-  if (sum == 0) return false;
-  for (std::size_t length = 0; length < beginning.size(); ++length) {
-    const auto shorter = weights_.find(beginning.substr(0, length));
-    if (shorter != weights_.end()) sum += shorter->second;
-  }
-  for (auto longer = weights_.lower_bound(beginning); longer != weights_.end() && sum <= kMostWeight; ++longer) {
-    if (!longer->first.starts_with(beginning)) break;
-    sum += longer->second;
-  }
-  return sum > kMostWeight;
-}
-
 void Views::add(StoredLog& log) {
-  auto pattern = match::Pattern::named(log.name());
-  const std::size_t weight = pattern.weight();
-  const View& view = all_.emplace(&log, View{std::move(pattern), &log, ++changes_, weight}).first->second;
+  const View& view = all_.emplace(&log, View{match::Pattern::named(log.name()), &log, ++changes_}).first->second;
   const auto& beginning = view.pattern.beginning();
-  if (weight > 0) weights_[beginning] += weight;
   auto& group = groups_[beginning.size()];
   auto& views = group.views[beginning];
   if (!views.empty()) group.sizes.erase(group.sizes.find(views.size()));
@@ -39,10 +19,6 @@ void Views::add(StoredLog& log) {
 void Views::remove(const StoredLog& log) {
   const auto view = all_.extract(&log);
   const auto& beginning = view.mapped().pattern.beginning();
-  if (const auto weight = weights_.find(beginning); weight != weights_.end()) {
-    weight->second -= view.mapped().weight;
-    if (weight->second == 0) weights_.erase(weight);
-  }
   auto& group = groups_.at(beginning.size());
   auto& views = group.views.at(beginning);
   group.sizes.erase(group.sizes.find(views.size()));
@@ -57,8 +33,7 @@ void Views::remove(const StoredLog& log) {
 }
 
 std::size_t Views::crowd() const {
-  constexpr std::size_t kMatchesPerWeight = 8;
-  std::size_t sum = weights_.empty() ? 0 : kMostWeight * kMatchesPerWeight;
+  std::size_t sum = 0;
   for (const auto& [length, group] : groups_) sum += *group.sizes.rbegin();
   return sum;
 }

@@ -23,18 +23,12 @@ namespace sse::channel {
 /// used, and only with patterns that begin as it does. For `*/eu` the beginning is empty.
 class Views {
  public:
-  /// Of all patterns with which one channel is matched: see match::weightOf. An event may bring 100 new channels.
-  static constexpr std::size_t kMostWeight = 200;
-
-  /// Whether a view of this name would exceed kMostWeight. `/a/…` and `/b/…` do not add up, but each does with `/…`.
-  [[nodiscard]] bool isTooHeavy(std::string_view name) const;
   /// `log` has the name of a pattern.
   void add(StoredLog& log);
   void remove(const StoredLog& log);
   /// The pattern of a log that was added.
   [[nodiscard]] const match::Pattern& patternOf(const StoredLog& log) const { return all_.at(&log).pattern; }
-  [[nodiscard]] std::size_t weightOf(const StoredLog& log) const { return all_.at(&log).weight; }
-  /// With how many patterns one channel may have to be matched, at most. A pattern with a weight counts as many.
+  /// With how many patterns one channel may have to be matched, at most.
   [[nodiscard]] std::size_t crowd() const;
   /// The logs whose patterns fit the channel.
   [[nodiscard]] const std::vector<StoredLog*>& of(StoredLog& channel) {
@@ -47,7 +41,6 @@ class Views {
     match::Pattern pattern;
     StoredLog* log;
     std::uint64_t number;  ///< of the change that has added it
-    std::size_t weight;
   };
   struct Hash {
     using is_transparent = void;
@@ -62,8 +55,7 @@ class Views {
   const std::vector<StoredLog*>& update(StoredLog& channel);
 
   std::unordered_map<const StoredLog*, View> all_;
-  std::map<std::size_t, Group> groups_;                      ///< by the length of the patterns' beginnings
-  std::map<std::string, std::size_t, std::less<>> weights_;  ///< by beginning; none is 0
+  std::map<std::size_t, Group> groups_;  ///< by the length of the patterns' beginnings
   std::uint64_t changes_ = 0;
 };
 

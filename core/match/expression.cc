@@ -4,7 +4,6 @@
 #include <re2/re2.h>
 
 #include "match/allowance.h"
-#include "match/weight.h"
 
 namespace sse::match {
 namespace {
@@ -42,8 +41,6 @@ Result<Expression> Expression::compile(const std::string& text) {
   }
   return Expression(std::move(compiled));
 }
-
-std::size_t Expression::weight() const { return weightOf(compiled_->pattern()); }
 
 bool Expression::matches(std::string_view text) const {
   return re2::RE2::FullMatch(re2::StringPiece(text.data(), text.size()), *compiled_);

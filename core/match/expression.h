@@ -20,8 +20,6 @@ class Expression {
 
   /// True if the whole text fits.
   [[nodiscard]] bool matches(std::string_view text) const;
-  /// See `weightOf`. It may take a millisecond.
-  [[nodiscard]] std::size_t weight() const;
 
  private:
   explicit Expression(std::shared_ptr<const re2::RE2> compiled) : compiled_(std::move(compiled)) {}

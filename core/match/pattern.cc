@@ -121,11 +121,6 @@ Result<Pattern> Pattern::read(std::string_view name) {
   return Pattern(*pattern);
 }
 
-std::size_t Pattern::weight() const {
-  const auto text = ChannelPattern::urlPatternOf(name_);
-  return text ? UrlPattern::parse(*text, &base())->weight() : 0;
-}
-
 bool Pattern::matches(std::string_view channel) const {
   return channel.starts_with(beginning_) && !isPresenceChannel(channel) && fits_(channel);
 }

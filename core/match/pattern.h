@@ -33,8 +33,6 @@ class Pattern {
   /// What the names of all channels that fit begin with. Who reads by the pattern needs a right on all of them.
   [[nodiscard]] const std::string& beginning() const { return beginning_; }
   [[nodiscard]] bool matches(std::string_view channel) const;
-  /// See `weightOf`. Only a URL pattern can have one. It may take a millisecond.
-  [[nodiscard]] std::size_t weight() const;
 
  private:
   using Fits = std::function<bool(std::string_view channel)>;

@@ -466,12 +466,6 @@ Result<UrlPattern> UrlPattern::of(Parts parts, const Url* base) {
   return pattern;
 }
 
-std::size_t UrlPattern::weight() const {
-  std::size_t sum = 0;
-  for (const auto& component : components_) sum += component ? component->weight() : 0;
-  return sum;
-}
-
 bool UrlPattern::matches(const Url& url) const {
   for (std::size_t i = 0; i < kParts; ++i) {
     if (components_[i] && !components_[i]->matches(url.parts[i])) return false;

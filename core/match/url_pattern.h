@@ -31,7 +31,6 @@ class Component {
   [[nodiscard]] bool matches(std::string_view text) const {
     return expression_ ? expression_->matches(text) : text == fixed_;
   }
-  [[nodiscard]] std::size_t weight() const { return expression_ ? expression_->weight() : 0; }
 
  private:
   std::string fixed_;  ///< where there is no expression
@@ -51,8 +50,6 @@ class UrlPattern {
   static Result<UrlPattern> of(Parts parts, const Url* base = nullptr);
 
   [[nodiscard]] bool matches(const Url& url) const;
-  /// Of all its expressions.
-  [[nodiscard]] std::size_t weight() const;
 
  private:
   std::array<std::optional<Component>, kParts> components_;  ///< nothing: any text

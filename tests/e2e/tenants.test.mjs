@@ -303,23 +303,3 @@ for (const path of ['/subscribe', '/.well-known/mercure']) {
     assert.match(answer.json().detail, /fewer or smaller regular expressions/);
   });
 }
-
-scenario('slow regular expressions are limited for the channels that they may fit, across requests', async (stage) => {
-  const node = await stage.node();
-  const ask = (pattern) => call(node, 'GET', `/events?match_urlpattern=${encodeURIComponent(pattern)}`);
-  const slow = (beginning, n) => `${beginning}/:slug-:id([0-9a-f-]{36})/${n}`;
-  const readers = [];
-  for (const n of [1, 2, 3, 1]) {
-    readers.push(await stage.subscribe(node, `/subscribe?match_urlpattern=${slow('/bob', n)}`));
-  }
-  for (const beginning of ['/bob', '/bob/x', '']) {
-    const answer = await ask(slow(beginning, 4));
-    assert.equal(answer.status, 429);
-    assert.match(answer.json().detail, /would be too slow/);
-  }
-  assert.match((await call(node, 'GET', '/metrics')).body, /limit="slow expressions"\} 3/);
-  assert.equal((await ask(slow('/ann', 4))).status, 200);
-  assert.equal((await ask('/bob/:slug-:id([0-9a-f-]+)/4')).status, 200);
-  readers[1].close();
-  await until('its weight is free', async () => (await ask(slow('/bob', 4))).status === 200);
-});

@@ -99,19 +99,6 @@ scenario(
   { seconds: 400 },
 );
 
-// Their limit leaves room for a few, so this step may take longer than 100 ms: docs/limits.md.
-scenario('as many slow expressions as are let in hold a node up for less than half a second', async (stage) => {
-  const node = await stage.node();
-  for (const n of range(1, 40)) {
-    await stage.subscribe(node, `/subscribe?match_urlpattern=/r/(.*[0-7].{12})x${n}`, { raw: true });
-  }
-  const began = performance.now();
-  assert.equal((await call(node, 'POST', '/publish', { body: longNames, headers: ndjson })).status, 200);
-  const ms = Math.round(performance.now() - began);
-  console.log(`note: an event for 100 long names, among slow expressions: ${ms} ms`);
-  assert.ok(ms < 500);
-});
-
 const line = Buffer.from(`"${'x'.repeat(1_000_000)}`);
 const sendAll = (session, count, method, pathOf, headersOf = () => ({})) =>
   many(count, (n) => request(session, method, pathOf(n), { body: '', headers: { ...text, ...bob, ...headersOf(n) } }));
