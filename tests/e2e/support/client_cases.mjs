@@ -151,7 +151,8 @@ export function clientCases(name, client) {
     async (stage) => {
       const port = await freePort();
       // undici gives up for good where a port is closed, so the node is back before anybody tries again.
-      const node = await stage.node({ http: { port }, stream: { retry: '3s' }, drain: { delay: '5s' } });
+      // The second signal ends the delay, however long a browser has taken to open its page.
+      const node = await stage.node({ http: { port }, stream: { retry: '3s' }, drain: { delay: '10m' } });
       node.program.signal('SIGTERM');
       await until('not ready', async () => (await node.probe('/readyz')) === 503);
       const source = await connect(stage, client, port, '/subscribe/c');
