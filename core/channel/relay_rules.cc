@@ -56,6 +56,14 @@ bool RelayRules::isOfRun(const Run& run, const WriterMark& mark) const {
   return mark.run == run.id || mark.run == first_id_ || mark.basis.body == run.body.name;
 }
 
+/// The newest body was begun at another node too, behind another body. Readers from there lack what stands between.
+bool RelayRules::hasOtherPast(const Run& run, const WriterMark& mark) const {
+  if ((mark.step != Step::Begin && mark.step != Step::Open) || !isOfNewestBody(run, mark)) return false;
+  const Basis& basis = mark.basis;
+  const bool is_said = basis.body != 0 || basis.found != Basis::Found::Unsaid;
+  return is_said && basis.body != run.body.name && basis.body != follows_;
+}
+
 Verdict RelayRules::judge(const Run& run, const WriterMark& mark) const {
   if (run.edited || (run.deleted && mark.run <= run.id)) return {};
   if (mark.endsFromOutside()) return judgeEnd(run, mark);
@@ -110,7 +118,8 @@ void RelayRules::apply(Run& run, const WriterMark& mark, Verdict verdict, const 
   const bool only_tells_time = mark.step == Step::Alive || mark.step == Step::Away || mark.ending == Ending::Lost;
   if (!only_tells_time && (!fits || isIrregular(run, mark))) fork_ = stamped.position;
   if (mark.step == Step::Begin && fits && now_us - broken_us_ > kBrokenUs) broken_us_ = 0;
-  if ((verdict.gap && run.begun()) || (!verdict.counts && isRival(run, mark))) broken_us_ = now_us;
+  const bool differs_elsewhere = (!verdict.counts && isRival(run, mark)) || hasOtherPast(run, mark);
+  if ((verdict.gap && run.begun()) || differs_elsewhere) broken_us_ = now_us;
   if (isOfNewestBody(run, mark)) rank_ = std::min(rank_, Rank(mark.run, mark.writer));
   if (verdict.counts) count(run, mark, stamped, now_us);
 }
@@ -129,6 +138,7 @@ void RelayRules::count(Run& run, const WriterMark& mark, const Stamped& stamped,
   if (next_body) {
     run.beginBody(mark, stamped.id);
     rank_ = rank;
+    follows_ = mark.basis.body;
   }
   // Of a run whose `lost` came first, nothing is known of the writer.
   const bool next_writer = rank > Rank(run.id, run.writer) || run.timeout_ms == 0;

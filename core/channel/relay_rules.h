@@ -51,12 +51,14 @@ class RelayRules {
   using Rank = std::pair<std::uint64_t, std::uint64_t>;  ///< run and writer
 
   [[nodiscard]] bool isOfRun(const Run& run, const WriterMark& mark) const;
+  [[nodiscard]] bool hasOtherPast(const Run& run, const WriterMark& mark) const;
   [[nodiscard]] Verdict judgeEnd(const Run& run, const WriterMark& mark) const;
   [[nodiscard]] Verdict judgeOtherBody(const Run& run, const WriterMark& mark) const;
   void count(Run& run, const WriterMark& mark, const Stamped& stamped, std::int64_t now_us);
 
   std::uint64_t first_id_ = 0;  ///< of the run. A body that was begun at two nodes gives it a second one
   Rank rank_;                   ///< the lowest that a mark of the newest body has had
+  std::uint64_t follows_ = 0;   ///< the name of the body before the newest, as its first mark here said
   bool renews_ = false;
   std::int64_t begun_us_ = 0;
   std::uint64_t fork_ = 0;

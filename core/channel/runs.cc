@@ -302,8 +302,8 @@ Placement Runs::place(const Log* of, const Received& client) const {
   const bool forked = fork != 0 && fork >= position && !between && !trace.at_end;
   const bool lacks_beginning = position < run.start && (!run.whole || log.floor() >= run.start);
   // It may have had pieces that this node hides, or never got.
-  const bool ahead = position < run.start ? trace.hidden >= run.start || (hasLostRun(log) && !between)
-                                          : lacksPartOfRun(log) && !trace.at_end;
+  const bool ahead =
+      position < run.start ? trace.hidden >= run.start || hasLostRun(log) : lacksPartOfRun(log) && !trace.at_end;
   return {position, relay.isBroken() || !client.all_here || trace.ambiguous || forked || lacks_beginning || ahead};
 }
 

@@ -12,6 +12,8 @@ using channel::Step;
 constexpr int kMostTries = 4;  ///< to open a channel that others change at the same time
 /// A body that is sent again slowly takes over before it is compared, or its channel would take it for lost.
 constexpr Duration kLongestCheck{500};
+/// A `POST` into a run may come from one peer before the run's Begin comes from another, and look like an ordinary one.
+constexpr Duration kLateBegin{500};
 constexpr std::size_t kKeptBuffer = 4 << 10;
 constexpr const char* kNoRoomForLine =
     "body: no room for another long line or block now (limits.unfinished_lines); go on with the same Idempotency-Key";
@@ -94,6 +96,10 @@ void Writer::decide() {
     setReading(false);
     return appender_.catchUp([self = shared_from_this()](bool current) { self->decideIfKnown(current); });
   }
+  if (!run.begun() && found.plain && appender_.hasPeers() && appender_.loop().now() - marked_at_ < kLateBegin) {
+    state_ = State::Postponed;
+    return setReading(false);
+  }
   if (refusal) return abort(std::move(refusal));
   if (body != nullptr) return resume(found, *body);
   if (run.growing() && !terms_.renews) return open(found, Step::Open);
@@ -108,7 +114,7 @@ void Writer::beginRun(const channel::ChannelState& found) {
     appender_.shared().counters.limited_state.add();
     return abort(tryAgain(kNoStateRoom));
   }
-  state_ = State::Throttled;
+  state_ = State::Postponed;
   if (tries_ > 0 || client_->mayBegin()) open(found, Step::Begin);
 }
 
@@ -334,7 +340,7 @@ void Writer::setReading(bool reading) {
 
 void Writer::tick() {
   const auto silent = appender_.loop().now() - marked_at_;
-  if (state_ == State::Throttled) {
+  if (state_ == State::Postponed) {
     state_ = State::Opening;
     return decide();
   }

@@ -85,7 +85,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
  private:
   enum class State : std::uint8_t {
     Opening,    ///< waits for the log
-    Throttled,  ///< waits for a rate, to begin a run
+    Postponed,  ///< decides again with the next tick: it waits for a rate, or for a peer's Begin
     Checking,   ///< compares what the channel has of the body, before it takes over from a writer that is connected
     Repeating,  ///< the same with a body that is complete
     Writing,

@@ -12,6 +12,8 @@ using judge::Course;
 
 namespace {
 
+constexpr std::uint64_t kMostNamed = 10;  ///< courses of each fault
+
 std::uint64_t setting(const char* name, std::uint64_t otherwise) {
   const char* text = std::getenv(name);
   return text == nullptr ? otherwise : parseNumber<std::uint64_t>(text).value();
@@ -28,7 +30,7 @@ void play(Course::Kind kind, std::uint64_t percent) {
   std::map<std::string, std::uint64_t> faults;
   for (auto seed = first; seed < first + courses; ++seed) {
     const auto fault = Course(kind, seed, false, tally).play();
-    if (!fault.empty() && ++faults[fault] == 1) FAIL_CHECK(fault, ": in course ", seed);
+    if (!fault.empty() && ++faults[fault] <= kMostNamed) FAIL_CHECK(fault, ": in course ", seed);
   }
   for (const auto& [fault, count] : faults) MESSAGE(fault, ": ", count, " times");
   MESSAGE(courses, " courses: ", tally.accepted, " bodies got 200, readers got ", tally.letters, " letters, ",
@@ -44,3 +46,12 @@ TEST_CASE("runs lose nothing with a log under faults") { play({.has_log = true},
 TEST_CASE("runs lose nothing with the relay under faults") { play({.has_log = false}, 50); }
 TEST_CASE("runs are whole with a log that is only slow") { play({.has_log = true, .calm = true}, 10); }
 TEST_CASE("runs are whole with a relay that is only slow") { play({.has_log = false, .calm = true}, 10); }
+
+// Each is one in some hundred thousand. A change to how courses are made gives these numbers other courses.
+TEST_CASE("rare courses hold") {
+  judge::Checker::Tally tally;
+  const auto fault_in = [&](Course::Kind kind, std::uint64_t seed) { return Course(kind, seed, false, tally).play(); };
+  CHECK_MESSAGE(fault_in({}, 152405).empty(), "one body follows different ones on two nodes");
+  CHECK_MESSAGE(fault_in({}, 385048).empty(), "a reader has a piece that its next node lost between two runs");
+  CHECK_MESSAGE(fault_in({.calm = true}, 47324).empty(), "a POST into a run passes the run's Begin");
+}
