@@ -101,6 +101,7 @@ struct ApiMetrics : publish::Counters {
   Counter& limited_lines = limited("limits.unfinished_lines");
   Counter& limited_batches = limited("batches that wait");
   Counter& limited_patterns = limited("time for patterns");
+  Counter& limited_expressions = limited("size of expressions");
   Counter& limited_values = limited("values of a channel");
   Counter& edits_again = metrics.counter("sse_api_edits_again_total",
                                          "changes of protocol plugins that were decided again, as another came first");

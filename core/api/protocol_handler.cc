@@ -81,6 +81,7 @@ void ProtocolHandler::ask(const Request& request, const Protocols::Entry& protoc
     answer = protocol.plugin->handle(question);
     // The plugin may have passed over a pattern that was refused.
     if (const auto left = allowance.check(); !left) {
+      limited_expressions_.add();
       return parts_.errors.problem(request, 400, "patterns: " + left.error().text);
     }
   } catch (const std::exception& error) {

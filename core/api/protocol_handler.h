@@ -27,7 +27,8 @@ class ProtocolHandler {
     const net::Networks& trusted_proxies;
     Logger& log;
   };
-  ProtocolHandler(const Parts& parts, const ChangeHandler::Parts& changes) : parts_(parts), changes_(changes) {}
+  ProtocolHandler(const Parts& parts, const ChangeHandler::Parts& changes)
+      : parts_(parts), changes_(changes), limited_expressions_(changes.node.counters->limited_expressions) {}
 
   /// `protocol` has claimed the request's path. [loop]
   void handle(const Request& request, const Protocols::Entry& protocol);
@@ -39,6 +40,7 @@ class ProtocolHandler {
 
   const Parts parts_;
   ChangeHandler changes_;
+  Counter& limited_expressions_;
 };
 
 }  // namespace sse::api

@@ -15,6 +15,7 @@
 #include "channel/selection.h"
 #include "http/media_type.h"
 #include "http/uri.h"
+#include "match/allowance.h"
 #include "sse/units.h"
 
 namespace sse::api {
@@ -132,7 +133,9 @@ Result<void> SubscribeHandler::makePoll(const Request& request, Wanted& wanted) 
 Result<std::vector<std::string>> SubscribeHandler::channelsOf(const Request& request) const {
   if (request.verb != Verb::SubscribeMany && request.verb != Verb::Poll)
     return std::vector<std::string>(&request.channel, &request.channel + 1);
+  match::Allowance allowance;
   auto named = channelsIn(request.head.query);
+  if (!allowance.check()) parts_.counters.limited_expressions.add();
   if (!named) return named.error();
   const std::size_t limit = parts_.streamer.settings().max_channels;
   if (named->size() > limit) {

@@ -5,7 +5,6 @@
 
 #include "base/name.h"
 #include "http/uri.h"
-#include "match/allowance.h"
 #include "match/pattern.h"
 #include "sse/channel_pattern.h"
 
@@ -33,7 +32,6 @@ constexpr std::pair<const char*, Read> kParameters[] = {
 }  // namespace
 
 Result<std::vector<std::string>> channelsIn(std::string_view query) {
-  match::Allowance allowance;
   std::vector<std::string> channels;
   for (const auto& [parameter, read] : kParameters) {
     auto values = http::params(query, parameter);

@@ -107,7 +107,9 @@ void Intake::dropUnkept(const Entry& entry, std::int64_t now_us) {
   bool awaited = false;
   const auto look = [&](std::string_view channel) {
     StoredLog probe(std::string(channel), 0);
-    awaited = awaited || store_.find(channel) != nullptr || !store_.views.of(probe).empty();
+    std::vector<StoredLog*> untried;
+    awaited =
+        awaited || store_.find(channel) != nullptr || !store_.views.of(probe, &untried).empty() || !untried.empty();
   };
   look(entry.channel());
   forEachName(entry.moreChannels(), look);
@@ -192,8 +194,13 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
   if (log == nullptr) return false;
   retention_.advance(arrival.now_us);
   if (entry.kind() == EventKind::DeleteChannel) retention_.clear(*log, arrival.identity);
-  if ((isForViews(entry.kind()) && entry.deliverable()) || (is_loss && !to_all)) addViews(*log, more);
+  std::vector<StoredLog*> untried;
+  if ((isForViews(entry.kind()) && entry.deliverable()) || (is_loss && !to_all)) addViews(*log, more, untried);
   store_.append(entry, *log, arrival, retention_.limits().backlog_bytes);
+  for (StoredLog* view : untried) {
+    retention_.noteUntried(*view, entry);
+    if (view->loops.readers != 0) wakes_.mark(*view, entry.position());
+  }
   if (is_loss && to_all) marks.noteLossAnywhere(entry.position());
   if (entry.breaksRun() && !entry.syncLoss() && log->growth) log->growth->gap_position = entry.position();
   const bool ordinary = entry.step() == Step::None && entry.deliverable();
@@ -208,15 +215,17 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
 }
 
 /// `more` has the event's further channels. Adds the logs of the patterns that one of its channels fits, each once.
-void Intake::addViews(StoredLog& channel, std::vector<StoredLog*>& more) {
+/// `untried` gets those of which that is not known, as Views::of has it.
+void Intake::addViews(StoredLog& channel, std::vector<StoredLog*>& more, std::vector<StoredLog*>& untried) {
   const auto channels = more.size();
   for (std::size_t i = 0; i <= channels; ++i) {
-    const auto& views = store_.views.of(i == 0 ? channel : *more[i - 1]);
+    const auto& views = store_.views.of(i == 0 ? channel : *more[i - 1], &untried);
     more.insert(more.end(), views.begin(), views.end());
   }
   if (channels == 0) return;
   const auto views = more.begin() + static_cast<std::ptrdiff_t>(channels);
   std::sort(views, more.end());
+  std::erase_if(untried, [&](StoredLog* view) { return std::binary_search(views, more.end(), view); });
   more.erase(std::unique(views, more.end()), more.end());
 }
 

@@ -78,7 +78,7 @@ class Intake {
   Admitted admit(const EntryRef& entry, const Arrival& arrival);
   bool link(Entry& entry, const Arrival& arrival);
   [[nodiscard]] std::vector<StoredLog*> logsOf(const Entry& entry, std::int64_t now_us);
-  void addViews(StoredLog& channel, std::vector<StoredLog*>& more);
+  void addViews(StoredLog& channel, std::vector<StoredLog*>& more, std::vector<StoredLog*>& untried);
   void tell(StoredLog& log, const Entry& entry, std::int64_t now_us);
 
   const Tag own_;

@@ -493,7 +493,10 @@ std::size_t Journal::subscribers(std::string_view channel) const {
   auto* log = parts_.store.find(channel);
   if (log == nullptr) return 0;
   std::size_t count = log->subscribers.load(std::memory_order_relaxed);
-  for (const auto* view : parts_.store.views.of(*log)) count += view->subscribers.load(std::memory_order_relaxed);
+  std::vector<StoredLog*> untried;
+  for (const auto* view : parts_.store.views.of(*log, &untried)) {
+    count += view->subscribers.load(std::memory_order_relaxed);
+  }
   return count;
 }
 

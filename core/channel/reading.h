@@ -90,6 +90,7 @@ struct Losses {
   std::uint64_t channels = 0;      ///< forgotten for others to have room: limits.channels
   std::uint64_t by_growth = 0;     ///< entries: grow.max_bytes
   std::uint64_t views = 0;         ///< views without readers that were forgotten for new ones
+  std::uint64_t untried = 0;       ///< matches for which MatchTime had no time
   std::uint64_t names = 0;         ///< ended channels forgotten because of grow.max_ended
   std::uint64_t unread_after = 0;  ///< own events after this position…
   std::uint64_t unread_upto = 0;   ///< …and up to this one may have gone before every peer had read them

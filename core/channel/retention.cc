@@ -192,6 +192,12 @@ void Retention::noteSkipped(StoredLog& log, std::uint64_t position) {
   any_lost_ = position;
 }
 
+void Retention::noteUntried(StoredLog& view, const Entry& entry) {
+  view.raiseFloor(entry.position());
+  view.extras().lost.raise(entry.identity());
+  ++losses_.untried;
+}
+
 bool Retention::unread(const Entry* entry) const { return entry != nullptr && feeding.unread(entry->position()); }
 
 bool Retention::awaited(const Entry& entry, const StoredLog& log) const {

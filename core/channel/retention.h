@@ -111,6 +111,8 @@ class Retention {
   bool noteLoss(StoredLog& log, const Entry& loss, std::int64_t now_us);
   /// The event at `position` is not kept in `log`, or in its views. Readers get it from the transport's log.
   void noteSkipped(StoredLog& log, std::uint64_t position);
+  /// The newest entry may belong in `view`, whose pattern was not tried. So it counts as lost there.
+  void noteUntried(StoredLog& view, const Entry& entry);
   /// Call it after the Growth of `log` has changed, other than by a piece: counts it and sets its deadline.
   void noteGrowth(StoredLog& log);
   /// The channels that are made of Edits, by the position of the newest.

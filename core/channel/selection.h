@@ -17,7 +17,7 @@ class Selection final : public ChannelSet {
 
   [[nodiscard]] bool has(std::string_view channel) const override;
   [[nodiscard]] bool hasByName(std::string_view channel) const;
-  [[nodiscard]] bool hasPatterns() const { return !patterns_.empty(); }
+  [[nodiscard]] const std::vector<match::Pattern>& patterns() const { return patterns_; }
 
  private:
   std::vector<std::string> names_;

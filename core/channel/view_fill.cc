@@ -14,7 +14,8 @@ bool belongsInViews(const Entry& entry) {
 bool ViewFill::advance(Store& store, const Terms& terms) {
   if (!searched_) {
     const auto add = [&](const StoredLog& channel) { addChannel(channel, terms.policy.events); };
-    searched_ = store.search(store.views.patternOf(view_), search_, kSlice, add);
+    const match::Pattern& pattern = store.views.patternOf(view_);
+    searched_ = store.search(pattern, search_, pattern.mayBeSlow() ? kSlice / 32 : kSlice, add);
     return false;
   }
   for (std::size_t step = 0; step < kSlice; ++step) {

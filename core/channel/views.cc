@@ -1,5 +1,6 @@
 #include "channel/views.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sse/presence.h"
@@ -7,7 +8,7 @@
 namespace sse::channel {
 
 void Views::add(StoredLog& log) {
-  const View& view = all_.emplace(&log, View{match::Pattern::named(log.name()), &log, ++changes_}).first->second;
+  View& view = all_.emplace(&log, View{match::Pattern::named(log.name()), &log, ++changes_}).first->second;
   const auto& beginning = view.pattern.beginning();
   auto& group = groups_[beginning.size()];
   auto& views = group.views[beginning];
@@ -38,7 +39,7 @@ std::size_t Views::crowd() const {
   return sum;
 }
 
-const std::vector<StoredLog*>& Views::update(StoredLog& channel) {
+const std::vector<StoredLog*>& Views::update(StoredLog& channel, std::vector<StoredLog*>* untried) {
   auto& known = channel.extras().views;
   const std::uint64_t before = std::exchange(known.changes, changes_);
   // A newer view may have the address of one that is gone.
@@ -53,7 +54,13 @@ const std::vector<StoredLog*>& Views::update(StoredLog& channel) {
     const auto views = group.views.find(name.substr(0, length));
     if (views == group.views.end()) continue;
     for (auto next = views->second.upper_bound(before); next != views->second.end(); ++next) {
-      if (next->second->pattern.matches(name)) known.logs.push_back(next->second->log);
+      View& view = *next->second;
+      const auto fitting =
+          untried != nullptr ? time_.tryMatch(view.pattern, view.time, name) : view.pattern.matches(name);
+      if (fitting.value_or(false)) known.logs.push_back(view.log);
+      if (fitting) continue;
+      untried->push_back(view.log);
+      known.changes = std::min(known.changes, view.number - 1);
     }
   }
   return known.logs;

@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "channel/match_time.h"
 #include "channel/stored_log.h"
 #include "match/pattern.h"
 
@@ -30,10 +31,11 @@ class Views {
   [[nodiscard]] const match::Pattern& patternOf(const StoredLog& log) const { return all_.at(&log).pattern; }
   /// With how many patterns one channel may have to be matched, at most.
   [[nodiscard]] std::size_t crowd() const;
-  /// The logs whose patterns fit the channel.
-  [[nodiscard]] const std::vector<StoredLog*>& of(StoredLog& channel) {
+  /// The logs whose patterns fit the channel. With `untried`, those for which MatchTime has no time are added to it
+  /// instead, and are tried with the next call.
+  [[nodiscard]] const std::vector<StoredLog*>& of(StoredLog& channel, std::vector<StoredLog*>* untried = nullptr) {
     const KnownViews& known = channel.extra().views;
-    return known.changes == changes_ ? known.logs : update(channel);
+    return known.changes == changes_ ? known.logs : update(channel, untried);
   }
 
  private:
@@ -41,6 +43,7 @@ class Views {
     match::Pattern pattern;
     StoredLog* log;
     std::uint64_t number;  ///< of the change that has added it
+    MatchTime::Account time = {};
   };
   struct Hash {
     using is_transparent = void;
@@ -48,15 +51,16 @@ class Views {
   };
   struct Group {
     /// By beginning, then by number.
-    std::unordered_map<std::string, std::map<std::uint64_t, const View*>, Hash, std::equal_to<>> views;
+    std::unordered_map<std::string, std::map<std::uint64_t, View*>, Hash, std::equal_to<>> views;
     std::multiset<std::size_t> sizes;  ///< how many views each beginning has
   };
 
-  const std::vector<StoredLog*>& update(StoredLog& channel);
+  const std::vector<StoredLog*>& update(StoredLog& channel, std::vector<StoredLog*>* untried);
 
   std::unordered_map<const StoredLog*, View> all_;
   std::map<std::size_t, Group> groups_;  ///< by the length of the patterns' beginnings
   std::uint64_t changes_ = 0;
+  MatchTime time_;
 };
 
 }  // namespace sse::channel

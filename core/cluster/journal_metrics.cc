@@ -27,6 +27,8 @@ JournalMetrics::JournalMetrics(Metrics& metrics)
       forgotten_(metrics.counter("sse_channel_forgotten_total", "channels forgotten because of limits.channels")),
       views_(metrics.counter("sse_channel_patterns_forgotten_total",
                              "patterns without readers that were forgotten for new ones")),
+      untried_(metrics.counter("sse_channel_patterns_untried_total",
+                               "matches of slow patterns that were left out for lack of time")),
       state_(metrics.gauge("sse_channel_state_bytes", "memory that counts for grow.state_budget")),
       by_growth_(evicted(metrics, "growth")),
       growing_(metrics.gauge("sse_channel_growing", "channels that have begun to grow and have not ended")),
@@ -51,6 +53,7 @@ void JournalMetrics::update(const channel::Totals& totals) {
   advance(by_budget_, counted_.lost.by_budget, totals.lost.by_budget);
   advance(forgotten_, counted_.lost.channels, totals.lost.channels);
   advance(views_, counted_.lost.views, totals.lost.views);
+  advance(untried_, counted_.lost.untried, totals.lost.untried);
   state_.set(static_cast<std::int64_t>(totals.runs.state_bytes));
   advance(by_growth_, counted_.lost.by_growth, totals.lost.by_growth);
   advance(names_, counted_.lost.names, totals.lost.names);

@@ -23,6 +23,7 @@ class JournalMetrics {
   Counter& by_budget_;
   Counter& forgotten_;
   Counter& views_;
+  Counter& untried_;
   Gauge& state_;
   Counter& by_growth_;
   Gauge& growing_;

@@ -33,18 +33,22 @@ class Pattern {
   /// What the names of all channels that fit begin with. Who reads by the pattern needs a right on all of them.
   [[nodiscard]] const std::string& beginning() const { return beginning_; }
   [[nodiscard]] bool matches(std::string_view channel) const;
+  /// Whether it has regular expressions. Some of them take a millisecond for a long name.
+  [[nodiscard]] bool mayBeSlow() const { return may_be_slow_; }
 
  private:
   using Fits = std::function<bool(std::string_view channel)>;
   Pattern(std::string name, std::string beginning, Fits fits)
-      : name_(std::move(name)), beginning_(std::move(beginning)), fits_(std::move(fits)) {}
+      : name_(std::move(name)), beginning_(std::move(beginning)), fits_(std::move(fits)), may_be_slow_(true) {}
   explicit Pattern(const ChannelPattern& pattern)
-      : Pattern(pattern.name(), pattern.beginning(),
-                [pattern](std::string_view channel) { return pattern.matches(channel); }) {}
+      : name_(pattern.name()),
+        beginning_(pattern.beginning()),
+        fits_([pattern](std::string_view channel) { return pattern.matches(channel); }) {}
 
   std::string name_;
   std::string beginning_;
   Fits fits_;
+  bool may_be_slow_ = false;
 };
 
 /// Names of channels and patterns such as `prices/*`, in an order that counts: the first one that fits a channel

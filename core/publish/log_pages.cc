@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "channel/entry.h"
+#include "channel/match_time.h"
 #include "channel/selection.h"
 #include "sse/channel_pattern.h"
 
@@ -23,15 +24,34 @@ std::vector<std::string> withoutPatterns(const std::vector<std::string>& channel
   return {std::string(kEveryChannel)};
 }
 
-/// Whether a stream that reads by patterns gets an event of all channels. One for a single client does not come by a
-/// pattern.
-bool passes(const channel::Selection& channels, const EventView& event) {
-  if (!channels.hasPatterns() || event.channel.empty()) return true;
-  if (!channel::isForViews(event.kind)) return channels.hasByName(event.channel);
-  bool found = channels.has(event.channel);
-  forEachName(event.more_channels, [&](std::string_view name) { found = found || channels.has(name); });
-  return found;
-}
+/// Picks the events of a stream that reads by patterns, from one page of all channels.
+class PageFilter {
+ public:
+  explicit PageFilter(const std::vector<std::string>& channels)
+      : channels_(channels), accounts_(channels_.patterns().size()) {}
+
+  /// Nothing if there is no more time to find out. An event for a single client does not come by a pattern.
+  std::optional<bool> passes(const EventView& event) {
+    if (accounts_.empty() || event.channel.empty()) return true;
+    if (!channel::isForViews(event.kind)) return channels_.hasByName(event.channel);
+    std::optional<bool> found = false;
+    const auto look = [&](std::string_view name) {
+      if (channels_.hasByName(name)) found = true;
+      for (std::size_t i = 0; i < accounts_.size() && found != true; ++i) {
+        const auto fits = time_.tryMatch(channels_.patterns()[i], accounts_[i], name);
+        if (fits != false) found = fits;
+      }
+    };
+    look(event.channel);
+    forEachName(event.more_channels, look);
+    return found;
+  }
+
+ private:
+  const channel::Selection channels_;
+  std::vector<channel::MatchTime::Account> accounts_;  ///< by pattern
+  channel::MatchTime time_;
+};
 
 }  // namespace
 
@@ -169,12 +189,21 @@ void LogPages::take(const OlderEventsRead& message) {
   page.failed = message.failed || question.wanted.after < names_.base();
   page.upto = std::min(names_.base() + message.upto, question.wanted.until);
   page.lost = message.lost > 0 ? std::min(names_.base() + message.lost, page.upto) : 0;
-  const channel::Selection channels(question.wanted.channels);
+  PageFilter filter(question.wanted.channels);
   for (const auto& event : message.batch.events) {
-    if (!question.unfiltered && !passes(channels, event)) continue;
+    const auto passes = question.unfiltered ? true : filter.passes(event);
+    if (passes == false) continue;
     const auto position = names_.positionOf(event.id);
     page.failed = page.failed || !position;
-    if (position) page.entries.push_back(channel::Entry::make(event, *position));
+    if (!position) continue;
+    if (!passes) {
+      // The next page begins with this event. One that has had the time of a whole page counts as lost.
+      const bool is_first = &event == &message.batch.events.front();
+      page.upto = is_first ? *position : *position - 1;
+      page.lost = is_first ? *position : std::min(page.lost, page.upto);
+      break;
+    }
+    page.entries.push_back(channel::Entry::make(event, *position));
   }
   const bool plain = question.last == 0 && !question.unfiltered && !question.outdated;
   if (plain && !page.failed && isSearch(question.wanted.channels)) remember(question.wanted, page);

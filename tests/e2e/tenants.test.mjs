@@ -301,5 +301,6 @@ for (const path of ['/subscribe', '/.well-known/mercure']) {
     const answer = await call(node, 'GET', `${path}?${query}`);
     assert.equal(answer.status, 400);
     assert.match(answer.json().detail, /fewer or smaller regular expressions/);
+    assert.equal(await reached(node, 'size of expressions'), 1);
   });
 }

@@ -85,12 +85,27 @@ bool isText(const Stream& stream) { return stream.isJson() || sameWithoutCase(st
 
 /// A client takes one blank behind the colon away.
 void addData(std::string& out, std::string_view text) {
-  for (std::size_t end = 0; end != std::string_view::npos;) {
-    end = text.find_first_of("\r\n");
-    out.append(text.starts_with(' ') ? "data: " : "data:").append(text.substr(0, end)).append("\n");
-    if (end != std::string_view::npos) text.remove_prefix(end + (text.substr(end).starts_with("\r\n") ? 2 : 1));
+  constexpr std::string_view kField = "data:";
+  constexpr std::size_t kOfControl = 256;
+  const auto is_break = [](char letter) { return letter == '\r' || letter == '\n'; };
+  // Room is made once, as one append may have millions of lines.
+  const auto lines = 1 + static_cast<std::size_t>(std::ranges::count_if(text, is_break));
+  const auto before = std::ssize(out);
+  out.resize(out.size() + text.size() + lines * (kField.size() + 1) + kOfControl);
+  auto next = std::ranges::copy(kField, out.begin() + before).out;
+  char last = '\n';
+  for (const char letter : text) {
+    if (letter == ' ' && is_break(last)) *next++ = ' ';
+    if (!is_break(letter)) {
+      *next++ = letter;
+    } else if (letter == '\r' || last != '\r') {
+      *next++ = '\n';
+      next = std::ranges::copy(kField, next).out;
+    }
+    last = letter;
   }
-  out += '\n';
+  out.erase(next, out.end());
+  out += "\n\n";
 }
 
 /// Whether the last bytes begin a character of UTF-8, and lack its rest.

@@ -1,4 +1,5 @@
 // Two tenants of one node, who sign in by JSON Web Tokens.
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { call, text } from './http.mjs';
 import { Signer } from './jwks.mjs';
@@ -44,3 +45,13 @@ export async function many(count, work, width = 32) {
   await Promise.all(Array.from({ length: width }, worker));
   return results;
 }
+
+/** The line of an event for 100 new channels, whose names are long and begin with `folder`. */
+export function longNames(folder, data) {
+  const randomOf = (n) => createHash('shake256', { outputLength: 120 }).update(`${data} ${n}`).digest('hex');
+  return JSON.stringify({ channels: Array.from({ length: 100 }, (_, n) => `${folder}/${randomOf(n)}`), data });
+}
+
+/** The query of 40 patterns, each of which takes long to find that such a name does not fit. */
+export const slowPatterns = (folder) =>
+  Array.from({ length: 40 }, (_, n) => `match_urlpattern=${folder}/(.*[0-7].{200})x${n}`).join('&');

@@ -1,13 +1,13 @@
 // How long one tenant's request holds up another one, and how much memory ten times the usual load takes.
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { range } from '../support/disk.mjs';
 import { forkOf, producer } from '../support/durable.mjs';
-import { call, ndjson, text } from '../support/http.mjs';
+import { call, ndjson, requestTo, text } from '../support/http.mjs';
 import { connect, request } from '../support/http2.mjs';
 import { scenario } from '../support/stage.mjs';
-import { ann, bob, many, peakMemory, post, tenantNode } from '../support/tenants.mjs';
+import { ann, bob, longNames, many, peakMemory, post, slowPatterns, tenantNode } from '../support/tenants.mjs';
 import { pause, until } from '../support/wait.mjs';
 
 /** A publisher on a thread of its own, so that the test's own work is not taken for the node's. */
@@ -35,8 +35,6 @@ const publisher = `
 const linesOf = (count, channelOf) =>
   Array.from({ length: count }, (_, n) => `{"channel":"${channelOf(n)}","data":1}\n`).join('');
 const queryOf = (count, each) => Array.from({ length: count }, (_, n) => each(n)).join('&');
-const nameOf = (n) => `/r/${createHash('shake256', { outputLength: 120 }).update(`${n}`).digest('hex')}`;
-const longNames = JSON.stringify({ channels: range(1, 100).map(nameOf), data: 1 });
 const patient = { timeout: 60_000 };
 
 scenario(
@@ -71,8 +69,13 @@ scenario(
       },
       'an event for 100 long names, among 255 URL patterns': async () => {
         await stage.subscribe(node, `/subscribe?${queryOf(255, (n) => `match_urlpattern=/r/:a/x${n}`)}`);
-        return batch(longNames);
+        return batch(longNames('/r', 1));
       },
+      'an event for 100 long names, among 40 slow patterns': async () => {
+        await stage.subscribe(node, `/subscribe?${slowPatterns('/s')}`);
+        return batch(longNames('/s', 1));
+      },
+      'slow patterns that search 100 long names': () => poll(slowPatterns('/r')),
       'a body of 500,000 lines': () =>
         call(node, 'PUT', '/publish/run', { body: '1\n'.repeat(500_000), headers: ndjson, ...patient }),
       'an append of 4 MiB': () =>
@@ -82,6 +85,12 @@ scenario(
         }),
       'an append of 4 MiB of line breaks': () =>
         call(node, 'PUT', '/v1/stream/t', { body: '\n'.repeat(4 << 20), headers: text }),
+      'reading them as events': async () => {
+        const [answer] = await once(requestTo(node, { path: '/v1/stream/t?offset=-1&live=sse' }).end(), 'response');
+        await once(answer, 'data');
+        answer.destroy();
+        return { status: answer.statusCode };
+      },
       'a deletion': () => call(node, 'DELETE', '/channel/big', patient),
     };
     const slow = [];

@@ -1,0 +1,46 @@
+#include "channel/match_time.h"
+
+#include <doctest/doctest.h>
+
+using namespace std::chrono_literals;
+using sse::channel::MatchTime;
+
+namespace {
+
+struct Matching {
+  MatchTime time;
+  MatchTime::Time now{1h};
+
+  /// How many of `count` matches in a row are allowed.
+  int match(MatchTime::Account& pattern, int count, MatchTime::Time::duration each) {
+    int allowed = 0;
+    for (; allowed < count && time.allows(pattern, now); ++allowed) {
+      time.charge(pattern, now, now + each);
+      now += each;
+    }
+    return allowed;
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Matching, "slow patterns share their time, and get more of it later") {
+  MatchTime::Account first;
+  MatchTime::Account second;
+  CHECK(match(first, 1000, 1ms) < 30);
+  CHECK(match(second, 1000, 1ms) <= 3);
+  now += 100ms;
+  CHECK(match(second, 20, 1ms) == 20);
+}
+
+TEST_CASE_FIXTURE(Matching, "a usual pattern is matched when that time is used up, also after one slow match") {
+  MatchTime::Account slow;
+  MatchTime::Account usual;
+  match(slow, 2, 1ms);
+  match(slow, 1, 1s);
+  for (int round = 0; round < 10; ++round) {
+    CHECK(match(usual, 1, 50ms) == 1);
+    CHECK(match(usual, 100, 1us) == 100);
+  }
+  CHECK_FALSE(time.allows({now + 4s}, now));
+}
