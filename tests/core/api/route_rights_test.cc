@@ -45,6 +45,9 @@ std::vector<RouteRow> routeRows() {
       {"POST /publish/{channel}*", tokensOf("publish"), "", "x"},
       {"POST /publish/{channel}*", tokensOf("publish"), "?end=true", "x"},
       {"POST /publish/{channel}*", enders, "?end=stopped", "", "application/json"},
+      // Readers are shown the text of a `lost`, so the right `end` is not enough.
+      {"POST /publish/{channel}*", tokensOf("publish"), "?end=lost", "", "application/json"},
+      {"POST /publish/{channel}*", tokensOf("publish"), "?end=lost&detail=why&run=r1", "", "application/json"},
       {"PUT /publish/{channel}*", tokensOf("publish"), "", "x"},
       {"HEAD /publish/{channel}*", tokensOf("publish")},
       {"POST /channel/{channel}", tokensOf("publish"), "", "x"},
@@ -54,6 +57,7 @@ std::vector<RouteRow> routeRows() {
       // It needs the rights of its stream. That this one is gone, only those hear who are known.
       {"POST /auth/renew", kTokens, "", R"({"stream":"here0000.0.1.1"})", "application/json"},
       {"GET /events.js", everybody},
+      {"GET /openapi.json", everybody},
       {"DELETE /channel/{channel}/client/{client}", tokensOf("admin")},
       {"DELETE /channel/{channel}", tokensOf("admin")},
       {"GET /status", {"admin:*"}},
