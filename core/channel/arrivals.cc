@@ -9,6 +9,12 @@ namespace {
 const Tag& epochOf(const Loss& loss) { return loss.upto.origin; }
 const Tag& epochOf(const EventView& event) { return event.id.origin; }
 
+EventView olderBy(std::int64_t waited_us, EventView event) {
+  const auto age_ms = std::clamp<std::int64_t>(event.age_ms + waited_us / 1000, 0, kUnknownAge - 1);
+  if (event.age_ms != kUnknownAge) event.age_ms = static_cast<std::uint32_t>(age_ms);
+  return event;
+}
+
 }  // namespace
 
 template <typename Item, typename Add>
@@ -74,6 +80,7 @@ void Arrivals::lineUp(std::span<const EventView> events, Turn& turn) {
     if (line == lines_.end() && hasCome(after)) continue;
     if (line == lines_.end()) line = lines_.emplace(event.id.origin, Line{after, turn.now_us + kLongestWaitUs}).first;
     line->second.bytes += line->second.entries.emplace_back(Entry::make(event))->footprint();
+    line->second.came_us.push_back(turn.now_us);
     ++begin;
   }
   pass(events.subspan(begin), turn);
@@ -92,7 +99,9 @@ void Arrivals::passLines(Turn& turn) {
     if (!hasCome(line.awaited)) turn.taken.gaps += journal_.appendLosses({&loss, 1}, !turn.serving, turn.now_us);
     std::vector<EventView> events;
     events.reserve(line.entries.size());
-    for (const auto& entry : line.entries) events.push_back(entry->view());
+    for (std::size_t i = 0; i < line.entries.size(); ++i) {
+      events.push_back(olderBy(turn.now_us - line.came_us[i], line.entries[i]->view()));
+    }
     pass(std::span(events).first(1), turn);
     lineUp(std::span(events).subspan(1), turn);
     if (line.reached != 0) caught({{epoch, line.reached}}, turn.now_us);

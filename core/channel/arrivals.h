@@ -60,6 +60,7 @@ class Arrivals {
     Identity awaited;
     std::int64_t until_us = 0;
     std::vector<EntryRef> entries = {};
+    std::vector<std::int64_t> came_us = {};  ///< by entry: they grow older while they wait
     std::size_t bytes = 0;
     std::uint64_t reached = 0;  ///< a peer has sent all up to this number meanwhile
   };

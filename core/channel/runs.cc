@@ -293,7 +293,7 @@ Placement Runs::place(const Log* of, const Received& client) const {
   if (run.ended() && (run.last_id == client.last || trace.names_last_end)) {
     return {run.last, run.ending == Ending::Lost && !client.all_here};
   }
-  if (trace.named != 0) return {trace.named, relay.isBroken()};
+  if (trace.named != 0) return {trace.named, relay.isBroken() || lacksPartOfRun(log)};
   if (run.dropped_id == client.last) return {run.dropped, relay.isBroken() || log.floor() >= run.start};
   const bool ended_before = run.dropped_ending == Ending::Done || run.dropped_ending == Ending::Stopped;
   const bool between = trace.furthest <= run.dropped && ended_before && isAmong(run.dropped_id, client.at_least);

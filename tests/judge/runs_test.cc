@@ -53,5 +53,8 @@ TEST_CASE("rare courses hold") {
   const auto fault_in = [&](Course::Kind kind, std::uint64_t seed) { return Course(kind, seed, false, tally).play(); };
   CHECK_MESSAGE(fault_in({}, 152405).empty(), "one body follows different ones on two nodes");
   CHECK_MESSAGE(fault_in({}, 385048).empty(), "a reader has a piece that its next node lost between two runs");
+  CHECK_MESSAGE(fault_in({}, 495865).empty(), "the Begin that would tell of another past is lost");
+  CHECK_MESSAGE(fault_in({}, 332807).empty(), "a Begin that has waited in line seems newer than a lost run");
+  CHECK_MESSAGE(fault_in({}, 379870).empty(), "the same, where both runs still grow");
   CHECK_MESSAGE(fault_in({.calm = true}, 47324).empty(), "a POST into a run passes the run's Begin");
 }
