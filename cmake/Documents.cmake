@@ -109,6 +109,9 @@ bundled(entry ${js}/events.mjs)
 string(REPLACE "\nfunction " "\nexport function " entry "${entry}")
 document(EventsModule "text/javascript; charset=utf-8" "" "${entry}${parts}")
 
+joined(routes openapi.json)
+document(OpenApi "application/json" "" "${routes}")
+
 file(WRITE ${out} "// Made by cmake/Documents.cmake.
 #include \"web/documents.h\"
 

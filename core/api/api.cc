@@ -137,6 +137,7 @@ void Api::dispatch(const Request& request) {
     case Verb::EventsModule:
       errors_.logHidden(request.connection, request.head, 200);
       return web::serveEventsModule(request.connection, request.head);
+    case Verb::OpenApi: return web::serveOpenApi(request.connection, request.head);
     case Verb::DeleteClient: return admin_.closeClient(request);
     case Verb::DeleteChannel: return admin_.deleteChannel(request);
     case Verb::Status: return pages_.statusPage(request);

@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "http/uri.h"
+
 namespace sse::api {
 namespace {
 
@@ -42,6 +44,12 @@ stream::ClientKind clientKind(const http::Head& head) {
   // An EventSource reads past every cache (WHATWG HTML 9.2.2, Fetch 4.6), and libraries on `fetch` do not.
   if (contains(head.header("Pragma"), "no-cache")) return stream::ClientKind::EventSource;
   return isCommand(head) || isPolyfill(head) || isHtmx(head) ? stream::ClientKind::KeepsId : stream::ClientKind::Plain;
+}
+
+bool wantsSdkEnding(std::string_view query) {
+  if (query.empty()) return false;
+  const auto ending = http::param(query, "ending");
+  return ending && *ending == "sdk";
 }
 
 bool isDatastar(const http::Head& head) { return head.count("Datastar-Request") > 0; }

@@ -17,4 +17,7 @@ namespace sse::api {
 /// Whether the client is a page of Datastar: see stream::StreamOptions::datastar. [any]
 [[nodiscard]] bool isDatastar(const http::Head& head);
 
+/// Whether the query has `ending=sdk`. [any]
+bool wantsSdkEnding(std::string_view query);
+
 }  // namespace sse::api

@@ -11,7 +11,9 @@
 #include "api/http_status.h"
 #include "api/ignored_parameters.h"
 #include "api/json_text.h"
+#include "api/run_name.h"
 #include "api/upload.h"
+#include "base/utf8.h"
 #include "channel/idempotency.h"
 #include "channel/position.h"
 #include "http/uri.h"
@@ -72,6 +74,43 @@ Result<publish::Writer::Terms> termsOf(const Request& request, const Decision& p
   return terms;
 }
 
+channel::Ending endingNamed(std::string_view name) {
+  using enum channel::Ending;
+  for (const auto ending : {Done, Lost, Stopped}) {
+    if (name == nameOf(ending)) return ending;
+  }
+  return name == "true" ? Done : None;
+}
+
+/// A `detail` is cut, and never refused: the end matters more than its text.
+publish::EndWish endWishOf(const Request& request, const Decision& publisher, channel::Ending ending) {
+  constexpr std::size_t kLongestDetail = 512;
+  const auto given = http::param(request.head.query, "detail");
+  auto detail = given && ending == channel::Ending::Lost ? given->value_or("").substr(0, kLongestDetail) : "";
+  while (!base::validUtf8(detail)) detail.pop_back();
+  return {ending, keyOf(request, publisher), std::move(detail)};
+}
+
+/// As channel::WriterMark::about.
+std::string aboutWriter(std::string_view node, std::string_view address, std::string_view identity,
+                        const Result<std::string>& run) {
+  nlohmann::json about{{"node", node.substr(0, kLongestShownName)},
+                       {"address", address.substr(0, kLongestShownName / 2)},
+                       {"identity", identity.substr(0, kLongestShownName)}};
+  if (jsonText(about).size() > 4 * kLongestShownName) about.clear();
+  if (run && !run->empty()) about["run"] = *run;
+  return jsonText(about);
+}
+
+/// The header Writer-State. Behind some proxies a writer hears of a refusal only by asking.
+std::string_view writerStateOf(const channel::Run& run, std::uint64_t key) {
+  const auto* body = run.find(key);
+  if (body == nullptr) return "away";
+  if (body->complete) return "done";
+  if (run.endingFor(key) != channel::Ending::None) return nameOf(run.endingFor(key));
+  return run.state == channel::Run::Writer::Here ? "connected" : "away";
+}
+
 /// `end` is that of a run of writers.
 std::uint64_t keyOfEnd(const channel::Entry& end) {
   return std::get<channel::WriterMark>(channel::parseMark(end.idempotency())).key;
@@ -115,16 +154,9 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
   const auto address = access::clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
   terms->most_bytes = server_->settings().body;
   auto rate_name = parts_.publishes.nameOf(request, publisher);
-  auto place = node.writer_quota.enter(rate_name);
-  if (place == nullptr) {
-    node.counters->limited_writers.add();
-    return parts_.errors.retryLater(request, 429,
-                                    "writers: limits.writers_per_identity is reached; end another PUT first");
-  }
-  terms->about = jsonText({{"node", node.info->name.substr(0, kLongestShownName)},
-                           {"address", address.substr(0, kLongestShownName / 2)},
-                           {"identity", publisher.identity.substr(0, kLongestShownName)}});
-  if (terms->about.size() > 4 * kLongestShownName) terms->about.clear();
+  auto place = enterQuota(request, rate_name);
+  if (place == nullptr) return;
+  terms->about = aboutWriter(node.info->name, address, publisher.identity, runNameIn(request.head.query));
   auto upload = std::make_unique<Upload>(Upload::Parts{node, *server_, parts_.loop}, request.connection.hold(),
                                          terms->channel, std::move(rate_name), std::move(place));
   Upload& client = *upload;
@@ -134,6 +166,15 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
   node.counters->writers.add(1);
   if (writers_.size() == 1) ticker_ = parts_.loop.after(kWriterTick, [this] { tick(); });
   writer->begin();
+}
+
+std::unique_ptr<access::WriterQuota::Place> GrowHandler::enterQuota(const Request& request,
+                                                                    const std::string& name) const {
+  auto place = parts_.node.writer_quota.enter(name);
+  if (place != nullptr) return place;
+  parts_.node.counters->limited_writers.add();
+  parts_.errors.retryLater(request, 429, "writers: limits.writers_per_identity is reached; end another PUT first");
+  return nullptr;
 }
 
 void GrowHandler::tick() {
@@ -190,10 +231,12 @@ void GrowHandler::writeOffset(const Request& request, std::uint64_t key) const {
   if (!run.begun()) return parts_.errors.problem(request, 404, "channel: it has not begun to grow");
   const auto* body = run.find(key);
   const auto offset = std::to_string(body != nullptr ? body->bytes : 0);
-  const std::array<http::Header, 4> lines{{{"Upload-Offset", offset},
-                                           {"Upload-Complete", body != nullptr && body->complete ? "?1" : "?0"},
-                                           {"Access-Control-Expose-Headers", "Upload-Offset, Upload-Complete"},
-                                           {"Cache-Control", "no-store"}}};
+  const std::array<http::Header, 5> lines{
+      {{"Upload-Offset", offset},
+       {"Upload-Complete", body != nullptr && body->complete ? "?1" : "?0"},
+       {"Writer-State", writerStateOf(run, key)},
+       {"Access-Control-Expose-Headers", "Upload-Offset, Upload-Complete, Writer-State"},
+       {"Cache-Control", "no-store"}}};
   request.connection.respond(204, "", "", lines);
 }
 
@@ -201,16 +244,15 @@ bool GrowHandler::end(const Request& request) {
   const auto given = http::param(request.head.query, "end");
   const auto end = given ? given->value_or("false") : "false";
   if (end == "false") return false;
-  const auto ending = end == "true" || end == "done" ? channel::Ending::Done
-                      : end == "stopped"             ? channel::Ending::Stopped
-                                                     : channel::Ending::None;
+  const auto ending = endingNamed(end);
   const bool may_lag = ending != channel::Ending::None && parts_.appender.shared().log != nullptr;
   // With a body it needs the right to publish either way. Without one, the right must not depend on the channel.
   const auto found = parts_.node.journal->runs().state(request.channel);
   if (!request.body.empty() && !found.run.begun() && !found.unknown && !may_lag) return false;
   parts_.publisher.flush();
   if (!parts_.publishes.mayBegin(request)) return true;
-  const auto action = request.body.empty() ? Action::End : Action::Publish;
+  // Readers are shown the text of a `lost`, so the right `end` is not enough for it.
+  const auto action = request.body.empty() && ending != channel::Ending::Lost ? Action::End : Action::Publish;
   parts_.authorizer.authorize(
       request, {action, {&request.channel, 1}}, [this, ending](const Request& asked, const Decision& publisher) {
         whenKnown(asked, [this, ending, publisher](const Request& kept) { endWhenCurrent(kept, publisher, ending); });
@@ -230,21 +272,40 @@ void GrowHandler::endWhenCurrent(const Request& request, const Decision& publish
                           publish::kPatienceOfDone);
 }
 
-void GrowHandler::appendEnd(const Request& request, const Decision& publisher, channel::Ending ending) const {
+void GrowHandler::endEarly(const Request& request, const Decision& publisher, std::string run, publish::EndWish wish) {
+  const bool is_bad = wish.ending == channel::Ending::Stopped || wish.ending == channel::Ending::Lost;
+  if (!is_bad || !request.body.empty())
+    return parts_.errors.problem(request, 409, "run: the channel has none of this name");
+  if (parts_.node.state.load(std::memory_order_acquire) >= publish::NodeState::Draining) {
+    return parts_.errors.retryLater(request, 503, "node: draining, so it cannot wait for the run; ask another one",
+                                    "1");
+  }
+  auto place = enterQuota(request, parts_.publishes.nameOf(request, publisher));
+  if (place == nullptr) return;
+  early_ends_.add({std::string(request.channel), std::move(run), std::move(wish), std::move(place)});
+  request.connection.respond(202, "application/json", R"({"waiting":true})");
+}
+
+void GrowHandler::appendEnd(const Request& request, const Decision& publisher, channel::Ending ending) {
   if (!parts_.publishes.mayBegin(request)) return;
   const auto found = parts_.node.journal->runs().state(request.channel);
   const auto& run = found.run;
-  const auto key = keyOf(request, publisher);
-  if (!run.begun() && hasEvent(request)) return parts_.publishes.publish(request);
+  const auto wish = endWishOf(request, publisher, ending);
+  const auto name = runNameIn(request.head.query);
+  const bool may_wait = name && !name->empty() && request.body.empty();
+  if (!run.begun() && hasEvent(request) && !may_wait) return parts_.publishes.publish(request);
+  if (!name) return parts_.errors.problem(request, 400, name.error().text);
+  if (!name->empty() && !isNamed(run, *name)) return endEarly(request, publisher, *name, wish);
   if (!run.begun()) return parts_.errors.problem(request, 409, kNotBegun);
   if (run.edited)
     return parts_.errors.problem(request, 409, "channel: a protocol plugin keeps it; end it by that protocol");
-  if (ending == channel::Ending::None) return parts_.errors.problem(request, 400, "end: expected true or stopped");
+  if (ending == channel::Ending::None)
+    return parts_.errors.problem(request, 400, "end: expected true or stopped, or lost");
   if (run.ended()) {
-    const bool same = request.body.empty() || (key != 0 && keyOfEnd(*run.end) == key);
-    if (same && ending == run.ending) return request.connection.respondId(channel::identityText(run.last_id));
+    const bool same = request.body.empty() || (wish.key != 0 && keyOfEnd(*run.end) == wish.key);
+    if (same && ending == run.shownEnding()) return request.connection.respondId(channel::identityText(run.last_id));
     auto problem = nlohmann::json::parse(http::problemJson(409, "channel: it has ended"));
-    problem["ended"] = nameOf(run.ending);
+    problem["ended"] = nameOf(run.shownEnding());
     return request.connection.respond(409, http::kProblemType, jsonText(problem));
   }
   std::vector<channel::EntryRef> entries;
@@ -257,10 +318,10 @@ void GrowHandler::appendEnd(const Request& request, const Decision& publisher, c
     event->more_channels.clear();
     entries.push_back(makeEntry(*event, EventKind::Channel, request.channel, {}, idempotency));
   }
-  entries.push_back(publish::endOf(parts_.appender.shared(), request.channel, found, ending, key));
+  entries.push_back(publish::endOf(parts_.appender.shared(), request.channel, found, wish));
   const auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(reply->open = entries.size());
-  reply->ignored = ignoredByPublish(request.head.query);
+  reply->ignored = ignoredByEnd(request.head.query);
   reply->respond = answerEnd;
   for (std::size_t i = 0; i < entries.size(); ++i) parts_.publisher.add(entries[i], request.connection, reply, i);
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/authorizer.h"
+#include "api/early_ends.h"
 #include "api/error_responder.h"
 #include "api/node.h"
 #include "api/publish_handler.h"
@@ -33,7 +34,7 @@ class GrowHandler {
     WaitingRequests& waiting;
     net::EventLoop& loop;
   };
-  explicit GrowHandler(const Parts& parts) : parts_(parts) {}
+  explicit GrowHandler(const Parts& parts) : parts_(parts), early_ends_(parts.appender) {}
   /// Before the first request. [loop]
   void attach(server::HttpServer& server) { server_ = &server; }
 
@@ -64,12 +65,18 @@ class GrowHandler {
   [[nodiscard]] std::function<void(bool)> later(const Request& request, const Next& next);
   void endWhenCurrent(const Request& request, const Decision& publisher, channel::Ending ending);
   void writeOffset(const Request& request, std::uint64_t key) const;
-  void appendEnd(const Request& request, const Decision& publisher, channel::Ending ending) const;
+  void appendEnd(const Request& request, const Decision& publisher, channel::Ending ending);
+  /// For an end that names another run than the channel's.
+  void endEarly(const Request& request, const Decision& publisher, std::string run, publish::EndWish wish);
+  /// Null: the request is refused.
+  [[nodiscard]] std::unique_ptr<access::WriterQuota::Place> enterQuota(const Request& request,
+                                                                       const std::string& name) const;
   void tick();
 
   const Parts parts_;
   server::HttpServer* server_ = nullptr;
   std::vector<Writing> writers_;
+  EarlyEnds early_ends_;
   Registration ticker_;
 };
 

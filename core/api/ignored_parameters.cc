@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <span>
 
+#include "api/client_kind.h"
+#include "api/run_name.h"
 #include "sse/form.h"
 #include "sse/header.h"
 
@@ -13,6 +15,7 @@ constexpr std::size_t kMostNames = 8;
 constexpr std::size_t kLongestName = 32;
 
 constexpr std::string_view kOfPublishes[] = {"access_token", "subscribers", "end"};
+constexpr std::string_view kOfEnds[] = {"access_token", "subscribers", "end", "run", "detail"};
 constexpr std::string_view kOfWriters[] = {"access_token", "new", "end", "writer_timeout", "ttl"};
 constexpr std::string_view kOfStreams[] = {
     "access_token",  "channel",     "match",       "match_template", "match_urlpattern",
@@ -38,8 +41,18 @@ std::vector<std::string> ignoredIn(std::string_view query, std::span<const std::
 
 std::vector<std::string> ignoredByPublish(std::string_view query) { return ignoredIn(query, kOfPublishes); }
 
-std::vector<std::string> ignoredByWriter(std::string_view query) { return ignoredIn(query, kOfWriters); }
+std::vector<std::string> ignoredByEnd(std::string_view query) { return ignoredIn(query, kOfEnds); }
 
-std::vector<std::string> ignoredByStream(std::string_view query) { return ignoredIn(query, kOfStreams); }
+std::vector<std::string> ignoredByWriter(std::string_view query) {
+  auto ignored = ignoredIn(query, kOfWriters);
+  if (runNameIn(query)) std::erase(ignored, "run");
+  return ignored;
+}
+
+std::vector<std::string> ignoredByStream(std::string_view query) {
+  auto ignored = ignoredIn(query, kOfStreams);
+  if (wantsSdkEnding(query)) std::erase(ignored, "ending");
+  return ignored;
+}
 
 }  // namespace sse::api

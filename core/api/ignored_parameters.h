@@ -9,6 +9,7 @@ namespace sse::api {
 
 /// Of a publish. Example: `event` of `?event=order&subscribers=true`.
 [[nodiscard]] std::vector<std::string> ignoredByPublish(std::string_view query);
+[[nodiscard]] std::vector<std::string> ignoredByEnd(std::string_view query);
 
 /// Of a `PUT` that grows. Example: `timeout` of `?new=true&timeout=5s`.
 [[nodiscard]] std::vector<std::string> ignoredByWriter(std::string_view query);

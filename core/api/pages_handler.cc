@@ -38,7 +38,8 @@ nlohmann::json growthJson(const channel::Run& run) {
     }
     writer["connected"] = run.state == channel::Run::Writer::Here;
   }
-  return {{"state", nameOf(run.ending)}, {"bytes", run.body.bytes}, {"events", run.body.events}, {"writer", writer}};
+  return {
+      {"state", nameOf(run.shownEnding())}, {"bytes", run.body.bytes}, {"events", run.body.events}, {"writer", writer}};
 }
 
 nlohmann::json channelJson(const channel::Listed& listed) {

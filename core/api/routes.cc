@@ -26,6 +26,7 @@ constexpr std::array kRoutes = {
     row(http::Method::Post, "/publish", Verb::PublishBatch),
     row(http::Method::Post, "/auth/renew", Verb::Renew),
     row(http::Method::Get, "/events.js", Verb::EventsModule),
+    row(http::Method::Get, "/openapi.json", Verb::OpenApi),
     row(http::Method::Delete, "/channel/{channel}/client/{client}", Verb::DeleteClient),
     row(http::Method::Delete, "/channel/{channel}", Verb::DeleteChannel),
     row(http::Method::Get, "/status", Verb::Status),

@@ -20,6 +20,7 @@ enum class Verb : int {
   UploadOffset,
   Renew,
   EventsModule,
+  OpenApi,
   Protocol,  ///< of a plugin
   DeleteClient,
   DeleteChannel,

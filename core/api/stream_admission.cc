@@ -4,6 +4,8 @@
 
 #include "api/client_kind.h"
 #include "api/error_responder.h"
+#include "http/uri.h"
+#include "stream/run_endings.h"
 
 namespace sse::api {
 namespace {
@@ -13,7 +15,10 @@ constexpr const char* kForSeveralDevices =
 
 /// No empty line ends what the stream says: that would clear the client's id, and some clients would show an event.
 void tellToComeBack(const Request& request, std::string_view why, std::int64_t retry_ms) {
-  const std::string body = ": " + std::string(why) + "\nretry: " + std::to_string(retry_ms) + "\n";
+  std::string body = ": " + std::string(why) + "\nretry: " + std::to_string(retry_ms) + "\n";
+  const auto growing = http::flag(request.head.query, "growing");
+  const stream::StreamOptions asked{.growing = growing && *growing, .sdk_ending = wantsSdkEnding(request.head.query)};
+  body += stream::interruptionFor(asked, clientKind(request.head));
   request.connection.refuseStream(body, isDatastar(request.head));
 }
 

@@ -106,6 +106,8 @@ void SubscribeHandler::subscribe(const Request& request) {
     if (!set) return request.connection.problem(400, set.error().text);
     *flag = *set;
   }
+  wanted.options.growing = wanted.start.growing;
+  wanted.options.sdk_ending = request.verb != Verb::Poll && wantsSdkEnding(request.head.query);
   if (names) wanted.options.named = std::make_shared<const channel::Selection>(wanted.channels);
   if (const auto made = request.verb == Verb::Poll ? makePoll(request, wanted) : Result<void>(); !made) {
     return request.connection.problem(400, made.error().text);
@@ -257,7 +259,8 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   poll ? poll->keep(request, start)
        : connection.addHeaders(headOf(wanted.protocol.get(), start, settings.heartbeat_ms));
   wanted.options.datastar = !tap && isDatastar(request.head);
-  const bool gzip = settings.gzip && !tap && !wanted.options.datastar && offerGzip(request);
+  const bool gzip =
+      settings.gzip && !tap && !wanted.options.datastar && !wanted.options.sdk_ending && offerGzip(request);
   const auto ignored = wanted.protocol ? std::vector<std::string>() : ignoredByStream(request.head.query);
   // What is taken from the request comes before `beginStream`: its bytes are the connection's, which ends there.
   const auto kind = wanted.protocol ? stream::ClientKind::EventsOnly

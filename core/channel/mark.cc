@@ -91,7 +91,7 @@ std::array<std::uint64_t, 3> storedNumbersOf(const WriterMark& mark) {
   if (mark.step == Step::Begin) {
     return {basis.read, static_cast<std::uint64_t>(basis.found) | (basis.renews ? kRenewsBit : 0), basis.body};
   }
-  if (mark.step == Step::Open || mark.endsFromOutside()) return {0, basis.bytes, basis.body};
+  if (mark.step == Step::Open || mark.endsFromOutside()) return {mark.failed ? 1U : 0U, basis.bytes, basis.body};
   return {mark.from, mark.to, mark.digest};
 }
 
@@ -113,6 +113,7 @@ WriterMark writerMarkOf(const StoredMark& stored) {
                   .body = third};
   } else if (mark.step == Step::Open || mark.endsFromOutside()) {
     mark.basis = {.body = third, .bytes = second};
+    mark.failed = mark.ending == Ending::Stopped && first == 1;
   } else {
     mark.from = first;
     mark.to = second;
@@ -147,13 +148,15 @@ EntryRef entryWithBody(std::string_view channel, const StoredMark& mark, EventKi
 }
 
 /// `[DONE]` is what clients of language models pass over. Any other end has to reach them as an error.
-std::string endLines(std::string_view channel, Ending ending) {
+std::string endLines(std::string_view channel, Ending ending, std::string_view detail = {}) {
   std::string lines = "event: end\ndata: ";
   if (ending == Ending::Done) {
     lines += "[DONE]";
   } else {
     base::appendJsonString(lines.append("{\"channel\":"), channel);
-    lines.append(R"(,"reason":")").append(nameOf(ending)).append("\"}");
+    lines.append(R"(,"reason":")").append(nameOf(ending)).append("\"");
+    if (!detail.empty()) base::appendJsonString(lines.append(R"(,"detail":)"), detail);
+    lines += '}';
   }
   return lines.append("\n: ended ").append(nameOf(ending)).append("\n");
 }
@@ -200,7 +203,8 @@ EntryRef entryOf(std::string_view channel, const WriterMark& mark, std::string_v
   if (mark.step == Step::End) {
     const auto time = std::to_string(mark.ended_ms != 0 ? mark.ended_ms : base::unixMilliseconds());
     stored.text = time;
-    return entryWithBody(channel, stored, EventKind::Channel, endLines(channel, mark.ending));
+    const auto lines = endLines(channel, mark.failed ? Ending::Lost : mark.ending, data.value_or(""));
+    return entryWithBody(channel, stored, EventKind::Channel, lines);
   }
   thread_local std::string bytes;
   return Entry::make(Draft{EventKind::Channel, channel, {}, {}, encodeStored(stored, bytes), event, data, {}});

@@ -64,6 +64,8 @@ struct WriterMark {
   std::string_view about = {};  ///< of a Begin or Open: the writer, for people, as a JSON object
   std::int64_t ended_ms = 0;    ///< of an End: its time since 1970; 0: it does not say
   Basis basis = {};
+  /// Of an End by `?end=lost`. It is final, so its `ending` is Stopped for all rules. Readers are told `lost`.
+  bool failed = false;
 
   /// The same for all requests that send one body.
   [[nodiscard]] std::uint64_t bodyName() const { return key != 0 ? key : writer; }
@@ -124,7 +126,8 @@ inline constexpr std::size_t kShortestMark = 83;  ///< bytes
 /// How long ago the End with this EventView::idempotency was made, by the clocks of two nodes; 0 if it does not say.
 [[nodiscard]] std::int64_t ageUsOfEnd(std::string_view idempotency);
 
-/// The entry of `mark`. Only a Piece uses `event` and `data`. An End whose `ended_ms` is 0 gets the present time.
+/// The entry of `mark`. A Piece uses `event` and `data`, and a bad End `data` as its `detail`.
+/// An End whose `ended_ms` is 0 gets the present time.
 [[nodiscard]] EntryRef entryOf(std::string_view channel, const WriterMark& mark, std::string_view event = {},
                                std::optional<std::string_view> data = {});
 

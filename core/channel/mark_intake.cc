@@ -155,7 +155,7 @@ void MarkIntake::append(StoredLog& log, Entry& entry, const Arrival& arrival) {
   if (entry.step() == Step::End) {
     // A log tells no ages.
     growth.active_us = entry.publishedAt() - (names_.base() > 0 ? ageUsOfEnd(entry.idempotency()) : 0);
-    ++retention_.runs.ends.at(static_cast<std::size_t>(growth.run.ending));
+    ++retention_.runs.ends.at(static_cast<std::size_t>(growth.run.shownEnding()));
   }
   const bool same_writer = growth.turn->load(std::memory_order_relaxed) == growth.run.writer;
   const bool usual = entry.step() == Step::Piece && same_writer && growth.run.state == Run::Writer::Here;

@@ -22,6 +22,12 @@ const Body* Run::find(std::uint64_t key) const {
   return found == earlier.end() ? nullptr : &*found;
 }
 
+Ending Run::endingFor(std::uint64_t key) const {
+  const Body* own = find(key);
+  if (own != nullptr && own != &body && !own->complete) return Ending::Stopped;
+  return ended() ? shownEnding() : Ending::None;
+}
+
 std::uint64_t Run::nextRun(std::int64_t now_ms, std::uint64_t random) const {
   return withRandomBits(std::max(static_cast<std::uint64_t>(now_ms), (id >> kRunBits) + 1), kRunBits, random);
 }
@@ -68,6 +74,7 @@ void Run::advance(const WriterMark& mark, const Stamped& stamped) {
   last = stamped.position;
   last_id = touched_id = stamped.id;
   ending = mark.ending;
+  failed = mark.failed;
   end = mark.step == Step::End ? stamped.entry : EntryRef();
   if (mark.hasPlace()) {
     placed = stamped.position;

@@ -38,7 +38,8 @@ struct Run {
   bool deleted = false;  ///< with its channel: marks of it that are still on their way do not count
   bool edited = false;   ///< it is made of Edits, and has no writers
   Ending ending = Ending::None;
-  EntryRef end;  ///< also when the journal has it no more
+  bool failed = false;  ///< as WriterMark::failed
+  EntryRef end;         ///< also when the journal has it no more
 
   Writer state = Writer::None;
   std::uint64_t writer = 0;  ///< the newest. The next four are as in its marks
@@ -65,6 +66,10 @@ struct Run {
   [[nodiscard]] bool begun() const { return id != 0 && !deleted; }
   [[nodiscard]] bool growing() const { return begun() && ending == Ending::None; }
   [[nodiscard]] bool ended() const { return begun() && ending != Ending::None; }
+  /// The ending as clients are told it.
+  [[nodiscard]] Ending shownEnding() const { return failed ? Ending::Lost : ending; }
+  /// The same for the writer of the body with this key. One that another has replaced was stopped.
+  [[nodiscard]] Ending endingFor(std::uint64_t key) const;
   /// The body with this key, or null.
   [[nodiscard]] const Body* find(std::uint64_t key) const;
   /// Numbers for a run and for a writer that come after these. `now_ms`: since 1970. Their low bits are taken from

@@ -1,5 +1,6 @@
 #include "client/write_stream.h"
 
+#include <Poco/URI.h>
 #include <Poco/UUIDGenerator.h>
 #include <algorithm>
 #include <array>
@@ -16,6 +17,7 @@
 #include "client/answer.h"
 #include "client/backlog.h"
 #include "client/call.h"
+#include "client/child.h"
 #include "client/connector.h"
 #include "sse/units.h"
 
@@ -99,9 +101,12 @@ class NodeRing {
 /// bytes need not be kept. No answer within a beat says that the node hangs, of which the PUT would never learn.
 class StreamWriter {
  public:
-  StreamWriter(const StreamCommand& command, int input, std::ostream& err, const std::function<bool()>& stopped)
+  /// `child`: the program that writes `input`, or null.
+  StreamWriter(const StreamCommand& command, int input, Child* child, std::ostream& err,
+               const std::function<bool()>& stopped)
       : command_(command),
         input_(input),
+        child_(child),
         err_(err),
         stopped_(stopped),
         beat_(std::clamp<Duration>(command.writer_timeout / 4, 1s, 10s)),
@@ -113,7 +118,11 @@ class StreamWriter {
     while (true) {
       const auto answer = put();
       if (answer && answer->status == 200) return memberOf(*answer, "id");
-      if (stopped_() || !unreadable_.empty()) return stop();
+      if (!unreadable_.empty()) return endAs("stopped", "standard input: " + unreadable_);
+      if (stopped_()) return endAs("stopped", "interrupted");
+      if (isOverWithFailure())
+        return endAs("lost", "the command has failed with status " + std::to_string(exit_status_));
+      if (answer && answer->status == 400 && offsetOf(*answer)) return endAs("lost", refusalOf(*answer));
       if (const auto again = answer ? afterRefusal(*answer) : afterBreak(answer.error()); !again) return again.error();
     }
   }
@@ -122,7 +131,8 @@ class StreamWriter {
   /// Sends the body from the confirmed offset on, until the node answers or the connection fails.
   Result<HttpAnswer> put() {
     if (const auto begun = begin(); !begun) return begun.error();
-    while (!stopped_() && unreadable_.empty()) {
+    while (!stopped_() && unreadable_.empty() && !isOverWithFailure()) {
+      noteEndOfInput();
       feed();
       auto answer = put_->step();
       if (!answer) return answer.error();
@@ -159,7 +169,22 @@ class StreamWriter {
 
   [[nodiscard]] bool hasUnsent() const { return sent_ < backlog_.end() || (backlog_.finished() && !closed_); }
   [[nodiscard]] bool takesInput() const {
-    return !backlog_.finished() && backlog_.end() - backlog_.confirmed() < kMostUnconfirmed;
+    return !input_ended_ && backlog_.end() - backlog_.confirmed() < kMostUnconfirmed;
+  }
+
+  /// The body is complete only if the program says so by its status.
+  void noteEndOfInput() {
+    if (!input_ended_ || backlog_.finished() || exit_status_ != 0) return;
+    const auto status = child_ != nullptr ? child_->status() : 0;
+    if (status == 0) backlog_.finish();
+    exit_status_ = status.value_or(0);
+    moved_at_ = Clock::now();
+  }
+
+  /// What a failed program has printed last tells most, so it is stored first. Half a line never is.
+  [[nodiscard]] bool isOverWithFailure() const {
+    if (exit_status_ == 0 || heard_at_ <= begun_at_) return false;
+    return backlog_.confirmed() == backlog_.end() || heard_at_ - std::max(moved_at_, begun_at_) >= 1s;
   }
 
   void feed() {
@@ -179,7 +204,7 @@ class StreamWriter {
     const auto got = ::read(input_, piece_.data(), piece_.size());
     if (got < 0 && errno != EINTR && errno != EAGAIN) unreadable_ = std::strerror(errno);
     if (got > 0) backlog_.append({piece_.data(), static_cast<std::size_t>(got)});
-    if (got == 0) backlog_.finish();
+    if (got == 0) input_ended_ = true;
     moved_at_ = Clock::now();
   }
 
@@ -218,6 +243,7 @@ class StreamWriter {
     const auto offset = answer.status == 204 ? offsetOf(answer) : std::nullopt;
     const bool moved = offset && backlog_.confirm(std::min(*offset, sent_));
     if (moved) moved_at_ = now;
+    if (offset) heard_at_ = now;
     // A node does not say that it has accepted a PUT. While the input is silent, only the PUT's age shows that.
     const bool stands =
         takesInput() && answer.status < 500 && now - begun_at_ >= std::min<Duration>(command_.writer_timeout, 10s);
@@ -260,21 +286,22 @@ class StreamWriter {
     return {};
   }
 
-  /// Ends the channel as stopped, at the first node that answers. The PUT stays open, as its node may still read it.
-  Error stop() {
-    const auto why = unreadable_.empty() ? "interrupted" : "standard input: " + unreadable_;
+  /// Ends the channel, at the first node that answers. The PUT stays open, as its node may still read it.
+  Error endAs(const std::string& ending, const std::string& why) {
+    std::string query = "end=" + ending;
+    if (ending == "lost") Poco::URI::encode(why, "&+#=;", query.append("&detail="));
     for (int rounds = 0; rounds < 2; rounds += ring_.advance() ? 1 : 0) {
-      const auto answer = postStop();
+      const auto answer = post(query);
       if (!answer || passes(answer->status)) continue;
-      return failure(why + "; " + (answer->status == 200 ? "the channel has ended: stopped" : refusalOf(*answer)));
+      return failure(why + "; " + (answer->status == 200 ? "the channel has ended: " + ending : refusalOf(*answer)));
     }
     return failure(why + "; no node could be told");
   }
 
-  std::optional<HttpAnswer> postStop() {
+  std::optional<HttpAnswer> post(const std::string& query) {
     const auto call = ring_.dial();
     if (!call) return std::nullopt;
-    auto head = request(net::HTTPRequest::HTTP_POST, "end=stopped");
+    auto head = request(net::HTTPRequest::HTTP_POST, query);
     head.setContentLength(0);
     (*call)->ask(head);
     for (const auto end = Clock::now() + beat_; Clock::now() < end;) {
@@ -293,6 +320,7 @@ class StreamWriter {
 
   const StreamCommand& command_;
   const int input_;
+  Child* const child_;
   std::ostream& err_;
   const std::function<bool()>& stopped_;
   const Duration beat_;
@@ -304,7 +332,10 @@ class StreamWriter {
   std::set<std::string> told_;  ///< failures that `err_` has had since `worked_at_`
   Clock::time_point worked_at_ = Clock::now();
   Clock::time_point moved_at_;  ///< the input brought something, or the node confirmed more
+  Clock::time_point heard_at_;  ///< a node has told an offset
   Clock::time_point round_at_;
+  bool input_ended_ = false;
+  int exit_status_ = 0;  ///< of the program, once it has failed
 
   std::unique_ptr<Call> put_;
   Clock::time_point begun_at_;
@@ -394,10 +425,17 @@ Result<StreamCommand> parseStream(const std::vector<std::string>& positional, co
 
 int runStream(const StreamCommand& command, int input, std::ostream& out, std::ostream& err,
               const std::function<bool()>& stopped) {
-  const auto id = StreamWriter(command, input, err, stopped).run();
+  constexpr int kNotRun = 127;
+  const auto started = command.program.empty() ? std::unique_ptr<Child>() : Child::start(command.program);
+  if (!started) {
+    err << "publish: " << started.error().text << std::endl;
+    return kNotRun;
+  }
+  Child* child = started->get();
+  const auto id = StreamWriter(command, child != nullptr ? child->output() : input, child, err, stopped).run();
   if (!id) {
     err << "publish: " << id.error().text << std::endl;
-    return 1;
+    return std::max(1, child != nullptr ? child->status().value_or(1) : 1);
   }
   if (!id->empty()) out << *id << std::endl;
   return 0;

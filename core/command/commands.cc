@@ -121,8 +121,9 @@ Result<client::ProbeCommand> probed(const config::CommandLine& line) {
 }
 
 int publishStream(const config::CommandLine& line) {
-  const auto command = parsed(line, client::parseStream);
+  auto command = parsed(line, client::parseStream);
   if (!command) return complain({command.error().text});
+  command->program = line.program;
   noteInterrupts();
   std::signal(SIGPIPE, SIG_IGN);  // a closed standard error must not end the stream
   const int status = client::runStream(*command, STDIN_FILENO, std::cout, std::cerr, [] { return interrupted != 0; });

@@ -28,7 +28,8 @@ const std::vector<CommandFlag> kOfPublish{
     {"event", "NAME", "type of the event"},
     {"id", "ID", "id of the event"},
     {"retry", "MS", "reconnection time that the event tells clients"},
-    {"stream", nullptr, "send standard input as it comes, resume after failures, end the channel with it"},
+    {"stream", nullptr,
+     "send standard input, or the output of -- COMMAND..., as it comes, and end the channel with it"},
     {"format", "FORMAT", "for --stream: what the input is: text (default), lines, or events (an event stream)"},
     {"new", nullptr, "for --stream: drop what the channel has, and begin again"},
     {"no-end", nullptr, "for --stream: leave the channel open for more"},
@@ -306,6 +307,8 @@ Result<CommandLine> parseCommandLine(const std::vector<std::string>& arguments) 
 
   auto line = interpret(command, words);
   if (!line) return line;
+  const bool may_run = line->command_flags.contains("stream") && line->positional.size() == 1;
+  if (may_run && !rest.empty() && rest.front() != "-") line->program.swap(rest);
   line->positional.insert(line->positional.end(), rest.begin(), rest.end());
   if (line->help || line->version) return line;
   const bool empty = line->flags.empty() && line->positional.empty();

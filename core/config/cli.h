@@ -56,6 +56,7 @@ std::vector<std::string> flagsOf(std::string_view command);
 struct CommandLine {
   std::string command;  ///< one of the known commands; empty: none was given
   std::vector<std::string> positional;
+  std::vector<std::string> program;  ///< of `publish NAME --stream -- PROGRAM…`, with its arguments
   std::vector<std::pair<std::string, std::string>> flags;  ///< options: key without dashes, text; in their order
   std::optional<std::string> config;                       ///< of --config, -c or the argument of `start` and `check`
   bool help = false;

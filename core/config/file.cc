@@ -198,7 +198,10 @@ class Collector {
     return false;
   }
 
-  bool skip() { return ++skipped_, true; }
+  bool skip() {
+    ++skipped_;
+    return true;
+  }
   bool unskip() { return --skipped_, true; }
 
   std::string_view text_;

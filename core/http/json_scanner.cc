@@ -154,7 +154,10 @@ bool Scanner::string() {
     }
     if (at_ == end_) return fault("the end of a string");
     const auto byte = static_cast<unsigned char>(*at_);
-    if (byte == '"') return ++at_, true;
+    if (byte == '"') {
+      ++at_;
+      return true;
+    }
     if (byte == '\\') {
       if (!escape()) return false;
     } else if (byte < 0x20) {

@@ -135,7 +135,10 @@ bool TlsSession::begin() {
   unsigned char first = 0;
   const ssize_t got = ::recv(fd_, &first, 1, MSG_PEEK);
   if (got < 0) return false;
-  if (got == 0) return ended_ = true, false;
+  if (got == 0) {
+    ended_ = true;
+    return false;
+  }
   begun_ = true;
   if (first >= 'A' && first <= 'z') {
     plain_ = broken_ = true;

@@ -1,1 +1,1 @@
-sse_room(publish ROOMS channel base)
+sse_room(publish ROOMS channel base LIBRARIES nlohmann_json::nlohmann_json)

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <nlohmann/json.hpp>
+
 #include "base/utf8.h"
 #include "publish/publication.h"
 
@@ -24,6 +26,31 @@ std::size_t wholeCharacters(std::string_view text) {
   return size;
 }
 
+/// How the servers of models fail in the middle of a stream. An `EventSource` would pass over such a line.
+bool isErrorLine(std::string_view line) {
+  return line.starts_with("error:") || line.starts_with('{') || line.starts_with("[{") || line == "[";
+}
+
+/// True for `{"text":"lo wo`, and false for `[DONE]`, which no further bytes make JSON.
+bool isUnfinishedJson(std::string_view data) {
+  if (!data.starts_with('{') && !data.starts_with('[')) return false;
+  try {
+    return nlohmann::json::parse(data).is_discarded();
+  } catch (const nlohmann::json::parse_error& error) {
+    return error.byte > data.size();
+  } catch (const nlohmann::json::out_of_range&) {
+    return false;
+  }
+}
+
+Error brokenStream(const char* what, std::string_view text) {
+  constexpr std::size_t kLongestShown = 300;
+  std::string shown(text.substr(0, wholeCharacters(text.substr(0, kLongestShown))));
+  std::ranges::replace_if(shown, [](unsigned char letter) { return letter < ' '; }, ' ');
+  shown.erase(shown.find_last_not_of(' ') + 1);
+  return invalid(std::string("body: expected text/event-stream, got ") + what + ": " + shown);
+}
+
 }  // namespace
 
 Result<BodyCutter::Cut> BodyCutter::cut(std::string_view bytes, bool first, bool last) {
@@ -41,7 +68,12 @@ Result<BodyCutter::Cut> BodyCutter::cut(std::string_view bytes, bool first, bool
   if (end == std::string_view::npos && !last) return Cut{};
   searched_ = 0;
   if (!base::validUtf8(whole)) return invalid(kNoUtf8);
-  if (kind_ == Kind::Blocks) return readBlock(whole);
+  if (kind_ == Kind::Blocks) {
+    auto block = readBlock(whole);
+    const auto data = block ? block->data.value_or("") : "";
+    if (end == std::string_view::npos && isUnfinishedJson(data)) return brokenStream("JSON that breaks off", data);
+    return block;
+  }
   if (whole.find_first_not_of(" \t\r\n") == std::string_view::npos) return Cut{whole.size()};
   return Cut{whole.size(), whole.substr(0, whole.find_last_not_of("\r\n") + 1)};
 }
@@ -74,6 +106,7 @@ Result<BodyCutter::Cut> BodyCutter::readBlock(std::string_view block) {
   data_.clear();
   while (!block.empty()) {
     const auto line = block.substr(0, block.find_first_of("\r\n"));
+    if (isErrorLine(line)) return brokenStream("no block with data, but an error", block);
     block.remove_prefix(std::min(block.size(), line.size() + 1));
     const auto name = line.substr(0, line.find(':'));
     auto value = line.substr(std::min(line.size(), name.size() + 1));

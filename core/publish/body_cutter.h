@@ -30,8 +30,9 @@ class BodyCutter {
   BodyCutter(Kind kind, std::size_t most) : kind_(kind), most_(most) {}
 
   /// `bytes` begin where the last cut ended. `first`: that is the start of the body. `last`: nothing follows them.
-  /// Code::TooLarge for a line or block beyond `most`. Code::InvalidArgument for bytes that are not UTF-8, and for a
-  /// name that no event may have.
+  /// Code::TooLarge for a line or block beyond `most`. Code::InvalidArgument for bytes that are not UTF-8, for a name
+  /// that no event may have, and for blocks of a server that has failed: bare JSON, `error:`, or a last one whose JSON
+  /// breaks off.
   Result<Cut> cut(std::string_view bytes, bool first, bool last);
 
  private:

@@ -157,7 +157,7 @@ void Writer::open(const channel::ChannelState& found, Step step) {
   const Shared& shared = appender_.shared();
   const auto& run = found.run;
   Submissions marks;
-  if (step == Step::Begin && run.growing()) marks.push_back({endOf(shared, terms_.channel, found, Ending::Stopped, 0)});
+  if (step == Step::Begin && run.growing()) marks.push_back({endOf(shared, terms_.channel, found, {Ending::Stopped})});
   mark_ = {.run = step == Step::Begin ? run.nextRun(shared.unix_ms(), shared.random()) : run.id,
            .writer = run.nextWriter(shared.random()),
            .key = terms_.key,
@@ -424,22 +424,25 @@ void Writer::end(std::optional<Error> refusal) {
 void Writer::reply(std::optional<Error> refusal) {
   const auto run = look().run;
   const bool replaced = run.begun() && opened_run_ != 0 && run.id != opened_run_;
-  auto ending = run.ended() ? run.ending : Ending::None;
+  auto ending = run.endingFor(terms_.key);
   if (refusal && replaced) ending = Ending::Stopped;
   if (!refusal && opened_run_ != 0) ending = terms_.ends ? Ending::Done : Ending::None;
   client_->reply({std::move(refusal), stored_.bytes, stored_.events, last_id_, ending});
 }
 
 channel::EntryRef endOf(const Shared& shared, std::string_view channel, const channel::ChannelState& found,
-                        Ending ending, std::uint64_t key) {
+                        const EndWish& wish) {
   const auto& run = found.run;
-  return channel::entryOf(channel, channel::WriterMark{.step = Step::End,
-                                                       .ending = ending,
-                                                       .run = run.id,
-                                                       .count = shared.random(),
-                                                       .key = key,
-                                                       .after = found.newest,
-                                                       .basis = {.body = run.body.name, .bytes = run.body.bytes}});
+  const bool failed = wish.ending == Ending::Lost;
+  const channel::WriterMark mark{.step = Step::End,
+                                 .ending = failed ? Ending::Stopped : wish.ending,
+                                 .run = run.id,
+                                 .count = shared.random(),
+                                 .key = wish.key,
+                                 .after = found.newest,
+                                 .basis = {.body = run.body.name, .bytes = run.body.bytes},
+                                 .failed = failed};
+  return channel::entryOf(channel, mark, {}, wish.detail);
 }
 
 }  // namespace sse::publish

@@ -158,8 +158,15 @@ class Writer final : public std::enable_shared_from_this<Writer> {
 /// `done` has to stand behind all bodies that got 200. So it waits for as long as marks of peers may be held back.
 inline constexpr Duration kPatienceOfDone{6000};
 
-/// An End for the channel's run. It counts no matter which writer has the run. `key`: as WriterMark::key. [any]
+/// What a request with `?end=` asks for.
+struct EndWish {
+  channel::Ending ending = channel::Ending::None;
+  std::uint64_t key = 0;    ///< of the request, as channel::WriterMark::key
+  std::string detail = {};  ///< tells readers why, unless the ending is `done`
+};
+
+/// The End of the run in `found`, whoever writes it. [any]
 [[nodiscard]] channel::EntryRef endOf(const Shared& shared, std::string_view channel,
-                                      const channel::ChannelState& found, channel::Ending ending, std::uint64_t key);
+                                      const channel::ChannelState& found, const EndWish& wish);
 
 }  // namespace sse::publish

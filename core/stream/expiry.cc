@@ -52,6 +52,7 @@ void Expiry::due(std::uint32_t slot) {
 /// False where the socket takes nothing now.
 bool Expiry::warn(Session& session) {
   if (owner_.settings_.expiry_warning_ms == 0 || session.kind() == ClientKind::EventsOnly) return true;
+  if (session.extra() != nullptr && session.extra()->sdk_ending) return true;
   if (!OwnLines::fit(session)) return false;
   const auto left = (timed_[session.slot()].end - now()) / (1'000'000 / kTickUs);
   std::string block = "event: token-expiring\ndata: {\"stream\":\"";

@@ -9,6 +9,7 @@
 #include "stream/gap.h"
 #include "stream/naming.h"
 #include "stream/readers.h"
+#include "stream/run_endings.h"
 #include "stream/streamer.h"
 
 namespace sse::stream {
@@ -258,6 +259,8 @@ void Pump::addOwnFrame(const Session& session, const channel::EntryRef& entry, P
       bytes += each->frame->block();
       gzip_.add(*each);
     }
+  } else if (session.extra()->sdk_ending && entry->step() == channel::Step::End) {
+    bytes += sdkEndOf(block);
   } else if (session.extra()->datastar) {
     appendWithIdLast(bytes, block);
   } else {
@@ -332,6 +335,7 @@ void Pump::addHole(Session& session, const channel::Entry& hole, std::uint64_t b
 
 /// Gaps as the client is told of them.
 std::string_view Pump::shownTo(const Session& session, std::string_view gaps) {
+  if (session.extra() != nullptr && session.extra()->sdk_ending) return sdkGap();
   return session.kind() == ClientKind::EventsOnly ? ": events are missing here\n" : gaps;
 }
 

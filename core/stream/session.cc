@@ -172,10 +172,10 @@ bool Session::skipsDuplicates(std::uint32_t now_s) {
 void Session::slim() {
   if (!extra_ || blocked()) return;
   const auto& extra = *extra_;
-  const bool needed = skips_duplicates_ || tapped_ || !extra.client.empty() || !extra.identity.empty() ||
-                      extra.credential != 0 || extra.rights != nullptr || !extra.present.empty() || extra.partial ||
-                      !extra.pending.empty() || !extra.gaps.empty() || extra.awaits_older ||
-                      cursor_ < extra.opened_at_head ||
+  const bool needed = skips_duplicates_ || tapped_ || extra.growing || !extra.client.empty() ||
+                      !extra.identity.empty() || extra.credential != 0 || extra.rights != nullptr ||
+                      !extra.present.empty() || extra.partial || !extra.pending.empty() || !extra.gaps.empty() ||
+                      extra.awaits_older || cursor_ < extra.opened_at_head ||
                       std::ranges::any_of(extra.told, [this](std::uint64_t told) { return told > cursor_; });
   if (!needed) extra_.reset();
 }

@@ -22,11 +22,13 @@ struct StreamOptions {
   /// Datastar reconnects only after an error, so its stream is broken off where it is to come back. It also keeps an id
   /// before it has the whole event, so `id:` is the last line of its events. Never with gzip.
   bool datastar = false;
+  bool growing = false;     ///< `?growing=true`
+  bool sdk_ending = false;  ///< `?ending=sdk`: see run_endings.h. Never with gzip
 
   /// Whether comments stand before its events: see naming.h.
   [[nodiscard]] bool hasNaming() const { return named != nullptr || identities; }
   /// Whether the bytes of each event are made for this stream alone.
-  [[nodiscard]] bool hasOwnFrames() const { return hasNaming() || datastar; }
+  [[nodiscard]] bool hasOwnFrames() const { return hasNaming() || datastar || sdk_ending; }
 };
 
 }  // namespace sse::stream

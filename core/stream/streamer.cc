@@ -10,6 +10,7 @@
 #include "stream/fan_out.h"
 #include "stream/naming.h"
 #include "stream/pump.h"
+#include "stream/run_endings.h"
 
 namespace sse::stream {
 
@@ -329,7 +330,9 @@ void Streamer::end(Session& session, CloseReason reason) {
 
 void Streamer::farewell(Session& session, std::int64_t retry_ms) {
   const std::string id = session.keepsId(seconds_) ? "" : positionText(reached(session));
-  own_lines_.end(session, closingLines(session.kind(), retry_ms, id));
+  auto lines = closingLines(session.kind(), retry_ms, id);
+  if (session.extra() != nullptr) lines += interruptionFor(*session.extra(), session.kind());
+  own_lines_.end(session, lines);
 }
 
 /// Up to where the session has everything.

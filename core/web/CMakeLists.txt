@@ -1,7 +1,7 @@
 sse_room(web ROOMS server http cluster base LIBRARIES nlohmann_json::nlohmann_json)
 
 # Pages and scripts are made when one of their files has changed, and are a part of the room.
-file(GLOB parts CONFIGURE_DEPENDS colors.css console/* start/* ${CMAKE_SOURCE_DIR}/clients/js/src/*)
+file(GLOB parts CONFIGURE_DEPENDS colors.css openapi.json console/* start/* ${CMAKE_SOURCE_DIR}/clients/js/src/*.mjs)
 set(made ${CMAKE_CURRENT_BINARY_DIR}/made_documents.cc)
 set(maker ${CMAKE_SOURCE_DIR}/cmake/Documents.cmake)
 add_custom_command(OUTPUT ${made}

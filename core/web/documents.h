@@ -18,5 +18,6 @@ extern const Document kConsolePage;           ///< `GET /console`; asks the node
 extern const Document kStartPage;             ///< `GET /` for people
 extern const Document kStartPageWithConsole;  ///< the same where the console is served
 extern const Document kEventsModule;          ///< `GET /events.js`
+extern const Document kOpenApi;               ///< `GET /openapi.json`
 
 }  // namespace sse::web

@@ -42,4 +42,6 @@ void serveEventsModule(server::Exchange& connection, const http::Head& head) {
   serve(connection, head, kEventsModule, {});
 }
 
+void serveOpenApi(server::Exchange& connection, const http::Head& head) { serve(connection, head, kOpenApi, {}); }
+
 }  // namespace sse::web

@@ -16,4 +16,7 @@ void serveConsole(server::Exchange& connection, const http::Head& head, bool has
 /// `GET /events.js`
 void serveEventsModule(server::Exchange& connection, const http::Head& head);
 
+/// `GET /openapi.json`
+void serveOpenApi(server::Exchange& connection, const http::Head& head);
+
 }  // namespace sse::web

@@ -21,7 +21,7 @@ void endRun(Node& node, channel::Ending ending) {
   const auto append = [&node, ending](bool /*current*/) {
     const auto found = node.journal.runs().state(kRun);
     if (!found.run.growing()) return;
-    node.appender.append({{publish::endOf(node.shared, kRun, found, ending, 0)}}, publish::Source::Post,
+    node.appender.append({{publish::endOf(node.shared, kRun, found, {ending})}}, publish::Source::Post,
                          [](std::size_t /*index*/, const channel::Submission& /*outcome*/) {});
   };
   if (ending != channel::Ending::Done || !node.appender.hasPeers()) return append(true);
