@@ -122,7 +122,9 @@ helm_tools() {
 
 suite_lint() {
   local check
-  for check in clang-format actionlint shellcheck eslint tsc; do run_file "lint/$check" scripts/lint "$check"; done
+  for check in clang-format actionlint shellcheck eslint tsc ruff mypy; do
+    run_file "lint/$check" scripts/lint "$check"
+  done
 }
 suite_unit() { unit_of test; }
 suite_house() {
@@ -130,7 +132,10 @@ suite_house() {
   ctest_suite test 2 -R '^example_(plugin|auth_fetched)$'
   node_suite test 2 1 tests/house/*.test.mjs
 }
-suite_clients() { build_node && node_packages && node_suite test "$jobs" 1 clients/js/test/*.test.mjs; }
+suite_clients() {
+  build_node && node_packages && node_packages clients/test || return 1
+  node_suite test $((2 * jobs)) 1 clients/test/*.test.mjs clients/js/test/*.test.mjs
+}
 suite_e2e() { build_node && node_packages && e2e_of test 8 1; }
 suite_helm() { helm_tools && node_suite test 3 1 tests/helm/*.test.mjs; }
 
@@ -142,6 +147,8 @@ suite_long() {
   build_node && build test unit && node_packages || return 1
   ctest_suite test 1 -R _simulation
   node_suite test 1 4 tests/judge/rules.test.mjs # it compiles a room for each rule
+  node_suite test 1 2 tests/openapi/*.test.mjs
+  node_packages clients/test/runtimes && node_suite test 3 1 clients/test/runtimes/*.test.mjs
   SSE_GOSSIP_SECONDS=60 SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{gossip,framing,client_ids}.test.mjs
   SSE_NATS_SERVER=$(scripts/find-nats) node_suite test 1 1 tests/e2e/timing/*.test.mjs
 }

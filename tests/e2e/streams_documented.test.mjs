@@ -1,6 +1,6 @@
-// docs/streams.md does what it says. Its chat is in browsers_chat.test.mjs.
+// docs/streams.md does what it says. Its chats are in browsers_chat.test.mjs, and the SDKs in clients/test.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SignJWT } from 'jose';
 import { libraries } from './support/clients.mjs';
@@ -8,6 +8,7 @@ import { blocks, documented } from './support/documented.mjs';
 import { missing } from './support/fronts.mjs';
 import { Put, growthOf, has, isIn, put, readAll, shown, stop } from './support/growth.mjs';
 import { call } from './support/http.mjs';
+import { root } from './support/process.mjs';
 import { scenario } from './support/stage.mjs';
 import { Desk, code } from './support/streams_page.mjs';
 import { bearer } from './support/tokens.mjs';
@@ -17,7 +18,7 @@ import { until, within } from './support/wait.mjs';
 const program = (first, rest) => `#!/bin/sh\nprintf '${first}'\nuntil [ -e go ]; do sleep 0.02; done\n${rest}\n`;
 const statusOf = async (shell) => (await within('the shell ends', shell.exited)).code;
 
-for (const writer of ['my-model | sse-cluster', 'my-model | curl']) {
+for (const writer of ['-- my-model', 'my-model | sse-cluster', 'my-model | curl']) {
   scenario(`by "${writer}" an EventSource gets each piece at once and the end, and closes`, async (stage) => {
     const node = await stage.node({ stream: { retry: '50ms' } });
     const desk = new Desk(stage, node, { 'my-model': program('Hel', "printf 'lo\\nyou'") });
@@ -38,7 +39,7 @@ for (const writer of ['my-model | sse-cluster', 'my-model | curl']) {
 scenario('the line that stops a stream ends the command and the program before it', async (stage) => {
   const node = await stage.node();
   const desk = new Desk(stage, node, { 'my-model': '#!/bin/sh\nwhile echo more; do sleep 0.02; done\n' });
-  const shell = desk.type(`${code('my-model | sse-cluster')}echo "\${PIPESTATUS[@]}"`);
+  const shell = desk.type(`${code('my-model | sse-cluster')}; echo "\${PIPESTATUS[@]}"`);
   await has(node, 'run-42', 1);
   await statusOf(desk.type(code('curl -X POST', node)));
   await statusOf(shell);
@@ -64,43 +65,17 @@ scenario('the claim for a stop button lets a user stop her own runs, and write i
   assert.deepEqual(shown(await readAll(stage, node, '/subscribe/runs/anna/1', { headers })), ['one', '[stopped]']);
 });
 
-const python = '/usr/bin/python3';
-
-/** The page's reader, once it has printed the first text of the writer that `line` starts. */
-async function inPython(stage, line) {
+scenario('a POST for each piece makes a run', async (stage) => {
   const node = await stage.node();
-  const desk = new Desk(stage, node, {
-    'writer.py': code('requests.put', node),
-    'reader.py': code('urlopen', node),
-    'printer.py': 'import app, json\nfor text in app.answer(): print(json.dumps(text), flush=True)',
-    'app.py': `import os, time
-def answer():
-    yield "Grüße: "
-    while not os.path.exists("go"):
-        time.sleep(0.02)
-        yield ""
-    yield "one\\n\\ntwo"`,
-  });
-  const [writer, reader] = [desk.type(`${python} ${line}`), desk.type(`${python} -X utf8 reader.py`)];
-  await until('the first text is printed', () => reader.stdout === 'Grüße: ');
-  return { node, desk, writer, reader };
-}
+  await statusOf(new Desk(stage, node).type(code('end=false&ttl', node)));
+  assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run-42')), ['Hel', 'lo', '[done]']);
+});
 
-for (const line of ['writer.py', `printer.py | ${code('--format lines')}`]) {
-  scenario(`the reader in Python prints the texts of "${line}" as they come`, async (stage) => {
-    const { desk, writer, reader } = await inPython(stage, line);
-    desk.save('go');
-    assert.deepEqual([await statusOf(writer), await statusOf(reader)], [0, 0], writer.output + reader.output);
-    assert.equal(reader.stdout, 'Grüße: one\n\ntwo');
-  });
-}
-
-scenario('a stop fails the writer and the reader in Python', async (stage) => {
-  const { node, writer, reader } = await inPython(stage, 'writer.py');
-  await stop(node, 'run-42');
-  assert.deepEqual([await statusOf(writer), await statusOf(reader)], [1, 1]);
-  assert.match(writer.stderr, /requests\.exceptions\./);
-  assert.match(reader.stderr, /"reason":"stopped"/);
+scenario('the lines for the AI SDK are those of the example', () => {
+  for (const [words, file] of [['writeAnswer(events', 'server.mjs'], ['new ClusterTransport', 'page.jsx']]) {
+    const example = readFileSync(join(root, 'docs/examples/chat-hono', file), 'utf8');
+    for (const line of code(words).split('\n')) assert.ok(example.includes(line), line);
+  }
 });
 
 scenario('a build log is followed during the build and after it, and the status of make is kept', async (stage) => {

@@ -252,7 +252,8 @@ scenario('255 new patterns find their events, while others publish', async (stag
   const lines = Array.from({ length: 20_000 }, (_, n) => `{"channel":"c${n}/x${n % 255}","data":${n}}\n`).join('');
   assert.equal((await call(node, 'POST', '/publish', { body: lines, headers: ndjson })).status, 200);
   const query = Array.from({ length: 255 }, (_, n) => `match=*/x${n}`).join('&');
-  const opening = stage.subscribe(node, `/subscribe?${query}&last=3`);
+  // A slow node refuses for now after 10 s, and goes on with the next try.
+  const opening = until('it opens', () => stage.subscribe(node, `/subscribe?${query}&last=3`).catch(() => false));
   await publish(node, '/publish/other', { data: 1 });
   assert.deepEqual(await (await opening).take(3), ['19997', '19998', '19999']);
 });

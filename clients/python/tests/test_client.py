@@ -1,0 +1,108 @@
+"""What only Python has. SSE_NODE is the address of a node that lets everybody in."""
+
+import asyncio
+import multiprocessing
+import os
+import pickle
+import secrets
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from anthropic.types import RawMessageStopEvent
+from sse_cluster import AsyncClient, BatchFailed, Client, Stopped
+
+NODE = os.environ["SSE_NODE"]
+
+
+@pytest.fixture
+def client():
+    with Client(NODE) as made:
+        yield made
+
+
+@pytest.fixture
+def channel():
+    return secrets.token_hex(8)
+
+
+def run_of(client, channel):
+    return [event.ended or event.data for event in client.subscribe(channel)]
+
+
+async def one_then_silence():
+    yield "one"
+    await asyncio.Event().wait()
+
+
+async def writing(events, channel):
+    task = asyncio.create_task(events.write(channel, one_then_silence(), writer_timeout=3600))
+    reader = events.subscribe(channel)
+    await anext(reader)
+    await reader.aclose()
+    return task
+
+
+def test_a_cancelled_write_is_lost_at_once(client, channel):
+    async def main():
+        async with AsyncClient(NODE) as events:
+            task = await writing(events, channel)
+            task.cancel()
+            with pytest.raises(asyncio.CancelledError):
+                await task
+
+    asyncio.run(main())
+    assert run_of(client, channel) == ["one", "lost"]
+
+
+def test_a_stop_ends_a_silent_source(channel):
+    async def main():
+        async with AsyncClient(NODE) as events:
+            task = await writing(events, channel)
+            assert await events.stop(channel)
+            with pytest.raises(Stopped):
+                await task
+
+    asyncio.run(main())
+
+
+def test_more_writers_than_httpx_has_connections_by_default(channel):
+    async def main():
+        async with AsyncClient(NODE) as events:
+            tasks = [await writing(events, f"{channel}/{n}") for n in range(120)]
+            await asyncio.gather(*(events.stop(f"{channel}/{n}") for n in range(120)))
+            return await asyncio.gather(*tasks, return_exceptions=True)
+
+    assert {type(outcome) for outcome in asyncio.run(main())} == {Stopped}
+
+
+def test_threads_share_a_client(client, channel):
+    with ThreadPoolExecutor(8) as threads:
+        assert len(set(threads.map(lambda n: client.publish(channel, n), range(100)))) == 100
+
+
+def test_a_client_works_on_both_sides_of_a_fork(client, channel):
+    client.publish("before", 1)
+    child = multiprocessing.get_context("fork").Process(target=client.write, args=(channel, ["one"]))
+    child.start()
+    child.join()
+    assert child.exitcode == 0
+    assert run_of(client, channel) == ["one", "done"]
+
+
+def test_objects_of_an_sdk_keep_their_type_as_name(client, channel):
+    client.write(channel, [RawMessageStopEvent(type="message_stop")], format="events")
+    first, _ = client.subscribe(channel)
+    assert (first.event, first.json()) == ("message_stop", {"type": "message_stop"})
+
+
+def test_half_a_character_is_an_error(client, channel):
+    with pytest.raises(UnicodeEncodeError):
+        client.write(channel, ["one", "\ud83d"])
+    assert run_of(client, channel) == ["one", "lost"]
+
+
+def test_errors_pass_between_processes(client, channel):
+    with pytest.raises(BatchFailed) as failure:
+        client.publish_many([{"channel": channel, "data": 1}, {"data": 2}])
+    copy = pickle.loads(pickle.dumps(failure.value))
+    assert (copy.status, copy.results[1].detail) == (400, failure.value.detail)

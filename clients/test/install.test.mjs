@@ -1,0 +1,46 @@
+// Each library installs outside the checkout, and runs the first lines of docs/backends.md there.
+import assert from 'node:assert/strict';
+import { readAll, shown } from '../../tests/e2e/support/growth.mjs';
+import { root } from '../../tests/e2e/support/process.mjs';
+import { scenario } from '../../tests/e2e/support/stage.mjs';
+import { Desk, codeOf } from '../../tests/e2e/support/streams_page.mjs';
+import { secret } from '../../tests/e2e/support/tenants.mjs';
+import { until } from '../../tests/e2e/support/wait.mjs';
+
+const code = codeOf('docs/backends.md');
+// With the files as they are now, committed or not.
+const repository = `git init -q repo
+  git -C "$ROOT" ls-files -co --exclude-standard package.json clients/js clients/python |
+    tar -cC "$ROOT" -T - | tar -xC repo
+  git -C repo add . && git -C repo -c user.name=test -c user.email=test@example.org commit -qm all`;
+const byPip = (lines) => `python3 -m venv env; . env/bin/activate; ${lines}; rm -rf repo; python -u app.py`;
+const byNpm = (what) => `npm install --no-audit ${what}; rm -rf repo; node app.mjs`;
+
+const ways = {
+  'Python, from its wheel': byPip('pip wheel --no-deps ./repo/clients/python; pip install ./*.whl'),
+  'Python, from git': byPip('pip install "git+file://$PWD/repo#subdirectory=clients/python"'),
+  'JavaScript, from its packed file': byNpm('"./$(npm pack ./repo)"'),
+  'JavaScript, from git': byNpm('"git+file://$PWD/repo"'),
+};
+
+for (const [name, script] of Object.entries(ways)) {
+  scenario(
+    name,
+    async (stage) => {
+      const node = await stage.node({ auth: ['jwt', 'open'], jwt: { secret }, open: { subscribe: ['chat/*'] } });
+      const linesOf = (words) => code(words, node).replace(':8081', `:${node.port}`).replace('SECRET', `"${secret}"`);
+      const main = linesOf('import AsyncClient').replace(/^/gm, '    ');
+      const desk = new Desk(stage, node, {
+        'package.json': '{}',
+        'app.mjs': `async function* modelTokens() { yield 'Hi'; }\n${linesOf('import { Client }')}`,
+        'app.py': `import asyncio\nasync def model_tokens(): yield "Hi"\nasync def main():\n${main}\nasyncio.run(main())`,
+      });
+      desk.env = { ...process.env, ROOT: root };
+      const shell = desk.type(`set -e\n${repository}\n${script}`);
+      await until('it has read', () => /^orders.*\n/m.test(shell.stdout) || shell.ended, 120_000);
+      assert.match(shell.output, /^orders\/42 message \{"state":"paid"\}$/m);
+      assert.deepEqual(shown(await readAll(stage, node, '/subscribe/chat/ann/7')), ['Hi', '[done]']);
+    },
+    { seconds: 150 },
+  );
+}

@@ -1,0 +1,28 @@
+// Does one call of the library for JavaScript, as scenes.mjs describes it, and prints what happens. Like job.py.
+import { Client } from '../js/src/server/index.mjs';
+
+const say = (what) => console.log(JSON.stringify(what));
+
+async function* piecesFrom(url) {
+  try {
+    for (;;) {
+      const { value, done } = await (await fetch(url)).json();
+      if (done) return;
+      if (value?.fails) throw new RangeError(value.fails);
+      yield value?.bytes ? new Uint8Array(value.bytes) : value;
+    }
+  } finally {
+    say({ closed: true });
+  }
+}
+
+export async function run({ nodes, settings, method, args, options, source }) {
+  try {
+    const client = new Client(nodes, settings);
+    const result = await client[method](...args, ...(source ? [piecesFrom(source)] : []), options);
+    for await (const event of method === 'subscribe' ? result : []) say({ event });
+    say({ result });
+  } catch ({ name, message, status, results }) {
+    say({ error: { name, message, status, results: results?.map((each) => each.name ?? 'id') } });
+  }
+}

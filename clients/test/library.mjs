@@ -1,0 +1,96 @@
+// Calls a library in a process of its own. A run's source stays here, and that process fetches piece after piece.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { folder } from '../../tests/e2e/support/jwks.mjs';
+import { Program } from '../../tests/e2e/support/process.mjs';
+import { pythonFor } from '../../tests/e2e/support/python.mjs';
+import { pause, until } from '../../tests/e2e/support/wait.mjs';
+
+export const here = import.meta.dirname;
+export const urlOf = ({ port }) => `http://127.0.0.1:${port}`;
+
+/** Starts Python with the library and the packages of the tests. */
+export const python = (args, options) =>
+  new Program(args, { program: pythonFor(here), env: { PYTHONPATH: join(here, '../python/src') }, ...options });
+
+/** An HTTP server that ends with the stage. */
+export async function serve(stage, handler) {
+  const server = createServer(handler);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  stage.defer(() => server.close().closeAllConnections());
+  return server.address();
+}
+
+/** `start(file)` gives the Program that does the job in a file. */
+export function libraryOf(stage, start) {
+  return async (nodes, method, args, { settings = {}, source, ...options } = {}) => {
+    const job = { nodes: nodes.map(urlOf), settings, method, args, options };
+    const pieces = source?.values?.() ?? source;
+    if (pieces)
+      job.source = urlOf(await serve(stage, async (_, reply) => reply.end(JSON.stringify(await pieces.next()))));
+    const file = join(folder(stage), 'job.json');
+    writeFileSync(file, JSON.stringify(job));
+    const program = start(file);
+    stage.defer(() => program.signal('SIGKILL'));
+    return new Job(program);
+  };
+}
+
+class Job {
+  constructor(program) {
+    this.program = program;
+  }
+
+  /** The values of the lines with this key. */
+  said(key) {
+    const lines = this.program.stdout
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line));
+    return lines.filter((line) => key in line).map((line) => line[key]);
+  }
+
+  async #outcome(key) {
+    const isOver = () => this.program.ended || /^\{"(result|error)".*\n/m.test(this.program.stdout);
+    await until('the call ends', isOver, 40_000);
+    assert.equal(this.said(key).length, 1, this.program.output.slice(-2000));
+    return this.said(key)[0];
+  }
+
+  result() {
+    return this.#outcome('result');
+  }
+
+  async failure(name, message = /./) {
+    const error = await this.#outcome('error');
+    assert.equal(error.name, name, error.message);
+    assert.match(error.message, message);
+    return error;
+  }
+}
+
+/** A source that counts until it `isOver`. `text` is all that it has given. */
+export class Counting {
+  text = '';
+  count = 0;
+  isOver = false;
+  isSilent = false;
+
+  async next() {
+    do await pause(15);
+    while (this.isSilent && !this.isOver);
+    if (this.isOver) return { done: true };
+    const value = `${this.count++}ü `;
+    this.text += value;
+    return { value };
+  }
+
+  /** Waits for so many further pieces. */
+  more(count) {
+    const wanted = this.count + count;
+    return until('the source is read', () => this.count >= wanted, 20_000);
+  }
+}

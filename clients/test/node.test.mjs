@@ -1,0 +1,5 @@
+import { Program } from '../../tests/e2e/support/process.mjs';
+import { here } from './library.mjs';
+import { playScenes } from './scenes.mjs';
+
+playScenes('Node', (file) => new Program([`${here}/main.mjs`, file], { program: process.execPath }));
