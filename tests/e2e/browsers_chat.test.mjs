@@ -1,169 +1,205 @@
-// The chat of docs/streams.md: its route and its component, with the real AI SDK and React, in Chromium.
+// The chats of docs/examples in Chromium, with two nodes behind the documented nginx.
 import assert from 'node:assert/strict';
-import { symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import { build } from 'esbuild';
 import { browsers } from './support/clients.mjs';
-import { isIn } from './support/growth.mjs';
+import { documented } from './support/documented.mjs';
+import { call } from './support/http.mjs';
+import { folder } from './support/jwks.mjs';
 import { freePort } from './support/node.mjs';
-import { root } from './support/process.mjs';
-import { scenario } from './support/stage.mjs';
-import { Desk, code } from './support/streams_page.mjs';
-import { until } from './support/wait.mjs';
+import { Program, binary, root } from './support/process.mjs';
+import { linked, scenario } from './support/stage.mjs';
+import { secret } from './support/tenants.mjs';
+import { until, within } from './support/wait.mjs';
 
 after(() => browsers.chromium.quit());
 
-/** What the page leaves to its reader. The model says each line of the standard input, and finishes at an empty one. */
-const app = `
-import { createInterface } from 'node:readline';
-import { MockLanguageModelV3 } from 'ai/test';
+const examples = join(root, 'docs/examples');
+const counted = (last) => Array.from({ length: last }, (_, n) => `${n + 1} `).join('');
 
-export const chats = new Map();
-export const saveChat = (id, messages) => chats.set(id, messages);
-
-const input = createInterface({ input: process.stdin });
-const finish = { type: 'finish', finishReason: { unified: 'stop' }, usage: { inputTokens: {}, outputTokens: {} } };
-function speak(parts, signal) {
-  const say = (delta) => {
-    if (delta) return parts.enqueue({ type: 'text-delta', id: 't', delta });
-    parts.enqueue({ type: 'text-end', id: 't' });
-    parts.enqueue(finish);
-    parts.close();
-    input.off('line', say);
-    signal.onabort = null;
-  };
-  signal.onabort = () => (console.log('aborted'), input.off('line', say), parts.error(signal.reason));
-  input.on('line', say);
-  parts.enqueue({ type: 'text-start', id: 't' });
-  console.log('asked');
+/** chat-hono with the AI SDK of these tests in place of its own. */
+function withSdk6(stage, env) {
+  const cwd = folder(stage);
+  const own = join(examples, 'chat-hono');
+  symlinkSync(join(root, 'tests/e2e/node_modules'), join(cwd, 'node_modules'));
+  mkdirSync(join(cwd, 'app/node_modules'), { recursive: true });
+  for (const name of ['server.mjs', 'model.mjs', 'page.jsx']) cpSync(join(own, name), join(cwd, 'app', name));
+  for (const name of ['hono', '@hono', 'sse-cluster'])
+    symlinkSync(join(own, 'node_modules', name), join(cwd, 'app/node_modules', name));
+  return new Program(['--preserve-symlinks', 'server.mjs'], { program: process.execPath, cwd: join(cwd, 'app'), env });
 }
-const answer = (signal) => new ReadableStream({ start: (parts) => speak(parts, signal) });
-export const model = new MockLanguageModelV3({ doStream: async (call) => ({ stream: answer(call.abortSignal) }) });`;
 
-/** What a framework would do. */
-const server = `
-import { readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { Readable, pipeline } from 'node:stream';
-import { json } from 'node:stream/consumers';
-import { chats } from './app.js';
-import { POST } from './route.js';
+const backends = {
+  FastAPI: (_, env) => new Program([], { program: join(examples, 'chat-fastapi/start'), env }),
+  'AI SDK 7': (_, env) => new Program([], { program: join(examples, 'chat-hono/start'), env }),
+  'AI SDK 6': withSdk6,
+};
 
-createServer(async (request, response) => {
-  if (request.url === '/main.js') return response.end(readFileSync('main.js'));
-  if (request.url === '/api/chat') {
-    const answer = await POST({ json: () => json(request) });
-    return pipeline(Readable.fromWeb(answer.body), response, () => {});
-  }
-  const props = JSON.stringify({ id: request.url.slice(1), saved: chats.get(request.url.slice(1)) ?? [] });
-  response.setHeader('content-type', 'text/html');
-  response.end('<main></main><script>props = ' + props + '</script><script src="/main.js"></script>');
-}).listen(process.argv[2], '127.0.0.1', () => console.log('listening'));`;
-
-const main = `
-import { createRoot } from 'react-dom/client';
-import { Chat } from './chat.jsx';
-createRoot(document.querySelector('main')).render(<Chat {...props} />);`;
-
-/** A node, the backend, and a tab with the chat `c`, which never ran. */
-class Chat {
-  static async open(stage, route = (text) => text) {
-    const site = await freePort();
-    const node = await stage.node(JSON.parse(code('"cors"').replace('3000', site)));
-    const desk = new Desk(stage, node, {
-      'route.js': route(code('function POST', node)),
-      'chat.jsx': code('function Chat', node),
-      'package.json': '{"type": "module"}',
-      'app.js': app,
-      'server.js': server,
-      'main.jsx': main,
-    });
-    symlinkSync(join(root, 'tests/e2e/node_modules'), join(desk.path, 'node_modules'));
-    const backend = desk.type(`exec '${process.execPath}' server.js ${site}`);
-    const bundle = { entryPoints: ['main.jsx'], outfile: 'main.js', bundle: true, minify: true, jsx: 'automatic' };
-    const [page] = await Promise.all([browsers.chromium.page(), build({ ...bundle, absWorkingDir: desk.path })]);
+class Tab {
+  /** With `user` it signs in first. */
+  static async open(stage, port, user) {
+    const page = await browsers.chromium.page();
     stage.defer(() => page.close());
-    await until('the backend listens', () => backend.stdout.includes('listening') || backend.ended, 20000);
-    assert.ok(!backend.ended, backend.output);
-    const chat = Object.assign(new Chat(), { node, backend, page, url: `http://127.0.0.1:${site}/c` });
-    assert.equal(await chat.load(), 204);
-    await chat.shows([]);
-    return chat;
+    const tab = Object.assign(new Tab(), { page });
+    if (user) await page.deleteCookie(...(await page.cookies(`http://127.0.0.1:${port}`)));
+    await page.goto(`http://127.0.0.1:${port}`);
+    if (user) await Promise.all([page.waitForNavigation(), tab.send(user)]);
+    return tab;
   }
 
-  /** Loads the page anew; the status that the node gives to its resume. */
-  async load() {
-    const resumes = (answer) => answer.url().includes('/subscribe/');
-    const [answer] = await Promise.all([this.page.waitForResponse(resumes), this.page.goto(this.url)]);
-    return answer.status();
-  }
-
-  /** Sends `text`, and lets the model say the `first` words. */
-  async ask(text, first) {
-    const before = this.backend.stdout.length;
+  async send(text) {
+    await this.page.bringToFront();
+    await this.page.waitForSelector('input:enabled', { visible: true });
     await this.page.type('input', `${text}\n`);
-    await until('the model is asked', () => this.backend.stdout.includes('asked', before));
-    this.say(first);
-    await isIn(this.node, 'chat/c', 'growing');
   }
 
-  say(...lines) {
-    for (const line of lines) this.backend.child.stdin.write(`${line}\n`);
-  }
-
-  /** Waits until the page has just these texts: of messages, the error and the button. */
-  async shows(texts) {
+  /** Waits until the texts of messages, error and button, joined by `|`, fit. */
+  async shows(expected) {
     let found;
-    const look = (form) => [...form.querySelectorAll('p, [role=alert], button')].map((each) => each.textContent);
-    await this.page.waitForSelector('form');
-    const same = async () => String((found = await this.page.$eval('form', look))) === String(texts);
-    await until('the texts', same).catch(() => assert.deepEqual(found, texts, this.backend.stderr));
+    const textsOf = (all) =>
+      all
+        .map((each) => each.textContent)
+        .filter(Boolean)
+        .join('|');
+    const fits = async () => {
+      found = await this.page.$$eval('p, [role=alert], button', textsOf);
+      return expected.test?.(found) ?? found === expected;
+    };
+    await until('the texts', fits, 20_000).catch(() => assert.equal(found, expected));
+    return found;
+  }
+
+  /** Waits until the answer has grown. It must count without a hole. */
+  async countsOn() {
+    const countIn = (texts) => Number(texts.match(/(\d+) \|/)[1]);
+    const before = countIn(await this.shows(/\d \|Stop$/));
+    const texts = await this.shows(new RegExp(` ${before + 10} .*Stop$`));
+    assert.equal(texts.split('|')[1], counted(countIn(texts)));
+  }
+
+  stop() {
+    return this.page.$eval('button', (button) => button.click());
   }
 }
 
-const options = { seconds: 90 };
+async function chatOf(stage, name) {
+  const port = await freePort();
+  const http = { cors: { enabled: true, origins: [`http://127.0.0.1:${port}`] } };
+  const nodes = await stage.pair({
+    http,
+    auth: ['jwt', 'open'],
+    open: { admin: ['*'] },
+    jwt: { secret },
+    stream: { retry: '200ms' },
+  });
+  const { plain } = await documented(stage, 'nginx', nodes);
+  const env = {
+    ...process.env,
+    PORT: port,
+    SSE_NODE: `http://127.0.0.1:${plain.port}`,
+    JWT_SECRET: secret,
+    SESSION_SECRET: 's',
+  };
+  const start = async () => {
+    const backend = backends[name](stage, env);
+    stage.defer(() => backend.signal('SIGKILL'));
+    await until(
+      'the backend listens',
+      () => backend.ended || call({ address: '127.0.0.1', port }, 'GET', '/').catch(() => false),
+      60_000,
+    );
+    assert.ok(!backend.ended, backend.output);
+    return backend;
+  };
+  return { nodes, port, start, backend: await start(), tab: await Tab.open(stage, port, 'ann') };
+}
 
-scenario('useChat shows each answer whole and once, if the page is reloaded during it or after it', async (stage) => {
-  const chat = await Chat.open(stage);
-  await chat.ask('Count', 'one ');
-  await chat.shows(['Count', 'one ', 'Stop']);
-  assert.equal(await chat.load(), 200);
-  await chat.shows(['Count', 'one ', 'Stop']);
-  chat.say('two', '');
-  await chat.shows(['Count', 'one two']);
-  assert.equal(await chat.load(), 204);
-  await chat.shows(['Count', 'one two']);
+const options = { seconds: 180 };
 
-  await chat.ask('More', 'three ');
-  assert.equal(await chat.load(), 200);
-  await chat.shows(['Count', 'one two', 'More', 'three ', 'Stop']);
-  chat.say('four', '');
-  await chat.shows(['Count', 'one two', 'More', 'three four']);
-}, options);
+// These come first, as they install what the examples need.
+for (const name of ['chat-fastapi', 'chat-hono']) {
+  scenario(
+    `scripts/example ${name} answers, and shows another user nothing of it`,
+    async (stage) => {
+      const env = { ...process.env, SSE_BINARY: binary, PORT: await freePort(), HTTP_PORT: await freePort() };
+      const example = new Program([name], { program: join(root, 'scripts/example'), env });
+      stage.defer(() => example.signal('SIGTERM'));
+      await until('it is ready', () => example.stdout.includes('Ready: ') || example.ended, 150_000);
+      assert.ok(!example.ended, example.output);
+      for (const user of ['ann', 'bob']) {
+        const tab = await Tab.open(stage, env.PORT, user);
+        await tab.send(`<i>${user} 3`);
+        await tab.shows(`<i>${user} 3|1 2 3 `);
+      }
+      example.signal('SIGINT');
+      await within('all of it ends', example.exited, 20_000);
+    },
+    options,
+  );
+}
 
-scenario('the stop button aborts the model and keeps its words, before a reload and after one', async (stage) => {
-  const chat = await Chat.open(stage);
-  const texts = [];
-  for (const [i, question] of ['First', 'Reloaded'].entries()) {
-    await chat.ask(question, 'one ');
-    if (question === 'Reloaded') await chat.load();
-    texts.push(question, 'one ');
-    await chat.shows([...texts, 'Stop']);
-    await chat.page.click('button');
-    await until('the model is aborted', () => chat.backend.stdout.match(/aborted/g)?.length === i + 1);
-    await chat.shows(texts);
-  }
-  assert.equal(await chat.load(), 204);
-  await chat.shows(texts);
-}, options);
+for (const name of Object.keys(backends)) {
+  scenario(
+    `${name}: two tabs show an answer whole through a reload, restarts and crashes, until a stop`,
+    async (stage) => {
+      const { nodes, port, backend, tab } = await chatOf(stage, name);
+      const other = await Tab.open(stage, port);
+      await tab.send('to 99999');
+      await tab.countsOn();
+      await tab.page.reload();
+      for (const end of ['stop', 'kill']) {
+        for (const node of nodes) {
+          await node[end]();
+          await node.start();
+          await linked(nodes);
+          await Promise.all([tab.countsOn(), other.countsOn()]);
+        }
+      }
+      await other.stop();
+      await until('the model is stopped', () => backend.stdout.includes('the model rests'));
+      await tab.shows(/^to 99999\|[\d ]+(\|A part may.*page\.)?$/);
+      await tab.page.reload();
+      await tab.send('to 2');
+      for (const each of [tab, other]) await each.shows(/^to 99999\|[\d ]+(\|A part may.*)?\|to 2\|1 2 $/);
+    },
+    options,
+  );
 
-scenario('a resumed answer whose writer is lost shows an error', async (stage) => {
-  const chat = await Chat.open(stage, (route) => route.replace("'--new'", "'--new', '--writer-timeout', '1s'"));
-  await chat.ask('Count', 'one ');
-  await chat.load();
-  await chat.shows(['Count', 'one ', 'Stop']);
-  chat.backend.crash();
-  await chat.shows(['Count', 'one ', 'The answer broke off.']);
-  await isIn(chat.node, 'chat/c', 'lost');
-}, options);
+  scenario(
+    `${name}: an answer is whole and once after a reload just before its end, and after it`,
+    async (stage) => {
+      const { backend, tab } = await chatOf(stage, name);
+      await tab.send('to 40');
+      await tab.shows(/\|1 /);
+      // The page gets its messages during the answer, and reaches a node after it.
+      await tab.page.exposeFunction('answerEnds', () => until('its end', () => backend.stdout.includes('rests')));
+      await tab.page.evaluateOnNewDocument(() => {
+        const plain = fetch;
+        window.fetch = (...asked) => plain(...asked).finally(window.answerEnds);
+      });
+      for (let reloads = 0; reloads < 2; reloads += 1) {
+        await tab.page.reload();
+        await tab.shows(`to 40|${counted(40)}`);
+      }
+    },
+    options,
+  );
+
+  scenario(
+    `${name}: after a crash of the backend the page shows the part, marked as broken`,
+    async (stage) => {
+      const { backend, start, tab } = await chatOf(stage, name);
+      await tab.send('to 99999');
+      await tab.countsOn();
+      backend.signal('SIGKILL');
+      const part = await tab.shows(/^to 99999\|[\d ]+\|The answer broke off\.$/);
+      // The other example has its questions in the backend's memory alone.
+      if (name === 'FastAPI') return;
+      await start();
+      await tab.page.reload();
+      await tab.shows(part);
+    },
+    options,
+  );
+}

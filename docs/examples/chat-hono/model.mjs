@@ -1,0 +1,22 @@
+// Stands in for a language model: it counts to the number in the question, or to 100.
+import { scheduler } from 'node:timers/promises';
+import { MockLanguageModelV3 } from 'ai/test';
+
+async function* count({ prompt, abortSignal }) {
+  const last = Number(prompt.at(-1).content.at(-1).text.match(/\d+/) ?? 100);
+  try {
+    yield { type: 'text-start', id: 't' };
+    for (let number = 1; number <= last; number += 1) {
+      await scheduler.wait(50, { signal: abortSignal });
+      yield { type: 'text-delta', id: 't', delta: `${number} ` };
+    }
+    yield { type: 'text-end', id: 't' };
+    yield { type: 'finish', finishReason: { unified: 'stop' }, usage: { inputTokens: {}, outputTokens: {} } };
+  } finally {
+    console.log('the model rests');
+  }
+}
+
+export const model = new MockLanguageModelV3({
+  doStream: async (call) => ({ stream: ReadableStream.from(count(call)) }),
+});

@@ -1,0 +1,42 @@
+import { useChat } from '@ai-sdk/react';
+import { useEffect } from 'react';
+import { createRoot } from 'react-dom/client';
+import { ClusterTransport } from 'sse-cluster/ai';
+
+const id = 'first';
+const fetchChat = () => fetch(`/api/chat/${id}`).then((reply) => reply.json());
+const { node, user, messages } = await fetchChat();
+
+const token = async () => (await fetchChat()).token;
+const load = async () => (await fetchChat()).messages;
+const transport = new ClusterTransport({ node, token, load, channel: (id) => `chat/${user}/${id}` });
+
+function Chat() {
+  const chat = useChat({ id, messages, transport });
+  useEffect(() => transport.follow(chat), [chat.id]);
+  const busy = chat.status === 'submitted' || chat.status === 'streaming';
+  return (
+    <form action={(form) => void chat.sendMessage({ text: form.get('text') })}>
+      {chat.messages.map(({ id, role, parts }) => (
+        <p key={id} style={{ fontWeight: role === 'user' ? 'bold' : 'normal' }}>
+          {parts.map((part) => part.text).join('')}
+        </p>
+      ))}
+      {chat.error && <div role="alert">The answer broke off.</div>}
+      <input name="text" placeholder="Count to 200" required autoFocus autoComplete="off" disabled={busy} />
+      {busy && (
+        <button type="button" onClick={() => transport.stop(chat.id)}>
+          Stop
+        </button>
+      )}
+    </form>
+  );
+}
+
+const login = (
+  <form method="post" action="/login">
+    <input name="text" placeholder="Your name" pattern="[a-zA-Z]+" required autoFocus />
+  </form>
+);
+
+createRoot(document.querySelector('main')).render(user ? <Chat /> : login);
