@@ -33,7 +33,8 @@ for (const [name, script] of Object.entries(ways)) {
       const desk = new Desk(stage, node, {
         'package.json': '{}',
         'app.mjs': `async function* modelTokens() { yield 'Hi'; }\n${linesOf('import { Client }')}`,
-        'app.py': `import asyncio\nasync def model_tokens(): yield "Hi"\nasync def main():\n${main}\nasyncio.run(main())`,
+        'app.py': `import asyncio\nasync def model_tokens(): yield "Hi"
+async def main():\n${main}\nasyncio.run(main())`,
       });
       desk.env = { ...process.env, ROOT: root };
       const shell = desk.type(`set -e\n${repository}\n${script}`);

@@ -151,6 +151,15 @@ const resuming = {
     await assertWhole(stage, run, nodes[0]);
   },
 
+  async 'a run goes on behind nginx when its node is killed'(stage, library) {
+    const nodes = await stage.pair();
+    const run = await writing(stage, library, [await nginx(stage, nodes)], nodes[0]);
+    const [own, other] = (await growthOf(nodes[0], 'c')).writer.node === 'a' ? nodes : nodes.toReversed();
+    await own.kill();
+    await has(other, 'c', Buffer.byteLength(run.source.text) + 50);
+    await assertWhole(stage, run, other);
+  },
+
   async 'pieces that only a dead node had are sent again'(stage, library) {
     const { nodes, ways } = await relayNodes(stage, 2);
     const run = await writing(stage, library, nodes, nodes[1], { writerTimeout: 60 });

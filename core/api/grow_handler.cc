@@ -13,6 +13,7 @@
 #include "api/json_text.h"
 #include "api/run_name.h"
 #include "api/upload.h"
+#include "base/clock.h"
 #include "base/utf8.h"
 #include "channel/idempotency.h"
 #include "channel/position.h"
@@ -103,12 +104,15 @@ std::string aboutWriter(std::string_view node, std::string_view address, std::st
 }
 
 /// The header Writer-State. Behind some proxies a writer hears of a refusal only by asking.
-std::string_view writerStateOf(const channel::Run& run, std::uint64_t key) {
+std::string_view writerStateOf(const channel::ChannelState& found, std::uint64_t key, std::int64_t now_us) {
+  const auto& run = found.run;
   const auto* body = run.find(key);
   if (body == nullptr) return "away";
   if (body->complete) return "done";
   if (run.endingFor(key) != channel::Ending::None) return nameOf(run.endingFor(key));
-  return run.state == channel::Run::Writer::Here ? "connected" : "away";
+  // A living writer makes a mark in each third of its timeout. The node of this one may have died.
+  const bool is_silent = (now_us - found.active_us) / 1000 > run.timeout_ms / 3 + 3 * kWriterTick.count();
+  return run.state == channel::Run::Writer::Here && !is_silent ? "connected" : "away";
 }
 
 /// `end` is that of a run of writers.
@@ -227,14 +231,15 @@ void GrowHandler::answerOffset(const Request& request) {
 }
 
 void GrowHandler::writeOffset(const Request& request, std::uint64_t key) const {
-  const auto run = parts_.node.journal->runs().state(request.channel).run;
+  const auto found = parts_.node.journal->runs().state(request.channel);
+  const auto& run = found.run;
   if (!run.begun()) return parts_.errors.problem(request, 404, "channel: it has not begun to grow");
   const auto* body = run.find(key);
   const auto offset = std::to_string(body != nullptr ? body->bytes : 0);
   const std::array<http::Header, 5> lines{
       {{"Upload-Offset", offset},
        {"Upload-Complete", body != nullptr && body->complete ? "?1" : "?0"},
-       {"Writer-State", writerStateOf(run, key)},
+       {"Writer-State", writerStateOf(found, key, base::microseconds(parts_.loop.now()))},
        {"Access-Control-Expose-Headers", "Upload-Offset, Upload-Complete, Writer-State"},
        {"Cache-Control", "no-store"}}};
   request.connection.respond(204, "", "", lines);

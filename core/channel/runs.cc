@@ -150,6 +150,7 @@ ChannelState Runs::state(std::string_view channel) const {
   state.first_edit = growth.edits.first();
   state.newest_edited_event = growth.edits.newestEvent();
   state.value_bytes = growth.edits.valueBytes();
+  state.active_us = growth.active_us;
   state.pause_us = growth.pause_us;
   return state;
 }

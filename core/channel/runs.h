@@ -35,7 +35,8 @@ struct ChannelState {
   std::size_t value_bytes = 0;                             ///< as Edits::valueBytes
   std::uint64_t log_loss = 0;                              ///< as Retention::log_loss
   StateRoom room = StateRoom::Plenty;
-  std::int64_t pause_us = 0;  ///< as KeptGrowth::pause_us
+  std::int64_t pause_us = 0;   ///< as KeptGrowth::pause_us
+  std::int64_t active_us = 0;  ///< when the newest mark of a run that grows came here
 
   /// Whether no Edit of this node may change it. Without a log, the Edits of another node have numbers of their own.
   [[nodiscard]] bool isTaken() const { return run.begun() ? !run.edited || run.last_id.origin != head.origin : plain; }

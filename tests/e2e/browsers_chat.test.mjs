@@ -91,6 +91,7 @@ async function chatOf(stage, name) {
     auth: ['jwt', 'open'],
     open: { admin: ['*'] },
     jwt: { secret },
+    cluster: { secret },
     stream: { retry: '200ms' },
   });
   const { plain } = await documented(stage, 'nginx', nodes);

@@ -42,7 +42,12 @@ scenario('a slow reader gets each event with its own name', async (stage) => {
   const node = await stage.node({ history: { max_bytes: '64MiB' }, stream: { backlog_bytes: '64MiB' } });
   const reader = await stage.subscribe(node, '/subscribe?match=*&names=true', { headers: eventSource });
   reader.response.pause();
-  for (let i = 0; i < 100; i += 1) await publish(node, `/publish/c${i}`, { data: `${i} ${'x'.repeat(100000)}` });
+  const latest = performance.now() + 10_000;
+  for (let i = 0; i < 100; i += 1) {
+    await publish(node, `/publish/c${i}`, { data: `${i} ${'x'.repeat(100000)}` });
+    // A node takes a reader for dead that reads nothing for 30 s.
+    if (performance.now() > latest) reader.response.resume();
+  }
   reader.response.resume();
   await reader.take(100);
   reader.events.forEach((block, i) =>
