@@ -193,6 +193,7 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
   StoredLog* log = to_all ? &store_.broadcasts() : retention_.findOrMake(entry.channel(), arrival.now_us);
   if (log == nullptr) return false;
   retention_.advance(arrival.now_us);
+  store_.views.enterStep(arrival.now_us);
   if (entry.kind() == EventKind::DeleteChannel) retention_.clear(*log, arrival.identity);
   std::vector<StoredLog*> untried;
   if ((isForViews(entry.kind()) && entry.deliverable()) || (is_loss && !to_all)) addViews(*log, more, untried);

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "match/pattern.h"
 
@@ -12,8 +14,8 @@ namespace sse::channel {
 /// Rations the time that slow patterns take while others wait. A plain value. [one thread at a time]
 ///
 /// Nearly every match takes less than a microsecond. But `.*[0-7].{200}` takes a millisecond for each new long name. A
-/// pattern is slow after two such matches, or many that are a little slow. Slow patterns share 20 ms at once, and a
-/// quarter of the time in the long run. Beyond that they are not matched. Other patterns always are.
+/// pattern is slow after two such matches, or many that are a little slow. Slow patterns share 30 ms in each step.
+/// Beyond that they are not matched. Other patterns always are.
 class MatchTime {
  public:
   using Time = std::chrono::steady_clock::time_point;
@@ -21,6 +23,11 @@ class MatchTime {
   struct Account {
     Time paid_at = {};  ///< when its debt will be forgiven
   };
+
+  /// What follows belongs to the step of this name, such as the time of a loop's turn.
+  void enterStep(std::int64_t step) {
+    if (std::exchange(step_, step) != step) of_slow_ = {};
+  }
 
   /// Whether `pattern` fits the channel; nothing if there is no time for it.
   [[nodiscard]] std::optional<bool> tryMatch(const match::Pattern& pattern, Account& account,
@@ -34,12 +41,12 @@ class MatchTime {
   }
 
   [[nodiscard]] bool allows(const Account& pattern, Time now) const {
-    return !isSlow(pattern, now) || all_slow_.paid_at - now <= kSharedDebt * kSharedPrice;
+    return !isSlow(pattern, now) || of_slow_ <= kOfStep;
   }
 
   void charge(Account& pattern, Time began, Time ended) {
     const Time::duration taken = ended - began;
-    if (isSlow(pattern, began)) all_slow_.paid_at = std::max(all_slow_.paid_at, began) + taken * kSharedPrice;
+    if (isSlow(pattern, began)) of_slow_ += std::min(taken, kOfStep / 10);
     const auto paid_at = std::max(pattern.paid_at, began) + std::min(taken - kFree, kMostOfOne) * kOwnPrice;
     pattern.paid_at = std::min(paid_at, began + 4 * kOwnDebt * kOwnPrice);
   }
@@ -49,14 +56,14 @@ class MatchTime {
   /// One match alone proves nothing: it may be the first, or the system has stopped the thread.
   static constexpr Time::duration kMostOfOne = std::chrono::microseconds(200);
   static constexpr Time::duration kOwnDebt = std::chrono::microseconds(300);
-  static constexpr Time::duration kSharedDebt = std::chrono::milliseconds(20);
+  static constexpr Time::duration kOfStep = std::chrono::milliseconds(30);
   /// A debt is forgiven in so many times its length.
   static constexpr int kOwnPrice = 4000;
-  static constexpr int kSharedPrice = 4;
 
   static bool isSlow(const Account& pattern, Time now) { return pattern.paid_at - now > kOwnDebt * kOwnPrice; }
 
-  Account all_slow_;
+  std::int64_t step_ = 0;
+  Time::duration of_slow_ = {};  ///< in this step
 };
 
 }  // namespace sse::channel

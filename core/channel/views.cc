@@ -6,6 +6,13 @@
 #include "sse/presence.h"
 
 namespace sse::channel {
+namespace {
+
+bool hasOwnExpression(const match::Pattern& pattern) {
+  return pattern.mayBeSlow() && pattern.name().find('(') != std::string::npos;
+}
+
+}  // namespace
 
 void Views::add(StoredLog& log) {
   View& view = all_.emplace(&log, View{match::Pattern::named(log.name()), &log, ++changes_}).first->second;
@@ -13,6 +20,7 @@ void Views::add(StoredLog& log) {
   auto& group = groups_[beginning.size()];
   auto& views = group.views[beginning];
   if (!views.empty()) group.sizes.erase(group.sizes.find(views.size()));
+  if (hasOwnExpression(view.pattern)) ++group.expressions;
   views.emplace(view.number, &view);
   group.sizes.insert(views.size());
 }
@@ -23,6 +31,7 @@ void Views::remove(const StoredLog& log) {
   auto& group = groups_.at(beginning.size());
   auto& views = group.views.at(beginning);
   group.sizes.erase(group.sizes.find(views.size()));
+  if (hasOwnExpression(view.mapped().pattern)) --group.expressions;
   views.erase(view.mapped().number);
   if (views.empty()) {
     group.views.erase(beginning);
@@ -34,8 +43,12 @@ void Views::remove(const StoredLog& log) {
 }
 
 std::size_t Views::crowd() const {
+  constexpr std::size_t kOfExpression = 200;
   std::size_t sum = 0;
-  for (const auto& [length, group] : groups_) sum += *group.sizes.rbegin();
+  for (const auto& [length, group] : groups_) {
+    const std::size_t most = *group.sizes.rbegin();
+    sum += most + kOfExpression * std::min(most, group.expressions);
+  }
   return sum;
 }
 

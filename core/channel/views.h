@@ -29,8 +29,11 @@ class Views {
   void remove(const StoredLog& log);
   /// The pattern of a log that was added.
   [[nodiscard]] const match::Pattern& patternOf(const StoredLog& log) const { return all_.at(&log).pattern; }
-  /// With how many patterns one channel may have to be matched, at most.
+  /// With how many patterns one channel may have to be matched, at most. One with an expression of its user's counts
+  /// as many, so that the parts of a batch fit into MatchTime.
   [[nodiscard]] std::size_t crowd() const;
+  /// As MatchTime::enterStep.
+  void enterStep(std::int64_t now_us) { time_.enterStep(now_us); }
   /// The logs whose patterns fit the channel. With `untried`, those for which MatchTime has no time are added to it
   /// instead, and are tried with the next call.
   [[nodiscard]] const std::vector<StoredLog*>& of(StoredLog& channel, std::vector<StoredLog*>* untried = nullptr) {
@@ -53,6 +56,7 @@ class Views {
     /// By beginning, then by number.
     std::unordered_map<std::string, std::map<std::uint64_t, View*>, Hash, std::equal_to<>> views;
     std::multiset<std::size_t> sizes;  ///< how many views each beginning has
+    std::size_t expressions = 0;       ///< views with a regular expression of their user's
   };
 
   const std::vector<StoredLog*>& update(StoredLog& channel, std::vector<StoredLog*>* untried);

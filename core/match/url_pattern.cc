@@ -257,7 +257,17 @@ Result<Component> Component::compile(std::string_view pattern, const Terms& term
   auto compiled = Expression::compile(expression);
   if (!compiled) return compiled.error();
   component.expression_ = *std::move(compiled);
+  for (const auto& piece : *pieces) {
+    if (expressionOf(piece) == asLiteral(piece.before)) component.needed_.push_back(piece.before);
+  }
   return component;
+}
+
+/// Patterns of different readers mostly differ in such a text, and to look for it costs little whatever they are.
+bool Component::matches(std::string_view text) const {
+  if (!expression_) return text == fixed_;
+  const auto is_there = [text](const std::string& each) { return text.find(each) != std::string_view::npos; };
+  return std::ranges::all_of(needed_, is_there) && expression_->matches(text);
 }
 
 namespace {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "match/expression.h"
 #include "match/url.h"
@@ -28,13 +29,12 @@ class Component {
   /// Code::InvalidArgument: `pattern` is none. Code::Unsupported: its regular expression looks ahead, say.
   static Result<Component> compile(std::string_view pattern, const Terms& terms);
 
-  [[nodiscard]] bool matches(std::string_view text) const {
-    return expression_ ? expression_->matches(text) : text == fixed_;
-  }
+  [[nodiscard]] bool matches(std::string_view text) const;
 
  private:
   std::string fixed_;  ///< where there is no expression
   std::optional<Expression> expression_;
+  std::vector<std::string> needed_;  ///< texts without which the expression fits nothing
 };
 
 /// A pattern of URLs by the URL Pattern standard, such as `https://example.com/books/:id`. Immutable. [any]

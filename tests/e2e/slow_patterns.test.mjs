@@ -1,10 +1,11 @@
 // Patterns that take long to match get a share of the time. Beyond it their readers are told, and nobody else notices.
 import assert from 'node:assert/strict';
-import { call, ndjson, publish } from './support/http.mjs';
+import { createHash } from 'node:crypto';
+import { call, ndjson } from './support/http.mjs';
 import { engines, sharing } from './support/presence.mjs';
 import { scenario } from './support/stage.mjs';
-import { longNames, slowPatterns } from './support/tenants.mjs';
-import { pause, until } from './support/wait.mjs';
+import { longNames, many, slowPatterns } from './support/tenants.mjs';
+import { until } from './support/wait.mjs';
 
 const fitting = `/s/${'1'.repeat(201)}x39`;
 const clusters = {
@@ -31,13 +32,12 @@ for (const [name, start] of Object.entries(clusters)) {
   });
 }
 
-scenario('a slow pattern that stays within its share loses nothing', async (stage) => {
+scenario('300 readers whose expressions are slow at first lose nothing of a batch for new channels', async (stage) => {
   const node = await stage.node();
-  const reader = await stage.subscribe(node, '/subscribe?match_urlpattern=/s/(.*[0-7].{200}.*)');
-  for (const channel of JSON.parse(longNames('/s', 1)).channels.slice(0, 10)) {
-    const began = performance.now();
-    await publish(node, `/publish/${encodeURIComponent(channel)}`, { data: 1 });
-    await pause(4 * (performance.now() - began));
-  }
-  assert.deepEqual(await reader.take(10), Array(10).fill('1'));
+  const pathOf = (n) => `/subscribe?match_urlpattern=${encodeURIComponent(`/o/:slug-:id([0-9a-f\\-]{36})/u${n}`)}`;
+  const readers = await many(300, (n) => stage.subscribe(node, pathOf(n)));
+  const idOf = (n) => createHash('sha1').update(`${n}`).digest('hex').slice(4).replace(/[01]/g, '-');
+  const lines = await many(600, (n) => JSON.stringify({ channel: `/o/ab-cd-${idOf(n)}/u${n % 300}`, data: n }));
+  await call(node, 'POST', '/publish', { body: lines.join('\n'), headers: ndjson });
+  for (const [n, reader] of readers.entries()) assert.deepEqual(await reader.take(2), [`${n}`, `${n + 300}`]);
 });

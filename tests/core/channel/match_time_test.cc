@@ -24,23 +24,22 @@ struct Matching {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Matching, "slow patterns share their time, and get more of it later") {
+TEST_CASE_FIXTURE(Matching, "slow patterns share their time, and get more of it in the next step") {
   MatchTime::Account first;
   MatchTime::Account second;
-  CHECK(match(first, 1000, 1ms) < 30);
+  CHECK(match(first, 1000, 1ms) < 40);
   CHECK(match(second, 1000, 1ms) <= 3);
-  now += 100ms;
+  time.enterStep(1);
   CHECK(match(second, 20, 1ms) == 20);
 }
 
 TEST_CASE_FIXTURE(Matching, "a usual pattern is matched when that time is used up, also after one slow match") {
   MatchTime::Account slow;
   MatchTime::Account usual;
-  match(slow, 2, 1ms);
-  match(slow, 1, 1s);
+  match(slow, 1000, 1ms);
   for (int round = 0; round < 10; ++round) {
     CHECK(match(usual, 1, 50ms) == 1);
     CHECK(match(usual, 100, 1us) == 100);
   }
-  CHECK_FALSE(time.allows({now + 4s}, now));
+  CHECK_FALSE(time.allows(slow, now));
 }

@@ -54,4 +54,4 @@ export function longNames(folder, data) {
 
 /** The query of 40 patterns, each of which takes long to find that such a name does not fit. */
 export const slowPatterns = (folder) =>
-  Array.from({ length: 40 }, (_, n) => `match_urlpattern=${folder}/(.*[0-7].{200})x${n}`).join('&');
+  Array.from({ length: 40 }, (_, n) => `match_urlpattern=${folder}/(.*[0-7].{200}x${n})`).join('&');
