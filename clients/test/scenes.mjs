@@ -58,6 +58,7 @@ async function assertWhole(stage, { source, job }, node) {
 async function assertLost(stage, node, before, detail) {
   const { events } = await runAt(stage, node);
   assert.equal(reasonOf(events.at(-1)), 'lost');
+  assert.doesNotMatch(events.at(-1).data, /overloaded/);
   assert.match(JSON.parse(events.pop().data).detail, detail);
   assert.equal(events.map(({ data }) => data).join(''), before);
 }
@@ -254,6 +255,18 @@ const ending = {
     }
   },
 
+  async 'a run that is deleted while its writer is away is not written again'(stage, library) {
+    const node = await stage.node();
+    const proxy = await proxyTo(stage, node);
+    const { source, job } = await writing(stage, library, [proxy], node, { writerTimeout: 60 });
+    await until('it asks what is stored', () => proxy.accepted > 1);
+    await source.more(40);
+    proxy.cut();
+    await call(node, 'DELETE', '/channel/c');
+    proxy.restore();
+    await job.failure('Refused', /deleted/);
+  },
+
   async 'a writer that is killed leaves a run that is lost'(stage, library) {
     const node = await stage.node();
     const { job } = await writing(stage, library, [node], node, { writerTimeout: 3 });
@@ -277,7 +290,7 @@ const ending = {
 const badPieces = {
   'a piece above limits.body': ['json', [1, 'x'.repeat(5000)], /limits\.body/],
   'a byte that is no UTF-8': ['text', ['1', { bytes: [0xff] }], /UTF-8/],
-  "a model's error": ['events', ['data: 1\n\n', 'error: overloaded\n\n'], /overloaded/],
+  "a model's error": ['events', ['data: 1\n\n', 'error: overloaded\n\n'], /expected text\/event-stream/],
 };
 
 for (const [name, [format, pieces, detail]] of Object.entries(badPieces)) {

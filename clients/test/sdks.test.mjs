@@ -1,13 +1,16 @@
 // The SDKs of models read a run back, by the lines of docs/streams.md.
 import assert from 'node:assert/strict';
 import { HttpAgent } from '@ag-ui/client';
-import { Put, has, put, stop } from '../../tests/e2e/support/growth.mjs';
+import Anthropic from '@anthropic-ai/sdk';
+import OpenAI from 'openai';
+import { Client } from '../js/src/server/index.mjs';
+import { Put, has, isIn, put, stop } from '../../tests/e2e/support/growth.mjs';
 import { Program } from '../../tests/e2e/support/process.mjs';
 import { scenario } from '../../tests/e2e/support/stage.mjs';
 import { code } from '../../tests/e2e/support/streams_page.mjs';
 import { secret, tokenOf } from '../../tests/e2e/support/tenants.mjs';
 import { until } from '../../tests/e2e/support/wait.mjs';
-import { here, python, urlOf } from './library.mjs';
+import { here, python, serve, urlOf } from './library.mjs';
 
 const asEvents = { 'content-type': 'text/event-stream' };
 const blockOf = (data) => `${data.type ? `event: ${data.type}\n` : ''}data: ${JSON.stringify(data)}\n\n`;
@@ -109,3 +112,28 @@ scenario("AG-UI's client reads a run, and gets a stop and a gap as RUN_ERROR", a
   await put(node, '/publish/gone?ttl=1s', begun + blockOf({ type: 'RUN_FINISHED', ...ids }), asEvents);
   await until('it is a gap', async () => (await read('gone'))[1] === 'gap');
 });
+
+for (const [Sdk, { piece }, last] of [
+  [OpenAI, openai, 'data: [DONE]\n\n'],
+  [Anthropic, anthropic, ''],
+]) {
+  scenario(`a stream of ${Sdk.name} is a source: lost if it is aborted, and closed by a stop`, async (stage) => {
+    const node = await stage.node();
+    let reply;
+    const model = await serve(stage, (_, own) => {
+      reply = own.writeHead(200, asEvents);
+      reply.write(blockOf(piece));
+    });
+    const ends = { done: () => reply.end(last), lost: (call) => call.abort(), stopped: () => stop(node, 'stopped') };
+    for (const [ending, end] of Object.entries(ends)) {
+      const call = new AbortController();
+      const stream = new Sdk({ baseURL: urlOf(model), apiKey: 'k' }).get('/', { stream: true, signal: call.signal });
+      const written = new Client(urlOf(node)).write(ending, stream, { format: 'events' }).catch((error) => error);
+      await has(node, ending, 10);
+      await end(call);
+      assert.equal((await written) instanceof Error, ending !== 'done');
+      await isIn(node, ending, ending);
+      await until('the model is left', () => reply.closed);
+    }
+  });
+}

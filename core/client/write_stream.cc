@@ -122,7 +122,8 @@ class StreamWriter {
       if (stopped_()) return endAs("stopped", "interrupted");
       if (isOverWithFailure())
         return endAs("lost", "the command has failed with status " + std::to_string(exit_status_));
-      if (answer && answer->status == 400 && offsetOf(*answer)) return endAs("lost", refusalOf(*answer));
+      const bool is_bad_body = answer && (answer->status == 400 || answer->status == 413) && offsetOf(*answer);
+      if (is_bad_body) return endAs("lost", refusalOf(*answer));
       if (const auto again = answer ? afterRefusal(*answer) : afterBreak(answer.error()); !again) return again.error();
     }
   }
@@ -289,7 +290,8 @@ class StreamWriter {
   /// Ends the channel, at the first node that answers. The PUT stays open, as its node may still read it.
   Error endAs(const std::string& ending, const std::string& why) {
     std::string query = "end=" + ending;
-    if (ending == "lost") Poco::URI::encode(why, "&+#=;", query.append("&detail="));
+    // What the node has got may be a model's error, which is not for readers.
+    if (ending == "lost") Poco::URI::encode(why.substr(0, why.find(", got ")), "&+#=;", query.append("&detail="));
     for (int rounds = 0; rounds < 2; rounds += ring_.advance() ? 1 : 0) {
       const auto answer = post(query);
       if (!answer || passes(answer->status)) continue;

@@ -126,6 +126,7 @@ std::optional<Error> Writer::refusalBy(const channel::ChannelState& found) const
   if (body == nullptr && run.ended() && !terms_.renews) {
     return takenNoMore("channel: it has ended; to begin it again, add ?new=true");
   }
+  if (terms_.from > 0 && run.deleted) return whyClosed(run);
   if (terms_.from > stored_.bytes)
     return takenNoMore("Upload-Offset: expected at most " + std::to_string(stored_.bytes));
   if (at_ > stored_.bytes) return tryAgain("channel: it has changed while the body was compared; send the body again");

@@ -43,7 +43,10 @@ const fences = [
   [/^iconv\.h/, /^core\/(http\/charset|sdk\/sse\/file)/],
   [/^openssl\//, /^core\/(net\/|base\/digest)|^plugins\/\w+\/(gossip|jwt|mercure|nats|relay|webhook)\//],
   [/^Poco\//, /^(core\/(observe|client)|plugins)\//],
-  [/^nlohmann\//, /^(core\/(config|api|web|client|presence)|plugins)\/|^core\/sdk\/sse\/(config|rights)\.h$/],
+  [
+    /^nlohmann\//,
+    /^(core\/(config|api|web|client|presence)|plugins)\/|^core\/sdk\/sse\/(config|rights)\.h$|\/body_cutter\.cc$/,
+  ],
   [/^prometheus\//, /^core\/observe\//],
   [/^ares/, /^plugins\/discovery\/dns\//],
   [/^nats\//, /^plugins\/transport\/nats\//],

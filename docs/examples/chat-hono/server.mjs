@@ -44,14 +44,20 @@ app.use('/api/*', async (c, next) => {
 app.get('/api/chat/:id', async (c) => {
   const { user } = c.var;
   const token = await events.token(user, { subscribe: `chat/${user}/*`, end: `chat/${user}/*` });
-  return c.json({ node: SSE_NODE, user, token, messages: chats.get(`chat/${user}/${c.req.param('id')}`) ?? [] });
+  return c.json({
+    node: SSE_NODE,
+    user,
+    token,
+    messages: chats.get(`chat/${user}/${c.req.param('id')}`)?.messages ?? [],
+  });
 });
 
 app.post('/api/chat', async (c) => {
   const request = await c.req.json();
   const channel = `chat/${c.var.user}/${request.id}`;
-  const save = ({ messages }) => void chats.set(channel, messages);
-  save(request);
+  const saved = { messages: request.messages };
+  chats.set(channel, saved);
+  const save = ({ messages }) => void (saved.messages = messages); // never over those of a later question
   const messages = await convertToModelMessages(request.messages);
   const options = { originalMessages: request.messages, generateMessageId: generateId, onFinish: save };
   const answer = (abortSignal) => streamText({ model, messages, abortSignal }).toUIMessageStream(options);

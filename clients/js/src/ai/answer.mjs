@@ -16,7 +16,7 @@ import { readEvents } from '../server/reader.mjs';
 
 const kLongestQuestion = 100_000;
 const kLookAgainMs = 100;
-const kMostRereads = 3;
+const kMostLooks = 8;
 
 /**
  * Where the names of a chat's runs are announced, for the tabs that have not asked.
@@ -67,47 +67,57 @@ export async function write(client, channel, { messages, run = randomId() }, sou
  * The channel's newest answer, if a node still has its beginning. `ended` may be missing in a very long one.
  * @param {Nodes} nodes
  * @param {string} channel
+ * @param {string} [announced] Is waited for a moment, as its announcement may be quicker than a run.
  * @returns {Promise<{ run: string, question: Question, ended?: string } | undefined>}
  */
-export async function findAnswer(nodes, channel) {
-  const { body } = await nodes.request(`/events?${new URLSearchParams({ channel, names: 'true' })}`, {});
-  /** @type {{ data: string, ended?: string }[]} */
-  const events = body.events ?? [];
-  const first = events.map(({ data }) => lineIn(data)).find(([, number]) => number === 0);
-  return first && { run: first[0], question: first[2], ended: events.at(-1)?.ended };
+export async function findAnswer(nodes, channel, announced) {
+  for (let looks = 1; ; looks += 1) {
+    const { body } = await nodes.request(`/events?${new URLSearchParams({ channel, names: 'true' })}`, {});
+    /** @type {{ data: string, ended?: string }[]} */
+    const events = body.events ?? [];
+    const first = events.map(({ data }) => lineIn(data)).find(([, number]) => number === 0);
+    const found = first && { run: first[0], question: first[2], ended: events.at(-1)?.ended };
+    if (!announced || found?.run === announced || looks === kMostLooks) return found;
+    await sleep(looks * kLookAgainMs);
+  }
 }
 
 /**
- * The chunks of one answer, each once. It waits for the run to begin, ends if that is stopped, and throws `Lost`.
+ * The chunks of one answer, each once. It waits for the run to begin. Throws `Stopped` or `Lost`.
  * @param {Nodes} nodes
  * @param {string} channel
- * @param {string} run
- * @param {AbortSignal} signal
+ * @param {{ run: string, hasBegun: boolean, signal: AbortSignal }} terms
  * @returns {AsyncGenerator<UIMessageChunk, void, void>}
  */
-export async function* readAnswer(nodes, channel, run, signal) {
+export async function* readAnswer(nodes, channel, { run, hasBegun, signal }) {
   let next = 0;
+  let pauseMs = kLookAgainMs / 2;
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), nodes.patienceMs);
   const over = AbortSignal.any([signal, late.signal]);
   try {
-    for (let rereads = 0; !over.aborted && rereads <= kMostRereads; rereads += next > 0 ? 1 : 0) {
+    for (let looks = 1; !over.aborted && looks <= kMostLooks; looks += hasBegun || next > 0 ? 1 : 0) {
       for await (const { data, ended } of readEvents(nodes, [channel], { signal: over })) {
         if (next > 0 && ended === 'lost') throw new Lost(JSON.parse(data).detail ?? 'the answer has broken off');
-        if (next > 0 && ended === 'stopped') return;
+        if (next > 0 && ended === 'stopped') throw new Stopped('it was stopped');
         const [name, number, chunk] = lineIn(data);
+        // Another run has replaced this one, unless the node is only behind.
+        if (name !== run && number === 0 && looks === kMostLooks) throw new Stopped('it was replaced');
+        if (name !== run && number === 0) break;
         if (name !== run || number < next) continue;
         if (number > next) break;
         if (chunk === null) return;
         clearTimeout(timer);
         if (next++ > 0) yield chunk;
       }
-      await sleep(kLookAgainMs, over);
+      await sleep(pauseMs, over);
+      pauseMs = Math.min(1.3 * pauseMs, 1000);
     }
   } finally {
     clearTimeout(timer);
   }
-  if (!signal.aborted) throw new Lost(next > 0 ? 'a part of the answer is gone' : `no answer has begun in ${channel}`);
+  if (signal.aborted) throw new Stopped('it is read no more');
+  throw new Lost(next > 0 ? 'a part of the answer is gone' : `no answer has begun in ${channel}`);
 }
 
 /**

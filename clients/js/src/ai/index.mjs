@@ -1,15 +1,13 @@
-import { readUIMessageStream } from 'ai';
 import { subscribe } from '../index.mjs';
+import { Stopped } from '../server/errors.mjs';
 import { Nodes, randomId, sleep } from '../server/nodes.mjs';
 import { stopRun } from '../server/stop.mjs';
 import { announcementsOf, findAnswer, readAnswer, write } from './answer.mjs';
-import { isAnswered, messagesUpTo } from './messages.mjs';
+import { isAnswered, isOutdated, messagesUpTo } from './messages.mjs';
 /** @import { UIMessage, UIMessageChunk } from 'ai' */
 /** @import { Client, WriteOptions } from '../server/index.mjs' */
 
 const kPatienceMs = 30_000;
-const kMostLooks = 10;
-const kLookMs = 100;
 
 /**
  * In the backend: writes the answer to a request of `ClusterTransport`. Reply to that request without waiting for this.
@@ -53,12 +51,12 @@ export class ClusterTransport {
     const { node, token, withCredentials, channel } = this.#options;
     const state = this.#stateOf(chat.id);
     state.follower = chat;
-    if (!state.isReading) state.run = undefined;
     let looks = Promise.resolve();
     /** @param {string} [run] */
     const look = (run) => {
       looks = looks.then(() => this.#look(chat, run)).catch((error) => this.#show(chat, () => Promise.reject(error)));
     };
+    state.lookAgain = look;
     const announcements = subscribe(announcementsOf(channel(chat.id)), {
       node,
       token,
@@ -73,6 +71,8 @@ export class ClusterTransport {
     return () => {
       announcements.close();
       state.follower = undefined;
+      state.run = undefined;
+      state.reading.abort();
     };
   }
 
@@ -81,8 +81,8 @@ export class ClusterTransport {
    * @param {string} chatId
    */
   async stop(chatId) {
-    const state = this.#stateOf(chatId);
-    const { run, reading } = state;
+    await sleep(0); // for a question that is being sent
+    const { run, reading } = this.#stateOf(chatId);
     await stopRun(this.#nodes(), this.#options.channel(chatId), run);
     // A run that is stopped before its first event could not be told from the one before it.
     void sleep(1000).then(() => reading.abort());
@@ -95,15 +95,24 @@ export class ClusterTransport {
    */
   async sendMessages({ chatId, messages, trigger, messageId, abortSignal, body, headers }) {
     const { api = '/api/chat', fetch: send = fetch } = this.#options;
+    const state = this.#stateOf(chatId);
+    const prepared = state.takePrepared();
+    if (prepared) return prepared(abortSignal);
     const run = randomId();
-    const read = this.#prepare(chatId, run);
-    const response = await send(api, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json', ...Object.fromEntries(new Headers(headers)) },
-      body: JSON.stringify({ ...body, id: chatId, messages, trigger, messageId, run }),
-      signal: abortSignal,
-    });
-    if (!response.ok) throw new Error((await response.text()) || `${api} answered ${response.status}`);
+    const read = this.#prepare(chatId, run, false);
+    const { reading } = state;
+    try {
+      const response = await send(api, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json', ...Object.fromEntries(new Headers(headers)) },
+        body: JSON.stringify({ ...body, id: chatId, messages, trigger, messageId, run }),
+        signal: abortSignal,
+      });
+      if (!response.ok) throw new Error((await response.text()) || `${api} answered ${response.status}`);
+    } catch (error) {
+      reading.abort();
+      throw error;
+    }
     return read(abortSignal);
   }
 
@@ -113,9 +122,7 @@ export class ClusterTransport {
    * @returns {Promise<Chunks | null>}
    */
   async reconnectToStream({ chatId, abortSignal }) {
-    const state = this.#stateOf(chatId);
-    const { prepared } = state;
-    state.prepared = undefined;
+    const prepared = this.#stateOf(chatId).takePrepared();
     if (prepared) return prepared(abortSignal);
     const found = await findAnswer(this.#nodes(), this.#options.channel(chatId));
     return found && (found.ended ?? 'lost') === 'lost' ? this.#prepare(chatId, found.run)(abortSignal) : null;
@@ -133,58 +140,56 @@ export class ClusterTransport {
    * @param {string} chatId
    * @param {string} run
    */
-  #prepare(chatId, run) {
+  #prepare(chatId, run, hasBegun = true) {
     const state = this.#stateOf(chatId);
     const own = state.begin(run);
     /** @param {AbortSignal} [signal] */
     return (signal) => {
       signal?.addEventListener('abort', () => own.abort());
-      return streamOf(readAnswer(this.#nodes(), this.#options.channel(chatId), run, own.signal), own);
+      const terms = { run, hasBegun, signal: own.signal };
+      return streamOf(readAnswer(this.#nodes(), this.#options.channel(chatId), terms), own, () => state.lookAgain());
     };
   }
 
   /**
    * @param {FollowedChat} chat
-   * @param {string} [announced] It may reach a node before its run does.
+   * @param {string} [announced]
    */
   async #look(chat, announced) {
     const state = this.#stateOf(chat.id);
     const before = state.run;
-    if (announced && announced === before) return;
-    const find = () => findAnswer(this.#nodes(), this.#options.channel(chat.id));
-    let found = await find();
-    for (let looks = 1; announced && found?.run !== announced && looks < kMostLooks; looks += 1) {
-      await sleep(looks * kLookMs);
-      found = await find();
-    }
-    if (!found || found.run === before) return;
+    if (state.follower !== chat || (announced && announced === before)) return;
+    const found = await findAnswer(this.#nodes(), this.#options.channel(chat.id), announced);
+    if (!found || state.follower !== chat || found.run === before) return;
     const { run, question, ended } = found;
     const known = messagesOf(chat);
-    const loaded = messagesUpTo(known, question) ? known : ((await this.#options.load?.(chat.id)) ?? known);
+    // Such an answer may have been saved, or deleted since.
+    const isOld = before === undefined && (ended === 'lost' ? isOutdated(known, question) : ended !== undefined);
+    const isUnknown = isOld ? !known.some(({ id }) => id === question.id) : !messagesUpTo(known, question);
+    const loaded = isUnknown ? ((await this.#options.load?.(chat.id)) ?? known) : known;
     if (state.follower !== chat || state.run !== before) return;
     // A question of this page is on its way, and the channel still has the answer before.
-    if (state.isReading && ended) return;
-    if (before === undefined && ended && ended !== 'lost' && isAnswered(known, question)) {
+    if (state.isReading && ended && (run !== announced || isAnswered(known, question))) return;
+    if (isOld && (isUnknown || isAnswered(known, question))) {
       state.run = run;
-      return;
+      return chat.setMessages(() => loaded);
     }
     const read = this.#prepare(chat.id, run);
     await chat.stop();
-    const messages = messagesUpTo(loaded, question) ?? loaded.concat(question.message ?? []);
-    chat.setMessages(() => messages);
-    const goesOn = question.message?.role === 'assistant';
-    this.#show(chat, async (signal) => (goesOn ? extendLast(chat, messages, read(signal)) : read(signal)));
+    chat.setMessages(() => messagesUpTo(loaded, question) ?? loaded.concat(question.message ?? []));
+    this.#show(chat, async (signal) => read(signal), question.message?.role === 'assistant');
   }
 
   /**
    * @param {FollowedChat} chat
    * @param {ChatState['prepared']} read
+   * @param {boolean} extendsLast The answer goes on in the last message, as after a tool. A resume would empty that.
    */
-  #show(chat, read) {
+  #show(chat, read, extendsLast = false) {
     const state = this.#stateOf(chat.id);
     if (state.follower !== chat) return;
     state.prepared = read;
-    void chat.resumeStream();
+    void (extendsLast ? chat.sendMessage() : chat.resumeStream());
   }
 }
 
@@ -196,8 +201,10 @@ class ChatState {
   reading = new AbortController();
   /** @type {FollowedChat | undefined} */
   follower;
-  /** @type {((signal?: AbortSignal) => Promise<Chunks>) | undefined} For the next resume. */
+  /** @type {((signal?: AbortSignal) => Promise<Chunks>) | undefined} For the next request. */
   prepared;
+  /** For a run that may have replaced this one. */
+  lookAgain = () => {};
 
   constructor() {
     this.reading.abort();
@@ -205,6 +212,12 @@ class ChatState {
 
   get isReading() {
     return !this.reading.signal.aborted;
+  }
+
+  takePrepared() {
+    const { prepared } = this;
+    this.prepared = undefined;
+    return prepared;
   }
 
   /** @param {string} run */
@@ -228,39 +241,27 @@ function messagesOf(chat) {
 }
 
 /**
- * A failure is its last chunk: a stream that fails drops the chunks that are still on their way.
+ * A stop ends it as the `stop` of `useChat` would. After a good end, that might send the results of tools.
  * @param {AsyncGenerator<UIMessageChunk, void, void>} chunks
  * @param {AbortController} reading
+ * @param {() => void} onStopped
  * @returns {Chunks}
  */
-function streamOf(chunks, reading) {
-  return new ReadableStream({
-    async pull(stream) {
-      try {
-        const next = await chunks.next();
-        if (!next.done) return stream.enqueue(next.value);
-      } catch (error) {
-        stream.enqueue({ type: 'error', errorText: /** @type {Error} */ (error).message });
-      }
-      reading.abort();
+function streamOf(chunks, reading, onStopped) {
+  /** @param {ReadableStreamDefaultController<UIMessageChunk>} stream */
+  const pull = async (stream) => {
+    try {
+      const next = await chunks.next();
+      if (!next.done) return stream.enqueue(next.value);
       stream.close();
-    },
-    cancel: () => reading.abort(),
-  });
-}
-
-/**
- * After a call of a tool, an answer goes on in the last message. A resume of `useChat` would begin that anew, so the
- * message is built here, and `useChat` gets only the end.
- * @param {FollowedChat} chat
- * @param {UIMessage[]} messages
- * @param {Chunks} stream
- * @returns {Chunks}
- */
-function extendLast(chat, messages, stream) {
-  const states = readUIMessageStream({ message: structuredClone(messages.at(-1)), stream, terminateOnError: true });
-  const transform = (/** @type {UIMessage} */ last) => chat.setMessages(() => [...messages.slice(0, -1), last]);
-  return states.pipeThrough(new TransformStream({ transform }));
+    } catch (error) {
+      await sleep(0); // a stream that fails drops the chunks that are still on their way
+      stream.error(error instanceof Stopped ? new DOMException(error.message, 'AbortError') : error);
+      if (error instanceof Stopped && !reading.signal.aborted) onStopped();
+    }
+    reading.abort();
+  };
+  return new ReadableStream({ pull, cancel: () => reading.abort() }, { highWaterMark: 0 });
 }
 
 /**
@@ -279,6 +280,7 @@ function extendLast(chat, messages, stream) {
  * @property {string} id
  * @property {(change: (messages: any[]) => any[]) => void} setMessages
  * @property {() => Promise<void>} resumeStream
+ * @property {() => Promise<void>} sendMessage
  * @property {() => Promise<void>} stop
  */
 

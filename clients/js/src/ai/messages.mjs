@@ -24,3 +24,13 @@ export function isAnswered(messages, { id, message }) {
   const at = messages.findIndex((each) => each.id === id);
   return at >= 0 && (at < messages.length - 1 || messages[at].parts.length > (message?.parts.length ?? Infinity));
 }
+
+/**
+ * Whether the messages have a later question.
+ * @param {UIMessage[]} messages
+ * @param {Question} question
+ */
+export function isOutdated(messages, { id }) {
+  const at = messages.findIndex((each) => each.id === id);
+  return at >= 0 && messages.slice(at + 1).some(({ role }) => role === 'user');
+}

@@ -1,5 +1,5 @@
 import { ClusterError, Unavailable } from './errors.mjs';
-import { errorOf } from './nodes.mjs';
+import { errorOf, randomId } from './nodes.mjs';
 /** @import { Publication } from './index.mjs' */
 /** @import { Nodes, Reply } from './nodes.mjs' */
 
@@ -11,9 +11,10 @@ const encoder = new TextEncoder();
  * Publishes in requests that a node takes, one after the other. Gives an id or an error for each event.
  * @param {Nodes} nodes
  * @param {Iterable<Publication>} events
- * @param {string} key
+ * @param {string} [key]
  */
 export async function publishBatch(nodes, events, key) {
+  key ||= randomId();
   /** @type {(string | ClusterError)[]} */
   const results = [];
   /** @type {ClusterError | undefined} */

@@ -1,6 +1,6 @@
 import { publishBatch } from './batch.mjs';
 import { BatchFailed } from './errors.mjs';
-import { Nodes, randomId } from './nodes.mjs';
+import { Nodes } from './nodes.mjs';
 import { readEvents } from './reader.mjs';
 import { stopRun } from './stop.mjs';
 import { signToken } from './token.mjs';
@@ -50,7 +50,7 @@ export class Client {
    * @param {unknown} data
    * @param {PublishOptions} options
    */
-  async publish(channel, data, { event, id, text = false, key = randomId() } = {}) {
+  async publish(channel, data, { event, id, text = false, key } = {}) {
     const [result] = await publishBatch(this.#nodes, [{ channel, event, id, [text ? 'text' : 'data']: data }], key);
     if (typeof result !== 'string') throw result;
     return result;
@@ -61,7 +61,7 @@ export class Client {
    * @param {Iterable<Publication>} events
    * @param {{ key?: string }} options
    */
-  async publishMany(events, { key = randomId() } = {}) {
+  async publishMany(events, { key } = {}) {
     const results = await publishBatch(this.#nodes, events, key);
     const failure = results.find((result) => typeof result !== 'string');
     if (failure) throw new BatchFailed(results, failure);

@@ -49,7 +49,8 @@ export class Nodes {
    */
   async open(url, call) {
     try {
-      const token = await this.#token();
+      const token = (await unlessAborted(this.#token(), call.signal))?.trim();
+      if (/[^ -~]/.test(token ?? '')) throw new Denied('token: expected one line of ASCII');
       const headers = token ? { ...call.headers, authorization: `Bearer ${token}` } : call.headers;
       return await (this.#fetch ?? fetch)(url, { ...call, headers });
     } catch (error) {
@@ -121,7 +122,8 @@ export class Retries {
     const backoff = Math.min(kFirstPauseMs * 2 ** (rounds - 1), kLongestPauseMs) * (1 - Math.random() / 2);
     const asked = (this.#notBefore.get(this.#nodes.current) ?? 0) - now;
     const ms = Math.max(asked, isLimited || Number.isInteger(rounds) ? backoff : 0);
-    if (now + ms - this.#workedAt > this.patienceMs) throw error;
+    const hasUntriedNode = rounds < 1 && !isLimited;
+    if (now + ms - this.#workedAt > this.patienceMs && !hasUntriedNode) throw error;
     await sleep(ms, this.signal);
   }
 }
@@ -164,7 +166,8 @@ export function unreachable(url, error) {
  * @param {Record<string, string | undefined>} query
  */
 export function publishPath(channel, query = {}) {
-  if (/^\.{0,2}$/.test(channel)) throw new TypeError(`channel: a URL cannot name "${channel}"`);
+  if (typeof channel !== 'string' || /^\.{0,2}$/.test(channel))
+    throw new TypeError(`channel: a URL cannot name "${channel}"`);
   const given = /** @type {string[][]} */ (Object.entries(query).filter(([, value]) => value !== undefined));
   return `/publish/${encodeURIComponent(channel)}?${new URLSearchParams(given)}`;
 }
@@ -184,6 +187,20 @@ export function sleep(ms, signal) {
     };
     const timer = setTimeout(wake, signal?.aborted ? 0 : ms);
     signal?.addEventListener('abort', wake);
+  });
+}
+
+/**
+ * @template T
+ * @param {Promise<T>} promise
+ * @param {AbortSignal | null} [signal]
+ * @returns {Promise<T>}
+ */
+function unlessAborted(promise, signal) {
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(signal?.reason);
+    signal?.addEventListener('abort', abort);
+    promise.then(resolve, reject).finally(() => signal?.removeEventListener('abort', abort));
   });
 }
 

@@ -13,20 +13,27 @@ export const contentTypes = { text: 'text/plain', json: 'application/x-ndjson', 
  */
 export async function* bytesOf(source, format, signal) {
   const pieces = iteratorOf(source);
-  const close = () => (async () => pieces.return?.())().catch(() => {});
+  // The streams of OpenAI's and Anthropic's SDKs have one. They end without an error when it is aborted.
+  const { controller } = /** @type {{ controller?: AbortController }} */ (source);
+  const close = () => {
+    controller?.abort?.();
+    (async () => pieces.return?.())().catch(() => {});
+  };
   if (signal.aborted) return void close();
   signal.addEventListener('abort', close);
   let half = ''; // of an emoji, which a model may cut in two
   for (let next = await pieces.next(); !next.done && !signal.aborted; next = await pieces.next()) {
-    if (next.value instanceof Uint8Array) {
-      yield next.value;
+    const piece = await next.value;
+    if (piece instanceof Uint8Array || piece instanceof ArrayBuffer) {
+      yield new Uint8Array(piece);
       continue;
     }
-    const text = half + textOf(next.value, format);
+    const text = half + textOf(piece, format);
     half = /[\uD800-\uDBFF]$/.test(text) ? text.slice(-1) : '';
     yield encode(half ? text.slice(0, -1) : text);
   }
   signal.removeEventListener('abort', close);
+  controller?.signal?.throwIfAborted();
   yield encode(half);
 }
 

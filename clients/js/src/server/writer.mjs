@@ -61,8 +61,8 @@ export class Writer {
       const failure = error instanceof Stopped ? undefined : this.#failure;
       this.#over.abort();
       this.#backlog.wake();
-      if (failure && error === failure.error) await this.#endAsLost((this.#options.explain ?? explain)(error));
-      else if (error instanceof Refused && [400, 413].includes(error.status)) await this.#endAsLost(error.detail);
+      if (failure && error === failure.error) await this.#endAsLost(this.#options.explain ?? explainByType, error);
+      else if (isBadBody(error)) await this.#endAsLost(explainRefusal, error);
       throw failure ? failure.error : error;
     }
   }
@@ -74,7 +74,9 @@ export class Writer {
       const pieces = await (typeof source === 'function' ? source(signal) : source);
       let restedAt = performance.now();
       for await (const bytes of bytesOf(pieces, this.#options.format, signal)) {
-        this.#backlog.append(bytes);
+        const isSecondMark =
+          this.#backlog.end === kByteOrderMark.length && kByteOrderMark.every((byte, i) => byte === bytes[i]);
+        this.#backlog.append(isSecondMark ? bytes.subarray(kByteOrderMark.length) : bytes);
         while (this.#backlog.isFull && !signal.aborted) await this.#backlog.changed();
         // A source that never waits would keep the network from its turn.
         if (performance.now() - restedAt < kHurriedBeatMs) continue;
@@ -128,7 +130,12 @@ export class Writer {
     const { format, run, ttl, writerTimeout } = this.#options;
     // One byte again, so that the request goes out while the source is silent.
     let sent = Math.max(backlog.first, backlog.confirmed - 1);
-    const headers = { 'content-type': contentTypes[format], 'idempotency-key': this.#key, 'upload-offset': `${sent}` };
+    const headers = {
+      'content-type': contentTypes[format],
+      'idempotency-key': this.#key,
+      'upload-offset': `${sent}`,
+      connection: 'close', // else proxies written in Go keep an early answer until the body ends
+    };
     const body = new ReadableStream({
       async pull(stream) {
         while (sent === backlog.end && !backlog.finished && !signal.aborted) await backlog.changed();
@@ -180,6 +187,7 @@ export class Writer {
   #onConnected(offset) {
     const backlog = this.#backlog;
     this.#connected = true;
+    this.#options.new = false; // any other run is a newer one from now on
     this.#retries.reset();
     if (offset > backlog.confirmed) backlog.confirm(offset);
     if (!this.#failure) return;
@@ -189,9 +197,13 @@ export class Writer {
 
   /**
    * If this fails, the nodes end the run after the writer's timeout.
-   * @param {string} detail
+   * @param {(error: any) => string} explain
+   * @param {unknown} error
    */
-  async #endAsLost(detail) {
+  async #endAsLost(explain, error) {
+    const detail = await Promise.resolve(error)
+      .then(explain)
+      .catch(() => explainByType(error));
     const path = publishPath(this.#channel, { end: 'lost', run: this.#options.run, detail: `${detail}`.slice(0, 512) });
     await this.#nodes.request(path, { method: 'POST' }).catch(() => {});
   }
@@ -201,7 +213,16 @@ export class Writer {
  * Without the message, which may hold what readers are not to see.
  * @param {any} error
  */
-const explain = (error) => `the source has failed: ${error?.name ?? 'Error'}`;
+const explainByType = (error) => `the source has failed: ${error?.name ?? 'Error'}`;
+
+/**
+ * Without what the node has got, which may be a model's error.
+ * @param {Refused} refusal
+ */
+const explainRefusal = ({ detail }) => detail.split(', got ')[0];
+
+/** @param {unknown} error */
+const isBadBody = (error) => error instanceof Refused && (error.status === 413 || /^(body|event):/.test(error.detail));
 
 /** @param {number | undefined} seconds */
 const timeOf = (seconds) => (seconds === undefined ? undefined : `${Math.round(seconds * 1000)}ms`);

@@ -76,6 +76,7 @@ export interface FollowedChat {
     id: string;
     setMessages: (change: (messages: any[]) => any[]) => void;
     resumeStream: () => Promise<void>;
+    sendMessage: () => Promise<void>;
     stop: () => Promise<void>;
 }
 export interface Sending {

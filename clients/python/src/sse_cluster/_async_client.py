@@ -68,7 +68,7 @@ class AsyncClient(BaseClient):
         try:
             await asyncio.wait([sending, reading], return_when=asyncio.FIRST_COMPLETED)
             if reading.done() and (failure := reading.exception()):
-                await writer.fail(explain(failure))
+                await writer.fail(failure, explain)
                 await asyncio.wait([sending])
                 raise failure
             if reading.done():
@@ -76,7 +76,7 @@ class AsyncClient(BaseClient):
             return await sending
         except asyncio.CancelledError as error:
             reading.cancel()
-            await writer.fail(explain(error))
+            await writer.fail(error, explain)
             await asyncio.wait([sending], timeout=CANCELLED_SECONDS)
             raise
         finally:

@@ -54,7 +54,7 @@ class Client(BaseClient):
                     if not background.run(writer.append(piece)):
                         break
             except BaseException as error:
-                background.run(writer.fail(explain(error)))
+                background.run(writer.fail(error, explain))
                 concurrent.futures.wait([sending], None if isinstance(error, Exception) else INTERRUPTED_SECONDS)
                 raise
             background.run(writer.finish())

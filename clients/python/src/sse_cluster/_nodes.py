@@ -10,7 +10,7 @@ from urllib.parse import quote, urlencode
 import httpx
 
 from ._connections import Connections
-from ._errors import Unavailable, error_of
+from ._errors import Denied, Unavailable, error_of
 
 ANSWER_SECONDS = 5.0
 FIRST_PAUSE = 0.1
@@ -52,8 +52,10 @@ class Nodes:
         """One try, whose answer is not read yet. A failure of the network is `Unavailable`."""
         request = httpx.Request(method, url, headers=headers, content=content, extensions={"timeout": waits.as_dict()})
         request.headers["user-agent"] = "sse-cluster-python"
-        if token := self._token():
-            request.headers["authorization"] = f"Bearer {token.strip()}"
+        if token := (self._token() or "").strip():
+            if not (token.isascii() and token.isprintable()):
+                raise Denied("token: expected one line of ASCII")
+            request.headers["authorization"] = f"Bearer {token}"
         try:
             async with self.connections.send(request) as response:
                 yield response
@@ -69,15 +71,14 @@ class Nodes:
     ) -> None:
         """Tries node after node, so it must be safe to repeat. `check` may raise `Unavailable` for one more try."""
         retries = Retries(self)
+        waits = httpx.Timeout(ANSWER_SECONDS)
         while True:
-            node = self.current
             response = None
             try:
-                async with (
-                    self.connections.turn(),
-                    self.open("POST", node + path, headers, httpx.Timeout(ANSWER_SECONDS), content()) as response,
-                ):
-                    await response.aread()
+                async with self.connections.turn():
+                    node = self.current
+                    async with self.open("POST", node + path, headers, waits, content()) as response:
+                        await response.aread()
                 if not response.is_success:
                     raise error_of(response.status_code, body_of(response))
                 if check:
@@ -113,7 +114,8 @@ class Retries:
         backoff = min(FIRST_PAUSE * 2 ** min(rounds - 1, 10), LONGEST_PAUSE) * random.uniform(0.5, 1)
         asked = self._not_before.get(self._nodes.current, now) - now
         pause = max(asked, backoff if is_limited or within_round == 0 else 0)
-        if now + pause - self._worked_at > self.patience:
+        has_untried_node = rounds == 0 and not is_limited
+        if now + pause - self._worked_at > self.patience and not has_untried_node:
             raise error
         await asyncio.sleep(pause)
 

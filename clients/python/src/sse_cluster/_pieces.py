@@ -20,6 +20,8 @@ def bytes_of(piece: object, format: Format) -> bytes:
         return (piece or "").encode()
     if format == "text":
         raise TypeError(f"piece: expected text or bytes, got {type(piece).__name__}; see the option format")
+    if hasattr(piece, "to_dict") and hasattr(piece, "model_dump"):  # an SDK's object, as its server has sent it
+        piece = piece.model_dump(mode="json", by_alias=True, exclude_unset=True)
     name = piece.get("type") if isinstance(piece, Mapping) else getattr(piece, "type", None)
     line = "event: " + name + "\n" if isinstance(name, str) and re.fullmatch(r"[\w.-]+", name) else ""
     return line.encode() + b"data: " + json_of(piece) + b"\n\n"

@@ -64,7 +64,8 @@ class Writer:
         self._format = format
         self._run = run or secrets.token_hex(10)
         times = {"ttl": _time_of(ttl), "writer_timeout": _time_of(writer_timeout)}
-        self._path = publish_path(channel, run=self._run, new="true" if new else None, **times)
+        self._path = publish_path(channel, run=self._run, **times)
+        self._replaces = new
         self._key = {"idempotency-key": secrets.token_hex(10)}
         self._silence = min(max(writer_timeout / 4, 1), 10)  # that a node is allowed
         self._retries = Retries(nodes)
@@ -75,7 +76,8 @@ class Writer:
 
     async def append(self, piece: object) -> bool:
         """False if nobody takes pieces any more."""
-        self._backlog.append(bytes_of(piece, self._format))
+        data = bytes_of(piece, self._format)
+        self._backlog.append(data.removeprefix(MARK) if self._backlog.end == len(MARK) else data)
         await asyncio.sleep(0)  # a source that never waits would keep the network from its turn
         await self._backlog.until(lambda: not self._backlog.is_full or self._is_over)
         return not self._is_over
@@ -83,8 +85,11 @@ class Writer:
     async def finish(self) -> None:
         self._backlog.finish()
 
-    async def fail(self, detail: str) -> None:
+    async def fail(self, error: BaseException, explain: Explain) -> None:
         """The run is to end as `lost`, behind the pieces that it has."""
+        detail = explain_by_type(error)
+        with suppress(Exception):
+            detail = str(explain(error))
         self._failure = self._failure or _Failure(detail)
 
     async def send(self) -> Written:
@@ -94,8 +99,10 @@ class Writer:
         except BaseException as error:
             self._is_over = True
             self._backlog.wake()
-            if isinstance(error, _Failure) or (isinstance(error, Refused) and error.status in (400, 413)):
+            if isinstance(error, _Failure):
                 await self._end_as_lost(error.detail)
+            elif isinstance(error, Refused) and (error.status == 413 or error.detail.startswith(("body:", "event:"))):
+                await self._end_as_lost(error.detail.partition(", got ")[0])  # that may be a model's error
             raise
 
     async def _put_until_stored(self) -> dict[str, Any]:
@@ -136,7 +143,8 @@ class Writer:
         headers = {**self._key, "content-type": CONTENT_TYPES[self._format], "upload-offset": str(attempt.sent)}
         headers["connection"] = "close"  # else proxies written in Go keep an early answer until the body ends
         waits = httpx.Timeout(None, connect=self._silence)
-        async with self._nodes.open("PUT", attempt.node + self._path, headers, waits, self._body(attempt)) as response:
+        url = attempt.node + self._path + ("&new=true" if self._replaces else "")
+        async with self._nodes.open("PUT", url, headers, waits, self._body(attempt)) as response:
             await response.aread()
         return response
 
@@ -176,6 +184,7 @@ class Writer:
 
     def _on_connected(self, attempt: "_Attempt", offset: int) -> None:
         attempt.was_connected = True
+        self._replaces = False  # any other run is a newer one from now on
         self._retries.reset()
         self._backlog.confirm(max(offset, self._backlog.confirmed))
         is_flushed = max(offset, len(MARK)) == self._backlog.end
