@@ -106,8 +106,10 @@ class Writer:
             raise
 
     async def _put_until_stored(self) -> dict[str, Any]:
+        attempt = None
         while True:
-            attempt = _Attempt(self._nodes.current, max(self._backlog.first, self._backlog.confirmed - 1))
+            is_wary = attempt is not None and not attempt.was_connected
+            attempt = _Attempt(self._nodes.current, max(self._backlog.first, self._backlog.confirmed - 1), is_wary)
             response = None
             try:
                 response = await self._try(attempt)
@@ -161,6 +163,8 @@ class Writer:
             chunk = backlog.chunk_at(attempt.sent)
             attempt.sent += len(chunk)
             yield chunk
+            if attempt.is_wary and attempt.sent == backlog.end and not backlog.finished:
+                await backlog.until(lambda: attempt.was_connected or attempt.seems_refused)
 
     async def _watch(self, attempt: "_Attempt") -> httpx.Response:
         """Raises when the PUT is of no more use."""
@@ -205,6 +209,7 @@ class _Attempt:
 
     node: str
     sent: int
+    is_wary: bool  # it pauses until it is accepted: bytes behind a refusal may reset the connection, and wipe that out
     was_connected: bool = False
     seems_refused: bool = False
     is_cut: bool = False  # it sends no more, and waits for its answer
