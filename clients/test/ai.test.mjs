@@ -133,6 +133,24 @@ const scenes = {
     await tabs[1 - winner].shows(`q${1 - winner}|q${winner}|one|ready`);
   },
 
+  async 'a tab that has missed an answer which is gone loads the saved messages'(site) {
+    const load = async () => [message('user', 'q'), message('assistant', 'one')];
+    const tab = site.open([], new ClusterTransport({ node: site.node, channel: (id) => id, load }));
+    await site.client.publish('c/answers', 'gone', { text: true });
+    await tab.shows('q|one|ready');
+  },
+
+  async 'a long answer that is saved is not shown again'(site) {
+    const { tab, answer } = await asked(site);
+    tab.leave();
+    for (let n = 0; n < 30; n += 1) answer.say(words('x'.repeat(100_000)));
+    answer.stream.close();
+    await answer.outcome;
+    const later = site.open([message('user', 'q'), message('assistant', 'saved')]);
+    await pause(1000);
+    await later.shows('q|saved|ready');
+  },
+
   async 'an answer that has ended changes no messages that are deleted, or that go on'(site) {
     const { tab, answer } = await asked(site);
     answer.stream.error(new Error('the model fails'));

@@ -15,6 +15,7 @@ import { readEvents } from '../server/reader.mjs';
  */
 
 const kLongestQuestion = 100_000;
+const kFullPage = 200_000;
 const kLookAgainMs = 100;
 const kMostLooks = 8;
 
@@ -64,7 +65,7 @@ export async function write(client, channel, { messages, run = randomId() }, sou
 }
 
 /**
- * The channel's newest answer, if a node still has its beginning. `ended` may be missing in a very long one.
+ * The channel's newest answer, if a node still has its beginning.
  * @param {Nodes} nodes
  * @param {string} channel
  * @param {string} [announced] Is waited for a moment, as its announcement may be quicker than a run.
@@ -72,13 +73,27 @@ export async function write(client, channel, { messages, run = randomId() }, sou
  */
 export async function findAnswer(nodes, channel, announced) {
   for (let looks = 1; ; looks += 1) {
-    const { body } = await nodes.request(`/events?${new URLSearchParams({ channel, names: 'true' })}`, {});
-    /** @type {{ data: string, ended?: string }[]} */
-    const events = body.events ?? [];
+    const events = await keptEvents(nodes, channel);
     const first = events.map(({ data }) => lineIn(data)).find(([, number]) => number === 0);
     const found = first && { run: first[0], question: first[2], ended: events.at(-1)?.ended };
     if (!announced || found?.run === announced || looks === kMostLooks) return found;
     await sleep(looks * kLookAgainMs);
+  }
+}
+
+/**
+ * @param {Nodes} nodes
+ * @param {string} channel
+ */
+async function keptEvents(nodes, channel) {
+  const query = new URLSearchParams({ channel, names: 'true' }); // with names, a poll starts where the run does
+  /** @type {{ data: string, ended?: string }[][]} */
+  const pages = [];
+  for (;;) {
+    const { events = [], last_event_id } = (await nodes.request(`/events?${query}`, {})).body;
+    pages.push(events);
+    if (JSON.stringify(events).length < kFullPage) return pages.flat();
+    query.set('last_event_id', last_event_id);
   }
 }
 
@@ -96,7 +111,7 @@ export async function* readAnswer(nodes, channel, { run, hasBegun, signal }) {
   const timer = setTimeout(() => late.abort(), nodes.patienceMs);
   const over = AbortSignal.any([signal, late.signal]);
   try {
-    for (let looks = 1; !over.aborted && looks <= kMostLooks; looks += hasBegun || next > 0 ? 1 : 0) {
+    for (let looks = 1; !over.aborted && looks <= kMostLooks;) {
       for await (const { data, ended } of readEvents(nodes, [channel], { signal: over })) {
         if (next > 0 && ended === 'lost') throw new Lost(JSON.parse(data).detail ?? 'the answer has broken off');
         if (next > 0 && ended === 'stopped') throw new Stopped('it was stopped');
@@ -110,6 +125,8 @@ export async function* readAnswer(nodes, channel, { run, hasBegun, signal }) {
         clearTimeout(timer);
         if (next++ > 0) yield chunk;
       }
+      // For a run that may not have begun, only the time counts.
+      if (hasBegun || next > 0) looks += 1;
       await sleep(pauseMs, over);
       pauseMs = Math.min(1.3 * pauseMs, 1000);
     }

@@ -53,8 +53,10 @@ export class ClusterTransport {
     state.follower = chat;
     let looks = Promise.resolve();
     /** @param {string} [run] */
-    const look = (run) => {
-      looks = looks.then(() => this.#look(chat, run)).catch((error) => this.#show(chat, () => Promise.reject(error)));
+    const look = (run, isBehindGap = false) => {
+      looks = looks
+        .then(() => this.#look(chat, run, isBehindGap))
+        .catch((error) => this.#show(chat, () => Promise.reject(error)));
     };
     state.lookAgain = look;
     const announcements = subscribe(announcementsOf(channel(chat.id)), {
@@ -65,7 +67,7 @@ export class ClusterTransport {
       last: 1,
     });
     announcements.onmessage = ({ data }) => look(data);
-    announcements.ongap = () => look();
+    announcements.ongap = () => look(undefined, true);
     announcements.finished.catch(() => look());
     look();
     return () => {
@@ -155,11 +157,12 @@ export class ClusterTransport {
    * @param {FollowedChat} chat
    * @param {string} [announced]
    */
-  async #look(chat, announced) {
+  async #look(chat, announced, isBehindGap = false) {
     const state = this.#stateOf(chat.id);
     const before = state.run;
     if (state.follower !== chat || (announced && announced === before)) return;
     const found = await findAnswer(this.#nodes(), this.#options.channel(chat.id), announced);
+    if (!found && (announced || isBehindGap)) return this.#reload(chat);
     if (!found || state.follower !== chat || found.run === before) return;
     const { run, question, ended } = found;
     const known = messagesOf(chat);
@@ -178,6 +181,17 @@ export class ClusterTransport {
     await chat.stop();
     chat.setMessages(() => messagesUpTo(loaded, question) ?? loaded.concat(question.message ?? []));
     this.#show(chat, async (signal) => read(signal), question.message?.role === 'assistant');
+  }
+
+  /**
+   * The page has missed an answer that no node has any more.
+   * @param {FollowedChat} chat
+   */
+  async #reload(chat) {
+    const state = this.#stateOf(chat.id);
+    const before = state.run;
+    const saved = await this.#options.load?.(chat.id);
+    if (saved && state.follower === chat && state.run === before && !state.isReading) chat.setMessages(() => saved);
   }
 
   /**
