@@ -29,7 +29,8 @@ Outcome cutUp(BodyCutter::Kind kind, std::string_view body, std::size_t step) {
     const auto cut = cutter.cut(come, begin == 0, end == body.size());
     outcome.refused = !cut;
     if (!cut || (cut->size == 0 && end == body.size())) break;
-    SSE_CHECK(cut->size <= come.size() && cut->data.value_or("").size() <= kMost);
+    // A line has room for its CRLF, whether it has one or not.
+    SSE_CHECK(cut->size <= come.size() && cut->data.value_or("").size() <= kMost + 2);
     if (cut->data && kind != BodyCutter::Kind::Text) outcome.events.append("\xFF").append(cut->event).append("\xFF");
     outcome.events += cut->data.value_or("");
     begin += cut->size;
