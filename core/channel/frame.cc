@@ -142,6 +142,7 @@ char* writeChunkHeaderBackwards(char* end, std::size_t size) {
 void appendChunk(std::string& out, std::string_view payload) {
   std::array<char, 20> header{};
   char* end = header.data() + header.size();
+  out.reserve(out.size() + header.size() + payload.size());
   out.append(writeChunkHeaderBackwards(end, payload.size()), end);
   out.append(payload);
   out.append("\r\n");

@@ -46,7 +46,7 @@ class MatchTime {
 
   void charge(Account& pattern, Time began, Time ended) {
     const Time::duration taken = ended - began;
-    if (isSlow(pattern, began)) of_slow_ += std::min(taken, kOfStep / 10);
+    if (isSlow(pattern, began) || taken > kMostOfOne) of_slow_ += std::min(taken, kOfStep / 10);
     const auto paid_at = std::max(pattern.paid_at, began) + std::min(taken - kFree, kMostOfOne) * kOwnPrice;
     pattern.paid_at = std::min(paid_at, began + 4 * kOwnDebt * kOwnPrice);
   }

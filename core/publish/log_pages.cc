@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "channel/entry.h"
-#include "channel/match_time.h"
 #include "channel/selection.h"
 #include "sse/channel_pattern.h"
 
@@ -24,34 +23,18 @@ std::vector<std::string> withoutPatterns(const std::vector<std::string>& channel
   return {std::string(kEveryChannel)};
 }
 
-/// Picks the events of a stream that reads by patterns, from one page of all channels.
-class PageFilter {
- public:
-  explicit PageFilter(const std::vector<std::string>& channels)
-      : channels_(channels), accounts_(channels_.patterns().size()) {}
-
-  /// Nothing if there is no more time to find out. An event for a single client does not come by a pattern.
-  std::optional<bool> passes(const EventView& event) {
-    if (accounts_.empty() || event.channel.empty()) return true;
-    if (!channel::isForViews(event.kind)) return channels_.hasByName(event.channel);
-    std::optional<bool> found = false;
-    const auto look = [&](std::string_view name) {
-      if (channels_.hasByName(name)) found = true;
-      for (std::size_t i = 0; i < accounts_.size() && found != true; ++i) {
-        const auto fits = time_.tryMatch(channels_.patterns()[i], accounts_[i], name);
-        if (fits != false) found = fits;
-      }
-    };
-    look(event.channel);
-    forEachName(event.more_channels, look);
-    return found;
-  }
-
- private:
-  const channel::Selection channels_;
-  std::vector<channel::MatchTime::Account> accounts_;  ///< by pattern
-  channel::MatchTime time_;
-};
+/// Whether a stream that reads by patterns gets an event of all channels; nothing if there is no more time to find out.
+/// One for a single client does not come by a pattern.
+std::optional<bool> isFor(const channel::Selection& channels, const EventView& event) {
+  if (!channels.hasPatterns() || event.channel.empty()) return true;
+  if (!channel::isForViews(event.kind)) return channels.hasByName(event.channel);
+  auto found = channels.tryHas(event.channel);
+  forEachName(event.more_channels, [&](std::string_view name) {
+    if (found == true) return;
+    if (const auto has = channels.tryHas(name); has != false) found = has;
+  });
+  return found;
+}
 
 }  // namespace
 
@@ -189,9 +172,9 @@ void LogPages::take(const OlderEventsRead& message) {
   page.failed = message.failed || question.wanted.after < names_.base();
   page.upto = std::min(names_.base() + message.upto, question.wanted.until);
   page.lost = message.lost > 0 ? std::min(names_.base() + message.lost, page.upto) : 0;
-  PageFilter filter(question.wanted.channels);
+  const channel::Selection channels(question.wanted.channels);
   for (const auto& event : message.batch.events) {
-    const auto passes = question.unfiltered ? true : filter.passes(event);
+    const auto passes = question.unfiltered ? true : isFor(channels, event);
     if (passes == false) continue;
     const auto position = names_.positionOf(event.id);
     page.failed = page.failed || !position;

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "channel/selection.h"
+
 using namespace std::chrono_literals;
 using sse::channel::MatchTime;
 
@@ -42,4 +44,18 @@ TEST_CASE_FIXTURE(Matching, "a usual pattern is matched when that time is used u
     CHECK(match(usual, 100, 1us) == 100);
   }
   CHECK_FALSE(time.allows(slow, now));
+}
+
+TEST_CASE("a selection without time has no channel that begins otherwise than its patterns") {
+  const sse::channel::Selection selection({sse::match::Pattern::url("/ann/(.*1.{200}x)")->name()});
+  std::string name = "/ann/" + std::string(240, '0');
+  std::uint32_t random = 1;
+  for (int tries = 0; tries < 100'000 && selection.tryHas(name).has_value(); ++tries) {
+    for (std::size_t i = 5; i < name.size(); ++i) {
+      random = random * 1'664'525 + 1'013'904'223;
+      name[i] = random >> 31U == 0 ? '0' : '1';
+    }
+  }
+  CHECK_FALSE(selection.tryHas(name).has_value());
+  CHECK(selection.tryHas("/bob/1") == false);
 }
