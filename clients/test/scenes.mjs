@@ -255,6 +255,13 @@ const ending = {
     }
   },
 
+  async 'the pieces of a source that fails are all stored, also at a slow rate'(stage, library) {
+    const node = await stage.node({ limits: { publish_rate: 10 } });
+    const source = [...numbers(35), { fails: 'at last' }];
+    await (await library([node], 'write', ['c'], { source, format: 'json' })).failure('RangeError');
+    await assertLost(stage, node, numbers(35).join(''), /RangeError/);
+  },
+
   async 'a run that is deleted while its writer is away is not written again'(stage, library) {
     const node = await stage.node();
     const proxy = await proxyTo(stage, node);

@@ -7,6 +7,7 @@ import pickle
 import secrets
 from concurrent.futures import ThreadPoolExecutor
 
+import anyio
 import pytest
 from anthropic.types import RawMessageStopEvent
 from sse_cluster import AsyncClient, BatchFailed, Client, Stopped
@@ -52,6 +53,25 @@ def test_a_cancelled_write_is_lost_at_once(client, channel):
 
     asyncio.run(main())
     assert run_of(client, channel) == ["one", "lost"]
+
+
+def test_a_write_in_a_cancel_scope_of_anyio_is_lost_at_once(channel):
+    async def main():
+        async with AsyncClient(NODE) as events:
+            reader = events.subscribe(channel)
+            async with anyio.create_task_group() as tasks:
+                tasks.start_soon(events.write, channel, one_then_silence())
+                await anext(reader)
+                tasks.cancel_scope.cancel()
+            return [event.json().get("detail") async for event in reader]
+
+    assert asyncio.run(main()) == ["the source has failed: CancelledError"]
+
+
+def test_a_token_function_may_fail_once(channel):
+    divisors = iter([0, 1])
+    with Client(NODE, token=lambda: str(1 / next(divisors))) as events:
+        assert events.publish(channel, 1)
 
 
 def test_a_stop_ends_a_silent_source(channel):

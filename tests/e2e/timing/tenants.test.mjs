@@ -41,6 +41,7 @@ const beyondGoal = [
   'the names of that event, for a reader of slow patterns',
   'reading them as events',
 ];
+const [longName] = JSON.parse(longNames('/s', 1)).channels;
 const patient = { timeout: 60_000 };
 
 scenario(
@@ -82,7 +83,7 @@ scenario(
         return batch(longNames('/s', 1));
       },
       'the names of that event, for a reader of slow patterns': () =>
-        poll(`${slowPatterns('/s')}&channel=${JSON.parse(longNames('/s', 1)).channels[0]}&names=true&last_event_id=earliest`),
+        poll(`${slowPatterns('/s')}&channel=${longName}&names=true&last_event_id=earliest`),
       'slow patterns that search 100 long names': () => poll(slowPatterns('/r')),
       'a body of 500,000 lines': () =>
         call(node, 'PUT', '/publish/run', { body: '1\n'.repeat(500_000), headers: ndjson, ...patient }),

@@ -7,7 +7,7 @@ import { bytesOf, contentTypes } from './pieces.mjs';
 
 const kBeatMs = 400;
 const kHurriedBeatMs = 50;
-/** How long the last pieces of a source that has failed may take to be stored. Half a line never is. */
+/** How long the next piece of a source that has failed may take to be stored. Half a line never is. */
 const kFlushMs = 1000;
 /** `fetch` sends no request before the first byte of its body. Nodes pass over these three. */
 const kByteOrderMark = new Uint8Array([0xef, 0xbb, 0xbf]);
@@ -16,7 +16,7 @@ const redirect = globalThis.navigator?.userAgent === 'Cloudflare-Workers' ? 'man
 
 /**
  * Writes one run, by one PUT after the other with the same key. Beside the PUT it asks by HEAD, once in a beat: that
- * tells which bytes need not be kept, and of a stop that a proxy holds back. Without an answer the node hangs.
+ * tells which bytes need not be kept, and of a stop that a proxy holds back. A silent node is left.
  */
 export class Writer {
   #nodes;
@@ -28,7 +28,7 @@ export class Writer {
   #retries;
   /** Whether a node has said that the newest PUT writes. */
   #connected = false;
-  /** @type {{ error: unknown, at: number } | undefined} Of the source. */
+  /** @type {{ error: unknown, movedAt: number } | undefined} Of the source. */
   #failure;
 
   /**
@@ -85,7 +85,7 @@ export class Writer {
       }
       if (!signal.aborted) this.#backlog.finish();
     } catch (error) {
-      this.#failure = { error, at: performance.now() };
+      this.#failure = { error, movedAt: performance.now() };
     }
   }
 
@@ -164,20 +164,20 @@ export class Writer {
    * @returns {Promise<never>}
    */
   async #watch(node, signal) {
-    const patienceMs = Math.min(Math.max(250 * this.#options.writerTimeout, 1000), 10_000);
+    const silenceMs = Math.min(Math.max(250 * this.#options.writerTimeout, 1000), 10_000);
     const call = { method: 'HEAD', headers: { 'idempotency-key': this.#key } };
     for (let wellAt = performance.now(); ;) {
       await sleep(this.#failure || this.#backlog.isFull ? kHurriedBeatMs : kBeatMs, signal);
       signal.throwIfAborted();
       const url = node + publishPath(this.#channel);
-      const { status, headers } = await this.#nodes.open(url, { ...call, signal: AbortSignal.timeout(patienceMs) });
+      const { status, headers } = await this.#nodes.open(url, { ...call, signal: AbortSignal.timeout(silenceMs) });
       signal.throwIfAborted();
       const state = status === 204 ? (headers.get('writer-state') ?? 'connected') : 'away';
       if (state === 'stopped') throw new Stopped('channel: it has ended', 409);
       if (state === 'connected') {
         wellAt = performance.now();
         this.#onConnected(Number(headers.get('upload-offset')));
-      } else if (performance.now() - wellAt > patienceMs) {
+      } else if (performance.now() - wellAt > silenceMs) {
         throw new Unavailable(`${node}: the body does not arrive; does a proxy collect it first?`);
       }
     }
@@ -189,10 +189,12 @@ export class Writer {
     this.#connected = true;
     this.#options.new = false; // any other run is a newer one from now on
     this.#retries.reset();
-    if (offset > backlog.confirmed) backlog.confirm(offset);
+    const hasMoved = offset > backlog.confirmed;
+    if (hasMoved) backlog.confirm(offset);
     if (!this.#failure) return;
+    if (hasMoved) this.#failure.movedAt = performance.now();
     const isFlushed = Math.max(offset, kByteOrderMark.length) === backlog.end;
-    if (isFlushed || performance.now() - this.#failure.at > kFlushMs) throw this.#failure.error;
+    if (isFlushed || performance.now() - this.#failure.movedAt > kFlushMs) throw this.#failure.error;
   }
 
   /**

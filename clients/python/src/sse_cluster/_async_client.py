@@ -6,9 +6,9 @@ from ._base import BaseClient, Names, listed
 from ._parser import Event
 from ._pieces import Format
 from ._reader import read_events
-from ._writer import Explain, Writer, Written, end_tasks, explain_by_type
+from ._writer import Explain, Writer, Written, explain_by_type
 
-CANCELLED_SECONDS = 2  # for a write that is cancelled, to tell its readers
+CANCELLED_SECONDS = 5  # for a write that is cancelled, to tell its readers
 
 
 class AsyncClient(BaseClient):
@@ -60,7 +60,7 @@ class AsyncClient(BaseClient):
         """
         if not isinstance(source, AsyncIterable | Sequence):
             raise TypeError(
-                f"source: expected an async iterable or a list, got {type(source).__name__}; Client takes what blocks"
+                f"source: expected an async iterable or a list, got {type(source).__name__}; use Client for that"
             )
         writer = Writer(self._nodes, channel, format, new, run, ttl, writer_timeout)
         sending = asyncio.create_task(writer.send())
@@ -73,7 +73,7 @@ class AsyncClient(BaseClient):
                 raise failure
             if reading.done():
                 await writer.finish()
-            return await sending
+            return await asyncio.shield(sending)
         except asyncio.CancelledError as error:
             reading.cancel()
             await writer.fail(error, explain)
@@ -81,7 +81,8 @@ class AsyncClient(BaseClient):
             raise
         finally:
             reading.cancel()
-            await end_tasks(sending)
+            # Not at once: under anyio each further `await` is cancelled too, and the readers are still to be told.
+            _end_soon(sending)
             await asyncio.gather(reading, return_exceptions=True)
 
     async def stop(self, channel: str, *, run: str | None = None) -> bool:
@@ -111,6 +112,12 @@ class AsyncClient(BaseClient):
 
     async def __aexit__(self, *_: object) -> None:
         await self.aclose()
+
+
+def _end_soon(task: asyncio.Task[Written]) -> None:
+    timer = task.get_loop().call_later(CANCELLED_SECONDS, task.cancel)
+    task.add_done_callback(lambda _: timer.cancel())
+    asyncio.gather(task, return_exceptions=True)  # so that its error is not logged as unnoticed
 
 
 async def _copy(source: AsyncIterable[object] | Sequence[object], writer: Writer) -> None:

@@ -8,7 +8,7 @@ from typing import Any
 import jwt
 
 from ._batch import publish_batch
-from ._errors import BatchFailed, ClusterError
+from ._errors import BatchFailed, ClusterError, Unavailable
 from ._nodes import Nodes, publish_path
 
 OWN_TOKEN_SECONDS = 600
@@ -67,8 +67,13 @@ class BaseClient:
         return jwt.encode({**self._claims, **(claims or {}), **own}, self._secret, "HS256")
 
     def _own_token(self) -> str | None:
+        if callable(self._given_token):
+            try:
+                return self._given_token()
+            except Exception as error:
+                raise Unavailable(f"token: its function has raised {type(error).__name__}") from error
         if self._given_token or not self._secret:
-            return self._given_token() if callable(self._given_token) else self._given_token
+            return self._given_token
         if time.time() - self._signed_at > OWN_TOKEN_SECONDS:
             self._signed_token = self.token(self._identity, publish="*", subscribe="*")
             self._signed_at = time.time()

@@ -18,7 +18,9 @@ async def publish_batch(nodes: Nodes, events: Iterable[Mapping[str, object]], ke
     results: list[Result] = []
     outage: Result | None = None
     for lines in _split([json_of(dict(event)) for event in events]):
-        part = [outage] * len(lines) if outage else await _send(nodes, lines, f"{quote(key, safe='')}/{len(results)}")
+        part = (
+            [outage] * len(lines) if outage else await _send(nodes, lines, f"{quote(str(key), safe='')}/{len(results)}")
+        )
         outage = next((result for result in part if isinstance(result, Unavailable)), None)
         results += part
     return results

@@ -18,7 +18,7 @@ from ._pieces import CONTENT_TYPES, Format, bytes_of
 
 BEAT = 0.4
 HURRIED_BEAT = 0.05
-FLUSH_SECONDS = 1.0  # for the last pieces of a source that has failed. Half a line is never stored
+FLUSH_SECONDS = 1.0  # for the next piece of a source that has failed. Half a line is never stored
 MARK = codecs.BOM_UTF8  # some proxies pass no request on before its first byte. Nodes pass over these three
 
 Explain = Callable[[BaseException], str]
@@ -40,7 +40,7 @@ class Writer:
     """Writes one run, by one PUT after the other with the same key.
 
     Beside the PUT it asks by HEAD, once in a beat. That tells which bytes need not be kept, and of a refusal, which
-    httpx does not read while it sends. Without an answer the node hangs.
+    httpx does not read while it sends. A node that does not answer is left.
 
     `send` runs as a task. Meanwhile the owner calls `append` for each piece, and then `finish` or `fail`.
     """
@@ -190,9 +190,11 @@ class Writer:
         attempt.was_connected = True
         self._replaces = False  # any other run is a newer one from now on
         self._retries.reset()
+        if self._failure and offset > self._backlog.confirmed:
+            self._failure.moved_at = time.monotonic()
         self._backlog.confirm(max(offset, self._backlog.confirmed))
         is_flushed = max(offset, len(MARK)) == self._backlog.end
-        if self._failure and (is_flushed or time.monotonic() - self._failure.at > FLUSH_SECONDS):
+        if self._failure and (is_flushed or time.monotonic() - self._failure.moved_at > FLUSH_SECONDS):
             raise self._failure
         if attempt.is_cut:
             raise Unavailable(f"{attempt.node}: the node was slow to take the body")
@@ -220,7 +222,7 @@ class _Failure(ClusterError):
 
     def __init__(self, detail: str) -> None:
         super().__init__(detail)
-        self.at = time.monotonic()
+        self.moved_at = time.monotonic()
 
 
 async def end_tasks(*tasks: asyncio.Future[Any]) -> None:
