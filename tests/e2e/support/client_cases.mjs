@@ -107,8 +107,9 @@ export function clientCases(name, client) {
       const source = await connect(stage, client, node.port, '/subscribe/c');
       await until('two refusals', async () => (await source.state()).errors >= 2, 15000);
       assert.notEqual((await source.state()).readyState, 2, 'the client gave up');
-      holder.close();
       const opens = (await source.state()).opens;
+      holder.close();
+      await until('it has the place', async () => (await node.metric('sse_stream_opened_total')) >= 2, 15000);
       await until('another try', async () => (await source.state()).opens > opens, 15000);
       await joined(node, 'c');
       await publish(node, '/publish/c', { data: 'in' });
