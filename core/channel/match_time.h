@@ -52,7 +52,7 @@ class MatchTime {
   }
 
  private:
-  static constexpr Time::duration kFree = std::chrono::microseconds(5);  ///< of each match
+  static constexpr Time::duration kFree = std::chrono::microseconds(30);  ///< of each match, which may parse a URL
   /// One match alone proves nothing: it may be the first, or the system has stopped the thread.
   static constexpr Time::duration kMostOfOne = std::chrono::microseconds(200);
   static constexpr Time::duration kOwnDebt = std::chrono::microseconds(300);

@@ -6,13 +6,6 @@
 #include "sse/presence.h"
 
 namespace sse::channel {
-namespace {
-
-bool hasOwnExpression(const match::Pattern& pattern) {
-  return pattern.mayBeSlow() && pattern.name().find('(') != std::string::npos;
-}
-
-}  // namespace
 
 void Views::add(StoredLog& log) {
   View& view = all_.emplace(&log, View{match::Pattern::named(log.name()), &log, ++changes_}).first->second;
@@ -20,7 +13,7 @@ void Views::add(StoredLog& log) {
   auto& group = groups_[beginning.size()];
   auto& views = group.views[beginning];
   if (!views.empty()) group.sizes.erase(group.sizes.find(views.size()));
-  if (hasOwnExpression(view.pattern)) ++group.expressions;
+  if (view.pattern.mayBeSlow()) ++group.expressions;
   views.emplace(view.number, &view);
   group.sizes.insert(views.size());
 }
@@ -31,7 +24,7 @@ void Views::remove(const StoredLog& log) {
   auto& group = groups_.at(beginning.size());
   auto& views = group.views.at(beginning);
   group.sizes.erase(group.sizes.find(views.size()));
-  if (hasOwnExpression(view.mapped().pattern)) --group.expressions;
+  if (view.mapped().pattern.mayBeSlow()) --group.expressions;
   views.erase(view.mapped().number);
   if (views.empty()) {
     group.views.erase(beginning);

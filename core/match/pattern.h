@@ -33,13 +33,16 @@ class Pattern {
   /// What the names of all channels that fit begin with. Who reads by the pattern needs a right on all of them.
   [[nodiscard]] const std::string& beginning() const { return beginning_; }
   [[nodiscard]] bool matches(std::string_view channel) const;
-  /// Whether it has regular expressions. Some of them take a millisecond for a long name.
+  /// Whether it has a regular expression of its user's. Some of them take a millisecond for a long name.
   [[nodiscard]] bool mayBeSlow() const { return may_be_slow_; }
 
  private:
   using Fits = std::function<bool(std::string_view channel)>;
   Pattern(std::string name, std::string beginning, Fits fits)
-      : name_(std::move(name)), beginning_(std::move(beginning)), fits_(std::move(fits)), may_be_slow_(true) {}
+      : name_(std::move(name)),
+        beginning_(std::move(beginning)),
+        fits_(std::move(fits)),
+        may_be_slow_(name_.find('(') != std::string::npos) {}
   explicit Pattern(const ChannelPattern& pattern)
       : name_(pattern.name()),
         beginning_(pattern.beginning()),
