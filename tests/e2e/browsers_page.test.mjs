@@ -71,7 +71,9 @@ async function threeNodes(stage, transport) {
 /** A backend whose state is the truth. It publishes at all nodes in turn but `victim`. */
 async function backend(stage, nodes) {
   const truth = { counts: Object.fromEntries(channels.map((name) => [name, 0])), turn: 0 };
-  const server = http.createServer((request, response) => {
+  let changing;
+  const server = http.createServer(async (request, response) => {
+    await changing; // a state has all that was published before it was asked for
     response.setHeader('cache-control', 'no-store');
     response.setHeader('content-type', 'text/html');
     response.end(JSON.stringify({ counts: truth.counts, lastEventId: truth.lastEventId }));
@@ -79,7 +81,8 @@ async function backend(stage, nodes) {
   await new Promise((done) => server.listen(0, '127.0.0.1', done));
   stage.defer(() => (server.closeAllConnections(), server.close()));
   truth.origin = `http://127.0.0.1:${server.address().port}`;
-  truth.change = async (channel) => {
+  truth.change = (channel) => (changing = change(channel));
+  const change = async (channel) => {
     const living = nodes.filter((node) => node !== truth.victim);
     const id = await publish(living[(truth.turn += 1) % living.length], `/publish/${channel}`, {
       data: truth.counts[channel] + 1,
