@@ -1,19 +1,18 @@
-#include <csignal>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
-#include <filesystem>
+#include <functional>
 #include <iostream>
 #include <memory>
-#include <poll.h>
+#include <optional>
 #include <string>
-#include <sys/eventfd.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
+#include <utility>
 #include <vector>
 
-#include "base/fd.h"
 #include "command/commands.h"
+#include "command/own_node.h"
 #include "config/cli.h"
 #include "config/describe.h"
 #include "config/man.h"
@@ -22,6 +21,8 @@
 #include "kernel/plugin_list.h"
 #include "kernel/plugin_set.h"
 #include "kernel/setup.h"
+#include "kernel/signal_loop.h"
+#include "net/authorities.h"
 #include "net/openssl_exit.h"
 #include "observe/log_sink.h"
 #include "observe/metric_registry.h"
@@ -35,83 +36,10 @@ using command::kConfig;
 using command::kOk;
 using command::kSystem;
 
-constexpr int kWatchMilliseconds = 1000;
-
-/// Signals are blocked before the first thread, so that only this thread sees them.
-sigset_t blockSignals() {
-  sigset_t signals;
-  sigemptyset(&signals);
-  for (const int signal : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&signals, signal);
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  std::signal(SIGPIPE, SIG_IGN);
-  return signals;
+int printOutput(const std::string& text) {
+  std::fputs(text.c_str(), stdout);
+  return kOk;
 }
-
-/// Waits for signals until the node is gone. A second request to end ends at once. A change of watched files is a
-/// request to reload.
-class Watch {
- public:
-  Watch(kernel::Node& node, const config::CommandLine& line, const kernel::PluginCatalogue& catalogue, Logger& log,
-        kernel::FileWatch files)
-      : node_(node),
-        line_(line),
-        catalogue_(catalogue),
-        log_(log),
-        files_(std::move(files)),
-        gone_(::eventfd(0, EFD_CLOEXEC)) {
-    for (const auto& path : files_.missing()) {
-      log_.write(Level::Warning, "watch-missing",
-                 "reload.watch: " + path + ": no such file or folder; it is taken when it comes");
-    }
-  }
-
-  void run(const sigset_t& signals) {
-    const base::Fd source(::signalfd(-1, &signals, SFD_CLOEXEC));
-    pollfd wait[] = {{source.get(), POLLIN, 0}, {gone_.get(), POLLIN, 0}};
-    while (true) {
-      const int events = ::poll(wait, 2, files_.empty() ? -1 : kWatchMilliseconds);
-      if (events == 0 && files_.changed()) reload();
-      if (events <= 0) continue;
-      if (wait[1].revents != 0) return;
-      signalfd_siginfo info{};
-      if (::read(source.get(), &info, sizeof info) != sizeof info) continue;
-      if (info.ssi_signo == SIGHUP) {
-        reload();
-      } else if (leaving_) {
-        std::_Exit(kSystem);
-      } else {
-        leave();
-      }
-    }
-  }
-
- private:
-  void leave() {
-    leaving_ = true;
-    node_.drain([fd = gone_.get()] {
-      const std::uint64_t one = 1;
-      [[maybe_unused]] const auto written = ::write(fd, &one, sizeof one);
-    });
-  }
-
-  void reload() {
-    if (line_.config && !std::filesystem::is_regular_file(*line_.config)) {
-      return node_.refuseReload({*line_.config + ": expected a file, got what can be read once; " +
-                                 "restart the node to change its configuration"});
-    }
-    auto setup = kernel::readSetup(kernel::inputOf(line_), catalogue_);
-    if (!setup.errors.empty()) return node_.refuseReload(std::move(setup.errors));
-    node_.reload(std::move(setup.values));
-  }
-
-  kernel::Node& node_;
-  const config::CommandLine& line_;
-  const kernel::PluginCatalogue& catalogue_;
-  Logger& log_;
-  kernel::FileWatch files_;
-  base::Fd gone_;
-  bool leaving_ = false;
-};
 
 [[noreturn]] void endHanging(std::string_view /*owner*/) { std::_Exit(kSystem); }
 
@@ -166,18 +94,36 @@ void tellFailure(Preparation& ready, const std::vector<std::string>& problems) {
   }
 }
 
+/// Prints the lines to try when the node is ready for the first time.
+std::function<void(std::uint16_t)> welcome(const config::Values& values, observe::LogSink& sink) {
+  return [&values, &sink, printed = false](std::uint16_t port) mutable {
+    if (std::exchange(printed, true)) return;
+    sink.flush();  // they are the last thing on the screen
+    printOutput(command::linesToTry(values, port));
+    std::fflush(stdout);
+  };
+}
+
+/// `start` and `dev`.
 int start(const config::CommandLine& line) {
-  const sigset_t signals = blockSignals();
+  kernel::SignalLoop::blockSignals();
+  std::optional<pid_t> parent = ::getppid();
   Preparation ready(line, false);
-  if (!ready.problems.empty()) return tellFailure(ready, ready.problems), kConfig;
-  kernel::FileWatch files(ready.setup.values.list("reload.watch"));
-  kernel::Node node({ready.setup.values, ready.sink, ready.metrics, ready.plugins, SSE_VERSION});
+  if (!ready.problems.empty()) {
+    tellFailure(ready, ready.problems);
+    return kConfig;
+  }
+  const auto& values = ready.setup.values;
+  if (!values.boolean("node.stop_with_parent")) parent.reset();
+  kernel::FileWatch files(values.list("reload.watch"));
+  const auto on_ready = line.command == "dev" ? welcome(values, ready.sink) : nullptr;
+  kernel::Node node({values, ready.sink, ready.metrics, ready.plugins, SSE_VERSION, on_ready});
   if (const auto started = node.start(); !started) {
     tellFailure(ready, {started.error().text});
     return ended(node, ready.sink, started.error().code == Code::System ? kSystem : kConfig);
   }
-  Watch watch(node, line, ready.catalogue, *ready.log, std::move(files));
-  watch.run(signals);
+  kernel::SignalLoop signals({node, line, ready.catalogue, *ready.log, std::move(files), parent});
+  if (!signals.run()) std::_Exit(kSystem);
   node.stop();
   ready.log->write(Level::Info, "stopped", "stopped");
   return ended(node, ready.sink, kOk);
@@ -220,38 +166,39 @@ int options(const config::CommandLine& line) {
   }
   const auto found = line.command_flags.find("format");
   const std::string format = found == line.command_flags.end() ? "text" : found->second;
-  if (format == "text") return std::fputs(config::describeText(registry).c_str(), stdout), kOk;
-  if (format == "json") return std::fputs(config::describeJson(registry).c_str(), stdout), kOk;
-  if (format == "markdown") return std::fputs(config::describeMarkdown(registry).c_str(), stdout), kOk;
-  if (format == "schema") return std::fputs(config::describeSchema(registry).c_str(), stdout), kOk;
-  if (format == "man") return std::fputs(config::manPage(registry, SSE_VERSION, date()).c_str(), stdout), kOk;
+  if (format == "text") return printOutput(config::describeText(registry));
+  if (format == "json") return printOutput(config::describeJson(registry));
+  if (format == "markdown") return printOutput(config::describeMarkdown(registry));
+  if (format == "schema") return printOutput(config::describeSchema(registry));
+  if (format == "man") return printOutput(config::manPage(registry, SSE_VERSION, date()));
   return complain({"--format: expected text, json, markdown, schema or man, got \"" + format + "\""});
 }
 
 int plugins(const config::CommandLine& line) {
   const auto catalogue = kernel::catalogueOf(kernel::inputOf(line));
-  if (line.positional.empty()) return std::fputs(kernel::listPlugins(catalogue).c_str(), stdout), kOk;
+  if (line.positional.empty()) return printOutput(kernel::listPlugins(catalogue));
   const auto described = kernel::describePlugin(catalogue, line.positional.front());
   if (!described) return complain({described.error().text});
-  return std::fputs(described->c_str(), stdout), kOk;
+  return printOutput(*described);
 }
 
 int help(const config::CommandLine& line) {
   const auto name = line.positional.empty() ? "" : line.positional.front();
   if (!name.empty() && config::findCommand(name) == nullptr) return complain({config::unknownCommand(name).text});
-  return std::fputs(config::helpText(name).c_str(), stdout), kOk;
+  return printOutput(config::helpText(name));
 }
 
 int run(const std::vector<std::string>& arguments) {
   const auto line = config::parseCommandLine(arguments);
   if (!line) return complain({line.error().text});
-  if (line->version || line->command == "version") return std::puts("sse-cluster " SSE_VERSION), kOk;
-  if (line->help) return std::fputs(config::helpText(line->command).c_str(), stdout), kOk;
+  if (line->version || line->command == "version") return printOutput("sse-cluster " SSE_VERSION "\n");
+  if (line->help) return printOutput(config::helpText(line->command));
   struct Row {
     const char* command;
     int (*run)(const config::CommandLine&);
   };
   static constexpr Row kCommands[] = {{"start", start},
+                                      {"dev", start},
                                       {"check", check},
                                       {"options", options},
                                       {"plugins", plugins},
@@ -270,6 +217,7 @@ int run(const std::vector<std::string>& arguments) {
 
 int main(int argc, char** argv) {
   sse::net::keepOpenSslAtExit();
+  sse::net::findSystemAuthorities();
   try {
     return run(std::vector<std::string>(argv + 1, argv + argc));
   } catch (const std::exception& error) {

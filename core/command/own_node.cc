@@ -12,6 +12,12 @@ std::string reached(const std::string& bound) {
   return bound.find(':') == std::string::npos ? bound : "[" + bound + "]";
 }
 
+/// `room` is "http" or "admin".
+std::string urlOfPort(const config::Values& values, const std::string& room, std::int64_t number) {
+  const bool tls = room == "http" && !values.list("tls.certificate").empty();
+  return (tls ? "https://" : "http://") + reached(values.string(room + ".address")) + ":" + std::to_string(number);
+}
+
 }  // namespace
 
 Result<std::string> addressOf(const config::Values& values, Port port) {
@@ -21,8 +27,17 @@ Result<std::string> addressOf(const config::Values& values, Port port) {
   if (number == 0) {
     return Error{Code::InvalidArgument, room + ".port: 0 is any free port; expected the URL of the node"};
   }
-  const bool tls = !admin && !values.list("tls.certificate").empty();
-  return (tls ? "https://" : "http://") + reached(values.string(room + ".address")) + ":" + std::to_string(number);
+  return urlOfPort(values, room, number);
+}
+
+std::string linesToTry(const config::Values& values, std::uint16_t http_port) {
+  const auto url = urlOfPort(values, "http", http_port);
+  std::string text = "\nReady. The node is at " + url + "\n\n";
+  text += "In another shell, a subscriber:\n\n  curl -N " + url + "/subscribe/news\n\n";
+  text += "and a publisher:\n\n  curl -d hello " + url + "/publish/news\n\n";
+  const auto console = values.has("admin.port") ? addressOf(values, Port::Health) : Result<std::string>(url);
+  if (values.boolean("console.enabled") && console) text += "Both in a browser:\n\n  " + *console + "/console\n\n";
+  return text + "Ctrl-C stops.\n\n";
 }
 
 Result<std::string> ownAddress(const config::CommandLine& line, Port port) {

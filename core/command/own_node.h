@@ -23,4 +23,7 @@ Result<std::string> addressOf(const config::Values& values, Port port);
 /// at. InvalidArgument with the first thing that is wrong with them. [main]
 Result<std::string> ownAddress(const config::CommandLine& line, Port port);
 
+/// What `sse-cluster dev` prints. Programs read the URL from its line "Ready. The node is at URL". [any]
+std::string linesToTry(const config::Values& values, std::uint16_t http_port);
+
 }  // namespace sse::command

@@ -39,6 +39,13 @@ const std::vector<CommandFlag> kOfPublish{
     {"fallback", "URLS", "for --stream: other nodes to resume at: http://b:8080,http://c:8080"},
 };
 
+const std::vector<std::pair<std::string, std::string>> kDefaultsOfDev{
+    {"http.address", "127.0.0.1"},
+    {"http.cors.enabled", "true"},  // a page that is being written comes from another port, or from a file
+    {"console.enabled", "true"},
+    {"discovery", "hosts"},  // gossip would open a second port, the same for every node
+};
+
 std::vector<CommandFlag> withAccess(std::vector<CommandFlag> flags) {
   flags.insert(flags.end(), kAccess.begin(), kAccess.end());
   return flags;
@@ -67,6 +74,15 @@ const std::vector<Command>& commands() {
        Takes::Options,
        {},
        true},
+      {"dev",
+       "[FILE] [--OPTION VALUE ...]",
+       "run a node for this host alone, with the console and CORS, and print the lines to try",
+       0,
+       1,
+       Takes::Options,
+       {},
+       true,
+       kDefaultsOfDev},
       {"check",
        "[FILE] [--OPTION VALUE ...]",
        "validate configuration and plugins, open nothing, exit 0 or 78",

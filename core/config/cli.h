@@ -36,7 +36,8 @@ struct Command {
   std::size_t most;
   Takes takes;
   std::vector<CommandFlag> flags;
-  bool file = false;  ///< its argument is the same as --config
+  bool file = false;                                               ///< its argument is the same as --config
+  std::vector<std::pair<std::string, std::string>> defaults = {};  ///< its own for options of the core: key, text
 };
 
 /// All of them, in the order in which they are shown.

@@ -48,6 +48,7 @@ class Loader {
     readFlags();
     if (input_.environment) readEnvironment();
     if (input_.file) readConfigFile(*input_.file);
+    readDefaults();
     readSecretFiles();
     return std::move(loaded_);
   }
@@ -140,6 +141,13 @@ class Loader {
     auto value = valueFromJson(row, entry.value);
     if (value && row.path) value = withPaths(name, *std::move(value));
     take(index, std::move(value), where, "file " + position);
+  }
+
+  void readDefaults() {
+    for (const auto& [key, text] : input_.defaults) {
+      const auto index = registry_.indexOf(key);
+      take(index, valueFromText(registry_.rows().at(index), text), key, "default");
+    }
   }
 
   void readSecretFiles() {

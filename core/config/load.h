@@ -14,8 +14,9 @@ namespace sse::config {
 
 /// Where configuration comes from, the strongest last.
 struct Input {
-  std::optional<std::string> file;       ///< JSON; objects in one another and dotted keys alike
-  std::optional<std::string> file_text;  ///< what is in it, where it has been read already
+  std::vector<std::pair<std::string, std::string>> defaults;  ///< of the command, in place of the tables': key, text
+  std::optional<std::string> file;                            ///< JSON; objects in one another and dotted keys alike
+  std::optional<std::string> file_text;                       ///< what is in it, where it has been read already
   /// A variable's value, nullptr where it is not set; empty function: no environment. An empty value counts as not set.
   std::function<const char*(const char* name)> environment;
   std::vector<std::string> variables;                      ///< the names of all; those that mean nothing are told

@@ -153,7 +153,8 @@ ReadinessCheck::Parts Node::readinessParts() {
           .log = *log_,
           .warnings = *warnings_,
           .metrics = parts_.metrics,
-          .patience = parts_.values.duration("cluster.start_timeout")};
+          .patience = parts_.values.duration("cluster.start_timeout"),
+          .on_ready = parts_.on_ready};
 }
 
 StatusReport::Parts Node::statusParts() {

@@ -52,6 +52,7 @@ class Node {
     observe::MetricRegistry& metrics;
     PluginSet& plugins;
     std::string version;
+    ReadinessCheck::OnReady on_ready = nullptr;
   };
 
   /// Builds the parts. No port is open, and no plugin has an instance yet.

@@ -42,6 +42,7 @@ void ReadinessCheck::report(const Readiness& readiness) {
   parts_.log.write(
       Level::Info, "ready", "ready",
       {{"http_port", std::to_string(node.http_port)}, {"node", node.name}, {"tag", std::string(text(node.tag))}});
+  if (parts_.on_ready) parts_.on_ready(node.http_port);
 }
 
 }  // namespace sse::kernel

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -21,6 +22,9 @@ namespace sse::kernel {
 /// each change to the log, to /status and to the service manager. Owned by the node, lives on the control thread.
 class ReadinessCheck {
  public:
+  /// Called each time that the node becomes ready. [control]
+  using OnReady = std::function<void(std::uint16_t http_port)>;
+
   struct Parts {
     std::function<Readiness()> ask;  ///< plugins and cluster, now
     const std::atomic<publish::NodeState>& state;
@@ -30,6 +34,7 @@ class ReadinessCheck {
     WarningBoard& warnings;
     Metrics& metrics;
     Duration patience;  ///< how long a node that was never ready may lack something before that is reported
+    OnReady on_ready = nullptr;
   };
 
   explicit ReadinessCheck(Parts parts)

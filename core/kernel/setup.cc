@@ -34,6 +34,10 @@ constexpr std::array kOptions = {
            .default_text = nullptr,
            .help = "name of this node, unique in the cluster, 1 to 255 bytes; where not set: the host's name, with the "
                    "port behind it where another node of the host has that name"},
+    Option{.key = "node.stop_with_parent",
+           .type = OptionType::Boolean,
+           .default_text = "false",
+           .help = "stop as for SIGTERM when the process that started the node has ended; for tests and tools"},
     Option{.key = "discovery",
            .type = OptionType::List,
            .default_text = "gossip",
@@ -102,6 +106,7 @@ void addPluginTables(config::Registry& registry, const PluginCatalogue& catalogu
 
 config::Input inputOf(const config::CommandLine& line) {
   config::Input input;
+  if (const auto* command = config::findCommand(line.command)) input.defaults = command->defaults;
   input.file = line.config;
   input.environment = [](const char* name) -> const char* { return std::getenv(name); };
   for (char** each = environ; *each != nullptr; ++each) {

@@ -1,0 +1,93 @@
+#include "kernel/signal_loop.h"
+
+#include <array>
+#include <chrono>
+#include <filesystem>
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+#include <utility>
+
+#include "kernel/setup.h"
+
+namespace sse::kernel {
+namespace {
+
+constexpr int kWatchMilliseconds = 1000;
+constexpr std::chrono::seconds kForwardedWithin{1};
+
+sigset_t handledSignals() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (const int signal : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&signals, signal);
+  return signals;
+}
+
+}  // namespace
+
+void SignalLoop::blockSignals() {
+  const auto signals = handledSignals();
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  std::signal(SIGPIPE, SIG_IGN);
+}
+
+SignalLoop::SignalLoop(Parts parts) : parts_(std::move(parts)), drained_(::eventfd(0, EFD_CLOEXEC)) {
+  for (const auto& path : parts_.files.missing()) {
+    parts_.log.write(Level::Warning, "watch-missing",
+                     "reload.watch: " + path + ": no such file or folder; it is taken when it comes");
+  }
+}
+
+bool SignalLoop::run() {
+  const auto signals = handledSignals();
+  const base::Fd source(::signalfd(-1, &signals, SFD_CLOEXEC));
+  std::array<pollfd, 2> wait{{{source.get(), POLLIN, 0}, {drained_.get(), POLLIN, 0}}};
+  const int timeout = parts_.files.empty() && !parts_.parent ? -1 : kWatchMilliseconds;
+  while (true) {
+    const int events = ::poll(wait.data(), wait.size(), timeout);
+    if (events == 0) tick();
+    if (events <= 0) continue;
+    if (wait[1].revents != 0) return true;
+    signalfd_siginfo info{};
+    if (::read(source.get(), &info, sizeof info) != sizeof info) continue;
+    const auto sender = static_cast<pid_t>(info.ssi_pid);
+    if (info.ssi_signo == SIGHUP) {
+      reload();
+    } else if (!stop_) {
+      drain(sender);
+    } else if (!isForwarded(sender)) {
+      return false;
+    }
+  }
+}
+
+void SignalLoop::tick() {
+  if (parts_.files.changed()) reload();
+  // Not PR_SET_PDEATHSIG: that comes when the parent's thread ends, such as one of a pool.
+  if (stop_ || !parts_.parent || *parts_.parent == ::getppid()) return;
+  parts_.log.write(Level::Info, "parent-ended", "node.stop_with_parent: the process that started this node has ended");
+  drain(0);
+}
+
+bool SignalLoop::isForwarded(pid_t sender) const {
+  return stop_ && sender == ::getppid() && sender != stop_->sender && Clock::now() - stop_->at < kForwardedWithin;
+}
+
+void SignalLoop::drain(pid_t sender) {
+  stop_ = Stop{sender, Clock::now()};
+  parts_.node.drain([fd = drained_.get()] { ::eventfd_write(fd, 1); });
+}
+
+void SignalLoop::reload() {
+  const auto& file = parts_.line.config;
+  if (file && !std::filesystem::is_regular_file(*file)) {
+    return parts_.node.refuseReload(
+        {*file + ": expected a file, got what can be read once; restart the node to change its configuration"});
+  }
+  auto setup = readSetup(inputOf(parts_.line), parts_.catalogue);
+  if (!setup.errors.empty()) return parts_.node.refuseReload(std::move(setup.errors));
+  parts_.node.reload(std::move(setup.values));
+}
+
+}  // namespace sse::kernel

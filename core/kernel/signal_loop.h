@@ -1,0 +1,60 @@
+#pragma once
+
+#include <csignal>
+#include <optional>
+#include <sys/types.h>
+
+#include "base/fd.h"
+#include "config/cli.h"
+#include "kernel/file_watch.h"
+#include "kernel/node.h"
+#include "kernel/plugin_catalogue.h"
+#include "sse/log.h"
+#include "sse/loop.h"
+
+namespace sse::kernel {
+
+/// What the main thread does while a node runs. Owned by main.
+///
+///   SIGHUP, or a watched file changes       the node reloads
+///   SIGTERM or SIGINT, or its parent ends   the node drains
+///   a second SIGTERM or SIGINT              the process is to end at once
+///
+/// A signal that the parent only forwards is no second one. Example: Ctrl-C reaches npx and the node, and npx sends it
+/// to the node again.
+class SignalLoop {
+ public:
+  struct Parts {
+    Node& node;
+    const config::CommandLine& line;
+    const PluginCatalogue& catalogue;
+    Logger& log;
+    FileWatch files;
+    std::optional<pid_t> parent;  ///< the node stops with this process; none: it outlives its parent
+  };
+
+  /// Call it before the first thread starts, so that only the main thread sees the signals. [main]
+  static void blockSignals();
+
+  explicit SignalLoop(Parts parts);
+
+  /// Returns true when the node has drained, and false at a second signal to stop. [main]
+  [[nodiscard]] bool run();
+
+ private:
+  struct Stop {
+    pid_t sender;  ///< 0: the terminal, or no signal
+    Clock::time_point at;
+  };
+
+  void tick();
+  void drain(pid_t sender);
+  void reload();
+  [[nodiscard]] bool isForwarded(pid_t sender) const;
+
+  Parts parts_;
+  base::Fd drained_;
+  std::optional<Stop> stop_;  ///< the first request to stop
+};
+
+}  // namespace sse::kernel

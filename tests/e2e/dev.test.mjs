@@ -1,0 +1,84 @@
+// `sse-cluster dev`, and a node that another program has started.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { deliversEvent, startDev } from './support/dev.mjs';
+import { folder } from './support/jwks.mjs';
+import { freePort } from './support/node.mjs';
+import { Program, run } from './support/process.mjs';
+import { scenario } from './support/stage.mjs';
+import { pause, until } from './support/wait.mjs';
+
+async function allowedOrigin({ url }) {
+  const reply = await fetch(`${url}/events?channel=news&wait=0s`, { headers: { origin: 'http://localhost:5173' } });
+  return reply.headers.get('access-control-allow-origin');
+}
+
+scenario('the lines that dev prints work as they stand', async (stage) => {
+  const { program } = await startDev(stage, ['dev']);
+  const [subscribe, publish, page] = program.stdout.match(/(?<=^ {2}).+/gm);
+  const reader = new Program(['-c', `exec ${subscribe}`], { program: 'sh' });
+  stage.defer(() => reader.signal('SIGKILL'));
+  await until('the stream is open', () => reader.stdout.includes('id: '));
+  await run(['-c', publish], { program: 'sh' });
+  await until('the event comes', () => reader.stdout.includes('data: hello\n'));
+  assert.equal((await fetch(page)).status, 200);
+  program.signal('SIGINT');
+  assert.equal((await program.exited).code, 0, program.output);
+});
+
+scenario('it has one port, on loopback, that every page may read; also after a reload', async (stage) => {
+  const node = await startDev(stage, ['dev']);
+  const { stdout } = await run(['-Hlntup'], { program: 'ss' });
+  const own = stdout.split('\n').filter((line) => line.includes(`pid=${node.program.child.pid},`));
+  assert.deepEqual([...new Set(own.map((line) => line.split(/\s+/)[4]))], [`127.0.0.1:${node.port}`]);
+  node.program.signal('SIGHUP');
+  await node.logged(/reloaded/);
+  assert.doesNotMatch(node.program.stderr, /reload-needs-restart/);
+  assert.equal(await allowedOrigin(node), '*');
+});
+
+scenario('variables and a file win over its defaults', async (stage) => {
+  const file = join(folder(stage), 'node.json');
+  writeFileSync(file, '{"console": {"enabled": false}}');
+  const env = { HTTP_ADDRESS: '127.0.0.2', HTTP_PORT: await freePort(), HTTP_CORS_ENABLED: 'false' };
+  const node = await startDev(stage, ['dev', file], { env });
+  assert.equal(node.url, `http://127.0.0.2:${env.HTTP_PORT}`);
+  assert.equal(await allowedOrigin(node), null);
+  assert.equal((await fetch(`${node.url}/console`)).status, 404);
+  assert.doesNotMatch(node.program.stdout, /console/);
+});
+
+scenario('with a port for admins, it names the console there', async (stage) => {
+  const { program } = await startDev(stage, ['dev', `--admin.port=${await freePort()}`]);
+  assert.equal((await fetch(program.stdout.match(/\S+console/)[0])).status, 200);
+});
+
+scenario('on a port that is taken it prints nothing to try', async (stage) => {
+  const { port } = await stage.node();
+  const { code, stdout, stderr } = await run(['dev'], { env: { HTTP_PORT: port } });
+  assert.deepEqual([code, stdout], [1, '']);
+  assert.match(stderr, new RegExp(`${port}`));
+});
+
+scenario('a node outlives its parent, unless it has node.stop_with_parent', async (stage) => {
+  const prefix = ['sh', '-c', '"$@" & wait', 'sh'];
+  const free = await startDev(stage, ['dev'], { prefix });
+  const tied = await startDev(stage, ['dev', '--node.stop_with_parent'], { prefix });
+  free.program.signal('SIGKILL');
+  await pause(1500);
+  for (const node of [free, tied]) await deliversEvent(stage, node);
+  tied.program.signal('SIGKILL');
+  await tied.logged(/parent-ended[^]*stopped: stopped/);
+});
+
+scenario('a signal that the parent forwards is no second one, but a later one is', async (stage) => {
+  const prefix = ['sh', '-c', `"$@" & trap 'kill $!' INT; while kill -0 $!; do wait; done`, 'sh'];
+  const node = await startDev(stage, ['dev', '--drain.delay', '5m'], { prefix });
+  node.signalGroup('SIGINT');
+  await node.logged(/draining/);
+  await pause(1200);
+  await deliversEvent(stage, node);
+  node.program.signal('SIGINT');
+  await node.program.exited;
+});
