@@ -16,8 +16,8 @@ install(EXPORT SseClusterTargets NAMESPACE SseCluster:: DESTINATION ${package} C
 set(package_files ${CMAKE_BINARY_DIR}/package-files)
 configure_package_config_file(cmake/SseClusterConfig.cmake.in ${package_files}/SseClusterConfig.cmake
   INSTALL_DESTINATION ${package})
-# Before 1.0 the build id must match exactly, and so must the version.
-write_basic_package_version_file(${package_files}/SseClusterConfigVersion.cmake COMPATIBILITY ExactVersion)
+# A plugin that asks for an earlier version still compiles.
+write_basic_package_version_file(${package_files}/SseClusterConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES
   ${package_files}/SseClusterConfig.cmake
   ${package_files}/SseClusterConfigVersion.cmake

@@ -10,7 +10,8 @@ if(epoch)
   set(epoch ${CMAKE_COMMAND} -E env SOURCE_DATE_EPOCH=${epoch})
 endif()
 add_custom_command(OUTPUT ${manual} ${manual}.gz
-  COMMAND ${epoch} $<TARGET_FILE:sse-cluster> options --format man --plugins.path ${CMAKE_BINARY_DIR}/plugins > ${manual}
+  COMMAND ${epoch} ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:sse-cluster>
+    options --format man --plugins.path ${CMAKE_BINARY_DIR}/plugins > ${manual}
   COMMAND gzip -9nc ${manual} > ${manual}.gz
   DEPENDS sse-cluster ${plugins} VERBATIM)
 add_custom_target(manual ALL DEPENDS ${manual}.gz)

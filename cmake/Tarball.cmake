@@ -4,15 +4,28 @@ set(libraries lib/sse-cluster/runtime)
 set_target_properties(sse-cluster PROPERTIES INSTALL_RPATH "$ORIGIN/../${libraries}")
 # The older tag, since those libraries look for each other there as well.
 target_link_options(sse-cluster PRIVATE -Wl,--disable-new-dtags)
-install(IMPORTED_RUNTIME_ARTIFACTS sse-cluster RUNTIME_DEPENDENCY_SET bundle RUNTIME DESTINATION bin COMPONENT unused)
-install(RUNTIME_DEPENDENCY_SET bundle
-  PRE_EXCLUDE_REGEXES "^ld-linux" "^lib(c|m|dl|rt|pthread|resolv)\\.so"
-  LIBRARY DESTINATION ${libraries} COMPONENT runtime)
-install(CODE "set(libraries \"${libraries}\")\nset(architecture \"${CMAKE_LIBRARY_ARCHITECTURE}\")" COMPONENT runtime)
 set(link_map ${CMAKE_BINARY_DIR}/sse-cluster.map)
 target_link_options(sse-cluster PRIVATE -Wl,-Map=${link_map})
-install(CODE "set(link_map \"${link_map}\")" COMPONENT runtime)
-install(SCRIPT ${CMAKE_SOURCE_DIR}/cmake/Licences.cmake COMPONENT runtime)
+
+# Of all that is bundled, only Debian 12's C++ runtime needs a glibc newer than 2.34. That of conda-forge does not.
+execute_process(COMMAND ${CMAKE_SOURCE_DIR}/scripts/find-conda ${CMAKE_SYSTEM_PROCESSOR} libgcc=15.2.0 libstdcxx=15.2.0
+  OUTPUT_VARIABLE cxx_runtime OUTPUT_STRIP_TRAILING_WHITESPACE RESULT_VARIABLE status)
+if(status EQUAL 77)
+  message(WARNING "Without micromamba the tarball gets this system's C++ runtime, and needs this system's glibc")
+elseif(NOT status EQUAL 0)
+  message(FATAL_ERROR "the tarball: expected the C++ runtime from conda-forge, got the error above")
+endif()
+
+install(CODE "
+  set(executable \"$<TARGET_FILE:sse-cluster>\")
+  set(link_map \"${link_map}\")
+  set(libraries \"${libraries}\")
+  set(cxx_runtime \"${cxx_runtime}\")
+  set(sysroot \"${CMAKE_SYSROOT}\")
+  set(architecture \"${CMAKE_LIBRARY_ARCHITECTURE}\")
+  set(strip \"${CMAKE_STRIP}\")
+  set(version \"${SSE_FULL_VERSION}\")
+  include(\"${CMAKE_SOURCE_DIR}/cmake/Bundle.cmake\")" COMPONENT runtime)
 
 set(SSE_SERVICE_BINARY /opt/sse-cluster/bin/sse-cluster)
 set(SSE_SERVICE_CONFIG /etc/sse-cluster/config.json)
@@ -24,6 +37,7 @@ sse_install_manuals(.)
 install(FILES LICENSE CHANGELOG.md DESTINATION . COMPONENT runtime)
 
 set(CPACK_GENERATOR TGZ)
+set(CPACK_COMPONENTS_ALL runtime postgres)
 set(CPACK_ARCHIVE_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_GROUPING ALL_COMPONENTS_IN_ONE)
 set(CPACK_COMPONENT_INCLUDE_TOPLEVEL_DIRECTORY ON)

@@ -17,7 +17,7 @@ packages_of() {
     tidy | tidy-new) echo clang tidy node ;;
     long) echo node e2e timing ;;
     machines) echo node machines ;;
-    packages) echo node e2e packages ;;
+    packages | arm64) echo node e2e "$1" ;;
     asan | tsan) echo clang node e2e ;;
     fuzz | clang) echo clang ;;
     bench) echo bench ;;
@@ -189,6 +189,14 @@ suite_packages() {
   SSE_PACKAGES=$PWD/build/dist node_suite test 1 2 tests/packages/*.test.mjs
   rm -rf build/tarball && mkdir build/tarball && tar -xzf build/dist/*.tar.gz -C build/tarball --strip-components=1 &&
     SSE_LINKED_IN=1 e2e_of tarball 8 1 '/(browsers|chaos|released_plugins)'
+}
+
+# Each protocol, transport and library once. qemu does not show Arm's weaker order of memory.
+suite_arm64() {
+  local files=(tests/e2e/{gossip,postgres,nats,redis,disk,durable,mercure,growth,http,http2_tls,resume}.test.mjs
+    tests/e2e/{cluster,patterns,jwt,gzip,dns,webhook,commands,saved_files,dev}.test.mjs tests/arm64/*.test.mjs)
+  build_node && build arm64 && node_packages && step tests/arm64/prepare || return 1
+  SSE_LINKED_IN=1 node_suite qemu $((2 * jobs)) 4 "${files[@]}"
 }
 
 # The files that build plugins of their own do so without sanitizers alone.

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { browsers } from './support/clients.mjs';
-import { Postgres, reading, schema, skip } from './support/postgres.mjs';
+import { Postgres, reading, schema } from './support/postgres.mjs';
 import { root } from './support/process.mjs';
 import { scenario } from './support/stage.mjs';
 import { tenantNode, tokenOf } from './support/tenants.mjs';
@@ -59,5 +59,5 @@ scenario(
     }
     assert.equal((await rows()).length, 2);
   },
-  { skip, seconds: 60 },
+  { seconds: 60 },
 );

@@ -7,7 +7,7 @@ import { folder, range } from './support/disk.mjs';
 import { call, publish } from './support/http.mjs';
 import { freePort } from './support/node.mjs';
 import { Database, Postgres, cluster, pooled, readerOf, reading } from './support/postgres.mjs';
-import { schema, skip, withReader } from './support/postgres.mjs';
+import { schema, withReader } from './support/postgres.mjs';
 import { Proxy } from './support/proxy.mjs';
 import { linked, scenario } from './support/stage.mjs';
 import { calms, warns } from './support/told.mjs';
@@ -101,7 +101,7 @@ async function cuttable(stage, count, config) {
   return { nodes, cutOff };
 }
 
-describe('input/postgres', { skip, concurrency: 5 }, () => {
+describe('input/postgres', { concurrency: 5 }, () => {
   for (const transport of ['relay', 'disk', 'nats', 'redis']) {
     scenario(
       `${transport}: the reading node is killed between a page and its deletion`,

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe } from 'node:test';
 import { call } from './support/http.mjs';
-import { Postgres, pooled, readerOf, reading, schema, skip, sleeps, withReader } from './support/postgres.mjs';
+import { Postgres, pooled, readerOf, reading, schema, sleeps, withReader } from './support/postgres.mjs';
 import { root, run } from './support/process.mjs';
 import { Stage, scenario } from './support/stage.mjs';
 import { calms, warns } from './support/told.mjs';
@@ -15,7 +15,7 @@ let server;
 
 const begin = async (stage, more, made) => withReader(stage, made ?? (await server.database()), more);
 
-describe('input/postgres', { skip, concurrency: 3 }, () => {
+describe('input/postgres', { concurrency: 3 }, () => {
   before(async () => (server = await Postgres.begin(shared)));
   after(() => shared.close());
 

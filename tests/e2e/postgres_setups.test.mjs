@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe } from 'node:test';
 import { range } from './support/disk.mjs';
 import { freePort } from './support/node.mjs';
-import { Postgres, readerOf, reading, schema, skip, sleeps, withReader } from './support/postgres.mjs';
+import { Postgres, readerOf, reading, schema, sleeps, withReader } from './support/postgres.mjs';
 import { released } from './support/released.mjs';
 import { Stage, scenario } from './support/stage.mjs';
 import { calms, warns } from './support/told.mjs';
@@ -23,7 +23,7 @@ const likeSupabase = ['TABLES', 'FUNCTIONS', 'SEQUENCES']
 const asNodes = (database) => ({ postgres: { url: database.url.replace('postgres@', 'nodes@') } });
 const postgresWarnings = async (node) => (await node.status()).warnings.filter(({ id }) => id.startsWith('postgres'));
 
-describe('input/postgres', { skip, concurrency: 4 }, () => {
+describe('input/postgres', { concurrency: 4 }, () => {
   before(async () => {
     server = await Postgres.begin(shared);
     await server.database(['anon', 'web', 'app', 'shop', 'nodes'].map((role) => `CREATE ROLE ${role} LOGIN`).join(';'));

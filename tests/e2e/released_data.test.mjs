@@ -8,7 +8,7 @@ import { readAll, shown } from './support/growth.mjs';
 import { call, json, publish } from './support/http.mjs';
 import { hub, hubConfig, signed, withToken } from './support/mercure.mjs';
 import { missing, NatsServer } from './support/nats.mjs';
-import { Postgres, reading, schema, skip as noPostgres } from './support/postgres.mjs';
+import { Postgres, reading, schema } from './support/postgres.mjs';
 import { redisServer, safe } from './support/redis.mjs';
 import { released } from './support/released.mjs';
 
@@ -124,4 +124,4 @@ released("today's node reads the released tables, also after today's postgres.sq
   await database.query(schema);
   await database.query("SELECT sse_publish('c', 'after')");
   assert.deepEqual(await reader.take(1), ['after']);
-}, { starts: false, only: hasRuns, skip: noPostgres, seconds: 60 });
+}, { starts: false, only: hasRuns, seconds: 60 });

@@ -8,7 +8,7 @@ import { build, ctest, noBuild } from './support/examples.mjs';
 import { everyDirection, readersOn } from './support/mixed.mjs';
 import { missing as noNats, NatsServer } from './support/nats.mjs';
 import { freePort, merge } from './support/node.mjs';
-import { linkedIn, plugins, root, run } from './support/process.mjs';
+import { plugins, root, run } from './support/process.mjs';
 import { redisServer } from './support/redis.mjs';
 import { released } from './support/released.mjs';
 import { follow } from './support/samples.mjs';
@@ -72,9 +72,7 @@ released('the released sample files serve both versions', async (stage, release)
   if (existsSync(join(samples, 'README.md'))) follow(readFileSync(join(samples, 'README.md'), 'utf8'), samples);
   const dns = await Dns.start(stage);
   await dns.serve(addresses.map((address) => [address, 'sse-cluster-headless']));
-  // The plugin for Postgres is never linked in.
-  const fits = (name) => name.endsWith('.json') && !(linkedIn && name === 'postgres.json');
-  const files = readdirSync(samples).filter(fits);
+  const files = readdirSync(samples).filter((name) => name.endsWith('.json'));
   assert.ok(files.length > 0);
   for (const name of files) await serves(stage, release, join(samples, name), dns);
 }, { sources: true, skip: missing || noNats, seconds: 60 });

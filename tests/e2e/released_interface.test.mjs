@@ -1,7 +1,7 @@
 // What a released build offers, today's offers too: options, commands, routes, the bytes of a stream.
 import assert from 'node:assert/strict';
 import { call, json, ndjson, publish, text } from './support/http.mjs';
-import { Program, linkedIn, run } from './support/process.mjs';
+import { Program, run } from './support/process.mjs';
 import { released } from './support/released.mjs';
 import { newToken, TokenFile } from './support/tokens.mjs';
 import { until } from './support/wait.mjs';
@@ -16,9 +16,6 @@ async function printed(release, ...args) {
   }
   return texts;
 }
-
-/** The plugin for Postgres is never linked in, in no release. */
-const isExpected = (name) => !(linkedIn && /^(--)?postgres\b/.test(name));
 
 const amounts = ['0', '512', '512B', '64KiB', '1MiB', '2GiB', '15s', '1m30s', '1d2h3m4s5ms'];
 
@@ -59,7 +56,7 @@ released('every option has its names, type and default, and takes the values it 
     return [...names.map((name) => `${key}: ${name} is gone`), ...(reload && !row.reload ? [`${key}: no reload`] : [])];
   });
   const [before, after] = (await printed(release, 'options', '--format', 'schema')).map(JSON.parse);
-  const all = [...differences, ...narrowed(before, after)].filter(isExpected);
+  const all = [...differences, ...narrowed(before, after)];
   assert.deepEqual(all.filter((difference) => !mended.includes(difference)), []);
 });
 
@@ -71,7 +68,7 @@ released('every command, flag and plugin is still there', async (_, release) => 
     ...plugins[i].match(/^(discovery|transport|auth) +\w+/gm),
   ]);
   assert.ok(old.length > 100, old.join());
-  assert.deepEqual(old.filter((name) => isExpected(name) && !today.includes(name)), [], 'gone');
+  assert.deepEqual(old.filter((name) => !today.includes(name)), [], 'gone');
 });
 
 const requests = [

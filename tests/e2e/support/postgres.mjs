@@ -8,11 +8,10 @@ import pg from 'pg';
 import { prepareDisk } from './disk.mjs';
 import { freePort } from './node.mjs';
 import { engines, sharing } from './presence.mjs';
-import { Program, linkedIn, root, run } from './process.mjs';
+import { Program, root, run } from './process.mjs';
 import { linked } from './stage.mjs';
 import { until } from './wait.mjs';
 
-export const skip = linkedIn && 'the one executable has no input/postgres';
 export const schema = readFileSync(join(root, 'plugins/input/postgres/postgres.sql'), 'utf8');
 const versions = '/usr/lib/postgresql';
 const programs = join(versions, String(Math.max(...readdirSync(versions).map(Number))), 'bin');
