@@ -27,7 +27,11 @@ jobs:
       fail-fast: false
       matrix:
         suite: ${{ fromJSON(needs.list.outputs.suites) }}
-    runs-on: ubuntu-24.04
+        runner: [ubuntu-24.04]
+        include:
+          - { suite: packages, runner: ubuntu-24.04-arm }
+          - { suite: tsan, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     container:
       image: debian:12
@@ -48,7 +52,7 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - if: matrix.suite == 'kubernetes'
+      - if: contains(fromJSON('["kubernetes", "packages", "arm64"]'), matrix.suite)
         uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -1,4 +1,5 @@
-# Runs .ci/run on both systems, for each push and for pull requests from forks. release.yml calls it for tags.
+# Runs .ci/run on both systems, and the node's tests on Arm, for each push and for pull requests from forks.
+# release.yml calls it for tags.
 name: test
 on:
   push:
@@ -17,7 +18,11 @@ jobs:
       fail-fast: false
       matrix:
         debian: [12, 13]
-    runs-on: ubuntu-24.04
+        runner: [ubuntu-24.04]
+        command: [.ci/run]
+        include:
+          - { debian: 12, runner: ubuntu-24.04-arm, command: scripts/test unit house clients e2e checked }
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     container:
       image: debian:${{ matrix.debian }}
@@ -37,9 +42,9 @@ jobs:
       - uses: actions/cache@v6
         with:
           path: /ccache
-          key: ccache-${{ matrix.debian }}-${{ github.sha }}-${{ github.run_attempt }}
-          restore-keys: ccache-${{ matrix.debian }}-
+          key: ccache-${{ runner.arch }}-${{ matrix.debian }}-${{ github.sha }}-${{ github.run_attempt }}
+          restore-keys: ccache-${{ runner.arch }}-${{ matrix.debian }}-
       - name: Test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          .ci/run
+          ${{ matrix.command }}

@@ -5,7 +5,7 @@ import { scenario } from '../../tests/e2e/support/stage.mjs';
 import { pause, until } from '../../tests/e2e/support/wait.mjs';
 import { ClusterTransport, writeAnswer } from '../js/src/ai/index.mjs';
 import { Client } from '../js/src/server/index.mjs';
-import { here, urlOf } from './library.mjs';
+import { here, testNode, urlOf } from './library.mjs';
 
 const message = (role, text) => ({ id: text, role, parts: [{ type: 'text', text }] });
 const start = (messageId) => ({ type: 'start', messageId });
@@ -174,7 +174,7 @@ for (const [version, folder] of [
 ]) {
   for (const [name, scene] of Object.entries(scenes)) {
     scenario(`AI SDK ${version}: ${name}`, async (stage) =>
-      scene(new Site(stage, await stage.node(), createRequire(folder))),
+      scene(new Site(stage, await testNode(stage), createRequire(folder))),
     );
   }
 }

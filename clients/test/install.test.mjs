@@ -6,6 +6,7 @@ import { scenario } from '../../tests/e2e/support/stage.mjs';
 import { Desk, codeOf } from '../../tests/e2e/support/streams_page.mjs';
 import { secret } from '../../tests/e2e/support/tenants.mjs';
 import { until } from '../../tests/e2e/support/wait.mjs';
+import { testNode } from './library.mjs';
 
 const code = codeOf('docs/backends.md');
 // With the files as they are now, committed or not.
@@ -27,7 +28,7 @@ for (const [name, script] of Object.entries(ways)) {
   scenario(
     name,
     async (stage) => {
-      const node = await stage.node({ auth: ['jwt', 'open'], jwt: { secret }, open: { subscribe: ['chat/*'] } });
+      const node = await testNode(stage, { auth: ['jwt', 'open'], jwt: { secret }, open: { subscribe: ['chat/*'] } });
       const linesOf = (words) => code(words, node).replace(':8081', `:${node.port}`).replace('SECRET', `"${secret}"`);
       const main = linesOf('import AsyncClient').replace(/^/gm, '    ');
       const desk = new Desk(stage, node, {

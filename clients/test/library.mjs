@@ -4,8 +4,9 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { startNode } from '../../packaging/npm/index.js';
 import { folder } from '../../tests/e2e/support/jwks.mjs';
-import { Program } from '../../tests/e2e/support/process.mjs';
+import { Program, binary } from '../../tests/e2e/support/process.mjs';
 import { pythonFor } from '../../tests/e2e/support/python.mjs';
 import { pause, until } from '../../tests/e2e/support/wait.mjs';
 
@@ -15,6 +16,16 @@ export const urlOf = ({ port }) => `http://127.0.0.1:${port}`;
 /** Starts Python with the library and the packages of the tests. */
 export const python = (args, options) =>
   new Program(args, { program: pythonFor(here), env: { PYTHONPATH: join(here, '../python/src') }, ...options });
+
+process.env.SSE_BINARY = binary;
+
+/** A node as users' tests get it, which ends with the stage. Tests of faults need those of the stage. */
+export async function testNode(stage, options) {
+  const node = await startNode(options);
+  stage.defer(node.stop);
+  const { hostname, port } = new URL(node.url);
+  return Object.assign(node, { address: hostname, port: Number(port) });
+}
 
 /** An HTTP server that ends with the stage. */
 export async function serve(stage, handler) {

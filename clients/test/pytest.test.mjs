@@ -1,14 +1,20 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { binary, root } from '../../tests/e2e/support/process.mjs';
 import { scenario } from '../../tests/e2e/support/stage.mjs';
-import { here, python, urlOf } from './library.mjs';
+import { python } from './library.mjs';
 
-scenario(
-  'the tests of clients/python pass',
-  async (stage) => {
-    const env = { SSE_NODE: urlOf(await stage.node()) };
-    const pytest = python(['-m', 'pytest', '-q', '-p', 'no:cacheprovider'], { cwd: `${here}/../python`, env });
-    stage.defer(() => pytest.signal('SIGKILL'));
-    assert.equal((await pytest.exited).code, 0, pytest.output);
-  },
-  { seconds: 90 },
-);
+const env = { SSE_BINARY: binary, PYTHONPATH: join(root, 'packaging/python/src') };
+const args = ['-m', 'pytest', '-q', '-p', 'no:cacheprovider', '-p', 'sse_cluster_server.fixtures'];
+
+for (const folder of ['clients/python', 'packaging/python']) {
+  scenario(
+    `the tests of ${folder} pass`,
+    async (stage) => {
+      const pytest = python(args, { cwd: join(root, folder), env });
+      stage.defer(() => pytest.signal('SIGKILL'));
+      assert.equal((await pytest.exited).code, 0, pytest.output);
+    },
+    { seconds: 90 },
+  );
+}

@@ -10,7 +10,7 @@ import { scenario } from '../../tests/e2e/support/stage.mjs';
 import { code } from '../../tests/e2e/support/streams_page.mjs';
 import { secret, tokenOf } from '../../tests/e2e/support/tenants.mjs';
 import { until } from '../../tests/e2e/support/wait.mjs';
-import { here, python, serve, urlOf } from './library.mjs';
+import { here, python, serve, testNode, urlOf } from './library.mjs';
 
 const asEvents = { 'content-type': 'text/event-stream' };
 const blockOf = (data) => `${data.type ? `event: ${data.type}\n` : ''}data: ${JSON.stringify(data)}\n\n`;
@@ -66,7 +66,7 @@ for (const [words, start, { text, piece }] of sdks) {
   scenario(
     `${words}: a good end is passed over, and any other is an error`,
     async (stage) => {
-      const node = await stage.node({
+      const node = await testNode(stage, {
         auth: ['jwt', 'open'],
         jwt: { secret },
         open: { publish: ['*'], admin: ['*'] },
@@ -91,7 +91,7 @@ for (const [words, start, { text, piece }] of sdks) {
 }
 
 scenario("AG-UI's client reads a run, and gets a stop and a gap as RUN_ERROR", async (stage) => {
-  const node = await stage.node();
+  const node = await testNode(stage);
   const ids = { threadId: 't', runId: 'r' };
   const begun =
     blockOf({ type: 'RUN_STARTED', ...ids }) +
@@ -118,7 +118,7 @@ for (const [Sdk, { piece }, last] of [
   [Anthropic, anthropic, ''],
 ]) {
   scenario(`a stream of ${Sdk.name} is a source: lost if it is aborted, and closed by a stop`, async (stage) => {
-    const node = await stage.node();
+    const node = await testNode(stage);
     let reply;
     const model = await serve(stage, (_, own) => {
       reply = own.writeHead(200, asEvents);

@@ -11,8 +11,10 @@ import { pathWith } from './programs.mjs';
 const name = 'registry.example.org/team/sse-cluster';
 const digest = `sha256:${'0123456789abcdef'.repeat(4)}`;
 const builders = {
-  docker: `[ "$1" != image ] || printf '%s\\n' other.example.org/a@sha256:1 '${name}@${digest}'`,
-  podman: `[ "$1" != push ] || echo ${digest} >"$3"`,
+  docker: `[ "$1" != image ] || printf '%s\\n' other.example.org/a@sha256:1 '${name}@${digest}'
+    [ "$3" != inspect ] || printf '%s\\n' 'Name:      ${name}' 'Digest:    ${digest}' '  Digest: sha256:1'`,
+  podman: `[ "$1" != push ] || echo ${digest} >"$3"
+    [ "$2" != push ] || echo ${digest} >"$4"`,
 };
 /** What scripts/release needs besides. */
 const tools = ['bash', 'cat', 'cp', 'dirname', 'git', 'grep', 'ls', 'mkdir', 'mktemp', 'rm', 'sed', 'sha256sum'];
@@ -47,5 +49,11 @@ for (const builder of Object.keys(builders)) {
       assert.equal(image, `${name}@${digest}`);
       assert.match(calls, new RegExp(`^${builder} push .*${name}:\\d`, 'm'));
       assert.ok(table.includes(`| \`image.digest\` | \`${digest}\` |`));
+    }));
+
+  test(`the images of both processors become one, which the chart names: ${builder}`, () =>
+    released(builder, '--join', ({ image, calls }) => {
+      assert.equal(image, `${name}@${digest}`);
+      assert.match(calls, new RegExp(` create .*${name}:[\\d.]+-x86_64 .*${name}:[\\d.]+-aarch64$`, 'm'));
     }));
 }

@@ -6,6 +6,7 @@ export default [
   js.configs.recommended,
   { languageOptions: { ecmaVersion: 2023, sourceType: 'module', globals: globals.node } },
   { files: ['core/web/console/*.js'], languageOptions: { sourceType: 'script', globals: globals.browser } },
+  { files: ['packaging/npm/*.js'], languageOptions: { sourceType: 'commonjs' } },
   { files: ['clients/js/src/**'], languageOptions: { globals: globals.browser } },
   { files: ['tests/e2e/browsers*', 'tests/e2e/support/**'], languageOptions: { globals: globals.browser } },
 ];

@@ -1,19 +1,28 @@
-// The package sse-cluster-postgres, as docs/postgres.md sets it up. The database runs on this host.
+// The package sse-cluster-postgres and the tarball, as docs/postgres.md sets them up.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { Postgres } from '../e2e/support/postgres.mjs';
 import { Stage } from '../e2e/support/stage.mjs';
-import { node, packageTest, postgres, root } from './root.mjs';
+import { bareRoot, node, packageTest, postgres, root, unpackedProgram } from './root.mjs';
 
 packageTest('with its SQL file and its plugin, a commit is published', async (undo) => {
   const debian = root(undo, 'dev');
   debian.install(node(), postgres());
+  await publishesCommit(undo, debian, 'sse-cluster', 'usr');
+});
+
+packageTest('the tarball does the same with glibc alone', (undo) =>
+  publishesCommit(undo, bareRoot(undo), unpackedProgram, 'opt/sse-cluster'),
+);
+
+/** The database runs on this host. */
+async function publishesCommit(undo, system, program, prefix) {
   const stage = new Stage();
   undo.push(() => stage.close());
-  const database = await (await Postgres.begin(stage)).database(debian.read('usr/share/sse-cluster/postgres.sql'));
-  const file = '/etc/sse-cluster/postgres-url';
-  writeFileSync(debian.file(file), `${database.url}\n`);
-  const server = await debian.serve(undo, ['sse-cluster', 'start', '--input', 'postgres', '--postgres.url_file', file]);
+  const database = await (await Postgres.begin(stage)).database(system.read(prefix, 'share/sse-cluster/postgres.sql'));
+  const file = '/tmp/postgres-url';
+  writeFileSync(system.file(file), `${database.url}\n`);
+  const server = await system.serve(undo, [program, 'start', '--input', 'postgres', '--postgres.url_file', file]);
   await database.query("SELECT sse_publish('news', 'hello')");
   const { events } = await (await fetch(`${server.url}/events?channel=news&last=1&wait=20s`)).json();
   assert.deepEqual(
@@ -21,4 +30,4 @@ packageTest('with its SQL file and its plugin, a commit is published', async (un
     ['hello'],
   );
   assert.equal(await server.stop(), 0, server.log);
-});
+}

@@ -1,7 +1,7 @@
 // Clean Debian roots of tests/packages/prepare: copies of them, and commands that run in them.
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { machine, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import { freePort } from '../e2e/support/node.mjs';
@@ -22,7 +22,7 @@ export function released(pattern) {
 export const node = () => released(/^sse-cluster_.*\.deb$/);
 export const sdk = () => released(/^sse-cluster-dev_.*\.deb$/);
 export const postgres = () => released(/^sse-cluster-postgres_.*\.deb$/);
-export const tarball = () => released(/\.tar\.gz$/);
+export const tarball = () => released(new RegExp(`-${machine()}\\.tar\\.gz$`));
 
 /** The names of the plugins whose sources are in this tree: what a release holds. */
 export const plugins = ['auth', 'discovery', 'protocol', 'transport']
@@ -151,6 +151,24 @@ export function root(undo, prepared) {
   } else {
     told('cp', ['-a', `${from}/.`, path]);
   }
+  return new Root(path);
+}
+
+/** Unpacks the tarball as docs/install.md says. */
+export const unpack = (into) => told('tar', ['--no-same-owner', '-xzf', tarball(), '-C', into, '--strip-components=1']);
+export const unpackedProgram = '/opt/sse-cluster/bin/sse-cluster';
+
+/** A root with glibc 2.34, as RHEL 9 has it, and the tarball in /opt. It holds nothing else. */
+export function bareRoot(undo) {
+  const path = folder(undo);
+  for (const name of ['proc', 'tmp', 'opt/sse-cluster', 'lib64']) mkdirSync(join(path, name), { recursive: true });
+  symlinkSync('lib64', join(path, 'lib'));
+  unpack(join(path, 'opt/sse-cluster'));
+  const glibc = `sysroot_linux-${machine().replace('x86_', '')}=2.34`;
+  const kept = told(join(top, 'scripts/find-conda'), [machine(), glibc]).trim();
+  const from = join(kept, `${machine()}-conda-linux-gnu/sysroot/lib64`);
+  const files = readdirSync(from).filter((name) => /^(ld-linux-.*|lib(c|m|dl|rt|pthread|resolv)\.so\.\d)$/.test(name));
+  told('cp', [...files, join(path, 'lib64')], { cwd: from });
   return new Root(path);
 }
 

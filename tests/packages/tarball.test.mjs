@@ -1,36 +1,20 @@
 // The tarball: one executable with all plugins, in a root that holds nothing else but glibc.
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readFileSync, readdirSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { root as here } from '../e2e/support/process.mjs';
-import { Root, command, dist, folder, packageTest, plugins, root, roundTrip, tarball, told } from './root.mjs';
+import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { certificates } from '../e2e/support/jwks.mjs';
+import { Node } from '../e2e/support/node.mjs';
+import { pythonFor } from '../e2e/support/python.mjs';
+import { bareRoot, command, dist, folder, packageTest, plugins, root, roundTrip, tarball, told } from './root.mjs';
+import { unpack, unpackedProgram as program } from './root.mjs';
 
-/** As docs/install.md says. */
-const unpack = (file, into) => told('tar', ['--no-same-owner', '-xzf', file, '-C', into, '--strip-components=1']);
-
-/** A root with glibc and what was unpacked into /opt, and nothing else. */
-function unpacked(undo) {
-  const path = folder(undo);
-  for (const name of ['proc', 'tmp', 'opt/sse-cluster', 'lib64']) mkdirSync(join(path, name), { recursive: true });
-  unpack(tarball(), join(path, 'opt/sse-cluster'));
-  const from = process.env.SSE_ROOT_RUN;
-  const files = told('chroot', [from, 'dpkg', '--listfiles', 'libc6']).split('\n');
-  const library = /^\/lib.*\/(ld-linux-.*|lib(c|m|dl|rt|pthread|resolv|nss_(files|dns))\.so\.\d)$/;
-  for (const file of files.filter((name) => library.test(name))) {
-    mkdirSync(join(path, file, '..'), { recursive: true });
-    told('cp', ['-L', join(from, file), join(path, file)]);
-  }
-  return new Root(path);
-}
-
-const program = '/opt/sse-cluster/bin/sse-cluster';
-
-packageTest('it runs where nothing is installed but glibc', async (undo) => {
-  const bare = unpacked(undo);
+packageTest('it runs where nothing is installed but glibc 2.34', async (undo) => {
+  const bare = bareRoot(undo);
   assert.ok(!existsSync(bare.file('bin')), 'there is no shell');
+  assert.match(bare.told(['/lib64/libc.so.6']), /version 2\.34\./);
   const listed = bare.told([program, 'plugins']).split('\n');
   const linked = listed.filter((line) => line.includes(' linked in ')).map((line) => line.split(/\s+/)[1]);
-  assert.deepEqual(linked.sort(), plugins);
+  assert.deepEqual(linked.sort(), [...plugins, 'postgres'].sort());
   const config = '/opt/sse-cluster/etc/sse-cluster/config.json';
   bare.told([program, 'check', '--config', config]);
   const server = await bare.serve(undo, [program, 'start', '--config', config]);
@@ -38,23 +22,20 @@ packageTest('it runs where nothing is installed but glibc', async (undo) => {
   assert.equal(await server.stop(), 0, server.log);
 });
 
-packageTest('it holds unit, example configuration, licences, and sums that are right', async (undo) => {
-  const bare = unpacked(undo);
+packageTest('it holds unit, example configuration, and sums that are right', async (undo) => {
+  const bare = bareRoot(undo);
   const at = (...parts) => bare.file('opt/sse-cluster', ...parts);
   for (const name of ['LICENSE', 'README.md', 'CHANGELOG.md', 'share/man/man1/sse-cluster.1.gz'])
     assert.ok(existsSync(at(name)), name);
-  const licences = readdirSync(at('share/doc/sse-cluster/licences'));
-  const some = ['libssl3', 'libstdc++', 'libpoconet', 'libboost', 'libnghttp2-dev', 'libre2-dev', 'libsqlitecpp-dev'];
-  for (const name of some) assert.ok(licences.some((file) => file.startsWith(name)), name);
   const sums = command('sha256sum', ['--check', '--strict', 'SHA256SUMS'], { cwd: dist });
   assert.equal(sums.status, 0, sums.output);
-  assert.match(sums.stdout, new RegExp(basename(tarball())));
+  for (const name of readdirSync(dist)) assert.ok(name === 'SHA256SUMS' || sums.stdout.includes(`${name}: OK`), name);
 });
 
 packageTest('systemd takes its unit where it was unpacked into /opt/sse-cluster', async (undo) => {
   const debian = root(undo, 'run');
   mkdirSync(debian.file('opt/sse-cluster'));
-  unpack(tarball(), debian.file('opt/sse-cluster'));
+  unpack(debian.file('opt/sse-cluster'));
   debian.told(['sh', '-c', 'cp -r /opt/sse-cluster/etc/sse-cluster /etc/ && cp -r /opt/sse-cluster/lib/s* /usr/lib/']);
   debian.told(['systemd-sysusers']);
   const unit = '/usr/lib/systemd/system/sse-cluster.service';
@@ -66,12 +47,33 @@ packageTest('systemd takes its unit where it was unpacked into /opt/sse-cluster'
   assert.equal(await server.stop(), 0, server.log);
 });
 
-packageTest('docs/install.md names the libraries that stay dynamic', async (undo) => {
-  const bare = unpacked(undo);
-  const needed = told('readelf', ['--dynamic', bare.file(program)]).matchAll(/\(NEEDED\).*\[(.*?)\]/g);
-  const page = readFileSync(join(here, 'docs/install.md'), 'utf8');
-  for (const [, name] of needed) {
-    const library = name.replace(/\.so.*/, '');
-    assert.ok(/^(ld-linux.*|libc|libm)$/.test(library) || page.includes(`\`${library}\``), library);
-  }
+packageTest('each of its libraries is in an SBOM that is valid, and has its licence', async (undo) => {
+  const at = bareRoot(undo).file('opt/sse-cluster');
+  const input = readFileSync(tarball().replace(/tar\.gz$/, 'cdx.json'), 'utf8');
+  const validate = `import sys, cyclonedx.schema as s, cyclonedx.validation.json as v
+sys.exit(v.JsonStrictValidator(s.SchemaVersion.V1_6).validate_str(sys.stdin.read()))`;
+  told(pythonFor(import.meta.dirname), ['-c', validate], { input });
+
+  const names = JSON.parse(input).components.map(({ name }) => name);
+  const ownerOf = (file) => told('dpkg-query', ['--search', `*-linux-gnu/${file}`]).split(':')[0];
+  const shared = readdirSync(join(at, 'lib/sse-cluster/runtime')).filter((file) => !/^lib(stdc|gcc)/.test(file));
+  const others = ['libstdcxx', 'libgcc', 'libnghttp2-dev', 'libre2-dev', 'libsqlitecpp-dev', 'nlohmann-json3-dev'];
+  for (const name of [...shared.map(ownerOf), ...others]) assert.ok(names.includes(name), name);
+  for (const name of [...names, 'common-licenses/LGPL-3', 'common-licenses/Apache-2.0'])
+    assert.match(readFileSync(join(at, 'share/doc/sse-cluster/licences', name), 'utf8'), /copyright/i, name);
+});
+
+packageTest("it trusts the certificate authorities in RHEL's place for them", async (undo) => {
+  const bare = bareRoot(undo);
+  const { ca, certificate, key } = certificates(folder(undo));
+  const node = new Node({ tls: { certificate, key } });
+  undo.push(() => node.dispose());
+  node.spawn();
+  await node.logged(/"ready"|ready: ready/);
+  node.findPort();
+  const probe = [program, 'probe', `https://127.0.0.1:${node.port}/livez`];
+  assert.match(bare.run(probe).output, /certificate/);
+  cpSync(ca, bare.file('etc/pki/tls/certs/ca-bundle.crt'));
+  bare.told(probe);
+  assert.equal(bare.run(probe, { env: { SSL_CERT_DIR: '/tmp' } }).status, 1, "an operator's choice counts alone");
 });

@@ -1,8 +1,7 @@
-"""What only Python has. SSE_NODE is the address of a node that lets everybody in."""
+"""What only Python has."""
 
 import asyncio
 import multiprocessing
-import os
 import pickle
 import secrets
 from concurrent.futures import ThreadPoolExecutor
@@ -12,12 +11,10 @@ import pytest
 from anthropic.types import RawMessageStopEvent
 from sse_cluster import AsyncClient, BatchFailed, Client, Stopped
 
-NODE = os.environ["SSE_NODE"]
-
 
 @pytest.fixture
-def client():
-    with Client(NODE) as made:
+def client(sse_node):
+    with Client(sse_node) as made:
         yield made
 
 
@@ -43,9 +40,9 @@ async def writing(events, channel):
     return task
 
 
-def test_a_cancelled_write_is_lost_at_once(client, channel):
+def test_a_cancelled_write_is_lost_at_once(sse_node, client, channel):
     async def main():
-        async with AsyncClient(NODE) as events:
+        async with AsyncClient(sse_node) as events:
             task = await writing(events, channel)
             task.cancel()
             with pytest.raises(asyncio.CancelledError):
@@ -55,9 +52,9 @@ def test_a_cancelled_write_is_lost_at_once(client, channel):
     assert run_of(client, channel) == ["one", "lost"]
 
 
-def test_a_write_in_a_cancel_scope_of_anyio_is_lost_at_once(channel):
+def test_a_write_in_a_cancel_scope_of_anyio_is_lost_at_once(sse_node, channel):
     async def main():
-        async with AsyncClient(NODE) as events:
+        async with AsyncClient(sse_node) as events:
             reader = events.subscribe(channel)
             async with anyio.create_task_group() as tasks:
                 tasks.start_soon(events.write, channel, one_then_silence())
@@ -68,15 +65,15 @@ def test_a_write_in_a_cancel_scope_of_anyio_is_lost_at_once(channel):
     assert asyncio.run(main()) == ["the source has failed: CancelledError"]
 
 
-def test_a_token_function_may_fail_once(channel):
+def test_a_token_function_may_fail_once(sse_node, channel):
     divisors = iter([0, 1])
-    with Client(NODE, token=lambda: str(1 / next(divisors))) as events:
+    with Client(sse_node, token=lambda: str(1 / next(divisors))) as events:
         assert events.publish(channel, 1)
 
 
-def test_a_stop_ends_a_silent_source(channel):
+def test_a_stop_ends_a_silent_source(sse_node, channel):
     async def main():
-        async with AsyncClient(NODE) as events:
+        async with AsyncClient(sse_node) as events:
             task = await writing(events, channel)
             assert await events.stop(channel)
             with pytest.raises(Stopped):
@@ -85,9 +82,9 @@ def test_a_stop_ends_a_silent_source(channel):
     asyncio.run(main())
 
 
-def test_more_writers_than_httpx_has_connections_by_default(channel):
+def test_more_writers_than_httpx_has_connections_by_default(sse_node, channel):
     async def main():
-        async with AsyncClient(NODE) as events:
+        async with AsyncClient(sse_node) as events:
             tasks = [await writing(events, f"{channel}/{n}") for n in range(120)]
             await asyncio.gather(*(events.stop(f"{channel}/{n}") for n in range(120)))
             return await asyncio.gather(*tasks, return_exceptions=True)

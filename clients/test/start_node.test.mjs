@@ -1,0 +1,63 @@
+// startNode() and the command of the package for npm, from their sources. tests/packages has the packed files.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import test from 'node:test';
+import { startNode } from '../../packaging/npm/index.js';
+import { startDev } from '../../tests/e2e/support/dev.mjs';
+import { binary, root, run } from '../../tests/e2e/support/process.mjs';
+import { scenario } from '../../tests/e2e/support/stage.mjs';
+import { until } from '../../tests/e2e/support/wait.mjs';
+import { testNode } from './library.mjs';
+
+const sources = join(root, 'packaging/npm');
+const byNode = { program: process.execPath, env: { SSE_BINARY: binary } };
+const isGone = async (url) => !(await fetch(url).catch(() => false));
+
+scenario('twenty nodes at once have a port each, and stop', async (stage) => {
+  const nodes = await Promise.all(Array.from({ length: 20 }, () => testNode(stage)));
+  assert.equal(new Set(nodes.map(({ url }) => url)).size, 20);
+  await stage.subscribe(nodes[0], '/subscribe/news');
+  await Promise.all([nodes[0], ...nodes].map(({ stop }) => stop()));
+  for (const { url, log } of nodes) {
+    assert.match(log, /stopped: stopped/);
+    assert.ok(await isGone(url));
+  }
+});
+
+scenario("options count, nested or dotted, and the application's variables do not", async (stage) => {
+  process.env.AUTH = 'of the application';
+  stage.defer(() => delete process.env.AUTH);
+  const options = { node: { name: 'mine' }, 'log.level': 'error', drain: { window: '1s' }, 'http.port': undefined };
+  const { url } = await testNode(stage, options);
+  assert.equal((await (await fetch(`${url}/status`)).json()).node.name, 'mine');
+  assert.doesNotMatch(url, /:8080/);
+});
+
+test('a node that does not become ready is an error with its log', async () => {
+  await assert.rejects(startNode({ history: { max_event: 2 } }), /status 78[^]*did you mean history\.max_events/);
+  const waiting = { 'hosts.peers': ['127.0.0.1:1'], 'cluster.start_timeout': '1m', 'drain.flush': '0s' };
+  await assert.rejects(startNode(waiting, { timeout: 500 }), /not ready after 500 ms/);
+});
+
+for (const [how, code] of Object.entries({ ends: '', 'is killed': 'process.kill(process.pid, "SIGKILL")' })) {
+  test(`a node that nobody stops ends when the test's process ${how}`, async () => {
+    const script = `require('.').startNode().then(({ url }) => { console.log(url); ${code} })`;
+    const { stdout, output } = await run(['-e', script], { ...byNode, cwd: sources });
+    assert.match(stdout, /^http/, output);
+    await until('the node is gone', () => isGone(stdout.trim()));
+  });
+}
+
+scenario('the command forwards signals, and ends as the program does', async (stage) => {
+  const command = join(sources, 'command.js');
+  const node = await startDev(stage, [command, 'dev'], byNode);
+  node.program.signal('SIGHUP');
+  await node.logged(/reloaded/);
+  node.program.signal('SIGTERM');
+  assert.equal((await node.program.exited).code, 0);
+  assert.equal((await run([command, 'check', '--nothing'], byNode)).code, 78);
+
+  const orphan = await startDev(stage, [command, 'dev'], byNode);
+  orphan.program.signal('SIGKILL');
+  await orphan.logged(/stopped: stopped/);
+});

@@ -1,0 +1,41 @@
+#!/usr/bin/env node
+// The command: runs the program, forwards signals to it, and ends as it does.
+const { spawn } = require('node:child_process');
+const { constants } = require('node:os');
+const { findProgram } = require('./program.js');
+
+/** @param {string[]} words */
+function run(words) {
+  // SIGKILL cannot be forwarded.
+  const tie = ['start', 'dev'].includes(words[0]) ? { SSE_CLUSTER_NODE_STOP_WITH_PARENT: 'true' } : {};
+  const child = spawn(findProgram(), words, { stdio: 'inherit', env: { ...tie, ...process.env } });
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, (signal) => child.kill(signal));
+  if (process.env.npm_command === 'exec') whenOrphaned(() => child.kill());
+  child.on('error', fail);
+  child.on('exit', (status, signal) => process.exit(signal ? 128 + constants.signals[signal] : status));
+}
+
+/**
+ * npx runs this by sh, and sends its signals there. Debian's sh ends by them, and forwards none.
+ * @param {() => void} then
+ */
+function whenOrphaned(then) {
+  const parent = process.ppid;
+  const timer = setInterval(() => {
+    if (process.ppid === parent) return;
+    clearInterval(timer);
+    then();
+  }, 200);
+}
+
+/** @param {unknown} error */
+function fail(error) {
+  console.error(error instanceof Error ? error.message : error);
+  process.exit(1);
+}
+
+try {
+  run(process.argv.slice(2));
+} catch (error) {
+  fail(error);
+}

@@ -1,0 +1,54 @@
+# shellcheck shell=bash
+# The image and its chart. Sourced by scripts/release. What pushes an image leaves its digest in $work/digest.
+
+: "${image?}" "${revision?}" "${version:?}" "${out:?}" "${work:?}"
+
+has_docker() { command -v docker >/dev/null; }
+
+# build_image TAG
+build_image() {
+  local builder
+  builder=$(command -v docker || command -v podman) || { echo "release: needs docker or podman" >&2; return 1; }
+  "$builder" build --build-arg VERSION="$version" --build-arg REVISION="$revision" --tag "$image:$1" .
+}
+
+# push_image TAG
+push_image() {
+  if has_docker; then
+    docker push "$image:$1"
+    docker image inspect --format '{{range .RepoDigests}}{{println .}}{{end}}' "$image:$1" |
+      sed -n "s|^$image@||p" >"$work/digest"
+  else
+    podman push --digestfile "$work/digest" "$image:$1"
+  fi
+}
+
+join_images() {
+  local parts=("$image:$version"-{x86_64,aarch64})
+  if has_docker; then
+    docker buildx imagetools create --tag "$image:$version" "${parts[@]}"
+    docker buildx imagetools inspect "$image:$version" | sed -n 's/^Digest: *//p' >"$work/digest"
+  else
+    podman manifest create "sse-cluster-$$" "${parts[@]/#/docker://}"
+    podman manifest push --digestfile "$work/digest" --rm "sse-cluster-$$" "docker://$image:$version"
+  fi
+}
+
+pack_chart() {
+  local helm digest chart=$work/sse-cluster
+  helm=$(scripts/find-helm)
+  cp -r helm/sse-cluster "$chart"
+  sed -i "s|^\(  repository: \)sse-cluster$|\1$image|" "$chart/values.yaml"
+  sed -i "s#^\(| .image.repository. | .\)sse-cluster\b#\1$image#" "$chart/README.md"
+  if [ -e "$work/digest" ]; then
+    digest=$(cat "$work/digest")
+    if [[ ! $digest =~ ^sha256:[0-9a-f]{64}$ ]]; then
+      echo "release: expected the digest of $image, got \"$digest\"" >&2
+      return 1
+    fi
+    sed -i "s|^\(  digest: \)\"\"$|\1$digest|" "$chart/values.yaml"
+    sed -i "s#^\(| .image.digest. | .\)\"\"#\1$digest#" "$chart/README.md"
+  fi
+  rm -f "$out"/sse-cluster-[0-9]*.tgz
+  "$helm" package "$chart" --destination "$out"
+}

@@ -1,0 +1,104 @@
+# shellcheck shell=bash
+# What is made of the tarballs in $out, and the libraries' packages. Sourced by scripts/release.
+
+: "${version:?}" "${out:?}" "${work:?}"
+programs=$work/programs # a folder for each tarball: linux-x86_64
+packed=$work/packed
+
+pack_all() {
+  local tarball program
+  scripts/install-packages node pack
+  PATH=$(scripts/find-node):$PATH
+  PATH=$(scripts/find-python packaging/requirements.txt):$PATH
+  mkdir "$packed"
+  for tarball in "$out/sse-cluster-$version"-linux-*.tar.gz; do unpack_program "$tarball"; done
+  advice_without_build >"$work/no-build.txt"
+
+  for program in "$programs"/*; do pack_wheel "$program"; done
+  pack_wheel
+  pack_for_npm
+  pack_libraries
+  write_install_script
+  rm -f "$out"/{sse-cluster-{npm,server}-*.tgz,sse_cluster[_-]*.whl,sse-cluster-*.cdx.json}
+  cp "$packed"/* "$out/"
+}
+
+# unpack_program TARBALL: without its manuals and its service.
+unpack_program() {
+  local name folder
+  [ -f "$1" ] || { echo "release: expected a tarball $1, found none; scripts/release builds one" >&2; return 1; }
+  name=$(basename "$1" .tar.gz)
+  folder=$programs/linux-${name##*-}
+  mkdir -p "$folder"
+  tar --no-same-owner -xzf "$1" -C "$folder" --strip-components=1 "$name"/{bin,lib/sse-cluster,share/{doc,sse-cluster}}
+  cp "$folder/share/doc/sse-cluster/sbom.cdx.json" "$packed/$name.cdx.json"
+}
+
+# glibc_of PROGRAM: the oldest one that it runs on, such as 2.34.
+glibc_of() {
+  readelf --version-info "$1/bin/sse-cluster" "$1"/lib/sse-cluster/runtime/* |
+    sed -n 's/.*Name: GLIBC_\([0-9.]*\) .*/\1/p' | sort -V | tail -n 1
+}
+
+advice_without_build() {
+  local program
+  echo "There are builds for:"
+  for program in "$programs"/*; do echo "  Linux on ${program##*-} with glibc $(glibc_of "$program") or newer"; done
+  if [ -n "${SSE_IMAGE_NAME:-}" ]; then
+    echo "Docker is the way here:"
+    sed -n "s|^\(docker run .*\) sse-cluster$|  \1 $SSE_IMAGE_NAME:$version|p" README.md
+  else
+    echo "Docker is the way here, in a clone of the repository:"
+    sed -nE 's/^docker (build|run) /  &/p' README.md
+  fi
+}
+
+# copy_sources python|npm: into a new $work/package.
+copy_sources() {
+  rm -rf "$work/package"
+  cp -r "packaging/$1" "$work/package"
+  cp LICENSE packaging/README.md "$work/package/"
+}
+
+# pack_wheel [PROGRAM]: without one, the wheel that pip takes on all other systems.
+pack_wheel() {
+  local module=$work/package/src/sse_cluster_server glibc
+  copy_sources python
+  cp "$work/no-build.txt" "$module/"
+  [ $# -eq 0 ] || cp -rL "$1" "$module/program"
+  (cd "$work/package" && hatchling build --target wheel)
+  if [ $# -gt 0 ]; then
+    glibc=$(glibc_of "$1")
+    wheel tags --remove --platform-tag "manylinux_${glibc/./_}_${1##*-}" "$work"/package/dist/*.whl
+  fi
+  mv "$work"/package/dist/*.whl "$packed/"
+}
+
+pack_for_npm() {
+  copy_sources npm
+  cp -rL "$work/no-build.txt" "$programs" "$work/package/"
+  npm_pack "$work/package"
+}
+
+pack_libraries() {
+  (cd clients/python && hatchling build --target wheel --directory "$packed")
+  mkdir "$work/library"
+  cp -r --parents package.json README.md LICENSE clients/js/{README.md,src,types} "$work/library/"
+  npm_pack "$work/library"
+  # The chart's archive has the name that npm gives.
+  mv "$packed/sse-cluster-$version.tgz" "$packed/sse-cluster-npm-$version.tgz"
+}
+
+# npm_pack FOLDER: npm takes a package from a workflow only if it names that workflow's repository.
+npm_pack() (
+  cd "$1" || exit
+  [ -z "${SSE_REPOSITORY:-}" ] || npm pkg set repository.type=git repository.url="git+$SSE_REPOSITORY.git"
+  npm pack --silent --pack-destination "$packed"
+)
+
+write_install_script() {
+  local text
+  text=$(<packaging/install.sh)
+  text=${text/@URL@/"${SSE_REPOSITORY:+$SSE_REPOSITORY/releases/download/v$version}"}
+  printf '%s\n' "${text/@NO_BUILD@/"$(<"$work/no-build.txt")"}" >"$packed/install.sh"
+}
