@@ -127,4 +127,4 @@ constexpr std::array kOptions = {
 
 }  // namespace
 
-SSE_DEFINE_PLUGIN(sse::jwt::Jwt, sse::Kind::Auth, "jwt", "0.1.0", "takes signed JSON Web Tokens", kOptions);
+SSE_DEFINE_PLUGIN(sse::jwt::Jwt, sse::Kind::Auth, "jwt", "0.2.0", "takes signed JSON Web Tokens", kOptions);

@@ -27,5 +27,5 @@ constexpr std::array kOptions = {
 
 }  // namespace
 
-SSE_DEFINE_PLUGIN(sse::auth::open::Open, sse::Kind::Auth, "open", "0.1.0",
+SSE_DEFINE_PLUGIN(sse::auth::open::Open, sse::Kind::Auth, "open", "0.2.0",
                   "lets everybody do everything, or what its lists say", kOptions);

@@ -16,5 +16,5 @@ constexpr std::array kOptions = {
 
 }  // namespace
 
-SSE_DEFINE_PLUGIN(sse::token::Token, sse::Kind::Auth, "token", "0.1.0", "takes API keys from a file of hashes",
+SSE_DEFINE_PLUGIN(sse::token::Token, sse::Kind::Auth, "token", "0.2.0", "takes API keys from a file of hashes",
                   kOptions);

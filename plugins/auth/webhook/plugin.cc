@@ -85,5 +85,5 @@ constexpr std::array kOptions = {
 
 }  // namespace
 
-SSE_DEFINE_PLUGIN(sse::webhook::Webhook, sse::Kind::Auth, "webhook", "0.1.0", "asks an HTTP endpoint who may do what",
+SSE_DEFINE_PLUGIN(sse::webhook::Webhook, sse::Kind::Auth, "webhook", "0.2.0", "asks an HTTP endpoint who may do what",
                   kOptions);

@@ -26,4 +26,4 @@ constexpr sse::Option kOptions[] = {
 
 }  // namespace
 
-SSE_DEFINE_PLUGIN(sse::dns::Dns, sse::Kind::Discovery, "dns", "0.1.0", "finds the other nodes by a DNS name", kOptions);
+SSE_DEFINE_PLUGIN(sse::dns::Dns, sse::Kind::Discovery, "dns", "0.2.0", "finds the other nodes by a DNS name", kOptions);

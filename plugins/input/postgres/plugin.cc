@@ -49,5 +49,5 @@ class Postgres final : public Input {
 }  // namespace
 }  // namespace sse::postgres
 
-SSE_DEFINE_PLUGIN(sse::postgres::Postgres, sse::Kind::Input, "postgres", "0.1.0",
+SSE_DEFINE_PLUGIN(sse::postgres::Postgres, sse::Kind::Input, "postgres", "0.2.0",
                   "publishes what transactions of PostgreSQL have committed", sse::postgres::kOptions);

@@ -62,5 +62,5 @@ constexpr std::array kOptions = {
 }  // namespace
 }  // namespace sse::durable
 
-SSE_DEFINE_PLUGIN(sse::durable::Durable, sse::Kind::Protocol, "durable", "0.1.0", "is a server of Durable Streams",
+SSE_DEFINE_PLUGIN(sse::durable::Durable, sse::Kind::Protocol, "durable", "0.2.0", "is a server of Durable Streams",
                   sse::durable::kOptions);

@@ -666,5 +666,5 @@ constexpr std::array kOptions = {
 }  // namespace
 }  // namespace sse::mercure
 
-SSE_DEFINE_PLUGIN(sse::mercure::Mercure, sse::Kind::Protocol, "mercure", "0.1.0", "is a hub of the Mercure protocol",
+SSE_DEFINE_PLUGIN(sse::mercure::Mercure, sse::Kind::Protocol, "mercure", "0.2.0", "is a hub of the Mercure protocol",
                   sse::mercure::kOptions);

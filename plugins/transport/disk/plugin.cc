@@ -408,5 +408,5 @@ constexpr Option kOptions[] = {
 }  // namespace
 }  // namespace sse::disk
 
-SSE_DEFINE_PLUGIN(sse::disk::Disk, sse::Kind::Transport, "disk", "0.1.0", "keeps the events of one node in a file",
+SSE_DEFINE_PLUGIN(sse::disk::Disk, sse::Kind::Transport, "disk", "0.2.0", "keeps the events of one node in a file",
                   sse::disk::kOptions);

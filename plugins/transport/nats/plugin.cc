@@ -778,5 +778,5 @@ constexpr sse::Option kOptions[] = {
 
 }  // namespace
 
-SSE_DEFINE_PLUGIN(sse::nats::Nats, sse::Kind::Transport, "nats", "0.1.0",
+SSE_DEFINE_PLUGIN(sse::nats::Nats, sse::Kind::Transport, "nats", "0.2.0",
                   "keeps the events of all nodes in a stream of NATS JetStream", kOptions);

@@ -62,5 +62,5 @@ constexpr sse::Option kOptions[] = {
 
 }  // namespace
 
-SSE_DEFINE_PLUGIN(sse::redis::Redis, sse::Kind::Transport, "redis", "0.1.0",
+SSE_DEFINE_PLUGIN(sse::redis::Redis, sse::Kind::Transport, "redis", "0.2.0",
                   "keeps the events of all nodes in Redis, in one order", kOptions);

@@ -135,7 +135,7 @@ TEST_CASE("one plugin is described by its name, with or without its kind") {
     const auto text = kernel::describePlugin(catalogue, name);
     REQUIRE(text.ok());
     CHECK(has(*text,
-              "auth/open 0.1.0: lets everybody do everything, or what its lists say\n" + kBuilt + "/auth-open.so\n"));
+              "auth/open 0.2.0: lets everybody do everything, or what its lists say\n" + kBuilt + "/auth-open.so\n"));
   }
   const auto unknown = kernel::describePlugin(catalogue, "opne");
   REQUIRE_FALSE(unknown.ok());
