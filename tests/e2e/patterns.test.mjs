@@ -13,7 +13,8 @@ scenario('a stream gets the events of all channels that fit, also of those that 
   for (const [i, channel] of ['news/eu', 'sport/eu', 'news/us', 'news/eu/1'].entries()) {
     await publish(i % 2 ? a : b, `/publish/${encodeURIComponent(channel)}`, { data: i });
   }
-  assert.deepEqual(await reader.take(3), ['0', '2', '3']);
+  // Events that were published on different nodes have no order among them.
+  assert.deepEqual((await reader.take(3)).sort(), ['0', '2', '3']);
   assert.deepEqual(await template.take(2), ['0', '2']);
 });
 
