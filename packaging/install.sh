@@ -39,7 +39,7 @@ download() {
   if command -v curl >/dev/null; then
     curl -fsSL --retry 2 --connect-timeout 20 --speed-time 30 -o "$work/$1" --url "${from%/}/$1"
   else
-    wget -q -T 30 -O "$work/$1" -- "${from%/}/$1"
+    wget -q -O "$work/$1" -- "${from%/}/$1"
   fi || fail "could not download ${from%/}/$1"
 }
 
@@ -61,7 +61,7 @@ unpack() {
 replace() {
   [ ! -e "$folder" ] || mv "$folder" "$work/old"
   mv "$work/new" "$folder"
-  ln -sfn "$folder/bin/sse-cluster" "$prefix/bin/sse-cluster"
+  ln -sfT "$folder/bin/sse-cluster" "$prefix/bin/sse-cluster"
 }
 
 report() {
@@ -86,7 +86,7 @@ main() {
   [ ! -e "$folder" ] || [ -e "$folder/bin/sse-cluster" ] || fail "$folder is there, and is no installation; move it away"
   work=$(mktemp -d "$folder.XXXXXX")
   trap 'rm -rf "$work"' EXIT
-  trap 'exit 1' INT TERM HUP
+  trap 'exit 1' INT TERM HUP PIPE
   unpack
   trap '' INT TERM HUP
   replace

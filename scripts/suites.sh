@@ -17,7 +17,8 @@ packages_of() {
     tidy | tidy-new) echo clang tidy node ;;
     long) echo node e2e timing ;;
     machines) echo node machines ;;
-    packages | arm64) echo node e2e "$1" ;;
+    packages) echo node e2e pack packages image ;;
+    arm64) echo node e2e arm64 ;;
     asan | tsan) echo clang node e2e ;;
     fuzz | clang) echo clang ;;
     bench) echo bench ;;
