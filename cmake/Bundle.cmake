@@ -14,8 +14,9 @@ endfunction()
 # add_component(<name> <version> <package URL>): a row of the list.
 function(add_component name version url)
   string(REPLACE "+" "%2B" url ${url})
-  set_property(GLOBAL APPEND PROPERTY components
-    "{\"type\": \"library\", \"name\": \"${name}\", \"version\": \"${version}\", \"purl\": \"${url}\"}")
+  string(CONFIGURE [[{"type": "library", "name": "@name@", "version": "@version@", "purl": "@url@",
+     "externalReferences": [{"type": "license", "url": "licences/@name@"}]}]] row @ONLY)
+  set_property(GLOBAL APPEND PROPERTY components "${row}")
 endfunction()
 
 # add_debian_package(<root> <pattern>): the package of the Debian in that folder that has such a file.

@@ -108,6 +108,7 @@ std::function<void(std::uint16_t)> welcome(const config::Values& values, observe
 int start(const config::CommandLine& line) {
   kernel::SignalLoop::blockSignals();
   std::optional<pid_t> parent = ::getppid();
+  const bool stops_with_terminal = line.command == "dev" && kernel::SignalLoop::hasTerminal();
   Preparation ready(line, false);
   if (!ready.problems.empty()) {
     tellFailure(ready, ready.problems);
@@ -122,7 +123,7 @@ int start(const config::CommandLine& line) {
     tellFailure(ready, {started.error().text});
     return ended(node, ready.sink, started.error().code == Code::System ? kSystem : kConfig);
   }
-  kernel::SignalLoop signals({node, line, ready.catalogue, *ready.log, std::move(files), parent});
+  kernel::SignalLoop signals({node, line, ready.catalogue, *ready.log, std::move(files), parent, stops_with_terminal});
   if (!signals.run()) std::_Exit(kSystem);
   node.stop();
   ready.log->write(Level::Info, "stopped", "stopped");

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs sse-cluster for this user. scripts/release fills in the words between at-signs.
 #
-#   curl -fsSL URL/install.sh | sh -s -- [--prefix FOLDER] [--from URL]
+#   curl -fsSL URL/install.sh | sh -s -- [--prefix FOLDER] [--from URL|FOLDER]
 #
 # The tarball for this processor goes to FOLDER/opt/sse-cluster, and a link to its program to FOLDER/bin. FOLDER is
 # ~/.local unless given. An installation that is there stays until the new one is checked and runs.
@@ -18,10 +18,14 @@ no_build() {
 }
 
 parse_arguments() {
-  usage='usage: install.sh [--prefix FOLDER] [--from URL]'
+  usage='usage: install.sh [--prefix FOLDER] [--from URL|FOLDER]'
   from='@URL@'
   prefix=${HOME:+$HOME/.local}
   while [ $# -gt 0 ]; do
+    if [ "$1" = --help ] || [ "$1" = -h ]; then
+      echo "$usage"
+      exit
+    fi
     [ $# -gt 1 ] || fail "$usage"
     case $1 in
       --prefix) prefix=$2 ;;
@@ -36,7 +40,9 @@ parse_arguments() {
 
 # download NAME
 download() {
-  if command -v curl >/dev/null; then
+  if [ -d "$from" ]; then
+    cp -- "$from/$1" "$work/"
+  elif command -v curl >/dev/null; then
     curl -fsSL --retry 2 --connect-timeout 20 --speed-time 30 -o "$work/$1" --url "${from%/}/$1"
   else
     wget -q -O "$work/$1" -- "${from%/}/$1"
@@ -61,15 +67,15 @@ unpack() {
 replace() {
   [ ! -e "$folder" ] || mv "$folder" "$work/old"
   mv "$work/new" "$folder"
-  ln -sfT "$folder/bin/sse-cluster" "$prefix/bin/sse-cluster"
+  ln -sfT "$folder/bin/sse-cluster" "$link"
 }
 
 report() {
   printf '%s is in %s.\n' "$version" "$folder"
-  if [ "$(command -v sse-cluster)" = "$prefix/bin/sse-cluster" ]; then
+  if [ "$(command -v sse-cluster)" = "$link" ]; then
     printf 'Try it:\n\n  sse-cluster dev\n\n'
   else
-    printf 'Put %s at the front of your PATH, or try it as:\n\n  "%s" dev\n\n' "$prefix/bin" "$prefix/bin/sse-cluster"
+    printf 'Put %s at the front of your PATH, or try it as:\n\n  "%s" dev\n\n' "$prefix/bin" "$link"
   fi
 }
 
@@ -84,6 +90,9 @@ main() {
   prefix=$(CDPATH='' cd "$prefix" && pwd)
   folder=$prefix/opt/sse-cluster
   [ ! -e "$folder" ] || [ -e "$folder/bin/sse-cluster" ] || fail "$folder is there, and is no installation; move it away"
+  link=$prefix/bin/sse-cluster
+  [ ! -e "$link" ] || [ "$(readlink -f "$link")" = "$(readlink -f "$folder/bin/sse-cluster")" ] ||
+    fail "$link was installed in another way; remove it, or name another folder by --prefix"
   work=$(mktemp -d "$folder.XXXXXX")
   trap 'rm -rf "$work"' EXIT
   trap 'exit 1' INT TERM HUP PIPE

@@ -1,9 +1,11 @@
 // startNode() and the command of the package for npm, from their sources. tests/packages has the packed files.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { startNode } from '../../packaging/npm/index.js';
 import { startDev } from '../../tests/e2e/support/dev.mjs';
+import { folder } from '../../tests/e2e/support/jwks.mjs';
 import { binary, root, run } from '../../tests/e2e/support/process.mjs';
 import { scenario } from '../../tests/e2e/support/stage.mjs';
 import { until } from '../../tests/e2e/support/wait.mjs';
@@ -60,4 +62,11 @@ scenario('the command forwards signals, and ends as the program does', async (st
   const orphan = await startDev(stage, [command, 'dev'], byNode);
   orphan.program.signal('SIGKILL');
   await orphan.logged(/stopped: stopped/);
+});
+
+scenario('its node can reload', async (stage) => {
+  const watched = join(folder(stage), 'keys');
+  const node = await testNode(stage, { 'reload.watch': [watched] });
+  writeFileSync(watched, 'new');
+  await until('it has reloaded', () => node.log.includes('reloaded'));
 });

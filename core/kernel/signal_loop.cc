@@ -32,6 +32,10 @@ void SignalLoop::blockSignals() {
   std::signal(SIGPIPE, SIG_IGN);
 }
 
+bool SignalLoop::hasTerminal() {
+  return ::isatty(STDIN_FILENO) == 1 || ::isatty(STDOUT_FILENO) == 1 || ::isatty(STDERR_FILENO) == 1;
+}
+
 SignalLoop::SignalLoop(Parts parts) : parts_(std::move(parts)), drained_(::eventfd(0, EFD_CLOEXEC)) {
   for (const auto& path : parts_.files.missing()) {
     parts_.log.write(Level::Warning, "watch-missing",
@@ -43,7 +47,8 @@ bool SignalLoop::run() {
   const auto signals = handledSignals();
   const base::Fd source(::signalfd(-1, &signals, SFD_CLOEXEC));
   std::array<pollfd, 2> wait{{{source.get(), POLLIN, 0}, {drained_.get(), POLLIN, 0}}};
-  const int timeout = parts_.files.empty() && !parts_.parent ? -1 : kWatchMilliseconds;
+  const bool watches = !parts_.files.empty() || parts_.parent || parts_.stops_with_terminal;
+  const int timeout = watches ? kWatchMilliseconds : -1;
   while (true) {
     const int events = ::poll(wait.data(), wait.size(), timeout);
     if (events == 0) tick();
@@ -64,10 +69,16 @@ bool SignalLoop::run() {
 
 void SignalLoop::tick() {
   if (parts_.files.changed()) reload();
+  if (stop_) return;
   // Not PR_SET_PDEATHSIG: that comes when the parent's thread ends, such as one of a pool.
-  if (stop_ || !parts_.parent || *parts_.parent == ::getppid()) return;
-  parts_.log.write(Level::Info, "parent-ended", "node.stop_with_parent: the process that started this node has ended");
-  drain(0);
+  if (parts_.parent && *parts_.parent != ::getppid()) {
+    parts_.log.write(Level::Info, "parent-ended",
+                     "node.stop_with_parent: the process that started this node has ended");
+    drain(0);
+  } else if (parts_.stops_with_terminal && !hasTerminal()) {
+    parts_.log.write(Level::Info, "terminal-closed", "dev: its terminal is closed");
+    drain(0);
+  }
 }
 
 bool SignalLoop::isForwarded(pid_t sender) const {

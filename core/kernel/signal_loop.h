@@ -17,7 +17,8 @@ namespace sse::kernel {
 /// What the main thread does while a node runs. Owned by main.
 ///
 ///   SIGHUP, or a watched file changes       the node reloads
-///   SIGTERM or SIGINT, or its parent ends   the node drains
+///   SIGTERM or SIGINT                       the node drains
+///   its parent or its terminal ends         the same, if Parts says so
 ///   a second SIGTERM or SIGINT              the process is to end at once
 ///
 /// A signal that the parent only forwards is no second one. Example: Ctrl-C reaches npx and the node, and npx sends it
@@ -31,10 +32,14 @@ class SignalLoop {
     Logger& log;
     FileWatch files;
     std::optional<pid_t> parent;  ///< the node stops with this process; none: it outlives its parent
+    bool stops_with_terminal;
   };
 
   /// Call it before the first thread starts, so that only the main thread sees the signals. [main]
   static void blockSignals();
+
+  /// Whether a standard stream is a terminal that is still open. Under nohup none is.
+  [[nodiscard]] static bool hasTerminal();
 
   explicit SignalLoop(Parts parts);
 

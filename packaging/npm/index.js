@@ -1,6 +1,6 @@
 // A node for tests. CommonJS, so that Jest loads it as it is; `import` works too.
 const { spawn } = require('node:child_process');
-const { mkdtempSync, rmSync, writeFileSync } = require('node:fs');
+const { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
 // Not the global ones, which tests replace by fake timers.
@@ -14,11 +14,24 @@ const stopTimeout = 15_000;
 
 /** @type {import('./types').startNode} */
 async function startNode(options = {}, { timeout = 30_000 } = {}) {
+  const file = openUnnamed(JSON.stringify({ ...defaults, ...Object.fromEntries(dotted(options)) }));
+  try {
+    return await new TestNode(file).ready(timeout);
+  } finally {
+    closeSync(file);
+  }
+}
+
+/**
+ * A file that a node can read again when it reloads, and that is gone with the node.
+ * @param {string} text
+ */
+function openUnnamed(text) {
   const folder = mkdtempSync(join(tmpdir(), 'sse-cluster-'));
   try {
-    const file = join(folder, 'options.json');
-    writeFileSync(file, JSON.stringify({ ...defaults, ...Object.fromEntries(dotted(options)) }));
-    return await new TestNode(file).ready(timeout);
+    const path = join(folder, 'options.json');
+    writeFileSync(path, text);
+    return openSync(path, 'r');
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -31,10 +44,10 @@ class TestNode {
   /** @type {Promise<string>} how it ended */
   #ended;
 
-  /** @param {string} file */
+  /** @param {number} file */
   constructor(file) {
     const env = Object.fromEntries(variables.map((name) => [name, process.env[name]]));
-    const child = spawn(findProgram(), ['dev', file], { env, stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(findProgram(), ['dev', '/dev/stdin'], { env, stdio: [file, 'pipe', 'pipe'] });
     this.#child = child;
     this.#ended = new Promise((resolve) => {
       child.on('error', (error) => resolve(`did not start (${error.message})`));
@@ -43,7 +56,7 @@ class TestNode {
     // A node that nobody stops must not keep this process alive.
     child.unref();
     for (const output of [child.stdout, child.stderr]) {
-      output.setEncoding('utf8').on('data', (text) => (this.log += text));
+      output?.setEncoding('utf8').on('data', (text) => (this.log += text));
       /** @type {{ unref?: () => void }} */ (output).unref?.();
     }
   }
@@ -54,7 +67,7 @@ class TestNode {
     const failure = await new Promise((resolve) => {
       timer = setTimeout(resolve, timeout, `was not ready after ${timeout} ms`);
       this.#ended.then(resolve);
-      this.#child.stdout.on('data', () => {
+      this.#child.stdout?.on('data', () => {
         this.url = this.log.match(/^Ready\. The node is at (\S+)\n/m)?.[1] ?? '';
         if (this.url) resolve(undefined);
       });

@@ -1,11 +1,11 @@
 // `sse-cluster dev`, and a node that another program has started.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deliversEvent, startDev } from './support/dev.mjs';
 import { folder } from './support/jwks.mjs';
 import { freePort } from './support/node.mjs';
-import { Program, run } from './support/process.mjs';
+import { Program, binary, run } from './support/process.mjs';
 import { scenario } from './support/stage.mjs';
 import { pause, until } from './support/wait.mjs';
 
@@ -81,4 +81,25 @@ scenario('a signal that the parent forwards is no second one, but a later one is
   await deliversEvent(stage, node);
   node.program.signal('SIGINT');
   await node.program.exited;
+});
+
+scenario('dev stops when its terminal is closed, but not under nohup', async (stage) => {
+  const inTerminal = async (line) => {
+    const cwd = folder(stage);
+    const port = await freePort();
+    const args = ['-qc', `echo $$ >pid; exec ${line} 2>log`, '/dev/null'];
+    const terminal = new Program(args, { program: 'script', cwd, env: { HTTP_PORT: port, PROGRAM: binary } });
+    const answers = () => fetch(`http://127.0.0.1:${port}/readyz`).catch(() => false);
+    const read = (name) => readFileSync(join(cwd, name), 'utf8');
+    await until('the node answers', answers);
+    const pid = read('pid').trim();
+    stage.defer(async () => (await answers()) && process.kill(pid, 'SIGKILL'));
+    terminal.signal('SIGKILL');
+    return { answers, log: () => read('log') };
+  };
+  const lasting = [await inTerminal('nohup "$PROGRAM" dev'), await inTerminal('"$PROGRAM" start --discovery hosts')];
+  await pause(1500);
+  const node = await inTerminal('"$PROGRAM" dev');
+  await until('it has stopped', () => /terminal-closed[^]*stopped: stopped/.test(node.log()));
+  for (const { answers, log } of lasting) assert.ok((await answers()).ok, log());
 });

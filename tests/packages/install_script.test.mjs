@@ -1,7 +1,7 @@
 // install.sh, piped into the shell of a user who is not root, from a server on this host.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { basename, join } from 'node:path';
 import { deliversEvent, startDev } from '../e2e/support/dev.mjs';
@@ -77,6 +77,24 @@ scenario('it refuses a folder that is not its own to change', async (stage) => {
   mkdirSync(join(user.home, 'opt/sse-cluster'), { recursive: true });
   chmodSync(join(user.home, 'opt'), 0o777);
   assert.match((await user.install('--prefix', '.')).stderr, /is no installation/);
+});
+
+scenario('it leaves a command alone that was installed in another way', async (stage) => {
+  const user = await newUser(stage);
+  const command = join(user.home, 'bin/sse-cluster');
+  mkdirSync(join(user.home, 'bin'));
+  chmodSync(join(user.home, 'bin'), 0o777);
+  writeFileSync(command, 'by pip');
+  assert.match((await user.install('--prefix', '.')).stderr, /installed in another way/);
+  assert.equal(readFileSync(command, 'utf8'), 'by pip');
+});
+
+scenario('it has a help, and installs from a folder', async (stage) => {
+  const user = await newUser(stage);
+  assert.match((await user.install('--help')).stdout, /^usage: /);
+  for (const name of ['SHA256SUMS', basename(tarball())]) copyFileSync(join(dist, name), join(user.home, name));
+  assert.equal((await user.install('--from', '.')).code, 0);
+  await deliversEvent(stage, await user.dev('.local'));
 });
 
 for (const [system, processor] of Object.entries({ Darwin: 'x86_64', Linux: 'riscv64' })) {
