@@ -8,10 +8,19 @@ permissions:
   contents: read
 
 jobs:
+  version:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v7
+      - name: Compare the tag with the version in CMakeLists.txt
+        run: grep "^project(sse-cluster VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
+
   test:
+    needs: version
     uses: ./.github/workflows/test.yml
 
   full:
+    needs: version
     uses: ./.github/workflows/full.yml
 
   packages:
@@ -30,8 +39,6 @@ jobs:
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - name: Compare the tag with the version in CMakeLists.txt
-        run: grep "^project(sse-cluster VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
       - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -95,6 +102,15 @@ jobs:
           helm=$(scripts/find-helm)
           echo "$GH_TOKEN" | "$helm" registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
           "$helm" push build/dist/sse-cluster-[0-9]*.tgz "oci://$image/charts"
+      - name: Install and run what was packed
+        working-directory: ${{ runner.temp }}
+        run: |
+          dist=$GITHUB_WORKSPACE/build/dist
+          sh "$dist/install.sh" --from "$dist" --prefix tarball
+          python3 -m venv wheel
+          wheel/bin/pip install --no-index --find-links "$dist" sse-cluster-server
+          npm install --prefix npm "$dist"/sse-cluster-server-*.tgz
+          for bin in tarball/bin wheel/bin npm/node_modules/.bin; do "$bin/sse-cluster" check; done
       - name: Publish the release
         run: gh release create "$GITHUB_REF_NAME" build/dist/* --verify-tag --generate-notes
 

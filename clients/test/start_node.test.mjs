@@ -70,3 +70,9 @@ scenario('its node can reload', async (stage) => {
   writeFileSync(watched, 'new');
   await until('it has reloaded', () => node.log.includes('reloaded'));
 });
+
+test('the command does not start itself again and again if SSE_BINARY names it', async () => {
+  const command = join(sources, 'command.js');
+  const env = { SSE_BINARY: 'printenv' };
+  assert.equal((await run([command, 'SSE_BINARY'], { ...byNode, env })).output, '');
+});

@@ -82,7 +82,9 @@ void SignalLoop::tick() {
 }
 
 bool SignalLoop::isForwarded(pid_t sender) const {
-  return stop_ && sender == ::getppid() && sender != stop_->sender && Clock::now() - stop_->at < kForwardedWithin;
+  if (!stop_ || Clock::now() - stop_->at >= kForwardedWithin) return false;
+  const pid_t parent = ::getppid();
+  return (sender == parent) != (stop_->sender == parent);
 }
 
 void SignalLoop::drain(pid_t sender) {

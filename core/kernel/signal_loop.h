@@ -22,7 +22,7 @@ namespace sse::kernel {
 ///   a second SIGTERM or SIGINT              the process is to end at once
 ///
 /// A signal that the parent only forwards is no second one. Example: Ctrl-C reaches npx and the node, and npx sends it
-/// to the node again.
+/// to the node again. Either may come first.
 class SignalLoop {
  public:
   struct Parts {

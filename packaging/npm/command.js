@@ -8,9 +8,12 @@ const { findProgram } = require('./program.js');
 function run(words) {
   // SIGKILL cannot be forwarded.
   const tie = ['start', 'dev'].includes(words[0]) ? { SSE_CLUSTER_NODE_STOP_WITH_PARENT: 'true' } : {};
-  const child = spawn(findProgram(), words, { stdio: 'inherit', env: { ...tie, ...process.env } });
+  // SSE_BINARY may name this command.
+  const env = { ...tie, ...process.env, SSE_BINARY: undefined };
+  const child = spawn(findProgram(), words, { stdio: 'inherit', env });
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, (signal) => child.kill(signal));
-  if (process.env.npm_command === 'exec') whenOrphaned(() => child.kill());
+  const { npm_command: command, npm_lifecycle_script: script = '' } = process.env;
+  if (command === 'exec' && /^["']?sse-cluster[^&]*$/.test(script)) whenOrphaned(() => child.kill());
   child.on('error', fail);
   child.on('exit', (status, signal) => process.exit(signal ? 128 + constants.signals[signal] : status));
 }

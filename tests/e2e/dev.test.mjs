@@ -103,3 +103,10 @@ scenario('dev stops when its terminal is closed, but not under nohup', async (st
   await until('it has stopped', () => /terminal-closed[^]*stopped: stopped/.test(node.log()));
   for (const { answers, log } of lasting) assert.ok((await answers()).ok, log());
 });
+
+scenario('the forwarded signal may come first, as when systemd stops a launcher and then its child', async (stage) => {
+  const prefix = ['sh', '-c', `"$@" & trap 'kill $!; sleep 0.05; sh -c "kill $!"' INT; wait; wait`, 'sh'];
+  const node = await startDev(stage, ['dev', '--drain.delay', '1s'], { prefix });
+  node.program.signal('SIGINT');
+  await node.logged(/stopped: stopped/);
+});

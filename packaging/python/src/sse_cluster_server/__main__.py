@@ -12,11 +12,12 @@ def main() -> None:
         program = find_program()
     except NoBuild as error:
         sys.exit(str(error))
+    os.environ.pop("SSE_BINARY", None)  # it may name this command
     # Python ignores these, and the program would inherit that.
     for ignored in (signal.SIGPIPE, signal.SIGXFSZ):
         signal.signal(ignored, signal.SIG_DFL)
     try:
-        os.execv(program, [program, *sys.argv[1:]])
+        os.execvp(program, [program, *sys.argv[1:]])
     except OSError as error:
         sys.exit(f"sse-cluster: {program}: {error.strerror}")
 

@@ -48,7 +48,7 @@ class Node:
         self._lines: list[str] = []
         self._settled = threading.Event()  # it is ready, or has ended
         with tempfile.TemporaryFile("w+") as file:
-            json.dump(options, file, default=os.fspath)
+            json.dump(options, file, default=_text_of_path)
             file.seek(0)
             self._process = subprocess.Popen(
                 [find_program(), "dev", "/dev/stdin"],
@@ -92,6 +92,12 @@ class Node:
                     self.url = ready[1]
                     self._settled.set()
         self._settled.set()
+
+
+def _text_of_path(value: object) -> str:
+    if not isinstance(value, os.PathLike):
+        raise TypeError(f'options: expected a value of a configuration file, such as "30s", got {value!r}')
+    return os.fsdecode(value)
 
 
 def _dotted(options: Mapping[str, object], prefix: str = "") -> Iterator[tuple[str, object]]:

@@ -18,4 +18,5 @@ def find_program() -> str:
     if program.exists():
         return str(program)
     advice = (package / "no-build.txt").read_text(encoding="utf-8").rstrip()
-    raise NoBuild(f"sse-cluster: no build for {platform.platform()}.\n{advice}")
+    where = 'The wheels with "manylinux" in their names have the builds.'
+    raise NoBuild(f"sse-cluster: this wheel has no build for {platform.platform()}. {where}\n{advice}")
