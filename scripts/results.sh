@@ -3,8 +3,16 @@
 #   skipped  e2e/tls  1  no weak cipher is offered: no sslscan here
 # They say what became of the tests, of which file, how many, and for people which and why.
 
+export runner=$$
+
+# A failure that is not written would not count.
+end_unwritten() {
+  echo "test: cannot write ${results:?}; is the disk full?" >&3
+  kill -TERM "$runner"
+}
+
 # add_result passed|failed|skipped FILE COUNT [TEXT]
-add_result() { printf '%s\t%s\t%s\t%s\n' "$1" "$2" "$3" "${4:-}" >>"${results:?}"; }
+add_result() { printf '%s\t%s\t%s\t%s\n' "$1" "$2" "$3" "${4:-}" >>"${results:?}" || end_unwritten; }
 
 # totals RESULTS...
 totals() {
@@ -27,7 +35,7 @@ run_file() {
   {
     flock 9
     printf '%s\n' "$printed"
-    printf '%s\n' "$rows" >&9
+    printf '%s\n' "$rows" >&9 || end_unwritten
     echo "   $name: $(totals - <<<"$rows") ($((SECONDS - begin)) s)" >&3
   } 9>>"${results:?}"
   ! has_failed - <<<"$rows"
@@ -50,4 +58,4 @@ each_line() {
 # skip_file NAME REASON
 skip_file() { run_file "$1" echo "ok - all its tests # SKIP $2"; }
 
-export -f run_file totals has_failed
+export -f run_file totals has_failed end_unwritten

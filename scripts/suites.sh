@@ -150,8 +150,8 @@ suite_long() {
   node_suite test 1 4 tests/judge/rules.test.mjs # it compiles a room for each rule
   node_suite test 1 2 tests/openapi/*.test.mjs
   node_packages clients/test/runtimes && node_suite test 3 1 clients/test/runtimes/*.test.mjs
-  SSE_GOSSIP_SECONDS=60 SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{gossip,framing,client_ids}.test.mjs
-  SSE_NATS_SERVER=$(scripts/find-nats) node_suite test 1 1 tests/e2e/timing/*.test.mjs
+  SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{gossip,framing,client_ids}.test.mjs
+  SSE_GOSSIP_SECONDS=60 SSE_NATS_SERVER=$(scripts/find-nats) node_suite test 1 1 tests/e2e/timing/*.test.mjs
 }
 
 suite_machines() { node_packages && node_suite test 1 6 tests/machines/*.test.mjs; }

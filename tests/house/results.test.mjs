@@ -8,7 +8,7 @@ import test from 'node:test';
 import { root } from './sources.mjs';
 
 /** Runs `scripts/test unit house` where these two are the shell's commands `first` and `second`. */
-function run(t, { first, second = 'run_file other true', files = {}, env = {} }) {
+function run(t, { first, second = 'run_file other true', files = {}, env = {}, names = ['unit', 'house'] }) {
   const folder = mkdtempSync(join(tmpdir(), 'sse-results-'));
   t.after(() => rmSync(folder, { recursive: true }));
   for (const path of ['scripts', 'tests/skips.txt']) cpSync(join(root, path), join(folder, path), { recursive: true });
@@ -16,7 +16,7 @@ function run(t, { first, second = 'run_file other true', files = {}, env = {} })
   writeFileSync(join(folder, 'scripts/suites.sh'), `${suites.join('\n')}\n`);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   const options = { encoding: 'utf8', env: { PATH: process.env.PATH, ...env } };
-  const { status, stdout } = spawnSync(join(folder, 'scripts/test'), ['unit', 'house'], options);
+  const { status, stdout } = spawnSync(join(folder, 'scripts/test'), names, options);
   return { status, stdout, last: stdout.trim().split('\n').at(-1) };
 }
 
@@ -96,4 +96,13 @@ test('a program that cannot run here is skipped, and in CI has failed', (t) => {
   const first = 'f() { echo it needs root; return 77; }; run_file a f';
   assert.match(run(t, { first }).stdout, /^skipped in a: .*it needs root\n1 passed, 0 failed, 1 skipped$/m);
   assert.equal(run(t, { first, env: { CI: 'true' } }).last, '1 passed, 1 failed, 0 skipped');
+});
+
+test('a suite that is named twice keeps its first failure', (t) => {
+  const { status, last } = run(t, { first: 'run_file mine test -e once; touch once', names: ['unit', 'unit'] });
+  assert.deepEqual([status, last], [1, '1 passed, 1 failed, 0 skipped']);
+});
+
+test('a result that cannot be written ends the run', (t) => {
+  assert.notEqual(run(t, { first: 'results=/dev/full run_file mine false; run_file next true' }).status, 0);
 });

@@ -58,8 +58,10 @@ export class Program {
     await until('every thread stands still', () => readdirSync(tasks).every(still));
   }
 
-  /** What a sanitizer reported, or nothing. */
+  /** What a sanitizer reported, or that it has crashed; else nothing. */
   get findings() {
+    const { signal } = this.status ?? {};
+    if (/^SIG(SEGV|ABRT|BUS|ILL|FPE)$/.test(signal)) return `it crashed with ${signal}:\n${this.output.slice(-6000)}`;
     const found = this.output.match(/(ERROR: (Address|Leak)Sanitizer|WARNING: ThreadSanitizer|runtime error:)[^]*/);
     return found?.[0].slice(0, 6000);
   }

@@ -1,7 +1,7 @@
 // Released builds, to be run beside today's, and what they have stored. SSE_RELEASED is the folder of their archives,
 // also of those in its folders: COMMIT.tar.xz has one folder with `bin` and `lib`, stored-COMMIT.tar.xz one with data.
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { root } from './process.mjs';
@@ -28,8 +28,9 @@ class Release {
     this.options = { program: join(this.folder, 'bin/sse-cluster'), env: { PLUGINS_PATH: undefined } };
   }
 
-  /** Why this system does not start the build, or false: it needs the libraries of the one that it was built on. */
+  /** Why this system does not start the build, or false: it needs the libraries of Debian 12. */
   get cannotRun() {
+    if (/^VERSION_CODENAME=bookworm$/m.test(readFileSync('/etc/os-release', 'utf8'))) return false;
     const { stderr } = spawnSync(this.options.program, ['--version'], { encoding: 'utf8' });
     return /error while loading shared libraries/.test(stderr) && `it is for another system: ${stderr.trim()}`;
   }
