@@ -26,9 +26,10 @@ constexpr std::uint64_t mix(std::uint64_t x) {
 
 }  // namespace
 
-Tag randomTag() {
+Tag randomTag() { return tagFromBits(systemRandom()); }
+
+Tag tagFromBits(std::uint64_t bits) {
   Tag tag{};
-  std::uint64_t bits = systemRandom();
   for (char& c : tag) {
     c = kDigits[bits & 31U];
     bits >>= 5U;

@@ -12,6 +12,9 @@ namespace sse::base {
 /// A fresh tag from the system's random source. [any]
 Tag randomTag();
 
+/// The tag that spells the lowest 40 of these bits. [any]
+Tag tagFromBits(std::uint64_t bits);
+
 /// The tag that `text` spells, or nothing. [any]
 std::optional<Tag> parseTag(std::string_view text);
 

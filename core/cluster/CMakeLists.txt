@@ -1,1 +1,1 @@
-sse_room(cluster ROOMS resume channel bus observe base)
+sse_room(cluster ROOMS base)

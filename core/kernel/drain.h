@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "api/node.h"
-#include "cluster/append_notifier.h"
 #include "cluster/cluster_view.h"
 #include "cluster/peer_flush.h"
 #include "config/values.h"
 #include "kernel/plugin_set.h"
 #include "kernel/readiness_check.h"
+#include "replica/append_notifier.h"
 #include "sse/bus.h"
 #include "sse/log.h"
 #include "sse/loop.h"
@@ -43,7 +43,7 @@ class Drain {
     Logger& log;
     PluginSet& plugins;
     ReadinessCheck& readiness;
-    const cluster::AppendNotifier& appends;
+    const replica::AppendNotifier& appends;
     std::atomic<publish::NodeState>& state;
     const std::atomic<std::uint64_t>& acknowledged;  ///< all connected peers have this node's events up to here
     std::function<std::shared_ptr<const cluster::ClusterView>()> cluster;

@@ -15,9 +15,8 @@
 #include "kernel/bus_wiring.h"
 #include "kernel/host.h"
 #include "kernel/setup.h"
-#include "publish/edit_keeper.h"
 #include "publish/input_events.h"
-#include "publish/ordered_log.h"
+#include "replica/ordered_log.h"
 #include "setup/advice.h"
 #include "setup/channel_groups.h"
 #include "setup/exposure.h"
@@ -66,16 +65,17 @@ Node::Node(Parts parts)
     : parts_(std::move(parts)),
       log_(parts_.logs.logger("kernel")),
       bus_log_(parts_.logs.logger("bus")),
+      cluster_log_(parts_.logs.logger("cluster")),
       warnings_(std::make_shared<WarningBoard>()),
       info_(infoOf(parts_.values, parts_.version)),
       bus_(control_.loop(), parts_.metrics, *bus_log_,
            [this](std::string_view owner, std::string_view what) { onBusFailure(owner, what); }),
       ports_(parts_.values, parts_.metrics),
       replica_(replicaParts()),
+      cluster_(bus_, control_.loop(), *cluster_log_, parts_.metrics, clusterSettings(),
+               {[this](const Tag& peer) { replica_.journal().reach({{peer, 0}}); }, [this] { becomeReady(); }}),
       presence_(presenceParts()),
       api_(apiParts()),
-      appender_(api_.publishing(), control_.loop(), [this] { replica_.appends().notify(); }),
-      lost_writers_(appender_),
       workers_(control_.loop(), api_.shared().pages.limit() + api_.shared().admin_pages.limit(), parts_.metrics),
       loops_({parts_.values, control_.loop(), replica_.journal(), api_.clients(), api_.shared(), api_.log(),
               parts_.metrics, [this] { replica_.appends().notify(); }}),
@@ -83,27 +83,31 @@ Node::Node(Parts parts)
       status_(statusParts()),
       drain_(drainParts(), Drain::Settings::from(parts_.values)),
       reload_(reloadParts()) {
-  api_.publishing().await_arrivals = std::bind_front(&cluster::Replica::awaitArrivals, &replica_);
   parts_.logs.watch(
       [board = warnings_](std::string_view id, std::string_view text) { board->note(id, text, Clock::now()); });
   parts_.metrics.gauge("sse_node_build_info", "1, with the version", {{"version", info_.version}}).set(1);
 }
 
-cluster::Replica::Parts Node::replicaParts() {
+replica::Replica::Parts Node::replicaParts() {
   const auto& values = parts_.values;
-  return {.limits = limitsOf(values, values),
-          .discovery = values.list("discovery"),
-          .start_timeout = values.duration("cluster.start_timeout"),
+  return {.tag = info_.tag,
+          .limits = limitsOf(values, values),
           .peer_timeout = values.duration("history.peer_timeout"),
-          .node = info_,
+          .state = api_shared_.state,
           .bus = bus_,
           .control = control_.loop(),
-          .logs = parts_.logs,
+          .log = *cluster_log_,
           .metrics = parts_.metrics,
+          .linked = [this](const Tag& node) { return cluster_.linked(node); },
           .wake = [this](unsigned loop) { loops_.wake(loop); },
-          .count = [this](NodeCounts& counts) { count(counts); },
-          .starting = [this] { return api_.shared().state.load() == publish::NodeState::Starting; },
-          .settled = [this] { becomeReady(); }};
+          .count = [this](NodeCounts& counts) { count(counts); }};
+}
+
+cluster::Settings Node::clusterSettings() const {
+  return {.name = info_.name,
+          .tag = info_.tag,
+          .sources = parts_.values.list("discovery"),
+          .start_timeout = parts_.values.duration("cluster.start_timeout")};
 }
 
 void Node::count(NodeCounts& counts) {
@@ -120,7 +124,7 @@ presence::Presence::Parts Node::presenceParts() {
           .metrics = parts_.metrics,
           .channels = parts_.values.list("presence.channels"),
           .most_told = static_cast<std::size_t>(parts_.values.integer("presence.events")),
-          .tell = [this](const auto& moves) { api::publishMoves(moves, api_.shared(), appender_); },
+          .tell = [this](const auto& moves) { api::publishMoves(moves, api_.shared(), replica_.appender()); },
           .groups = groups->withPresence(),
           .in_groups = [groups](std::string_view channel) { return groups->tellsPresence(channel); }};
 }
@@ -128,9 +132,10 @@ presence::Presence::Parts Node::presenceParts() {
 NodeApi::Parts Node::apiParts() {
   return {.values = parts_.values,
           .node = info_,
-          .journal = replica_.journal(),
+          .shared = api_shared_,
+          .publishing = replica_.publishing(),
           .others = replica_.others(),
-          .peer_counts = replica_.cluster().peerCounts(),
+          .peer_counts = cluster_.peerCounts(),
           .presence = presence_,
           .plugins = parts_.plugins,
           .control = control_.loop(),
@@ -144,7 +149,7 @@ NodeApi::Parts Node::apiParts() {
 ReadinessCheck::Parts Node::readinessParts() {
   const auto ask = [this] {
     auto readiness = parts_.plugins.readiness();
-    return readiness.ready ? replica_.cluster().readiness() : readiness;
+    return readiness.ready ? cluster_.readiness() : readiness;
   };
   return {.ask = ask,
           .state = api_.shared().state,
@@ -160,7 +165,7 @@ ReadinessCheck::Parts Node::readinessParts() {
 StatusReport::Parts Node::statusParts() {
   return {.node = info_,
           .warnings = *warnings_,
-          .cluster = [this] { return replica_.cluster().view(); },
+          .cluster = [this] { return cluster_.view(); },
           .not_ready = [this] { return api_.shared().notReady(); },
           .published = api_.counters().published,
           .delivered = loops_.streams().delivered,
@@ -180,8 +185,8 @@ Drain::Parts Node::drainParts() {
           .readiness = readiness_,
           .appends = replica_.appends(),
           .state = api_.shared().state,
-          .acknowledged = api_.publishing().peers.acknowledged(),
-          .cluster = [this] { return replica_.cluster().view(); },
+          .acknowledged = replica_.publishing().peers.acknowledged(),
+          .cluster = [this] { return cluster_.view(); },
           .streams = loops_.streams().subscribers,
           .http = drainOfHttp()};
 }
@@ -201,9 +206,9 @@ Drain::Http Node::drainOfHttp() {
   };
   // Publishes that the log of a transport has yet to take are answered in a later turn.
   const auto end_turns = [this](std::function<void()> done) {
-    if (!ordered_log_) return loops_.afterTurns(std::move(done));
+    if (replica_.log() == nullptr) return loops_.afterTurns(std::move(done));
     loops_.afterTurns([this, done = std::move(done)] {
-      ordered_log_->flush(parts_.values.duration("drain.flush"), [this, done] { loops_.afterTurns(done); });
+      replica_.log()->flush(parts_.values.duration("drain.flush"), [this, done] { loops_.afterTurns(done); });
     });
   };
   return {.close_port = [this] { loops_.onEach([](NodeLoop& each) { each.server.closeListeners(); }); },
@@ -297,7 +302,7 @@ Result<void> Node::start() {
   warnings_->started();
   control_.run([this] {
     bus_.publish(NodeStateChanged{NodeStateChanged::State::Starting});
-    replica_.cluster().start(ordered_log_ == nullptr);
+    cluster_.start(replica_.log() == nullptr);
     tick();
   });
   return {};
@@ -313,7 +318,7 @@ void Node::stop() {
     presence_sync_.first_lists.reset();
     parts_.plugins.stop();
     subscriptions_.clear();
-    api_.publishing().peers.stop();
+    replica_.publishing().peers.stop();
     drain_.cancel();
     ticker_.cancel();
   });
@@ -341,7 +346,7 @@ void Node::claimName() {
   if (name_claim_.take(info_.name) || parts_.values.has("node.name")) return;
   info_.name += "-" + std::to_string(info_.http_port);
   name_claim_.take(info_.name);
-  replica_.cluster().rename(info_.name);
+  cluster_.rename(info_.name);
 }
 
 PluginSet::Problems Node::configurePlugins() {
@@ -396,14 +401,14 @@ Result<void> Node::startPlugins() {
     outcome = outcomeOf(configurePlugins());
     if (!outcome) return;
     const bool has_inputs = !parts_.values.list("input").empty();
-    api_.publishing().peers.follow(bus_, has_inputs || api_.publishing().wait_for_peers,
-                                   parts_.plugins.guarantees().acknowledges);
+    replica_.publishing().peers.follow(bus_, has_inputs || replica_.publishing().wait_for_peers,
+                                       parts_.plugins.guarantees().acknowledges);
     api_.usePlugins();
-    api_.answerLookups(bus_, [this] { return replica_.cluster().view(); });
+    api_.answerLookups(bus_, [this] { return cluster_.view(); });
     if (parts_.plugins.guarantees().log) useLog();
     if (has_inputs) {
-      inputs_ = std::make_unique<publish::InputEvents>(
-          publish::InputEvents::Parts{appender_, parts_.plugins.guarantees(), parts_.values.size("limits.body")});
+      inputs_ = std::make_unique<publish::InputEvents>(publish::InputEvents::Parts{
+          replica_.appender(), parts_.plugins.guarantees(), parts_.values.size("limits.body")});
     }
     outcome = parts_.plugins.start();
     if (!asking_for_presence_.empty() && bus_.wanted(NoticeSent::kTopic)) {
@@ -417,13 +422,8 @@ Result<void> Node::startPlugins() {
 }
 
 void Node::useLog() {
-  ordered_log_ = std::make_unique<publish::OrderedLog>(
-      publish::OrderedLog::Parts{replica_.journal(), bus_, control_.loop(), *log_, parts_.metrics,
-                                 [this] { becomeReady(); }, parts_.plugins.guarantees().one_node});
-  api_.publishing().log = ordered_log_.get();
-  api_.publishing().log_is_own = parts_.plugins.guarantees().one_node;
-  edit_keeper_ = std::make_unique<publish::EditKeeper>(appender_, ordered_log_->pages());
-  loops_.onEach([this](NodeLoop& each) { each.streamer.useOlderEvents(*ordered_log_); });
+  replica_.useLog(parts_.plugins.guarantees(), *log_, [this] { becomeReady(); });
+  loops_.onEach([this](NodeLoop& each) { each.streamer.useOlderEvents(*replica_.log()); });
 }
 
 /// Without a secret every host that reaches the port may take part as a node. Transports refuse that where clients need
@@ -440,11 +440,9 @@ void Node::warnIfOpen() {
 
 void Node::tick() {
   ticker_ = control_.loop().after(kTick, [this] { tick(); });
-  replica_.sweep();
-  lost_writers_.tick(replica_.marksWait());
-  if (edit_keeper_) edit_keeper_->tick();
+  replica_.tick();
   if (api_.shared().state.load() != publish::NodeState::Starting) presence_sync_.first_lists.reset();
-  if (!ordered_log_ && keepChannels(parts_.plugins.protocols())) notePeers();
+  if (replica_.log() == nullptr && keepChannels(parts_.plugins.protocols())) notePeers();
   ports_.countConnections();
   api_.shared().refusals.tell(api_.log(), control_.loop().now());
   checkHealth();
@@ -457,7 +455,7 @@ void Node::checkHealth() {
 
 /// Without a log, two nodes would each take an Edit behind the same one.
 void Node::notePeers() {
-  const auto view = replica_.cluster().view();
+  const auto view = cluster_.view();
   const auto peer = std::ranges::find_if(view->nodes, [](const cluster::NodeView& node) {
     return node.link != LinkChanged::State::Self && node.state != Member::State::Left &&
            node.state != Member::State::Dead;
@@ -471,7 +469,7 @@ void Node::notePeers() {
 }
 
 void Node::becomeReady() {
-  if (!replica_.cluster().isSettled() || (ordered_log_ && !ordered_log_->isCurrent())) return;
+  if (!cluster_.isSettled() || (replica_.log() != nullptr && !replica_.log()->isCurrent())) return;
   if (presence_sync_.exchange && !presence_sync_.exchange->isSettled()) return;
   if (presence_sync_.first_lists && presence_sync_.first_lists->delaysStart()) return;
   auto expected = publish::NodeState::Starting;

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "bus/message_bus.h"
-#include "cluster/replica.h"
+#include "cluster/cluster.h"
 #include "config/values.h"
 #include "kernel/control_thread.h"
 #include "kernel/drain.h"
@@ -28,12 +28,10 @@
 #include "presence/first_lists.h"
 #include "presence/hook.h"
 #include "presence/presence.h"
-#include "publish/lost_writers.h"
+#include "replica/replica.h"
 
 namespace sse::publish {
-class EditKeeper;
 class InputEvents;
-class OrderedLog;
 }  // namespace sse::publish
 
 namespace sse::kernel {
@@ -85,7 +83,8 @@ class Node {
 
  private:
   // What each part gets of the others
-  cluster::Replica::Parts replicaParts();
+  replica::Replica::Parts replicaParts();
+  cluster::Settings clusterSettings() const;
   presence::Presence::Parts presenceParts();
   NodeApi::Parts apiParts();
   ReadinessCheck::Parts readinessParts();
@@ -123,26 +122,25 @@ class Node {
   const Parts parts_;
   const std::unique_ptr<Logger> log_;
   const std::unique_ptr<Logger> bus_log_;
+  const std::unique_ptr<Logger> cluster_log_;
   const std::shared_ptr<WarningBoard> warnings_;  ///< shared with the log, which writes to it
   NodeInfo info_;
   NameClaim name_claim_;
   ControlThread control_;
   bus::MessageBus bus_;
   HttpPorts ports_;
-  cluster::Replica replica_;
+  api::Node api_shared_;  ///< filled by `api_`; the replica reads the node's state from it
+  replica::Replica replica_;
+  cluster::Cluster cluster_;
   presence::Presence presence_;
   NodeApi api_;
-  publish::Appender appender_;  ///< of the control thread
-  publish::LostWriters lost_writers_;
   Workers workers_;
   HttpLoops loops_;
   ReadinessCheck readiness_;
   StatusReport status_;
   Drain drain_;
   Reload reload_;
-  std::unique_ptr<publish::OrderedLog> ordered_log_;  ///< only with a transport that keeps one
-  std::unique_ptr<publish::EditKeeper> edit_keeper_;  ///< likewise
-  std::string asking_for_presence_;                   ///< empty: nothing does
+  std::string asking_for_presence_;  ///< empty: nothing does
   PresenceSync presence_sync_;
   std::unique_ptr<publish::InputEvents> inputs_;  ///< only with an input plugin
   Webhooks webhooks_;                             ///< only with presence.hook.url

@@ -19,8 +19,8 @@ NodeApi::NodeApi(Parts parts)
 void NodeApi::fill() {
   const auto& values = parts_.values;
   shared_.info = &parts_.node;
-  shared_.journal = &parts_.journal;
-  shared_.publishing = &publishing_;
+  shared_.journal = &parts_.publishing.journal;
+  shared_.publishing = &parts_.publishing;
   shared_.clients = &clients_;
   shared_.others = &parts_.others;
   shared_.peers.counts = &parts_.peer_counts;
@@ -31,7 +31,7 @@ void NodeApi::fill() {
   shared_.auth_cookie = values.string("auth.cookie");
   shared_.console = values.boolean("console.enabled");
   shared_.trusted_proxies = net::Networks::parse(values.list("http.trusted_proxies")).value();
-  publishing_.wait_for_peers = values.string("publish.wait") == "peers";
+  parts_.publishing.wait_for_peers = values.string("publish.wait") == "peers";
   const setup::ChannelGroups groups(values);
   shared_.publish_rates.of_channel.set(groups.patterns(), groups.rates());
   shared_.offload = parts_.offload;

@@ -28,7 +28,8 @@ class NodeApi {
   struct Parts {
     const config::Values& values;  ///< of the start
     const NodeInfo& node;
-    channel::Journal& journal;
+    api::Node& shared;  ///< filled by this class
+    publish::Shared& publishing;
     resume::OtherNodes& others;
     cluster::PeerCounts& peer_counts;
     presence::Presence& presence;
@@ -43,7 +44,6 @@ class NodeApi {
   explicit NodeApi(Parts parts);
 
   [[nodiscard]] api::Node& shared() { return shared_; }
-  [[nodiscard]] publish::Shared& publishing() { return publishing_; }
   [[nodiscard]] const api::ApiMetrics& counters() const { return counters_; }
   [[nodiscard]] stream::ClientRegistry& clients() { return clients_; }
   [[nodiscard]] Logger& log() { return *log_; }
@@ -70,8 +70,7 @@ class NodeApi {
   api::ApiMetrics counters_;
   stream::ClientRegistry clients_;
   std::vector<std::string> upgrades_;  ///< protocols that transports take connections of
-  api::Node shared_;
-  publish::Shared publishing_{parts_.journal, counters_, shared_.state};
+  api::Node& shared_ = parts_.shared;
   std::unique_ptr<api::Lookups> lookups_;
 };
 

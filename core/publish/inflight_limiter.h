@@ -8,7 +8,7 @@
 namespace sse::publish {
 
 /// Limits the chunks of runs that are in flight to the event log. All writers on a node share one pool of slots, and
-/// queue when none are free. A slow log therefore slows the writers down, while the rest of LogAppends::kMostEvents
+/// queue when none are free. A slow log therefore slows the writers down, while the rest of LogAppends::kMaxEvents
 /// remains available to other publishers. Owned by Shared. All functions: [any]
 ///
 /// A writer reserves kLot slots, splits its input into chunks, and then calls `exchange` to keep only the slots that

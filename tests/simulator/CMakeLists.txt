@@ -2,7 +2,7 @@
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 add_executable(test_runs_simulator ${sources})
 target_include_directories(test_runs_simulator PRIVATE ${CMAKE_SOURCE_DIR}/tests)
-target_link_libraries(test_runs_simulator PRIVATE sse_publish sse_resume sse_test_main)
+target_link_libraries(test_runs_simulator PRIVATE sse_replica sse_test_main)
 set_property(GLOBAL APPEND PROPERTY SSE_TEST_PROGRAMS test_runs_simulator)
 add_test(NAME runs_simulator COMMAND test_runs_simulator)
 add_test(NAME runs_long_simulation COMMAND test_runs_simulator)

@@ -18,7 +18,7 @@ class Log final : public Transport {
 
   void join(std::size_t index) override {
     Node& node = *parts_.nodes[index];
-    node.followLog(parts_.metrics);
+    node.followLog();
     Follower& follower = followers_[index] = {.cursor = parts_.rng.below(events_.size() + 1)};
     parts_.rng.trace("  node ", index, " reads the log behind ", follower.cursor);
     node.registrations.push_back(node.bus.subscribe<EventsOffered>([this, index](const EventsOffered& message) {

@@ -3,14 +3,10 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <optional>
+#include <vector>
 
-#include "channel/arrivals.h"
-#include "channel/journal.h"
-#include "publish/appender.h"
-#include "publish/lost_writers.h"
-#include "publish/ordered_log.h"
-#include "resume/other_nodes.h"
+#include "replica/ordered_log.h"
+#include "replica/replica.h"
 #include "simulator/rng.h"
 #include "sse/conformance/fake_bus.h"
 #include "sse/conformance/fake_logger.h"
@@ -22,7 +18,7 @@ namespace sse::simulator {
 inline constexpr Duration kTick{250};
 inline constexpr Duration kPeerTimeout{1000};
 
-/// One process of a node: the product's own parts, tied together as the kernel ties them, on one loop by hand.
+/// One process of a node: the product's replica, on a loop that the simulation drives.
 struct Node {
   struct Parts {
     Tag tag;
@@ -36,23 +32,26 @@ struct Node {
 
   explicit Node(const Parts& parts)
       : started(startAt(parts.age)),
-        journal(parts.tag, parts.limits, journalCallbacks(parts.tag)),
-        checkpoints(parts.tag, std::chrono::minutes(10)),
-        others({bus, loop, journal, checkpoints, parts.linked}, kPeerTimeout),
-        counters(parts.metrics),
+        replica({.tag = parts.tag,
+                 .limits = parts.limits,
+                 .peer_timeout = kPeerTimeout,
+                 .state = state,
+                 .bus = bus,
+                 .control = loop,
+                 .log = logger,
+                 .metrics = parts.metrics,
+                 .linked = parts.linked,
+                 .now_us = [this] { return nowUs(); },
+                 .unix_ms = [this] { return nowUs() / 1000; },
+                 .random = [&rng = parts.rng] { return rng.next(); }}),
         appender(shared, loop, parts.appended) {
-    shared.random = [&rng = parts.rng] { return rng.next(); };
-    shared.unix_ms = [this] { return nowUs() / 1000; };
-    shared.await_arrivals = [this](std::function<void()> done, Duration patience) {
-      arrivals.whenInOrder(std::move(done), nowUs() + patience.count() * 1000);
-    };
     shared.peers.follow(bus, true);
     tick();
   }
 
-  void followLog(Metrics& metrics) {
-    log.emplace(publish::OrderedLog::Parts{journal, bus, loop, logger, metrics, [] {}});
-    shared.log = &*log;
+  void followLog() {
+    replica.useLog({.log = true}, logger, [] {});
+    log = replica.log();
   }
   /// Delivers a message of the transport.
   template <typename Message>
@@ -61,26 +60,18 @@ struct Node {
     loop.run();
   }
   [[nodiscard]] std::int64_t nowUs() const { return base::microseconds(loop.now()); }
-  [[nodiscard]] bool serves() const { return state != publish::NodeState::Starting; }
 
   conformance::FakeLoop loop;
   conformance::FakeBus bus{loop};
   conformance::FakeLogger logger;
   const std::int64_t started;
-  channel::Journal journal;
-  channel::Arrivals arrivals{journal, started};
-  const Registration on_events = bus.subscribe<PeerEvents>(
-      [this](const PeerEvents& message) { arrivals.take(message.losses, message.batch.events, serves(), nowUs()); });
-  const Registration on_caught =
-      bus.subscribe<PeerCaught>([this](const PeerCaught& message) { arrivals.caught(message.reached, nowUs()); });
-  resume::CheckpointStore checkpoints;
-  resume::OtherNodes others;
   std::atomic<publish::NodeState> state{publish::NodeState::Starting};
-  publish::Counters counters;
-  publish::Shared shared{journal, counters, state};
-  publish::Appender appender;
-  publish::LostWriters lost_writers{appender};
-  std::optional<publish::OrderedLog> log;
+  replica::Replica replica;
+  channel::Journal& journal = replica.journal();
+  resume::OtherNodes& others = replica.others();
+  publish::Shared& shared = replica.publishing();
+  publish::Appender appender;  ///< of an event loop, which serves the clients
+  replica::OrderedLog* log = nullptr;
   std::vector<Registration> registrations;  ///< of its transport
   bool cut = false;                         ///< from its peers, or from the log
 
@@ -90,22 +81,9 @@ struct Node {
     return nowUs();
   }
 
-  channel::Journal::Callbacks journalCallbacks(const Tag& own) {
-    channel::Journal::Callbacks callbacks;
-    callbacks.wake = [](unsigned /*loop*/) {};
-    callbacks.checkpoint_of = [this, own](Tag tag, std::uint64_t position) {
-      auto exact = tag == own ? journal.history().checkpointAt(position) : std::nullopt;
-      return exact ? exact : checkpoints.find(tag, position);
-    };
-    callbacks.now_us = [this] { return nowUs(); };
-    return callbacks;
-  }
-
   void tick() {
     ticker_ = loop.after(kTick, [this] { tick(); });
-    arrivals.tick(serves(), nowUs());
-    journal.sweep(nowUs(), SIZE_MAX);
-    lost_writers.tick(arrivals.waiting() > 0);
+    replica.tick();
   }
 
   Registration ticker_;

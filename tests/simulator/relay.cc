@@ -131,7 +131,7 @@ class Relay final : public Transport {
   void sync(std::size_t source, std::size_t index) {
     parts_.rng.trace("  node ", index, " copies from ", source);
     send(source, index, SIZE_MAX, true);
-    parts_.nodes[source]->checkpoints.each(
+    parts_.nodes[source]->journal.eachCheckpoint(
         [&](const Checkpoint& each) { parts_.nodes[index]->bus.publish(CheckpointReceived{each, each.position}); });
     parts_.nodes[index]->loop.run();
   }

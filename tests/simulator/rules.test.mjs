@@ -22,7 +22,7 @@ const rules = {
   ],
   'a node that is behind ends nothing': [
     'log',
-    'publish/lost_writers.cc',
+    'replica/lost_writers.cc',
     '!appender_.shared().hasLog()',
     'true',
   ],

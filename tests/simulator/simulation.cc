@@ -292,7 +292,7 @@ void Simulation::actAsReader(Reader& reader) {
 void Simulation::settle() {
   rng_.trace("everything heals");
   for (const auto& node : nodes_) node->cut = false;
-  const auto is_waiting = [](const auto& node) { return node->arrivals.waiting() > 0; };
+  const auto is_waiting = [](const auto& node) { return node->replica.marksWait(); };
   for (transport_->heal(); std::ranges::any_of(nodes_, is_waiting); transport_->heal()) pass(kTick);
   for (std::size_t i = 0; i < nodes_.size(); ++i) readers_.emplace_back(readers_.size(), true, checker_, rng_);
   for (std::size_t i = 0; i < readers_.size(); ++i) {

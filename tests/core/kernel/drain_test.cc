@@ -28,7 +28,7 @@ struct Leaving {
   std::atomic<std::uint64_t> acknowledged{0};
   std::shared_ptr<cluster::ClusterView> cluster = std::make_shared<cluster::ClusterView>();
   Gauge streams;
-  cluster::AppendNotifier appends{bus, loop};
+  replica::AppendNotifier appends{bus, loop};
   kernel::ReadinessCheck readiness{{[] { return Readiness(); }, state, info, loop, log, warnings, metrics, 2s}};
   Steps steps;
   std::function<void()> done;

@@ -5,8 +5,8 @@
 #include <sstream>
 #include <sys/socket.h>
 
-#include "cluster/replica.h"
 #include "core/kernel/sample_values.h"
+#include "replica/replica.h"
 #include "support/plugin_node.h"
 
 using namespace sse;
@@ -43,23 +43,14 @@ struct SharedApi : test::Node {
   observe::MetricRegistry registry;
   observe::LogSink logs{out, observe::LogFormat::Text, Level::Info, registry};
   config::Values values = test::Sample{}.values();
-  cluster::Replica replica{{{},
-                            {},
-                            Duration(1000),
-                            Duration(1000),
-                            info,
-                            bus,
-                            loop,
-                            logs,
-                            registry,
-                            [](unsigned) {},
-                            [](NodeCounts&) {},
-                            [] { return true; },
-                            [] {}}};
+  const std::unique_ptr<Logger> replica_log = logs.logger("cluster");
+  api::Node shared;
+  replica::Replica replica{{info.tag, {}, Duration(1000), shared.state, bus, loop, *replica_log, registry}};
+  cluster::PeerCounts peer_counts{bus, loop, [] { return 0; }};
   presence::Presence presence{{info.tag, bus, loop, registry, {}, 0, [](const auto&) {}}};
-  kernel::NodeApi api{{values, info, replica.journal(), replica.others(), replica.cluster().peerCounts(), presence,
-                       plugins, loop, logs, registry, [](const auto& work) { work(); },
-                       [] { return std::string("{}"); }, [] { return std::string("no keys"); }}};
+  kernel::NodeApi api{{values, info, shared, replica.publishing(), replica.others(), peer_counts, presence, plugins,
+                       loop, logs, registry, [](const auto& work) { work(); }, [] { return std::string("{}"); },
+                       [] { return std::string("no keys"); }}};
 };
 
 }  // namespace

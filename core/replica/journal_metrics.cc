@@ -1,8 +1,8 @@
-#include "cluster/journal_metrics.h"
+#include "replica/journal_metrics.h"
 
 #include <string>
 
-namespace sse::cluster {
+namespace sse::replica {
 namespace {
 
 Counter& evicted(Metrics& metrics, const char* by) {
@@ -67,4 +67,4 @@ void JournalMetrics::update(const channel::Totals& totals) {
   ended_.set(static_cast<std::int64_t>(totals.runs.ended));
 }
 
-}  // namespace sse::cluster
+}  // namespace sse::replica

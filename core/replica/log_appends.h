@@ -13,17 +13,17 @@
 #include "sse/messages.h"
 #include "sse/metrics.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 /// Tracks the publishes that are in flight to a transport's event log. It passes them to the transport and reports each
 /// outcome to the publisher. Owned by OrderedLog. Everything except `append` runs on the control thread.
 class LogAppends {
  public:
-  using Done = EventLog::Done;
-  static constexpr std::size_t kMostEvents = 16384;  ///< further publishes are rejected while this many are in flight
+  using Done = publish::EventLog::Done;
+  static constexpr std::size_t kMaxEvents = 16384;  ///< further publishes are rejected while this many are in flight
   /// Further publishes are rejected while this many bytes are in flight.
-  static constexpr std::size_t kMostBytes = 64UL << 20;
-  static constexpr Duration kPatience{30'000};  ///< timeout for a transport that does not respond at all
+  static constexpr std::size_t kMaxBytes = 64UL << 20;
+  static constexpr Duration kTimeout{30'000};  ///< timeout for a transport that does not respond at all
 
   LogAppends(Bus& bus, Loop& control, Metrics& metrics);
 
@@ -42,17 +42,17 @@ class LogAppends {
     std::size_t bytes = 0;
     Clock::time_point until;
   };
-  struct Place {
+  struct Pending {
     std::shared_ptr<Batch> batch;
     std::size_t index = 0;
   };
 
   void offer(const std::shared_ptr<Batch>& batch);
-  void take(const EventsTaken& message);
+  void onTaken(const EventsTaken& message);
   void settle(const EventsTaken::Outcome& outcome);
   void finish(Batch& batch);
   void expire();
-  void tellSettled();
+  void notifySettled();
 
   Bus& bus_;
   Loop& control_;
@@ -61,7 +61,7 @@ class LogAppends {
   Counter& failed_;
   Counter& late_;
   std::uint64_t last_ticket_ = 0;
-  std::map<std::uint64_t, Place> open_;  ///< submissions in flight, by ticket
+  std::map<std::uint64_t, Pending> open_;  ///< submissions in flight, by ticket
   std::size_t bytes_ = 0;
   Registration subscription_;
   Registration timer_;
@@ -69,4 +69,4 @@ class LogAppends {
   Registration settled_timer_;
 };
 
-}  // namespace sse::publish
+}  // namespace sse::replica

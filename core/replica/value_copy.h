@@ -13,7 +13,7 @@
 #include "sse/loop.h"
 #include "sse/values.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 /// Metadata of the saved copy of the current values. docs/formats.md describes its text format and that of the rows.
 struct CopyState {
@@ -67,8 +67,8 @@ class ValueCopy {
   Loop& control_;
   std::uint64_t ticket_ = 0;
   Done done_;
-  Registration patience_;
+  Registration timeout_;
   Registration answers_;
 };
 
-}  // namespace sse::publish
+}  // namespace sse::replica

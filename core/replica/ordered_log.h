@@ -7,24 +7,24 @@
 
 #include "channel/journal.h"
 #include "channel/older_events.h"
-#include "publish/catch_ups.h"
 #include "publish/event_log.h"
-#include "publish/log_appends.h"
-#include "publish/log_pages.h"
-#include "publish/run_recovery.h"
+#include "replica/catch_ups.h"
+#include "replica/log_appends.h"
+#include "replica/log_pages.h"
+#include "replica/run_recovery.h"
 #include "sse/log.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 class SavedValues;
 
 /// The node's side of a transport that keeps one event log for all nodes (Guarantees::log). Publishes are appended to
 /// that log, the journal follows it, and streams read from it the events that the journal has evicted.
 ///
-/// Owned by the node, which creates one only with such a transport, and only after the journal has subscribed to
+/// Owned by Replica, which creates one only with such a transport, and only after the journal has subscribed to
 /// PeerEvents. The functions of EventLog and OlderEvents may be called from any thread. Everything else runs on the
 /// control thread.
-class OrderedLog final : public EventLog, public channel::OlderEvents {
+class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
  public:
   struct Parts {
     channel::Journal& journal;
@@ -34,7 +34,8 @@ class OrderedLog final : public EventLog, public channel::OlderEvents {
     Metrics& metrics;
     /// Called once, when the newest events have been read and the node may start serving. [control]
     std::function<void()> current;
-    bool alone = false;  ///< see Guarantees::one_node
+    bool alone;  ///< see Guarantees::one_node
+    std::function<std::uint64_t()> random;
   };
   explicit OrderedLog(Parts parts);
   ~OrderedLog() override;
@@ -75,4 +76,4 @@ class OrderedLog final : public EventLog, public channel::OlderEvents {
   Registration subscription_;
 };
 
-}  // namespace sse::publish
+}  // namespace sse::replica

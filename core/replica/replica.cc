@@ -1,23 +1,25 @@
-#include "cluster/replica.h"
+#include "replica/replica.h"
 
 #include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "base/clock.h"
+#include "replica/edit_keeper.h"
+#include "replica/ordered_log.h"
 #include "sse/messages.h"
 
-namespace sse::cluster {
+namespace sse::replica {
 namespace {
 
 /// A client that returns to a quiet channel gets a `gap` only if it missed something. To tell, the node keeps
 /// checkpoints longer than a short history.
-constexpr Duration kLeastCheckpointAge{600'000};
+constexpr Duration kMinCheckpointAge{600'000};
 constexpr std::size_t kSweepEntries = 4096;
 constexpr int kSweeps = 16;
 
 Duration checkpointAge(const channel::Limits& limits) {
-  auto longest = std::max(Duration(limits.history_age_ms), kLeastCheckpointAge);
+  auto longest = std::max(Duration(limits.history_age_ms), kMinCheckpointAge);
   for (const auto& policy : limits.policies) longest = std::max(longest, Duration(policy.age_ms));
   return longest;
 }
@@ -26,11 +28,10 @@ Duration checkpointAge(const channel::Limits& limits) {
 
 Replica::Replica(Parts parts)
     : parts_(std::move(parts)),
-      log_(parts_.logs.logger("cluster")),
       metrics_(parts_.metrics),
       appends_(parts_.bus, parts_.control),
-      checkpoints_(parts_.node.tag, checkpointAge(parts_.limits)),
-      journal_(parts_.node.tag, parts_.limits, journalCallbacks()),
+      checkpoints_(parts_.tag, checkpointAge(parts_.limits)),
+      journal_(parts_.tag, parts_.limits, journalCallbacks()),
       arrivals_(journal_, nowUs()),
       events_(parts_.metrics.counter("sse_cluster_events_total", "events of peers that were appended here")),
       duplicates_(parts_.metrics.counter("sse_cluster_duplicates_total", "events of peers that were here already")),
@@ -40,40 +41,42 @@ Replica::Replica(Parts parts)
       cut_(parts_.metrics.counter("sse_channel_runs_cut_total",
                                   "pieces of runs that still grew, which history.budget took and no log has")),
       fills_(parts_.bus, journal_,
-             {[this](const PeerEvents& message) { take(message); },
-              [this](const PeerCaught& message) { caught(message); }}),
-      on_caught_(parts_.bus.subscribe<PeerCaught>([this](const PeerCaught& message) { caught(message); })),
-      cluster_(parts_.bus, parts_.control, *log_, parts_.metrics, clusterSettings(),
-               {[this](const Tag& peer) { journal_.reach({{peer, 0}}); }, parts_.settled}),
-      others_({parts_.bus, parts_.control, journal_, checkpoints_,
-               [this](const Tag& node) { return cluster_.linked(node); }},
-              parts_.peer_timeout) {}
+             {[this](const PeerEvents& message) { onEvents(message); },
+              [this](const PeerCaught& message) { onCaughtUp(message); }}),
+      on_caught_(parts_.bus.subscribe<PeerCaught>([this](const PeerCaught& message) { onCaughtUp(message); })),
+      others_({parts_.bus, parts_.control, journal_, checkpoints_, parts_.linked}, parts_.peer_timeout),
+      appender_(publishing_, parts_.control, [this] { appends_.notify(); }) {
+  publishing_.await_arrivals = std::bind_front(&Replica::awaitArrivals, this);
+  publishing_.random = parts_.random;
+  publishing_.unix_ms = parts_.unix_ms;
+}
+
+Replica::~Replica() = default;
+
+void Replica::useLog(const Guarantees& transport, Logger& log, std::function<void()> current) {
+  log_ = std::make_unique<OrderedLog>(OrderedLog::Parts{journal_, parts_.bus, parts_.control, log, parts_.metrics,
+                                                        std::move(current), transport.one_node, parts_.random});
+  publishing_.log = log_.get();
+  publishing_.log_is_own = transport.one_node;
+  edit_keeper_ = std::make_unique<EditKeeper>(appender_, log_->pages());
+}
 
 channel::Journal::Callbacks Replica::journalCallbacks() {
   channel::Journal::Callbacks callbacks;
   callbacks.wake = parts_.wake;
   callbacks.own_appended = [this](std::uint64_t position) { appends_.appended(position); };
   callbacks.checkpoint_of = [this](Tag tag, std::uint64_t position) {
-    auto exact = tag == parts_.node.tag ? journal_.history().checkpointAt(position) : std::nullopt;
+    auto exact = tag == parts_.tag ? journal_.history().checkpointAt(position) : std::nullopt;
     return exact ? exact : checkpoints_.find(tag, position);
   };
   callbacks.each_checkpoint = [this](const auto& look) { checkpoints_.each(look); };
-  callbacks.now_us = base::nowMicroseconds;
+  callbacks.now_us = parts_.now_us;
   callbacks.count = parts_.count;
   return callbacks;
 }
 
-Settings Replica::clusterSettings() const {
-  Settings settings;
-  settings.name = parts_.node.name;
-  settings.tag = parts_.node.tag;
-  settings.sources = parts_.discovery;
-  settings.start_timeout = parts_.start_timeout;
-  return settings;
-}
-
-void Replica::take(const PeerEvents& message) {
-  const bool serving = !parts_.starting();
+void Replica::onEvents(const PeerEvents& message) {
+  const bool serving = !isStarting();
   if (message.hole) {
     arrivals_.caught({}, nowUs());
     journal_.appendHole(*message.hole, !serving, nowUs());
@@ -92,10 +95,10 @@ void Replica::take(const PeerEvents& message) {
 void Replica::noteDropped(const Identity& upto) {
   if (doubtful_.erase(upto.origin) == 0) return;
   const Loss loss{"", upto};
-  journal_.appendLosses({&loss, 1}, parts_.starting(), nowUs());
+  journal_.appendLosses({&loss, 1}, isStarting(), nowUs());
 }
 
-void Replica::caught(const PeerCaught& message) {
+void Replica::onCaughtUp(const PeerCaught& message) {
   for (const auto& reached : message.reached) noteDropped(reached);
   arrivals_.caught(message.reached, nowUs());
   if (spoiled_) reportDropped();
@@ -104,8 +107,14 @@ void Replica::caught(const PeerCaught& message) {
 
 std::int64_t Replica::nowUs() const { return base::microseconds(parts_.control.now()); }
 
+void Replica::tick() {
+  sweep();
+  lost_writers_.tick(marksWait());
+  if (edit_keeper_) edit_keeper_->tick();
+}
+
 void Replica::sweep() {
-  losses_.add(arrivals_.tick(!parts_.starting(), nowUs()).gaps);
+  losses_.add(arrivals_.tick(!isStarting(), nowUs()).gaps);
   waiting_.set(static_cast<std::int64_t>(arrivals_.waiting()));
   for (int i = 0; i < kSweeps && journal_.sweep(nowUs(), kSweepEntries); ++i) {
   }
@@ -124,12 +133,12 @@ void Replica::warnOfCutRuns(std::uint64_t pieces) {
   parts_.bus.publish(Warned{"runs-cut", text, ""});
   if (parts_.control.now() < log_cut_at_) return;
   log_cut_at_ = parts_.control.now() + std::chrono::minutes(1);
-  log_->write(Level::Warning, "runs-cut", text);
+  parts_.log.write(Level::Warning, "runs-cut", text);
 }
 
-void Replica::awaitArrivals(std::function<void()> done, Duration patience) {
+void Replica::awaitArrivals(std::function<void()> done, Duration timeout) {
   parts_.control.post(
-      [this, patience, done = std::move(done)] { arrivals_.whenInOrder(done, nowUs() + patience.count() * 1000); });
+      [this, timeout, done = std::move(done)] { arrivals_.whenInOrder(done, nowUs() + timeout.count() * 1000); });
 }
 
 void Replica::announceEnding(std::uint64_t position) {
@@ -143,11 +152,11 @@ void Replica::announceEnding(std::uint64_t position) {
 void Replica::reportDropped() {
   spoiled_ = others_.copying() || fills_.running();
   for (const auto& highest : journal_.checkpoint().highest) {
-    if (highest.origin == parts_.node.tag) continue;
+    if (highest.origin == parts_.tag) continue;
     // A log has no position to spare. Its next event shows what is missing, and the gap takes the place of that.
-    if (!journal_.names().followsLog()) journal_.appendHole(highest, false, base::nowMicroseconds());
+    if (!journal_.names().followsLog()) journal_.appendHole(highest, false, parts_.now_us());
     doubtful_.insert(highest.origin);
   }
 }
 
-}  // namespace sse::cluster
+}  // namespace sse::replica

@@ -1,11 +1,11 @@
-#include "publish/run_recovery.h"
+#include "replica/run_recovery.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/clock.h"
 
-namespace sse::publish {
+namespace sse::replica {
 namespace {
 
 constexpr Duration kRecoveryRetryDelay{1000};
@@ -70,7 +70,7 @@ void RunRecovery::keep(std::string_view channel, const EventView& event) {
   const auto newest = recovery.meanwhile.empty() ? 0 : recovery.meanwhile.back()->position();
   if (*position <= std::max(recovery.until, newest)) return;
   recovery.meanwhile_bytes += recovery.meanwhile.emplace_back(channel::Entry::make(event, position))->footprint();
-  if (recovery.meanwhile_bytes <= kMostKeptBytes) return;
+  if (recovery.meanwhile_bytes <= kMaxBufferedBytes) return;
   recovery.meanwhile.clear();
   recovery.meanwhile_bytes = 0;
   recovery.until = *position;
@@ -78,7 +78,7 @@ void RunRecovery::keep(std::string_view channel, const EventView& event) {
 
 void RunRecovery::readAfter(const std::string& channel, std::uint64_t after) {
   const auto read = [this, channel](const LogPages::Page& page) { onPage(channel, page); };
-  pages_.read({{channel}, after, running_.at(channel).until}, read, LogPages::kCatchUpPatience);
+  pages_.read({{channel}, after, running_.at(channel).until}, read, LogPages::kCatchUpTimeout);
 }
 
 void RunRecovery::onPage(const std::string& channel, const LogPages::Page& page) {
@@ -125,4 +125,4 @@ void RunRecovery::whenValidated(LogPages::Page page, std::function<void(LogPages
   });
 }
 
-}  // namespace sse::publish
+}  // namespace sse::replica

@@ -5,7 +5,7 @@
 #include "channel/reading.h"
 #include "sse/metrics.h"
 
-namespace sse::cluster {
+namespace sse::replica {
 
 /// The metrics of the journal: how much it holds, and what its limits have removed. Owned by Replica. [control]
 class JournalMetrics {
@@ -35,4 +35,4 @@ class JournalMetrics {
   channel::Totals counted_;         ///< as of the last update
 };
 
-}  // namespace sse::cluster
+}  // namespace sse::replica

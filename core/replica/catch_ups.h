@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "channel/journal.h"
-#include "publish/log_pages.h"
+#include "replica/log_pages.h"
 #include "sse/bus.h"
 #include "sse/loop.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 /// Lets requests wait until the journal has every event that the event log had when they arrived. Only one query for
 /// the log's newest position is in flight at a time, and all requests that arrive during it share the next one. Owned
@@ -21,7 +21,7 @@ class CatchUps {
   CatchUps(const channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control);
 
   /// Calls `done` once: with true when the journal has caught up, or with false if the log cannot be queried or the
-  /// journal does not catch up within LogPages::kCatchUpPatience of the query.
+  /// journal does not catch up within LogPages::kCatchUpTimeout of the query.
   void add(Done done);
 
  private:
@@ -39,4 +39,4 @@ class CatchUps {
   const Registration on_events_;
 };
 
-}  // namespace sse::publish
+}  // namespace sse::replica

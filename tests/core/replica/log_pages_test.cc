@@ -1,4 +1,4 @@
-#include "publish/log_pages.h"
+#include "replica/log_pages.h"
 
 #include <doctest/doctest.h>
 
@@ -21,7 +21,7 @@ struct Log {
   conformance::FakeBus bus{loop};
   conformance::FakeMetrics cells;
   channel::PositionNames names{tagOf("here")};
-  publish::LogPages pages{names, bus, loop, cells};
+  replica::LogPages pages{names, bus, loop, cells};
   std::shared_ptr<std::vector<OlderEventsWanted>> wanted = bus.record<OlderEventsWanted>();
   std::size_t answered = 0;
 
@@ -75,7 +75,7 @@ TEST_CASE_FIXTURE(Log, "streams with the same pattern share one search") {
     CHECK(wanted->size() == 20);
   }
   SUBCASE("not for long after the last page") {
-    loop.advance(publish::LogPages::kRemembered);
+    loop.advance(replica::LogPages::kSearchLifetime);
     CHECK(search(0) == 100);
     CHECK(wanted->size() == 20);
   }
@@ -110,7 +110,7 @@ TEST_CASE_FIXTURE(Log, "the log is asked whether it reaches a position") {
   }
   SUBCASE("where it does not answer, it may") {
     ask(1001);
-    loop.advance(publish::LogPages::kShortPatience);
+    loop.advance(replica::LogPages::kShortTimeout);
     CHECK(reaches == true);
   }
 }

@@ -7,10 +7,10 @@
 #include "sse/loop.h"
 #include "sse/messages.h"
 
-namespace sse::cluster {
+namespace sse::replica {
 
 /// Tells transports that events were published on this node. Many appends become one message: transports read the
-/// journal from their cursors, so they need only its newest position. Owned by the node, outlives the loops.
+/// journal from their cursors, so they need only its newest position. Owned by Replica, outlives the loops.
 class AppendNotifier {
  public:
   /// `control` is the control thread's.
@@ -47,4 +47,4 @@ class AppendNotifier {
   std::atomic<bool> pending_{false};  ///< the control thread has yet to publish
 };
 
-}  // namespace sse::cluster
+}  // namespace sse::replica

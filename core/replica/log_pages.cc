@@ -1,4 +1,4 @@
-#include "publish/log_pages.h"
+#include "replica/log_pages.h"
 
 #include <algorithm>
 #include <iterator>
@@ -9,7 +9,7 @@
 #include "channel/patterns/selection.h"
 #include "sse/channel_pattern.h"
 
-namespace sse::publish {
+namespace sse::replica {
 namespace {
 
 /// Whether the events of all channels have to be looked through.
@@ -45,14 +45,14 @@ LogPages::LogPages(const channel::PositionNames& names, Bus& bus, Loop& control,
       pages_(
           metrics.counter("sse_log_pages_total", "pages of older events that streams read from the transport's log")),
       failed_(metrics.counter("sse_log_pages_failed_total", "of these, pages that could not be read")) {
-  subscriptions_.push_back(bus.subscribe<OlderEventsRead>([this](const OlderEventsRead& message) { take(message); }));
+  subscriptions_.push_back(bus.subscribe<OlderEventsRead>([this](const OlderEventsRead& message) { onPage(message); }));
   subscriptions_.push_back(bus.subscribe<LogChanged>([this](const LogChanged&) { searches_.clear(); }));
   // What was found in a channel that is deleted must not be sent any more.
   subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) {
     const auto deletes = [](const EventView& event) { return event.kind == EventKind::DeleteChannel; };
-    if ((searches_.empty() && asked_.empty()) || std::ranges::none_of(message.batch.events, deletes)) return;
+    if ((searches_.empty() && in_flight_.empty()) || std::ranges::none_of(message.batch.events, deletes)) return;
     searches_.clear();
-    for (auto& [ticket, question] : asked_) question.outdated = true;
+    for (auto& [ticket, request] : in_flight_) request.outdated = true;
   }));
 }
 
@@ -67,21 +67,21 @@ void LogPages::beforeLast(std::vector<std::string> channels, std::size_t count, 
 
 /// A log tells the number before the event, and 0 also if there is none. Only an empty journal needs to know which.
 void LogPages::newest(std::uint64_t head, std::function<void(std::optional<std::uint64_t> position)> done) {
-  auto tell = [this, head, done = std::move(done)](const Page& page) {
+  auto report = [this, head, done = std::move(done)](const Page& page) {
     if (page.failed) return done(std::nullopt);
     if (page.upto > names_.base()) return done(page.upto + 1);
     if (head > names_.base()) return done(head);
     reaches(head + 1, [head, done](bool reached) { done(reached ? head + 1 : head); });
   };
-  add({{{std::string(kEveryChannel)}, head, kNever}, {std::move(tell)}, 1, kCatchUpPatience});
+  add({{{std::string(kEveryChannel)}, head, kNever}, {std::move(report)}, 1, kCatchUpTimeout});
 }
 
 /// Any page tells it, and that of a channel without events costs least.
 void LogPages::begins(std::uint64_t known, std::uint64_t head, std::function<void(std::uint64_t position)> done) {
-  auto tell = [known, done = std::move(done)](const Page& page) {
+  auto report = [known, done = std::move(done)](const Page& page) {
     done(page.failed ? known : std::max(known, page.lost));
   };
-  add({.wanted = {{"sse-cluster-no-channel"}, known, head}, .done = {std::move(tell)}, .counted = false});
+  add({.wanted = {{"sse-cluster-no-channel"}, known, head}, .done = {std::move(report)}, .counted = false});
 }
 
 void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {
@@ -89,38 +89,38 @@ void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)>
   auto on_page = [done = std::move(done)](const Page& page) { done(page.failed || !page.entries.empty()); };
   add({.wanted = {{std::string(kEveryChannel)}, position - 1, kNever},
        .done = {std::move(on_page)},
-       .patience = kShortPatience,
+       .timeout = kShortTimeout,
        .unfiltered = true});
 }
 
-void LogPages::add(Question question) {
-  const auto kept = std::make_shared<Question>(std::move(question));
+void LogPages::add(Request request) {
+  const auto kept = std::make_shared<Request>(std::move(request));
   control_.post([this, kept] {
     kept->added = control_.now();
     if (!share(*kept)) waiting_.push_back(std::move(*kept));
-    ask();
+    sendWaiting();
   });
 }
 
-bool LogPages::share(Question& question) {
-  const auto& [channels, after, until] = question.wanted;
-  if (question.last > 0 || question.unfiltered || !isSearch(channels)) return false;
+bool LogPages::share(Request& request) {
+  const auto& [channels, after, until] = request.wanted;
+  if (request.last > 0 || request.unfiltered || !isSearch(channels)) return false;
   for (const auto& [found_in, found_after, found, bytes] : searches_) {
     if (found_in != channels || after < found_after || after >= found.upto) continue;
     Page page{.upto = found.upto, .lost = found.lost > after ? found.lost : 0};
     std::ranges::copy_if(found.entries, std::back_inserter(page.entries),
                          [&](const auto& entry) { return entry->position() > after; });
-    question.done.front()(page);
+    request.done.front()(page);
     return true;
   }
-  const auto join = [&](Question& other) {
+  const auto join = [&](Request& other) {
     const bool same = other.last == 0 && !other.unfiltered && other.wanted.after == after;
     if (!same || other.wanted.channels != channels) return false;
-    other.done.push_back(std::move(question.done.front()));
+    other.done.push_back(std::move(request.done.front()));
     return true;
   };
   return std::ranges::any_of(waiting_, join) ||
-         std::ranges::any_of(asked_, [&](auto& asked) { return join(asked.second); });
+         std::ranges::any_of(in_flight_, [&](auto& sent) { return join(sent.second); });
 }
 
 void LogPages::remember(const Wanted& wanted, const Page& page) {
@@ -130,7 +130,7 @@ void LogPages::remember(const Wanted& wanted, const Page& page) {
     return search.channels == wanted.channels && search.found.upto == wanted.after;
   };
   const auto known = std::ranges::find_if(searches_, goes_on);
-  if (known != searches_.end() && known->bytes + bytes <= kMostFound) {
+  if (known != searches_.end() && known->bytes + bytes <= kMaxSearchBytes) {
     known->found.entries.insert(known->found.entries.end(), page.entries.begin(), page.entries.end());
     known->found.upto = page.upto;
     known->found.lost = std::max(known->found.lost, page.lost);
@@ -140,41 +140,41 @@ void LogPages::remember(const Wanted& wanted, const Page& page) {
     if (known != searches_.end()) searches_.erase(known);
     searches_.push_front({wanted.channels, wanted.after, page, bytes});
   }
-  if (searches_.size() > kMostSearches) searches_.pop_back();
-  forget_ = control_.after(kRemembered, [this] { searches_.clear(); });
+  if (searches_.size() > kMaxSearches) searches_.pop_back();
+  forget_ = control_.after(kSearchLifetime, [this] { searches_.clear(); });
 }
 
-void LogPages::ask() {
-  while (!waiting_.empty() && asked_.size() < kMost) {
+void LogPages::sendWaiting() {
+  while (!waiting_.empty() && in_flight_.size() < kMaxInFlight) {
     auto next = std::move(waiting_.front());
     waiting_.pop_front();
     // A stream that is open can wait for its turn, and a request cannot.
-    if (next.patience < kPatience && control_.now() - next.added >= next.patience) {
+    if (next.timeout < kTimeout && control_.now() - next.added >= next.timeout) {
       failed_.add();
       for (const auto& done : next.done) done({.failed = true});
       continue;
     }
     const auto ticket = ++last_ticket_;
-    auto& question = asked_[ticket] = std::move(next);
-    question.timer = control_.after(question.patience, [this, ticket] { answer(ticket, {.failed = true}); });
-    const auto after = names_.nameOf(question.wanted.after).number;
-    const auto until = names_.nameOf(question.wanted.until).number;
-    bus_.publish(OlderEventsWanted{ticket, withoutPatterns(question.wanted.channels), after, until, question.last});
+    auto& request = in_flight_[ticket] = std::move(next);
+    request.timer = control_.after(request.timeout, [this, ticket] { complete(ticket, {.failed = true}); });
+    const auto after = names_.nameOf(request.wanted.after).number;
+    const auto until = names_.nameOf(request.wanted.until).number;
+    bus_.publish(OlderEventsWanted{ticket, withoutPatterns(request.wanted.channels), after, until, request.last});
   }
 }
 
-/// Another log may have begun since the question: then its numbers name nothing here.
-void LogPages::take(const OlderEventsRead& message) {
-  const auto asked = asked_.find(message.ticket);
-  if (asked == asked_.end()) return;
-  const auto& question = asked->second;
+/// Another log may have begun since the request: then its numbers name nothing here.
+void LogPages::onPage(const OlderEventsRead& message) {
+  const auto sent = in_flight_.find(message.ticket);
+  if (sent == in_flight_.end()) return;
+  const auto& request = sent->second;
   Page page;
-  page.failed = message.failed || question.wanted.after < names_.base();
-  page.upto = std::min(names_.base() + message.upto, question.wanted.until);
+  page.failed = message.failed || request.wanted.after < names_.base();
+  page.upto = std::min(names_.base() + message.upto, request.wanted.until);
   page.lost = message.lost > 0 ? std::min(names_.base() + message.lost, page.upto) : 0;
-  const channel::Selection channels(question.wanted.channels);
+  const channel::Selection channels(request.wanted.channels);
   for (const auto& event : message.batch.events) {
-    const auto passes = question.unfiltered ? true : isFor(channels, event);
+    const auto passes = request.unfiltered ? true : isFor(channels, event);
     if (passes == false) continue;
     const auto position = names_.positionOf(event.id);
     page.failed = page.failed || !position;
@@ -188,17 +188,17 @@ void LogPages::take(const OlderEventsRead& message) {
     }
     page.entries.push_back(channel::Entry::make(event, position));
   }
-  const bool plain = question.last == 0 && !question.unfiltered && !question.outdated;
-  if (plain && !page.failed && isSearch(question.wanted.channels)) remember(question.wanted, page);
-  answer(message.ticket, page);
+  const bool plain = request.last == 0 && !request.unfiltered && !request.outdated;
+  if (plain && !page.failed && isSearch(request.wanted.channels)) remember(request.wanted, page);
+  complete(message.ticket, page);
 }
 
-void LogPages::answer(std::uint64_t ticket, const Page& page) {
-  const auto question = asked_.extract(ticket);
-  if (!question) return;
-  if (question.mapped().counted) (page.failed ? failed_ : pages_).add();
-  for (const auto& done : question.mapped().done) done(page);
-  ask();
+void LogPages::complete(std::uint64_t ticket, const Page& page) {
+  const auto request = in_flight_.extract(ticket);
+  if (!request) return;
+  if (request.mapped().counted) (page.failed ? failed_ : pages_).add();
+  for (const auto& done : request.mapped().done) done(page);
+  sendWaiting();
 }
 
-}  // namespace sse::publish
+}  // namespace sse::replica

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "channel/journal.h"
-#include "publish/log_pages.h"
+#include "replica/log_pages.h"
 #include "sse/bus.h"
 #include "sse/loop.h"
 #include "sse/messages.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 /// Rebuilds the run state of a channel from the event log and passes it to the journal. This is needed when a run may
 /// have begun before the point at which this node started reading the log. Owned by OrderedLog. [control]
@@ -31,7 +31,7 @@ class RunRecovery {
  public:
   using Done = std::function<void(bool known)>;
   /// Maximum bytes of events buffered during one recovery. Beyond that, the events are read from the log instead.
-  static constexpr std::size_t kMostKeptBytes = 4 << 20;
+  static constexpr std::size_t kMaxBufferedBytes = 4 << 20;
 
   RunRecovery(channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control);
 
@@ -70,4 +70,4 @@ class RunRecovery {
   const Registration on_events_;
 };
 
-}  // namespace sse::publish
+}  // namespace sse::replica

@@ -8,11 +8,11 @@
 #include <string>
 
 #include "channel/journal.h"
-#include "publish/catch_ups.h"
-#include "publish/log_pages.h"
-#include "publish/value_copy.h"
+#include "replica/catch_ups.h"
+#include "replica/log_pages.h"
+#include "replica/value_copy.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 /// Fills the table of current values from the saved copy and the event log. Owned by SavedValues. [control]
 ///
@@ -31,7 +31,8 @@ class ValueLoader {
     LogPages& pages;
     CatchUps& catch_ups;
     Loop& control;
-    bool alone;                                              ///< no other node uses this event log
+    bool alone;  ///< no other node uses this event log
+    std::function<std::uint64_t()> random;
     std::function<void(const Result<CopyState>&)> done;      ///< called once for each call to `load`
     std::function<void(const std::string& why)> incomplete;  ///< called when changes are found to be lost
   };
@@ -67,4 +68,4 @@ class ValueLoader {
   Registration retry_;
 };
 
-}  // namespace sse::publish
+}  // namespace sse::replica

@@ -5,10 +5,10 @@
 #include <optional>
 #include <string>
 
-#include "publish/value_loader.h"
+#include "replica/value_loader.h"
 #include "sse/log.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 /// Keeps a saved copy of the current values, so that they survive eviction from the event log. It loads the table of
 /// values when necessary, and otherwise saves the changes once per second. Every node does this, and the transport lets
@@ -28,6 +28,7 @@ class SavedValues {
     Logger& log;
     Metrics& metrics;
     bool alone;  ///< no other node uses this event log
+    std::function<std::uint64_t()> random;
   };
   explicit SavedValues(const Parts& parts);
 
@@ -72,4 +73,4 @@ class SavedValues {
   } flush_;
 };
 
-}  // namespace sse::publish
+}  // namespace sse::replica

@@ -5,10 +5,10 @@
 
 #include "publish/appender.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 /// Ends a run as `lost` when its writer has been silent for longer than its timeout. Every node does this, and the
-/// first End is accepted. Owned by the node, and used on the control thread.
+/// first End is accepted. Owned by Replica, and used on the control thread.
 ///
 /// A node that is lagging ends no runs. With an event log, silence is measured only while the log is reachable: the
 /// node checks it every second while a run is in progress, and once more before it appends an End. For example, after
@@ -19,7 +19,7 @@ namespace sse::publish {
 class LostWriters {
  public:
   /// `appender` must be the control thread's Appender.
-  explicit LostWriters(Appender& appender) : appender_(appender) {}
+  explicit LostWriters(publish::Appender& appender) : appender_(appender) {}
 
   /// Appends the Ends that are due. Call it after each sweep of the journal, several times per second. Set `marks_wait`
   /// while marks from peers are buffered waiting for earlier events; no new Ends are collected during that time.
@@ -28,13 +28,13 @@ class LostWriters {
  private:
   void askLog();
   void probe();
-  void append(Submissions ends);
+  void append(publish::Submissions ends);
   void restartTimeouts();
 
-  Appender& appender_;
-  Submissions overdue_;
-  std::size_t on_way_ = 0;  ///< Ends and probes in flight
-  std::string refused_;     ///< channel of an End that the log rejected; empty while the log accepts writes
+  publish::Appender& appender_;
+  publish::Submissions overdue_;
+  std::size_t in_flight_ = 0;  ///< Ends and probes in flight
+  std::string refused_;        ///< channel of an End that the log rejected; empty while the log accepts writes
   Clock::time_point ticked_;
   Clock::time_point unsure_until_;  ///< until then, writers' marks may still be unread, so no run is ended
   Clock::time_point asked_;         ///< when the log was last checked or probed
@@ -42,4 +42,4 @@ class LostWriters {
   bool log_away_ = false;  ///< the last check of the log failed or was too slow
 };
 
-}  // namespace sse::publish
+}  // namespace sse::replica

@@ -1,9 +1,9 @@
-#include "publish/log_appends.h"
+#include "replica/log_appends.h"
 
 #include <string>
 #include <utility>
 
-namespace sse::publish {
+namespace sse::replica {
 namespace {
 
 using Outcome = channel::Submission::Outcome;
@@ -23,7 +23,7 @@ LogAppends::LogAppends(Bus& bus, Loop& control, Metrics& metrics)
       refused_(metrics.counter("sse_log_refused_total", "publishes refused because too many were on their way")),
       failed_(metrics.counter("sse_log_failed_total", "publishes that the transport could not store")),
       late_(metrics.counter("sse_log_unanswered_total", "publishes of which the transport said nothing in time")),
-      subscription_(bus.subscribe<EventsTaken>([this](const EventsTaken& message) { take(message); })) {}
+      subscription_(bus.subscribe<EventsTaken>([this](const EventsTaken& message) { onTaken(message); })) {}
 
 void LogAppends::append(std::vector<channel::Submission> submissions, Done done) {
   auto batch = std::make_shared<Batch>();
@@ -38,7 +38,7 @@ void LogAppends::append(std::vector<channel::Submission> submissions, Done done)
 }
 
 void LogAppends::offer(const std::shared_ptr<Batch>& batch) {
-  if (open_.size() >= kMostEvents || bytes_ >= kMostBytes) {
+  if (open_.size() >= kMaxEvents || bytes_ >= kMaxBytes) {
     refused_.add(batch->submissions.size());
     const auto problem = unavailable("log: too many publishes are on their way into it");
     for (auto& submission : batch->submissions) {
@@ -46,14 +46,14 @@ void LogAppends::offer(const std::shared_ptr<Batch>& batch) {
     }
     return batch->done(std::move(batch->submissions));
   }
-  batch->until = control_.now() + kPatience;
+  batch->until = control_.now() + kTimeout;
   bytes_ += batch->bytes;
   EventsOffered message;
   message.first = last_ticket_ + 1;
   message.batch.storage = batch;
   for (std::size_t i = 0; i < batch->submissions.size(); ++i) {
     if (batch->submissions[i].problem) continue;
-    open_.emplace_hint(open_.end(), ++last_ticket_, Place{batch, i});
+    open_.emplace_hint(open_.end(), ++last_ticket_, Pending{batch, i});
     message.batch.events.push_back(batch->submissions[i].entry->view());
   }
   waiting_.set(static_cast<std::int64_t>(open_.size()));
@@ -61,19 +61,19 @@ void LogAppends::offer(const std::shared_ptr<Batch>& batch) {
   bus_.publish(std::move(message));
 }
 
-void LogAppends::take(const EventsTaken& message) {
+void LogAppends::onTaken(const EventsTaken& message) {
   for (const auto& outcome : message.outcomes) settle(outcome);
   waiting_.set(static_cast<std::int64_t>(open_.size()));
-  if (open_.empty()) tellSettled();
+  if (open_.empty()) notifySettled();
 }
 
 void LogAppends::whenSettled(Duration limit, std::function<void()> done) {
   settled_ = std::move(done);
-  if (open_.empty()) return tellSettled();
-  settled_timer_ = control_.after(limit, [this] { tellSettled(); });
+  if (open_.empty()) return notifySettled();
+  settled_timer_ = control_.after(limit, [this] { notifySettled(); });
 }
 
-void LogAppends::tellSettled() {
+void LogAppends::notifySettled() {
   if (const auto settled = std::exchange(settled_, nullptr)) settled();
   settled_timer_.cancel();
 }
@@ -113,4 +113,4 @@ void LogAppends::expire() {
   timer_ = open_.empty() ? Registration() : control_.after(kExpiryInterval, [this] { expire(); });
 }
 
-}  // namespace sse::publish
+}  // namespace sse::replica

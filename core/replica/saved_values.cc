@@ -1,11 +1,10 @@
-#include "publish/saved_values.h"
+#include "replica/saved_values.h"
 
 #include <utility>
 
-#include "base/tag.h"
 #include "sse/messages.h"
 
-namespace sse::publish {
+namespace sse::replica {
 namespace {
 
 constexpr Duration kEvery{1'000};
@@ -18,7 +17,7 @@ SavedValues::SavedValues(const Parts& parts)
     : parts_(parts),
       values_(*parts.journal.values()),
       copy_(parts.bus, parts.control),
-      loader_({parts.journal, copy_, parts.pages, parts.catch_ups, parts.control, parts.alone,
+      loader_({parts.journal, copy_, parts.pages, parts.catch_ups, parts.control, parts.alone, parts.random,
                [this](const Result<CopyState>& state) { onLoaded(state); },
                [this](const std::string& why) { warnIncomplete(why); }}) {}
 
@@ -72,7 +71,7 @@ void SavedValues::save(CopyState state) {
       return upto < head ? step() : rest();
     }
     if (outcome.error().code != Code::Conflict) return fail(outcome.error());
-    stepAfter(kEvery + Duration(base::randomNumber() % (2 * kEvery.count())));
+    stepAfter(kEvery + Duration(parts_.random() % (2 * kEvery.count())));
   });
 }
 
@@ -137,4 +136,4 @@ void SavedValues::warnIncomplete(const std::string& why) {
   parts_.bus.publish(Warned{"values-incomplete", text, "", true});
 }
 
-}  // namespace sse::publish
+}  // namespace sse::replica

@@ -1,7 +1,6 @@
-#include "cluster/replica.h"
+#include "replica/replica.h"
 
 #include <doctest/doctest.h>
-#include <sstream>
 
 #include "sse/conformance/fake_host.h"
 #include "sse/conformance/fake_loop.h"
@@ -14,26 +13,10 @@ namespace {
 
 /// A replica in a cluster of one peer, "hamburg".
 struct Replicated {
-  std::ostringstream out;
   conformance::FakeLoop loop;
   conformance::FakeHost host{loop, "berlin", "berlin"};
-  observe::LogSink logs{out, observe::LogFormat::Text, Level::Info, host.metrics()};
-  const Duration start_timeout{5000};
-  bool starting = true;
-  int settled = 0;
-  cluster::Replica replica{{{},
-                            {"hosts"},
-                            start_timeout,
-                            Duration(1000),
-                            host.node(),
-                            host.bus(),
-                            loop,
-                            logs,
-                            host.metrics(),
-                            [](unsigned) {},
-                            [](NodeCounts&) {},
-                            [this] { return starting; },
-                            [this] { ++settled; }}};
+  std::atomic<publish::NodeState> state{publish::NodeState::Starting};
+  replica::Replica replica{{host.node().tag, {}, Duration(1000), state, host.bus(), loop, host.log(), host.metrics()}};
 
   void receive(std::uint64_t number, bool fill = false) {
     EventView event;
@@ -57,7 +40,7 @@ TEST_CASE_FIXTURE(Replicated, "events of peers get into the journal once") {
 }
 
 TEST_CASE_FIXTURE(Replicated, "a hole is an entry once the node serves, and no event below it is taken") {
-  starting = false;
+  state = publish::NodeState::Ready;
   host.bus().publish(PeerEvents{"hamburg", {}, Identity{tagOf("hamburg"), 8}});
   receive(7);
   CHECK(replica.journal().head() == 1);
@@ -112,14 +95,6 @@ TEST_CASE_FIXTURE(Replicated, "messages that the bus dropped are a lost range to
   CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{tagOf("hamburg"), 7}}));
 }
 
-TEST_CASE_FIXTURE(Replicated, "a node without peers settles once, when cluster.start_timeout is over") {
-  replica.cluster().start();
-  loop.run();
-  CHECK(settled == 0);
-  loop.advance(start_timeout);
-  CHECK(settled == 1);
-}
-
 TEST_CASE_FIXTURE(Replicated, "peers are told the position at which streams end") {
   const auto endings = host.bus().record<StreamsEnding>();
   receive(1);
@@ -130,7 +105,7 @@ TEST_CASE_FIXTURE(Replicated, "peers are told the position at which streams end"
 }
 
 TEST_CASE_FIXTURE(Replicated, "with a log, what the bus dropped takes no position of a later event") {
-  starting = false;
+  state = publish::NodeState::Ready;
   auto& journal = replica.journal();
   journal.follow(tagOf("hamburg"), 0, 0);
   for (const std::uint64_t number : {1U, 2U, 4U}) {

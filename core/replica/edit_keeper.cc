@@ -1,10 +1,10 @@
-#include "publish/edit_keeper.h"
+#include "replica/edit_keeper.h"
 
 #include <utility>
 
 #include "publish/edit.h"
 
-namespace sse::publish {
+namespace sse::replica {
 namespace {
 
 constexpr Duration kAskBusyLogEvery{500};
@@ -19,25 +19,26 @@ void EditKeeper::tick() {
   const auto head = journal.head();
   const auto now = appender_.loop().now();
   const bool due = now - asked_at_ >= (head != asked_head_ ? kAskBusyLogEvery : kAskQuietLogEvery);
-  if (!known || !due || on_way_ > 0 || !appender_.check(Source::Edit)) return;
+  if (!known || !due || in_flight_ > 0 || !appender_.check(publish::Source::Edit)) return;
   asked_at_ = now;
   asked_head_ = head;
-  on_way_ = 1;
+  in_flight_ = 1;
   pages_.begins(*known, head, [this](std::uint64_t position) { repeatDropped(position); });
 }
 
 void EditKeeper::repeatDropped(std::uint64_t log_begins) {
-  const Shared& shared = appender_.shared();
+  const publish::Shared& shared = appender_.shared();
   auto& runs = shared.journal.runs();
-  Submissions edits;
-  for (auto& [channel, values, keep_ms] : runs.findDropped(log_begins, kMost, shared.unix_ms())) {
+  publish::Submissions edits;
+  for (auto& [channel, values, keep_ms] : runs.findDropped(log_begins, kMaxChannels, shared.unix_ms())) {
     const Edit edit{.values = std::move(values), .keep = Duration(keep_ms)};
-    if (auto entry = entryOfEdit(shared, channel, edit, runs.state(channel))) edits.push_back({*std::move(entry)});
+    if (auto entry = publish::entryOfEdit(shared, channel, edit, runs.state(channel)))
+      edits.push_back({*std::move(entry)});
   }
-  on_way_ = edits.size();
+  in_flight_ = edits.size();
   if (edits.empty()) return;
-  appender_.append(std::move(edits), Source::Edit,
-                   [this](std::size_t /*index*/, const auto& /*outcome*/) { --on_way_; });
+  appender_.append(std::move(edits), publish::Source::Edit,
+                   [this](std::size_t /*index*/, const auto& /*outcome*/) { --in_flight_; });
 }
 
-}  // namespace sse::publish
+}  // namespace sse::replica

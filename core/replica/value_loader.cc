@@ -1,11 +1,11 @@
-#include "publish/value_loader.h"
+#include "replica/value_loader.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/tag.h"
 
-namespace sse::publish {
+namespace sse::replica {
 namespace {
 
 constexpr Duration kRetry{300};
@@ -66,7 +66,7 @@ CopyState ValueLoader::fitted() {
   const auto is_ahead = [&](const auto& group) { return !has_loaded_ && group.second > newest.number; };
   if (next.log != newest.origin || std::ranges::any_of(next.saved, is_ahead)) {
     next.log = newest.origin;
-    next.epoch = base::randomTag();
+    next.epoch = base::tagFromBits(parts_.random());
     for (auto& [group, number] : next.saved) number = std::min(number, first);
   }
   for (const auto& group : groups_) {
@@ -77,7 +77,7 @@ CopyState ValueLoader::fitted() {
 
 /// `loss`: why changes are lost by it; null: none are.
 void ValueLoader::write(CopyState state, const char* loss) {
-  if (loss != nullptr || state.intact == Tag()) state.intact = base::randomTag();
+  if (loss != nullptr || state.intact == Tag()) state.intact = base::tagFromBits(parts_.random());
   parts_.copy.save({}, state, [this, state, loss](const Result<void>& outcome) {
     if (outcome) {
       has_written_ = true;
@@ -122,7 +122,7 @@ void ValueLoader::onLost(std::uint64_t upto) {
     return;
   }
   auto next = state_;
-  next.epoch = base::randomTag();
+  next.epoch = base::tagFromBits(parts_.random());
   const auto kept = head().number - std::min(upto, head().number);
   bool loses = false;
   for (const auto& group : groups_) {
@@ -152,4 +152,4 @@ void ValueLoader::readRows(std::string from) {
   });
 }
 
-}  // namespace sse::publish
+}  // namespace sse::replica

@@ -1,8 +1,8 @@
-#include "publish/lost_writers.h"
+#include "replica/lost_writers.h"
 
 #include <utility>
 
-namespace sse::publish {
+namespace sse::replica {
 namespace {
 
 /// A node that has not ticked for so long was stopped, and has not read what writers have sent meanwhile.
@@ -18,9 +18,9 @@ void LostWriters::tick(bool marks_wait) {
   auto& journal = appender_.shared().journal;
   const auto now = appender_.loop().now();
   const bool stood_still = now - std::exchange(ticked_, now) > kStoodStill;
-  if (stood_still || !appender_.check(Source::Lost)) unsure_until_ = now + kCatchingUp;
+  if (stood_still || !appender_.check(publish::Source::Lost)) unsure_until_ = now + kCatchingUp;
   // Those that are passed over come again in a second.
-  const bool sure = now >= unsure_until_ && !marks_wait && on_way_ == 0 && refused_.empty();
+  const bool sure = now >= unsure_until_ && !marks_wait && in_flight_ == 0 && refused_.empty();
   for (auto& end : journal.runs().takeOverdue()) {
     if (sure) overdue_.push_back({std::move(end)});
   }
@@ -28,7 +28,7 @@ void LostWriters::tick(bool marks_wait) {
   if (asking_) {
     if (now - asked_ > kSlowAnswer) restartTimeouts();
   } else if (!refused_.empty()) {
-    if (on_way_ == 0 && now - asked_ >= kAskLogEvery) probe();
+    if (in_flight_ == 0 && now - asked_ >= kAskLogEvery) probe();
   } else if (!overdue_.empty() || (now - asked_ >= kAskLogEvery && journal.listing().totals().runs.written > 0)) {
     askLog();
   }
@@ -47,24 +47,25 @@ void LostWriters::askLog() {
 
 void LostWriters::probe() {
   asked_ = appender_.loop().now();
-  ++on_way_;
+  ++in_flight_;
   const auto pause = channel::entryOf(refused_, channel::PauseMark{.nonce = appender_.shared().random()});
-  appender_.append({{pause}}, Source::Lost, [this](std::size_t /*index*/, const channel::Submission& outcome) {
-    --on_way_;
+  appender_.append({{pause}}, publish::Source::Lost, [this](std::size_t /*index*/, const channel::Submission& outcome) {
+    --in_flight_;
     if (outcome.identity.number != 0) refused_.clear();
     restartTimeouts();
   });
 }
 
-void LostWriters::append(Submissions ends) {
+void LostWriters::append(publish::Submissions ends) {
   if (ends.empty()) return;
-  on_way_ += ends.size();
-  appender_.append(std::move(ends), Source::Lost, [this](std::size_t /*index*/, const channel::Submission& outcome) {
-    --on_way_;
-    if (!outcome.problem || outcome.isLeftOut()) return;
-    if (appender_.shared().hasLog()) refused_ = outcome.entry->channel();
-    restartTimeouts();
-  });
+  in_flight_ += ends.size();
+  appender_.append(std::move(ends), publish::Source::Lost,
+                   [this](std::size_t /*index*/, const channel::Submission& outcome) {
+                     --in_flight_;
+                     if (!outcome.problem || outcome.isLeftOut()) return;
+                     if (appender_.shared().hasLog()) refused_ = outcome.entry->channel();
+                     restartTimeouts();
+                   });
 }
 
 void LostWriters::restartTimeouts() {
@@ -72,4 +73,4 @@ void LostWriters::restartTimeouts() {
   appender_.shared().journal.runs().restartTimeouts(base::microseconds(appender_.loop().now()));
 }
 
-}  // namespace sse::publish
+}  // namespace sse::replica

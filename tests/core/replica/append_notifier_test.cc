@@ -1,4 +1,4 @@
-#include "cluster/append_notifier.h"
+#include "replica/append_notifier.h"
 
 #include <doctest/doctest.h>
 
@@ -13,7 +13,7 @@ namespace {
 struct Appends {
   conformance::FakeLoop loop;
   conformance::FakeBus bus{loop};
-  cluster::AppendNotifier notifier{bus, loop};
+  replica::AppendNotifier notifier{bus, loop};
 };
 
 }  // namespace

@@ -4,12 +4,12 @@
 #include <cstdint>
 
 #include "publish/appender.h"
-#include "publish/log_pages.h"
+#include "replica/log_pages.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 /// Rewrites the state of channels that consist of Edits when the event log evicts their last Edit. Without this, a
-/// newly started node would not know about a channel that the other nodes still serve. Owned by the node, and used on
+/// newly started node would not know about a channel that the other nodes still serve. Owned by Replica, and used on
 /// the control thread.
 ///
 /// For example, a Durable Stream was last changed at event 40 and must be kept for a day. After an hour the log is full
@@ -17,10 +17,10 @@ namespace sse::publish {
 /// Edit that repeats the stream's state. The first of these Edits is accepted.
 class EditKeeper {
  public:
-  static constexpr std::size_t kMost = 256;  ///< maximum number of channels rewritten in one round
+  static constexpr std::size_t kMaxChannels = 256;  ///< maximum number of channels rewritten in one round
 
   /// `appender` must be the control thread's Appender.
-  EditKeeper(Appender& appender, LogPages& pages) : appender_(appender), pages_(pages) {}
+  EditKeeper(publish::Appender& appender, LogPages& pages) : appender_(appender), pages_(pages) {}
 
   /// Checks for evicted channels when a check is due. Call it several times per second.
   void tick();
@@ -28,11 +28,11 @@ class EditKeeper {
  private:
   void repeatDropped(std::uint64_t log_begins);
 
-  Appender& appender_;
+  publish::Appender& appender_;
   LogPages& pages_;
-  std::size_t on_way_ = 0;  ///< operations in flight: the query to the log, or the Edits
+  std::size_t in_flight_ = 0;  ///< operations in flight: the query to the log, or the Edits
   Clock::time_point asked_at_;
   std::uint64_t asked_head_ = 0;
 };
 
-}  // namespace sse::publish
+}  // namespace sse::replica

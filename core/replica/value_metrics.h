@@ -5,7 +5,7 @@
 #include "channel/values/current_values.h"
 #include "sse/metrics.h"
 
-namespace sse::cluster {
+namespace sse::replica {
 
 /// The metrics of current values. Owned by Replica. [control]
 class ValueMetrics {
@@ -40,4 +40,4 @@ class ValueMetrics {
                                       "patterns whose readers look through all values, for lack of an index");
 };
 
-}  // namespace sse::cluster
+}  // namespace sse::replica

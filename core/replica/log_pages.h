@@ -19,7 +19,7 @@
 #include "sse/messages.h"
 #include "sse/metrics.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 /// Reads pages of events from the transport's event log when they are no longer in this node's memory. Owned by
 /// OrderedLog. Public functions may be called from any thread; the work is done on the control thread.
@@ -32,23 +32,23 @@ class LogPages {
   using Wanted = channel::OlderEvents::Wanted;
   using Page = channel::OlderEvents::Page;
   /// Maximum number of page requests in flight. Further requests are queued.
-  static constexpr std::size_t kMost = 64;
-  static constexpr Duration kPatience{15'000};
-  static constexpr Duration kShortPatience{1'000};    ///< timeout when the stream can start without the result
-  static constexpr Duration kCatchUpPatience{5'000};  ///< timeout for `newest`, and when a request waits for a page
+  static constexpr std::size_t kMaxInFlight = 64;
+  static constexpr Duration kTimeout{15'000};
+  static constexpr Duration kShortTimeout{1'000};    ///< timeout when the stream can start without the result
+  static constexpr Duration kCatchUpTimeout{5'000};  ///< timeout for `newest`, and when a request waits for a page
   /// A position that no log reaches. It is also the highest number that Redis can count to.
   static constexpr std::uint64_t kNever = std::uint64_t{1} << 53;
-  static constexpr std::size_t kMostSearches = 64;    ///< maximum number of cached scans; the oldest is evicted first
-  static constexpr std::size_t kMostFound = 1 << 20;  ///< maximum bytes of events that one scan caches
-  static constexpr Duration kRemembered{60'000};      ///< all cached scans expire this long after the last page
+  static constexpr std::size_t kMaxSearches = 64;  ///< maximum number of cached scans; the oldest is evicted first
+  static constexpr std::size_t kMaxSearchBytes = 1 << 20;  ///< maximum bytes of events that one scan caches
+  static constexpr Duration kSearchLifetime{60'000};       ///< all cached scans expire this long after the last page
 
   /// `names` must outlive this object.
   LogPages(const channel::PositionNames& names, Bus& bus, Loop& control, Metrics& metrics);
 
   /// Implements OlderEvents::read. Calls `done` on the control thread, with a failed page if the transport does not
-  /// respond within `patience`. [any]
-  void read(Wanted wanted, std::function<void(Page)> done, Duration patience = kPatience) {
-    add({std::move(wanted), {std::move(done)}, 0, patience});
+  /// respond within `timeout`. [any]
+  void read(Wanted wanted, std::function<void(Page)> done, Duration timeout = kTimeout) {
+    add({std::move(wanted), {std::move(done)}, 0, timeout});
   }
   /// Like `read`, but reads a page of everything in the log between two positions, including deletions and lost
   /// ranges. [any]
@@ -70,11 +70,11 @@ class LogPages {
 
  private:
   using Done = std::function<void(const Page&)>;
-  struct Question {
+  struct Request {
     Wanted wanted;  ///< as requested; if it has patterns, all channels are read from the transport
     std::vector<Done> done;
     std::size_t last = 0;  ///< see OlderEventsWanted::last
-    Duration patience = kPatience;
+    Duration timeout = kTimeout;
     bool unfiltered = false;  ///< include events that a pattern subscription would not receive
     bool counted = true;      ///< include this request in the page metrics
     bool outdated = false;    ///< a channel was deleted after the request was sent, so do not cache the result
@@ -89,14 +89,14 @@ class LogPages {
     std::size_t bytes = 0;
   };
 
-  void add(Question question);
-  /// Returns true if a cached scan or another pending request serves `question`, so that the transport need not be
+  void add(Request request);
+  /// Returns true if a cached scan or another pending request serves `request`, so that the transport need not be
   /// queried for it.
-  bool share(Question& question);
+  bool share(Request& request);
   void remember(const Wanted& wanted, const Page& page);
-  void ask();
-  void take(const OlderEventsRead& message);
-  void answer(std::uint64_t ticket, const Page& page);
+  void sendWaiting();
+  void onPage(const OlderEventsRead& message);
+  void complete(std::uint64_t ticket, const Page& page);
 
   const channel::PositionNames& names_;
   Bus& bus_;
@@ -104,11 +104,11 @@ class LogPages {
   Counter& pages_;
   Counter& failed_;
   std::uint64_t last_ticket_ = 0;
-  std::deque<Question> waiting_;
-  std::map<std::uint64_t, Question> asked_;  ///< requests in flight, by ticket
-  std::list<Search> searches_;               ///< newest first
+  std::deque<Request> waiting_;
+  std::map<std::uint64_t, Request> in_flight_;  ///< requests in flight, by ticket
+  std::list<Search> searches_;                  ///< newest first
   Registration forget_;
   std::vector<Registration> subscriptions_;
 };
 
-}  // namespace sse::publish
+}  // namespace sse::replica

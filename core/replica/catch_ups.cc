@@ -1,8 +1,8 @@
-#include "publish/catch_ups.h"
+#include "replica/catch_ups.h"
 
 #include <utility>
 
-namespace sse::publish {
+namespace sse::replica {
 
 CatchUps::CatchUps(const channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control)
     : journal_(journal),
@@ -18,7 +18,7 @@ void CatchUps::add(Done done) {
 void CatchUps::begin() {
   round_ = std::exchange(next_, {});
   if (round_.empty()) return;
-  const auto until = control_.now() + LogPages::kCatchUpPatience;
+  const auto until = control_.now() + LogPages::kCatchUpTimeout;
   pages_.newest(journal_.head(), [this, until](std::optional<std::uint64_t> position) {
     if (!position) return end(false);
     awaited_ = position;
@@ -38,4 +38,4 @@ void CatchUps::end(bool current) {
   begin();
 }
 
-}  // namespace sse::publish
+}  // namespace sse::replica

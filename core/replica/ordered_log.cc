@@ -1,13 +1,13 @@
-#include "publish/ordered_log.h"
+#include "replica/ordered_log.h"
 
 #include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "base/clock.h"
-#include "publish/saved_values.h"
+#include "replica/saved_values.h"
 
-namespace sse::publish {
+namespace sse::replica {
 
 OrderedLog::OrderedLog(Parts parts)
     : parts_(std::move(parts)),
@@ -17,8 +17,9 @@ OrderedLog::OrderedLog(Parts parts)
       run_recovery_(parts_.journal, pages_, parts_.bus, parts_.control),
       subscription_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { onLogChanged(message); })) {
   if (parts_.journal.values() == nullptr) return;
-  values_ = std::make_unique<SavedValues>(SavedValues::Parts{parts_.journal, pages_, catch_ups_, parts_.bus,
-                                                             parts_.control, parts_.log, parts_.metrics, parts_.alone});
+  values_ =
+      std::make_unique<SavedValues>(SavedValues::Parts{parts_.journal, pages_, catch_ups_, parts_.bus, parts_.control,
+                                                       parts_.log, parts_.metrics, parts_.alone, parts_.random});
 }
 
 OrderedLog::~OrderedLog() = default;
@@ -67,4 +68,4 @@ void OrderedLog::onLogChanged(const LogChanged& message) {
   values_ ? values_->start(serve) : serve();
 }
 
-}  // namespace sse::publish
+}  // namespace sse::replica

@@ -1,4 +1,4 @@
-#include "publish/value_copy.h"
+#include "replica/value_copy.h"
 
 #include <algorithm>
 #include <utility>
@@ -8,10 +8,10 @@
 #include "channel/values/value.h"
 #include "sse/units.h"
 
-namespace sse::publish {
+namespace sse::replica {
 namespace {
 
-constexpr Duration kPatience{10'000};
+constexpr Duration kTimeout{10'000};
 constexpr std::string_view kFormat = "1";
 
 /// Removes what stands before `sign` from `text`, and the sign.
@@ -104,13 +104,13 @@ ValueCopy::ValueCopy(Bus& bus, Loop& control)
 
 std::uint64_t ValueCopy::await(Done done) {
   done_ = std::move(done);
-  patience_ = control_.after(kPatience, [this] { onAnswer({ticket_, Error{Code::Timeout, "no answer in time"}}); });
+  timeout_ = control_.after(kTimeout, [this] { onAnswer({ticket_, Error{Code::Timeout, "no answer in time"}}); });
   return ++ticket_;
 }
 
 void ValueCopy::onAnswer(const CopyAnswered& answer) {
   if (answer.ticket != ticket_ || !done_) return;
-  patience_.cancel();
+  timeout_.cancel();
   std::exchange(done_, nullptr)(answer);
 }
 
@@ -131,4 +131,4 @@ void ValueCopy::save(std::span<const channel::EntryRef> changes, const CopyState
   bus_.publish(std::move(offer));
 }
 
-}  // namespace sse::publish
+}  // namespace sse::replica

@@ -1,0 +1,1 @@
+sse_room(replica ROOMS publish resume channel base)
