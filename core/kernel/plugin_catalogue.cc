@@ -23,6 +23,19 @@ using boost::dll::shared_library;
 
 constexpr const char* kSymbol = "sse_plugin";
 
+/// The revisions after this one have only added messages, and fields at the end of structs that plugins only read.
+constexpr int kOldestCompatibleRevision = 22;
+
+/// Returns true if `build_id` names this node's toolchain, and an SDK revision whose binaries work in this node.
+bool isCompatible(std::string_view build_id) {
+  constexpr std::string_view kOwn = SSE_BUILD_ID;
+  const std::string toolchain(kOwn.substr(kOwn.find('-')));
+  for (int revision = kOldestCompatibleRevision; revision <= SSE_SDK_REVISION; ++revision) {
+    if (build_id == "sdk" + std::to_string(revision) + toolchain) return true;
+  }
+  return false;
+}
+
 /// Holds a library open until the process ends, as there may be pointers to its code anywhere.
 const shared_library* keep(shared_library library) {
   static auto* const kept = new std::vector<std::unique_ptr<shared_library>>;
@@ -94,7 +107,7 @@ class Check {
     } else if (is_.struct_size != sizeof(PluginDescriptor)) {
       expect("a descriptor of " + std::to_string(sizeof(PluginDescriptor)) + " bytes", std::to_string(is_.struct_size),
              kRebuild);
-    } else if (is_.build_id == nullptr || std::string_view(is_.build_id) != SSE_BUILD_ID) {
+    } else if (is_.build_id == nullptr || !isCompatible(is_.build_id)) {
       expect("build id \"" SSE_BUILD_ID "\"", quotedOrNothing(is_.build_id), kRebuild);
     }
     return problems_.empty();

@@ -42,6 +42,8 @@ struct Tail {
   /// The log may have lost events before this number, as when a replica took over; 0: no such loss is known. A node
   /// that starts later may not know of it, so keep it with the next Edit.
   std::uint64_t loss = 0;
+  /// Returns true if the log has skipped this number. A client that names it has received an event that was then lost.
+  std::function<bool(std::uint64_t number)> is_skipped = [](std::uint64_t) { return false; };
 };
 
 /// One step that changes a channel: all of it, or nothing.

@@ -20,6 +20,7 @@
 #include "sse/input.h"
 #include "sse/journal.h"
 #include "sse/log.h"
+#include "sse/log_status.h"
 #include "sse/loop.h"
 #include "sse/max_age.h"
 #include "sse/messages.h"

@@ -23,8 +23,11 @@ import { WebhookServer } from '../../harness/webhook.mjs';
 const skip = linkedIn && 'the plugins are linked in';
 const today = new Build(binary, plugins);
 
-/** Whether today's node must accept a plugin of `release`. For now, every kind needs the node's exact build id. */
-const isAccepted = (release) => release.buildId === today.buildId;
+/** Whether today's node must accept a plugin of `release`: it has the same toolchain, and SDK revision 22 or later. */
+function isAccepted(release) {
+  const [, revision, toolchain] = release.buildId.match(/^sdk(\d+)(-.*)$/);
+  return Number(revision) >= 22 && today.buildId.endsWith(toolchain);
+}
 
 /** Options of a node that finds `plugin` in `release`, and all other plugins in today's build. */
 function withPlugin(stage, release, plugin) {
