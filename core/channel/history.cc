@@ -28,6 +28,11 @@ bool visible(const Entry& entry, const Query& query) {
   return entry.clientHash() == query.client_hash && entry.client() == query.client;
 }
 
+bool History::isSkipped(const Identity& position) const {
+  const base::Lock lock(parts_.mutex);
+  return parts_.skipped.contains(position);
+}
+
 Extent History::extent(const Log* log) const {
   const base::Lock lock(parts_.mutex);
   return stored(*log).extent();

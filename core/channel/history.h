@@ -49,6 +49,8 @@ class History {
   [[nodiscard]] std::optional<Identity> findKey(std::string_view key, std::int64_t now_us) const;
   /// True if the event is here, or was, or is known to be lost.
   [[nodiscard]] bool hasHad(const Identity& event) const;
+  /// True if the event log has skipped this number, so that no client may resume from it. See SkippedRanges.
+  [[nodiscard]] bool isSkipped(const Identity& position) const;
 
  private:
   const Parts& parts_;

@@ -283,6 +283,11 @@ void Journal::reach(const std::vector<Identity>& reached) {
 }
 
 /// The lost range gets the last position that is gone: it is the first entry that a stream from before finds.
+void Journal::setSkipped(const LogRangesSkipped& skipped) {
+  const base::Lock lock(parts_.mutex);
+  parts_.skipped.replace(skipped);
+}
+
 void Journal::follow(const Tag& log, std::uint64_t after, std::int64_t now_us) {
   const ChangeLock change(parts_, callbacks_.wake);
   parts_.names.follow(log, parts_.store.head() + 1, after);

@@ -61,6 +61,8 @@ class Journal final : public sse::Journal {
   /// up to number `after` do not come: they are to be read there. Everything in this journal is removed, and open
   /// streams are told a gap. [any]
   void follow(const Tag& log, std::uint64_t after, std::int64_t now_us);
+  /// Records which numbers the event log has skipped. [any]
+  void setSkipped(const LogRangesSkipped& skipped);
   /// Removes what is too old, at most `max_entries` entries and channels. True if there is more to do. [any]
   bool sweep(std::int64_t now_us, std::size_t max_entries);
   void setLimits(const Limits& limits);

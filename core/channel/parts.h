@@ -6,6 +6,7 @@
 #include "channel/intake.h"
 #include "channel/position_names.h"
 #include "channel/retention.h"
+#include "channel/skipped_ranges.h"
 #include "channel/store.h"
 #include "channel/wake_list.h"
 
@@ -41,6 +42,7 @@ struct Parts {
   ValueTable values SSE_GUARDED_BY(mutex);
   ValueIntake value_intake SSE_GUARDED_BY(mutex);
   Intake intake SSE_GUARDED_BY(mutex);
+  SkippedRanges skipped SSE_GUARDED_BY(mutex);
   bool joined SSE_GUARDED_BY(mutex) = false;  ///< somebody has read here
 };
 

@@ -9,6 +9,11 @@ namespace {
 using Outcome = channel::Submission::Outcome;
 
 constexpr Duration kExpiryInterval{1'000};  ///< between checks for publishes that have timed out
+constexpr const char* kNoResponse =
+    "log: no answer in time; the event may be in it, so repeat it with the same Idempotency-Key";
+constexpr const char* kStopping =
+    "log: this node is stopping, and storage has not confirmed the event; retry at another node with the same "
+    "Idempotency-Key";
 
 std::shared_ptr<const Error> unavailable(std::string text) {
   return std::make_shared<const Error>(Error{Code::Unavailable, std::move(text)});
@@ -67,10 +72,13 @@ void LogAppends::onTaken(const EventsTaken& message) {
   if (open_.empty()) notifySettled();
 }
 
-void LogAppends::whenSettled(Duration limit, std::function<void()> done) {
+void LogAppends::flush(Duration limit, std::function<void()> done) {
   settled_ = std::move(done);
   if (open_.empty()) return notifySettled();
-  settled_timer_ = control_.after(limit, [this] { notifySettled(); });
+  settled_timer_ = control_.after(limit, [this] {
+    failDue(Clock::time_point::max(), {Code::Unavailable, kStopping});
+    notifySettled();
+  });
 }
 
 void LogAppends::notifySettled() {
@@ -101,16 +109,18 @@ void LogAppends::finish(Batch& batch) {
   batch.done(batch.submissions);
 }
 
-/// Tickets grow with time, so the first ones are the oldest.
 void LogAppends::expire() {
-  const Error silence{Code::Unavailable,
-                      "log: no answer in time; the event may be in it, so repeat it with the same Idempotency-Key"};
-  while (!open_.empty() && open_.begin()->second.batch->until <= control_.now()) {
+  failDue(control_.now(), {Code::Unavailable, kNoResponse});
+  timer_ = open_.empty() ? Registration() : control_.after(kExpiryInterval, [this] { expire(); });
+}
+
+/// Tickets grow with time, so the first ones are the oldest.
+void LogAppends::failDue(Clock::time_point now, const Error& error) {
+  while (!open_.empty() && open_.begin()->second.batch->until <= now) {
     late_.add();
-    settle({.ticket = open_.begin()->first, .problem = silence});
+    settle({.ticket = open_.begin()->first, .problem = error});
   }
   waiting_.set(static_cast<std::int64_t>(open_.size()));
-  timer_ = open_.empty() ? Registration() : control_.after(kExpiryInterval, [this] { expire(); });
 }
 
 }  // namespace sse::replica

@@ -30,9 +30,9 @@ class LogAppends {
   /// Implements EventLog::append. A submission fails with Code::Unavailable if too much is in flight or the transport
   /// does not respond in time. After a timeout, the event may still have been stored. [any]
   void append(std::vector<channel::Submission> submissions, Done done);
-  /// Calls `done` as soon as no publish is in flight, or after `limit`. Only one call may be pending at a
-  /// time. [control]
-  void whenSettled(Duration limit, std::function<void()> done);
+  /// Calls `done` as soon as no publish is in flight. After `limit`, fails those that still are with Code::Unavailable.
+  /// Only one call may be pending at a time. [control]
+  void flush(Duration limit, std::function<void()> done);
 
  private:
   struct Batch {
@@ -52,6 +52,7 @@ class LogAppends {
   void settle(const EventsTaken::Outcome& outcome);
   void finish(Batch& batch);
   void expire();
+  void failDue(Clock::time_point now, const Error& error);
   void notifySettled();
 
   Bus& bus_;

@@ -8,14 +8,23 @@
 #include "replica/saved_values.h"
 
 namespace sse::replica {
+namespace {
+
+/// Long enough for a reconnect. After that, publishers are better served by another node.
+constexpr Duration kFlushWhileUnavailable{1'000};
+
+}  // namespace
 
 OrderedLog::OrderedLog(Parts parts)
     : parts_(std::move(parts)),
+      availability_(parts_.bus, parts_.metrics),
       appends_(parts_.bus, parts_.control, parts_.metrics),
       pages_(parts_.journal.names(), parts_.bus, parts_.control, parts_.metrics),
       catch_ups_(parts_.journal, pages_, parts_.bus, parts_.control),
       run_recovery_(parts_.journal, pages_, parts_.bus, parts_.control),
-      subscription_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { onLogChanged(message); })) {
+      on_changed_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { onLogChanged(message); })),
+      on_skipped_(parts_.bus.subscribe<LogRangesSkipped>(
+          [this](const LogRangesSkipped& message) { parts_.journal.setSkipped(message); })) {
   if (parts_.journal.values() == nullptr) return;
   values_ =
       std::make_unique<SavedValues>(SavedValues::Parts{parts_.journal, pages_, catch_ups_, parts_.bus, parts_.control,
@@ -25,7 +34,8 @@ OrderedLog::OrderedLog(Parts parts)
 OrderedLog::~OrderedLog() = default;
 
 void OrderedLog::flush(Duration limit, std::function<void()> done) {
-  appends_.whenSettled(limit, [this, until = parts_.control.now() + limit, done = std::move(done)] {
+  const auto for_appends = availability_.isUp() ? limit : std::min(limit, kFlushWhileUnavailable);
+  appends_.flush(for_appends, [this, until = parts_.control.now() + limit, done = std::move(done)] {
     if (!values_) return done();
     const auto left = std::chrono::ceil<Duration>(until - parts_.control.now());
     values_->flush(std::max(left, Duration()), done);
@@ -60,6 +70,7 @@ void OrderedLog::onLogChanged(const LogChanged& message) {
                      {{"log", std::string(text(message.log))}, {"after", std::to_string(message.after)}});
     return parts_.journal.follow(message.log, message.after, base::microseconds(parts_.control.now()));
   }
+  availability_.noteRead();
   if (std::exchange(filled_, true)) return;
   const auto serve = [this] {
     current_ = true;

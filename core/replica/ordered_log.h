@@ -10,6 +10,7 @@
 #include "publish/event_log.h"
 #include "replica/catch_ups.h"
 #include "replica/log_appends.h"
+#include "replica/log_availability.h"
 #include "replica/log_pages.h"
 #include "replica/run_recovery.h"
 #include "sse/log.h"
@@ -54,8 +55,9 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   void catchUp(std::function<void(bool current)> done) override;
   void read(Wanted wanted, std::function<void(Page)> done) override;
 
-  /// Calls `done` when the log has responded to all publishes and the current values are saved. Gives up after `limit`,
-  /// unless saving the values is still making progress. [control]
+  /// Prepares for shutdown. Calls `done` when the log has responded to all publishes and the current values are saved.
+  /// Gives up after `limit`, unless saving the values is still making progress. Publishes that are still pending then,
+  /// or after a second if the log is unavailable, fail with Code::Unavailable. [control]
   void flush(Duration limit, std::function<void()> done);
   [[nodiscard]] LogPages& pages() { return pages_; }
   /// Returns false until the journal has been filled at startup and the first attempt to load the current values has
@@ -66,6 +68,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   void onLogChanged(const LogChanged& message);
 
   const Parts parts_;
+  LogAvailability availability_;
   LogAppends appends_;
   LogPages pages_;
   CatchUps catch_ups_;
@@ -73,7 +76,8 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   std::unique_ptr<SavedValues> values_;  ///< null unless a channel group has `latest` enabled
   bool filled_ = false;                  ///< the journal has been filled at startup
   bool current_ = false;
-  Registration subscription_;
+  const Registration on_changed_;
+  const Registration on_skipped_;
 };
 
 }  // namespace sse::replica

@@ -16,6 +16,7 @@ class JoinedChannels final : public Channels {
                  std::string_view client = {}, const ChannelSet* rights = nullptr);
 
   [[nodiscard]] std::optional<std::uint64_t> positionOf(const Identity& name) const override;
+  [[nodiscard]] bool isSkipped(const Identity& name) const override { return journal_.history().isSkipped(name); }
   [[nodiscard]] bool followsLog() const override { return journal_.names().followsLog(); }
   [[nodiscard]] bool isCountedByLog() const override;
   [[nodiscard]] std::uint64_t first() const override { return journal_.names().base(); }

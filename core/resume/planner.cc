@@ -74,6 +74,7 @@ Start startAtPublisherId(std::string_view id, const Channels& channels) {
 
 Plan startOnThisNode(std::uint64_t position, const channel::Position& name, std::string_view id,
                      const ResumeRequest& request, const Channels& channels) {
+  if (channels.followsLog() && channels.isSkipped(name.deliverer)) return startUnknown(id, "unknown-id", channels);
   if (position > channels.head()) {
     if (channels.followsLog() && !request.peers_asked) return AskPeers{name};
     if (channels.followsLog() && !request.log_reaches) return AskLog{0, position};

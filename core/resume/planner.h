@@ -54,6 +54,8 @@ class Channels {
   /// The position of this node that is called `name`, here or still to come. None: the id comes from another node, or
   /// from before a restart.
   [[nodiscard]] virtual std::optional<std::uint64_t> positionOf(const Identity& name) const = 0;
+  /// True if the event log has skipped the number of `name`: the event that the client received there was lost.
+  [[nodiscard]] virtual bool isSkipped(const Identity& /*name*/) const { return false; }
   /// True if a log outside of this node numbers the events and has those that are gone here. Then the stream is served
   /// from there, and nothing is lost before the log has been asked.
   [[nodiscard]] virtual bool followsLog() const = 0;

@@ -165,9 +165,12 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
   const bool exists = run.begun() && !state.isTaken();
   task->inspected = true;
   task->seen = node.journal->names().positionOf(state.head).value_or(0);
+  const auto is_skipped = [&](std::uint64_t number) {
+    return node.journal->history().isSkipped({state.head.origin, number});
+  };
   auto next = change.decide({exists, state.isTaken(), exists && run.ended(), state.first_edit,
                              state.newest_edited_event, state.head.origin, node.transport.max_age,
-                             [&](std::string_view key) { return runs.value(name, key); }, state.log_loss});
+                             [&](std::string_view key) { return runs.value(name, key); }, state.log_loss, is_skipped});
   // A request that is refused now may be right behind the Edit that is on its way.
   const auto busy = busy_.find(name);
   if (busy != busy_.end() && (!reads(request) || std::holds_alternative<Edit>(next))) {

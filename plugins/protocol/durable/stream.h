@@ -76,6 +76,7 @@ struct Stream : Terms {
   /// Whether the stream goes on behind `offset` as it did when that was given. Not so after a loss, or if the offset is
   /// of another log, or of an earlier stream of this name.
   [[nodiscard]] bool knows(const Offset& offset, const Tail& tail) const {
+    if (tail.is_skipped(offset.number)) return false;
     return era.follows(offset) && (offset.number <= at || offset.number >= tail.first);
   }
   /// Where the events after the number `after` are. None: the log has dropped what says so.

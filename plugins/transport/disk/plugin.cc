@@ -11,6 +11,7 @@
 #include "sse/config.h"
 #include "sse/descriptor.h"
 #include "sse/host.h"
+#include "sse/log_status.h"
 #include "sse/messages.h"
 #include "sse/standing_warnings.h"
 #include "sse/transport.h"
@@ -216,12 +217,14 @@ class Disk final : public Transport {
     host_->log().write(Level::Error, "disk-failed", "events cannot be stored: publishes get 503, streams go on",
                        {{"what", error.text}});
     warnings_.tell(*host_, {"disk-failed", "events cannot be stored: " + error.text, terms_.path});
+    host_->bus().publish(LogAvailabilityChanged{false});
   }
 
   void withdraw() {
     if (std::exchange(problem_, {}).empty()) return;
     host_->log().write(Level::Info, "disk-back", "events are stored again", {});
     warnings_.withdraw("disk-failed", terms_.path);
+    host_->bus().publish(LogAvailabilityChanged{true});
   }
 
   void deliver(EventBatch batch) {

@@ -13,6 +13,7 @@
 #include "sse/descriptor.h"
 #include "sse/host.h"
 #include "sse/log_outbox.h"
+#include "sse/log_status.h"
 #include "sse/messages.h"
 #include "sse/standing_warnings.h"
 #include "sse/transport.h"
@@ -141,8 +142,6 @@ class Nats final : public Transport {
  public:
   Result<void> configure(Host& host, std::string_view settings_json) override;
   Result<void> start() override;
-  /// From now on publishers wait for a second at most: the node would end before they get an answer.
-  void drain() override;
   void stop() override;
   [[nodiscard]] Guarantees guarantees() const override {
     return {.ordered = true,
@@ -212,7 +211,6 @@ class Nats final : public Transport {
   Access access_;
   StreamTerms terms_;
   Duration timeout_{};
-  Duration hurry_{};  ///< by how much publishers wait less
   std::unique_ptr<Feed> feed_;
   std::unique_ptr<LogOutbox> outbox_;
   std::unique_ptr<Pages> pages_;
@@ -272,8 +270,6 @@ Result<void> Nats::start() {
   connect();
   return {};
 }
-
-void Nats::drain() { hurry_ = std::max(timeout_ - Duration(1'000), Duration(0)); }
 
 void Nats::stop() {
   alive_.reset();
@@ -504,7 +500,7 @@ void Nats::tick() {
     try_at_ = now + kHealthyAfter;
     connection_->send(Message(marksOf(terms_.name), connection_->replyTo(kTrial), ""));
   }
-  outbox_->expire(now + hurry_, problem_);
+  outbox_->expire(now, problem_);
   send();
   answer();
 }
@@ -543,16 +539,21 @@ void Nats::refused(const std::string& reason) {
 
 void Nats::warn(const std::string& what) {
   const auto reason = connection_ ? connection_->address() + ": " + what : what;
-  if (problem_.empty())
+  if (problem_.empty()) {
     host_->log().write(Level::Error, "nats-lost", "events cannot be stored: publishes wait, streams go on",
                        {{"what", reason}});
+    host_->bus().publish(LogAvailabilityChanged{false});
+  }
   if (std::exchange(problem_, reason) != reason)
     warnings_.tell(*host_, {"nats-lost", "events cannot be stored: " + reason, terms_.name});
 }
 
 void Nats::markHealthy() {
   try_at_ = kNever;
-  if (!std::exchange(problem_, {}).empty()) host_->log().write(Level::Info, "nats-back", "events can be stored again");
+  if (!std::exchange(problem_, {}).empty()) {
+    host_->log().write(Level::Info, "nats-back", "events can be stored again");
+    host_->bus().publish(LogAvailabilityChanged{true});
+  }
   warnings_.withdraw("nats-lost", terms_.name);
 }
 

@@ -481,7 +481,7 @@ constexpr Duration kStay{30'000};         ///< at a server without replicas, bef
 std::optional<Redis::LogStatus> Redis::LogStatus::of(const redisReply& reply) {
   const auto items = itemsOf(reply);
   LogStatus status;
-  if (items.size() != 8 || textOf(*items[0]).size() != status.tag.size()) return std::nullopt;
+  if (items.size() != 9 || textOf(*items[0]).size() != status.tag.size()) return std::nullopt;
   std::ranges::copy(textOf(*items[0]), status.tag.begin());
   const auto number = [&reply](std::size_t index) { return static_cast<std::uint64_t>(numberAt(reply, index)); };
   status.last = number(1);
@@ -491,6 +491,11 @@ std::optional<Redis::LogStatus> Redis::LogStatus::of(const redisReply& reply) {
   status.more = number(5) != 0;
   status.bytes = numberAt(reply, 6);
   status.problem = textOf(*items[7]);
+  const auto bounds = itemsOf(*items[8]);
+  for (std::size_t i = 0; i + 1 < bounds.size(); i += 2) {
+    status.skipped.push_back(
+        {static_cast<std::uint64_t>(bounds[i]->integer), static_cast<std::uint64_t>(bounds[i + 1]->integer)});
+  }
   return status;
 }
 
@@ -608,6 +613,7 @@ void Redis::take(const LogStatus& found) {
   // Of a log that was away nobody knows what it lacks.
   returned_ = left_logs_.contains(found.tag) ? found.tag : Tag{};
   if (returned_ != Tag{}) return found.problem.empty() ? poll() : void();
+  if (!same || !following_) host_->bus().publish(LogRangesSkipped{found.tag, found.skipped});
   if (!same) enter(found);
   if (same && following_) {
     if (found.problem.empty()) markHealthy();
@@ -677,6 +683,7 @@ void Redis::warn(const std::string& problem) {
   host_->log().write(Level::Error, "redis-away", "events cannot be stored in Redis, streams go on",
                      {{"what", problem}});
   warnings_.tell(*host_, {.id = "redis-away", .text = "events cannot be stored in Redis: " + problem, .about = ""});
+  host_->bus().publish(LogAvailabilityChanged{false});
 }
 
 /// All is well, unless it was not a moment ago: a server at its limit of memory takes an event now and then.
@@ -684,6 +691,7 @@ void Redis::markHealthy() {
   if (problem_.empty() || host_->loop().now() - refused_ < kHealthyAfter) return;
   problem_.clear();
   warnings_.withdraw("redis-away", "");
+  host_->bus().publish(LogAvailabilityChanged{true});
   host_->log().write(Level::Info, "redis-back", "Redis can be used again", {{"server", session_->endpoint().text()}});
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sse/host.h"
+#include "sse/log_status.h"
 #include "sse/messages.h"
 #include "sse/standing_warnings.h"
 #include "sse/transport.h"
@@ -52,13 +53,14 @@ class Redis final : public Transport {
   /// The reply of Script::Poll.
   struct LogStatus {
     Tag tag{};
-    std::uint64_t last = 0;   ///< the newest number
-    std::uint64_t lost = 0;   ///< the newest number that was dropped
-    std::uint64_t since = 0;  ///< where the log got this tag
-    std::uint64_t first = 0;  ///< behind it a node begins to read
-    bool more = false;        ///< there is more to be dropped
-    std::int64_t bytes = 0;   ///< size of the log
-    std::string problem;      ///< why the server does not write now; empty: it does
+    std::uint64_t last = 0;            ///< the newest number
+    std::uint64_t lost = 0;            ///< the newest number that was dropped
+    std::uint64_t since = 0;           ///< where the log got this tag
+    std::uint64_t first = 0;           ///< behind it a node begins to read
+    bool more = false;                 ///< there is more to be dropped
+    std::int64_t bytes = 0;            ///< size of the log
+    std::string problem;               ///< why the server does not write now; empty: it does
+    std::vector<NumberRange> skipped;  ///< after restarts of the server, since the log got this tag
     static std::optional<LogStatus> of(const redisReply& reply);
   };
 

@@ -160,7 +160,7 @@ return numbers
 /// and size, how many of the newest events a node reads at first, whether the server has been a replica in this run,
 /// and after how many ms it signs anew, though nothing was stored. Answers with tag, newest number, newest number that
 /// was dropped, number at which the log got its tag, number behind which those newest events begin, whether there is
-/// more to delete, size, and why Redis refuses to write.
+/// more to delete, size, why Redis refuses to write, and both ends of each range that a restart has skipped.
 constexpr const char* kPollScript = R"lua(
 read('since', 'run', 'skipped', 'signed', 'own')
 local seen, run, new = tonumber(ARGV[3]), ARGV[4], ARGV[5]
@@ -257,8 +257,17 @@ try(function()
   local oldest = digits(oldestNumber())
   if oldest ~= redis.call('HGET', head, 'oldest') then change('oldest', oldest) end
 end)
+
+-- A takeover is marked by an event. Ranges from before this tag name numbers that no client has with this tag.
+local after_restarts = {}
+for from, to in string.gmatch(skipped, '(%d+):(%d+) ') do
+  if tonumber(to) > tonumber(state.since) then
+    table.insert(after_restarts, tonumber(from))
+    table.insert(after_restarts, tonumber(to))
+  end
+end
 return {state.tag, last, tonumber(redis.call('HGET', head, 'lost')), tonumber(state.since), math.max(first, 0),
-  more and 1 or 0, bytes, problem}
+  more and 1 or 0, bytes, problem, after_restarts}
 )lua";
 
 /// Reads older events. Arguments: format, tag, number behind which and up to which they are wanted, greatest count,
@@ -379,7 +388,10 @@ return 1
 
 std::string textOf(Script script) {
   constexpr const char* kTexts[kScripts] = {kAppendScript, kPollScript, kPageScript, kLastScript, kSaveScript};
-  return std::string(kCommonScript) + kTexts[static_cast<std::size_t>(script)];
+  // Publishes stop at maxmemory, but values that were accepted before must still be saved. Otherwise the log could
+  // evict them, and nothing would expire by age while they wait.
+  const std::string flags = script == Script::Save ? "#!lua flags=allow-oom" : "";
+  return flags + kCommonScript + kTexts[static_cast<std::size_t>(script)];
 }
 
 }  // namespace sse::redis

@@ -111,7 +111,7 @@ class RedisStub {
     if (words[1] == "append") return appended.push_back(words), append(words);
     ++polls;
     const auto newest = ":" + std::to_string(last) + "\r\n";
-    return "*8\r\n" + bulk("loglogl1") + newest + ":0\r\n:0\r\n:0\r\n:0\r\n:0\r\n" + bulk(problem);
+    return "*9\r\n" + bulk("loglogl1") + newest + ":0\r\n:0\r\n:0\r\n:0\r\n:0\r\n" + bulk(problem) + "*0\r\n";
   }
 
   /// Scripts are known by what only one of them has.
