@@ -9,6 +9,9 @@ namespace {
 
 constexpr Duration kEvery{1'000};
 constexpr Duration kInFlush{20};
+constexpr Duration kRetryInOutage{250};
+/// Changes are still accepted during a short outage, because they wait for the event log anyway.
+constexpr Duration kToleratedOutage{3'000};
 constexpr const char* kFailed = "values-unsaved";
 
 }  // namespace
@@ -19,7 +22,9 @@ SavedValues::SavedValues(const Parts& parts)
       copy_(parts.bus, parts.control),
       loader_({parts.journal, copy_, parts.pages, parts.catch_ups, parts.control, parts.alone, parts.random,
                [this](const Result<CopyState>& state) { onLoaded(state); },
-               [this](const std::string& why) { warnIncomplete(why); }}) {}
+               [this](const std::string& why) { warnIncomplete(why); }}),
+      rewriter_({parts.journal, copy_, parts.catch_ups, parts.control, parts.random,
+                 [this](const auto& outcome) { onRewritten(outcome); }}) {}
 
 void SavedValues::start(std::function<void()> tried) {
   tried_ = std::move(tried);
@@ -28,12 +33,15 @@ void SavedValues::start(std::function<void()> tried) {
 
 void SavedValues::step() {
   timer_.cancel();
-  if (!known_ || !values_.isServing()) {
-    known_.reset();
-    setLagging(true);
-    return loader_.load();
-  }
-  copy_.readState([this](const Result<CopyState>& state) { state ? save(*state) : fail(state.error()); });
+  if (!known_ || !values_.isServing()) return reload();
+  copy_.readState([this](const Result<CopyState>& state) { state ? onState(*state) : fail(state.error()); });
+}
+
+void SavedValues::reload() {
+  known_.reset();
+  has_new_epoch_ = false;
+  setLagging(true);
+  loader_.load();
 }
 
 void SavedValues::stepAfter(Duration pause) {
@@ -49,18 +57,36 @@ void SavedValues::onLoaded(const Result<CopyState>& state) {
   step();
 }
 
+void SavedValues::onState(const CopyState& state) {
+  if (!known_ || !values_.isServing()) return reload();
+  const auto& groups = values_.groups().names();
+  if (needsRewrite(state, *known_, groups)) {
+    setLagging(true);
+    return rewriter_.rewrite(*known_);
+  }
+  // Saving from an earlier number would need removals that the table may have forgotten.
+  if (state.log != known_->log || state.rangeOf(groups) < known_->rangeOf(groups)) return reload();
+  has_new_epoch_ = has_new_epoch_ || state.epoch != known_->epoch;
+  known_ = state;
+  save(state);
+}
+
+void SavedValues::onRewritten(const Result<ValueRewriter::Outcome>& outcome) {
+  if (!outcome) return fail(outcome.error());
+  if (*outcome == ValueRewriter::Outcome::Rewritten) {
+    rewritten_.add();
+    parts_.log.write(Level::Warning, "values-rewritten",
+                     "the saved copy of the current values was incomplete, so this node has rewritten it",
+                     {{"values", std::to_string(values_.totals().values)}});
+  }
+  step();
+}
+
 void SavedValues::save(CopyState state) {
   const auto& groups = values_.groups().names();
   const auto range = state.rangeOf(groups);
-  // A copy that has gone back may need removals that the table has forgotten.
-  const bool fits = range && known_ && state.epoch == known_->epoch && range >= known_->rangeOf(groups);
-  const auto unsaved = fits ? values_.unsavedAfter(range->first) : std::nullopt;
-  if (!unsaved || !range) {
-    if (!fits && known_ && state.epoch == known_->epoch) warnIncomplete("the saved copy has gone back");
-    known_.reset();
-    return step();
-  }
-  known_ = state;
+  const auto unsaved = range ? values_.unsavedAfter(range->first) : std::nullopt;
+  if (!unsaved || !range) return reload();
   noteSaved(range->first);
   // A node that lags would replace rows by older ones.
   if (unsaved->head == range->first || unsaved->head < range->second) return rest();
@@ -71,6 +97,8 @@ void SavedValues::save(CopyState state) {
       return upto < head ? step() : rest();
     }
     if (outcome.error().code != Code::Conflict) return fail(outcome.error());
+    // Another node has saved, so storage works.
+    noteWorking();
     stepAfter(kEvery + Duration(parts_.random() % (2 * kEvery.count())));
   });
 }
@@ -81,21 +109,32 @@ void SavedValues::noteSaved(std::uint64_t upto) {
 }
 
 void SavedValues::rest() {
+  noteWorking();
+  if (has_new_epoch_) return reload();
   setLagging(false);
-  if (!std::exchange(problem_, {}).empty()) {
-    parts_.log.write(Level::Info, "values-saved", "current values are saved again");
-    parts_.bus.publish(WarningEnded{kFailed, ""});
-  }
   stepAfter(kEvery);
+}
+
+void SavedValues::noteWorking() {
+  if (!std::exchange(failing_since_, std::nullopt)) return;
+  values_.setCanSave(true);
+  problem_.clear();
+  parts_.log.write(Level::Info, "values-saved", "current values are saved again");
+  parts_.bus.publish(WarningEnded{kFailed, ""});
 }
 
 void SavedValues::fail(const Error& error) {
   failed_.add();
   setLagging(true);
+  const auto now = parts_.control.now();
+  const auto since = failing_since_.value_or(now);
+  failing_since_ = since;
+  const bool is_outage = error.code == Code::Unavailable || error.code == Code::Timeout;
+  if (!is_outage || now - since >= kToleratedOutage) values_.setCanSave(false);
   const std::string text = "current values cannot be saved or loaded: " + error.text;
   if (std::exchange(problem_, text) != text) parts_.log.write(Level::Error, kFailed, text);
   parts_.bus.publish(Warned{kFailed, text, ""});
-  stepAfter(kEvery);
+  stepAfter(is_outage ? kRetryInOutage : kEvery);
 }
 
 void SavedValues::setLagging(bool lags) {
@@ -112,8 +151,8 @@ void SavedValues::flush(Duration limit, std::function<void()> done) {
 
 /// After a bulk load, the log may have dropped what is still to be saved.
 void SavedValues::limitFlush(Duration limit) {
-  flush_.limit = parts_.control.after(limit, [this, limit, before = saved_] {
-    if (saved_ > before) return limitFlush(limit);
+  flush_.limit = parts_.control.after(limit, [this, limit, saved = saved_, pages = rewriter_.pagesDone()] {
+    if (saved_ > saved || rewriter_.pagesDone() > pages) return limitFlush(limit);
     endFlush();
   });
 }

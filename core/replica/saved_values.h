@@ -6,6 +6,7 @@
 #include <string>
 
 #include "replica/value_loader.h"
+#include "replica/value_rewriter.h"
 #include "sse/log.h"
 
 namespace sse::replica {
@@ -17,6 +18,9 @@ namespace sse::replica {
 ///
 /// Invariant: every value can be rebuilt from the rows of the copy plus the log's events after the numbers in
 /// CopyState::saved.
+///
+/// Two rules protect acknowledged values when storage fails. While the copy cannot be written, the node rejects further
+/// changes. If the copy loses changes that this node's table has, the node rewrites the copy instead of reloading it.
 class SavedValues {
  public:
   struct Parts {
@@ -43,9 +47,13 @@ class SavedValues {
   void step();
   void stepAfter(Duration pause);
   void onLoaded(const Result<CopyState>& state);
+  void onState(const CopyState& state);
+  void reload();
+  void onRewritten(const Result<ValueRewriter::Outcome>& outcome);
   void save(CopyState state);
   void noteSaved(std::uint64_t upto);
   void rest();
+  void noteWorking();
   void fail(const Error& error);
   void setLagging(bool lags);
   void limitFlush(Duration limit);
@@ -58,14 +66,19 @@ class SavedValues {
       parts_.metrics.counter("sse_log_values_failed_total", "tries to save or load current values that failed");
   Counter& incomplete_ =
       parts_.metrics.counter("sse_log_values_incomplete_total", "times that changes of values were found to be lost");
+  Counter& rewritten_ = parts_.metrics.counter("sse_log_values_rewritten_total",
+                                               "times that this node rewrote an incomplete saved copy of the values");
   ValueCopy copy_;
   ValueLoader loader_;
+  ValueRewriter rewriter_;
   std::function<void()> tried_;
   std::optional<CopyState> known_;  ///< newest state consistent with the table; nullopt if the table needs loading
-  std::uint64_t saved_ = 0;         ///< event number up to which the copy was complete when last checked
-  bool lags_ = true;                ///< the value last published in CopyLagChanged
-  std::string problem_;             ///< the error last logged, or empty if there is none
-  Registration timer_;              ///< inactive while a step is in progress
+  bool has_new_epoch_ = false;      ///< the table must be reloaded as soon as its changes are saved
+  std::optional<Clock::time_point> failing_since_;
+  std::uint64_t saved_ = 0;  ///< event number up to which the copy was complete when last checked
+  bool lags_ = true;         ///< the value last published in CopyLagChanged
+  std::string problem_;      ///< the error last logged, or empty if there is none
+  Registration timer_;       ///< inactive while a step is in progress
   struct {
     std::function<void()> done;  ///< null if no flush is in progress
     std::uint64_t upto = 0;

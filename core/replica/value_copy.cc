@@ -13,6 +13,8 @@ namespace {
 
 constexpr Duration kTimeout{10'000};
 constexpr std::string_view kFormat = "1";
+/// The mark is part of the token, so that a node of version 0.2.0 keeps it on each save and drops it on each loss.
+constexpr std::string_view kRewrittenPrefix = "full";
 
 /// Removes what stands before `sign` from `text`, and the sign.
 std::string_view cutAt(char sign, std::string_view& text) {
@@ -50,13 +52,6 @@ Result<CopyState> parseState(const CopyAnswered& answer) {
     state.saved.emplace(cutAt('\n', rest), *number);
   }
   return state;
-}
-
-CopyRow rowOf(const channel::Entry& entry, const Tag& epoch) {
-  CopyRow row{std::string(entry.channel()), {}};
-  if (isRemoval(entry)) return row;
-  row.bytes.append(channel::identityText({epoch, entry.identity().number})).append("\n").append(entry.body());
-  return row;
 }
 
 Result<ValueCopy::Rows> parseRows(const CopyAnswered& answer, const Tag& epoch) {
@@ -97,6 +92,20 @@ void CopyState::raise(const std::vector<std::string>& groups, std::uint64_t numb
   for (const auto& group : groups) saved[group] = std::max(saved[group], number);
 }
 
+bool CopyState::isRewritten() const { return text(intact).starts_with(kRewrittenPrefix); }
+
+void CopyState::markRewritten(std::uint64_t random) {
+  intact = base::tagFromBits(random);
+  std::ranges::copy(kRewrittenPrefix, intact.begin());
+}
+
+CopyRow rowOf(const channel::Entry& entry, const Tag& epoch) {
+  CopyRow row{std::string(entry.channel()), {}};
+  if (isRemoval(entry)) return row;
+  row.bytes.append(channel::identityText({epoch, entry.identity().number})).append("\n").append(entry.body());
+  return row;
+}
+
 ValueCopy::ValueCopy(Bus& bus, Loop& control)
     : bus_(bus),
       control_(control),
@@ -125,10 +134,16 @@ void ValueCopy::readRows(const Tag& epoch, std::string from, std::function<void(
 
 void ValueCopy::save(std::span<const channel::EntryRef> changes, const CopyState& state,
                      std::function<void(const Result<void>&)> done) {
+  std::vector<CopyRow> rows;
+  rows.reserve(changes.size());
+  for (const auto& entry : changes) rows.push_back(rowOf(*entry, state.epoch));
+  saveRows(std::move(rows), state, std::move(done));
+}
+
+void ValueCopy::saveRows(std::vector<CopyRow> rows, const CopyState& state,
+                         std::function<void(const Result<void>&)> done) {
   const auto ticket = await([done = std::move(done)](const CopyAnswered& answer) { done(answer.outcome); });
-  CopyOffered offer{ticket, state.version, {}, textOf(state)};
-  for (const auto& entry : changes) offer.rows.push_back(rowOf(*entry, state.epoch));
-  bus_.publish(std::move(offer));
+  bus_.publish(CopyOffered{ticket, state.version, std::move(rows), textOf(state)});
 }
 
 }  // namespace sse::replica

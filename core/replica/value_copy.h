@@ -30,11 +30,18 @@ struct CopyState {
       const std::vector<std::string>& groups) const;
   /// Raises the saved number of each of `groups` to at least `number`.
   void raise(const std::vector<std::string>& groups, std::uint64_t number);
+  /// Returns true if the copy was rewritten from a node's complete table, and no loss has been recorded since.
+  [[nodiscard]] bool isRewritten() const;
+  /// Replaces `intact` with a token for which `isRewritten` is true. `random` makes the token unique.
+  void markRewritten(std::uint64_t random);
   /// Ignores `intact` and `version`.
   bool operator==(const CopyState& other) const {
     return log == other.log && epoch == other.epoch && saved == other.saved;
   }
 };
+
+/// Encodes a value as a row of a copy with this epoch. For a removal, returns a row that deletes the channel's row.
+[[nodiscard]] CopyRow rowOf(const channel::Entry& entry, const Tag& epoch);
 
 /// Reads and writes the copy of all current values that a transport stores next to its event log. Only one call may be
 /// pending at a time. Each call invokes its callback once, asynchronously, with Code::Timeout if the transport does not
@@ -57,6 +64,8 @@ class ValueCopy {
   /// Saves `changes` together with `state`. Reports Code::Conflict if another node has saved since `state` was read.
   void save(std::span<const channel::EntryRef> changes, const CopyState& state,
             std::function<void(const Result<void>&)> done);
+  /// Like `save`, for rows that the caller has encoded.
+  void saveRows(std::vector<CopyRow> rows, const CopyState& state, std::function<void(const Result<void>&)> done);
 
  private:
   using Done = std::function<void(const CopyAnswered&)>;

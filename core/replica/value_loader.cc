@@ -48,7 +48,8 @@ void ValueLoader::begin() {
     const bool is_other_log = state_.log != Tag() && next.epoch != state_.epoch;
     return write(next, is_other_log ? kLogLost : nullptr);
   }
-  if (const auto before = std::exchange(intact_, state_.intact); before != Tag() && before != intact_) {
+  const auto before = std::exchange(intact_, state_.intact);
+  if (before != Tag() && before != intact_ && !state_.isRewritten()) {
     parts_.incomplete("the saved copy is gone, or another node has found changes to be lost");
   }
   values_.beginLoad(state_.epoch);

@@ -19,6 +19,7 @@ class ValueMetrics {
     budget_.set(static_cast<std::int64_t>(totals.budget));
     unsaved_.set(static_cast<std::int64_t>(totals.unsaved));
     refused_.add(totals.counts.refused - refused_.value());
+    unsavable_.add(totals.counts.unsavable - unsavable_.value());
     early_.add(totals.counts.forgotten_early - early_.value());
     walked_.add(totals.walked - walked_.value());
   }
@@ -34,6 +35,8 @@ class ValueMetrics {
       metrics_.gauge("sse_channel_latest_unsaved", "numbers of the log by which the saved copy is behind");
   Counter& refused_ =
       metrics_.counter("sse_channel_latest_refused_total", "publishes refused because of latest.budget");
+  Counter& unsavable_ = metrics_.counter("sse_channel_latest_unsavable_total",
+                                         "changes of values rejected because storage could not save them");
   Counter& early_ = metrics_.counter("sse_channel_latest_removals_forgotten_total",
                                      "removals forgotten before their time because of latest.budget");
   Counter& walked_ = metrics_.counter("sse_channel_latest_patterns_unindexed_total",

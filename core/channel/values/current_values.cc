@@ -16,19 +16,19 @@ constexpr std::size_t kPageBytes = 1 << 20;
 
 struct Page {
   std::vector<Value> values;
-  std::uint64_t upto = 0;  ///< the number of the last one that was looked at
+  std::uint64_t last_place = 0;  ///< of the last one that was examined
   bool more = false;
 };
 
-/// The first values and removals behind the number `after` that are `wanted`.
+/// The first values and removals after the place `after` that are `wanted`.
 template <typename Wanted>
 Page pageAfter(const ValuesByPlace& all, std::uint64_t after, const Wanted& wanted) {
   Page page{{}, after};
   std::size_t bytes = 0;
-  auto next = all.upper_bound(placeOf(after));
+  auto next = all.upper_bound(after);
   for (std::size_t steps = 0; next != all.end() && steps < ValueTable::kMostSteps; ++steps) {
     const Value& value = *(next++)->second;
-    page.upto = numberAt(value.place);
+    page.last_place = value.place;
     if (!wanted(*value.entry)) continue;
     page.values.push_back(value);
     bytes += value.entry->footprint();
@@ -89,6 +89,8 @@ bool CurrentValues::isBehind(const ValueCursor& cursor) const {
 
 bool CurrentValues::needsReset(std::span<Log* const> logs, const ValueCursor& cursor) {
   if (cursor.epoch != epoch_ || cursor.head > head() || (cursor.load != 0 && cursor.load != load_)) return true;
+  // The reader has applied changes that the event log then lost.
+  if (parts_.skipped.contains({parts_.names.nameOf(parts_.store.head()).origin, cursor.head})) return true;
   std::uint64_t floor = 0;
   for (const Log* log : logs) floor = std::max(floor, parts_.values.views.of(*log).floor);
   return floor > std::max(numberAt(cursor.place), cursor.clean);
@@ -136,8 +138,8 @@ ValuePage CurrentValues::read(const ValueQuery& query) const {
     return entry.identity().number > highestOf(query.have, entry.identity().origin) || !isStamped(entry.idempotency());
   };
   const base::Lock lock(parts_.mutex);
-  const auto found = std::make_shared<Page>(pageAfter(parts_.values.rows().by_place, query.after, lacks));
-  ValuePage page{.batch = {{}, found}, .next = found->upto, .more = found->more};
+  const auto found = std::make_shared<Page>(pageAfter(parts_.values.rows().by_place, placeOf(query.after), lacks));
+  ValuePage page{.batch = {{}, found}, .next = numberAt(found->last_place), .more = found->more};
   for (const Value& value : found->values) {
     page.batch.events.push_back(value.entry->view());
     page.stamps.push_back(value.stamp);
@@ -212,10 +214,32 @@ std::optional<CurrentValues::Unsaved> CurrentValues::unsavedAfter(std::uint64_t 
   const base::Lock lock(parts_.mutex);
   if (parts_.value_intake.state != State::Serving) return std::nullopt;
   parts_.value_intake.saved = saved;
-  auto page = pageAfter(parts_.values.rows().by_place, saved, [](const Entry& /*entry*/) { return true; });
-  Unsaved unsaved{{}, page.more ? page.upto : head(), head()};
+  auto page = pageAfter(parts_.values.rows().by_place, placeOf(saved), [](const Entry& /*entry*/) { return true; });
+  Unsaved unsaved{{}, page.more ? numberAt(page.last_place) : head(), head()};
   for (Value& value : page.values) unsaved.entries.push_back(std::move(value.entry));
   return unsaved;
+}
+
+void CurrentValues::setCanSave(bool can_save) {
+  const base::Lock lock(parts_.mutex);
+  parts_.value_intake.can_save = can_save;
+}
+
+std::optional<std::vector<EntryRef>> CurrentValues::valuesAfter(std::uint64_t& place) const {
+  const base::Lock lock(parts_.mutex);
+  auto page = pageAfter(parts_.values.rows().by_place, place, [](const Entry& entry) { return !isRemoval(entry); });
+  if (std::exchange(place, page.last_place) == page.last_place) return std::nullopt;
+  std::vector<EntryRef> entries;
+  entries.reserve(page.values.size());
+  for (Value& value : page.values) entries.push_back(std::move(value.entry));
+  return entries;
+}
+
+bool CurrentValues::lacksValue(std::string_view channel) const {
+  if (!covers(channel)) return false;
+  const base::Lock lock(parts_.mutex);
+  const Value* value = parts_.values.find(channel);
+  return value == nullptr || isRemoval(*value->entry);
 }
 
 }  // namespace sse::channel

@@ -85,6 +85,13 @@ class CurrentValues final : public ValueSync {
   /// Records that the saved copy is complete up to event number `saved`, and returns the next changes to save. Returns
   /// nullopt if the table is not serving.
   [[nodiscard]] std::optional<Unsaved> unsavedAfter(std::uint64_t saved);
+  /// While this is false, publishes that would change a value are rejected.
+  void setCanSave(bool can_save);
+  /// Returns the next values after `place`, without removals, and advances `place`. Start with 0. Returns nullopt after
+  /// the last value. A page has at most 1,000 values and about 1 MiB, and may be empty.
+  [[nodiscard]] std::optional<std::vector<EntryRef>> valuesAfter(std::uint64_t& place) const;
+  /// Returns true if the channel belongs to a `latest` group and has no value.
+  [[nodiscard]] bool lacksValue(std::string_view channel) const;
 
  private:
   [[nodiscard]] std::uint64_t head() const SSE_REQUIRES(parts_.mutex);

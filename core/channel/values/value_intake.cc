@@ -69,6 +69,11 @@ std::shared_ptr<const Error> ValueIntake::refusalOf(const Entry& entry, Pending&
         invalid("latest: expected a plain event as the value of \"" + std::string(name) + "\", got " + fault));
   }
   if (!isChange(entry)) return nullptr;
+  if (!can_save) {
+    ++counts_.unsavable;
+    return std::make_shared<const Error>(
+        Error{Code::Unavailable, "latest: storage cannot save current values, so changes are rejected; retry later"});
+  }
   // With a log, removals stay until they are saved. Without one, the next sweep forgets them.
   const bool is_crowded = names_.followsLog() && table_.rows().removal_bytes > limits_.value_budget;
   const bool has_to_wait = is_crowded && table_.find(entry.channel()) == nullptr;

@@ -34,6 +34,7 @@ class ValueIntake {
   };
   struct Counts {
     std::uint64_t refused = 0;          ///< publishes rejected because of `latest.budget`
+    std::uint64_t unsavable = 0;        ///< publishes rejected because the saved copy cannot be written
     std::uint64_t forgotten_early = 0;  ///< removals forgotten before their time because of `latest.budget`
   };
   /// The effect on the budget of the earlier entries in a batch. They are tracked separately because they reach the
@@ -50,7 +51,7 @@ class ValueIntake {
   [[nodiscard]] bool isOn() const { return on_; }
   /// Checks whether this node may publish `entry`. If so, accounts for it in `pending` and returns null. Otherwise
   /// returns Code::InvalidArgument if the event cannot be a value, `overValueBudget()` if it exceeds `latest.budget`,
-  /// or Code::Unavailable if too many removals are waiting to be saved.
+  /// or Code::Unavailable if changes cannot be saved or too many removals are waiting for that.
   [[nodiscard]] std::shared_ptr<const Error> refusalOf(const Entry& entry, Pending& pending);
   /// If `entry` is a value or a removal, replaces it with a copy that has a stamp. Call it before publishing, and only
   /// without an event log.
@@ -76,6 +77,7 @@ class ValueIntake {
   State state = State::Serving;
   /// With an event log, the event number up to which the saved copy is complete. Later removals are never forgotten.
   std::uint64_t saved = 0;
+  bool can_save = true;  ///< false while the saved copy cannot be written; changes are then rejected
 
  private:
   [[nodiscard]] bool isChange(const Entry& entry) const;

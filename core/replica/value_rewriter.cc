@@ -1,0 +1,115 @@
+#include "replica/value_rewriter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/tag.h"
+
+namespace sse::replica {
+namespace {
+
+constexpr Duration kMaxConflictDelay{100};
+
+}  // namespace
+
+bool needsRewrite(const CopyState& state, const CopyState& known, const std::vector<std::string>& groups) {
+  if (state.log != Tag() && state.log != known.log) return false;
+  const auto range = state.rangeOf(groups);
+  if (!range) return true;
+  if (state.intact != known.intact) return !state.isRewritten();
+  return range < known.rangeOf(groups);
+}
+
+ValueRewriter::ValueRewriter(Parts parts) : parts_(std::move(parts)), values_(*parts_.journal.values()) {}
+
+void ValueRewriter::rewrite(const CopyState& known) {
+  known_ = known;
+  epoch_ = base::tagFromBits(parts_.random());
+  catchUp([this] { scanRows({}); });
+}
+
+void ValueRewriter::scanRows(std::string from) {
+  parts_.copy.readRows(epoch_, std::move(from), [this](const Result<ValueCopy::Rows>& rows) {
+    if (!rows) return parts_.done(rows.error());
+    ++pages_done_;
+    std::vector<std::string> obsolete;
+    for (const auto& entry : rows->entries) {
+      if (values_.lacksValue(entry->channel())) obsolete.emplace_back(entry->channel());
+    }
+    deleteRows(obsolete, [this, next = rows->next] { next.empty() ? writeValues(0) : scanRows(next); });
+  });
+}
+
+void ValueRewriter::deleteRows(const std::vector<std::string>& channels, const Step& next) {
+  if (channels.empty()) return next();
+  withState([this, channels, next](const CopyState& state) {
+    std::vector<CopyRow> rows;
+    // The scan may have seen a row before its event reached the table.
+    for (const auto& channel : channels) {
+      if (values_.lacksValue(channel)) rows.push_back({channel, {}});
+    }
+    write(std::move(rows), state, next, [this, channels, next] { deleteRows(channels, next); });
+  });
+}
+
+void ValueRewriter::writeValues(std::uint64_t after_place) {
+  withState([this, after_place](const CopyState& state) {
+    auto place = after_place;
+    const auto was_saved = [&](const std::string& group) { return channel::numberAt(place) <= known_.saved[group]; };
+    const auto entries = std::ranges::any_of(groups(), was_saved) ? values_.valuesAfter(place) : std::nullopt;
+    if (!entries) return catchUp([this] { switchState(); });
+    std::vector<CopyRow> rows;
+    for (const auto& entry : *entries) rows.push_back(rowOf(*entry, epoch_));
+    write(
+        std::move(rows), state, [this, place] { writeValues(place); },
+        [this, after_place] { writeValues(after_place); });
+  });
+}
+
+void ValueRewriter::switchState() {
+  withState([this](const CopyState& state) {
+    auto next = state;
+    next.epoch = epoch_;
+    next.markRewritten(parts_.random());
+    for (const auto& group : groups()) next.saved[group] = known_.saved[group];
+    write({}, next, [this] { parts_.done(Outcome::Rewritten); }, [this] { switchState(); });
+  });
+}
+
+void ValueRewriter::catchUp(Step next) {
+  parts_.catch_ups.add([this, next = std::move(next)](bool current) {
+    current ? next() : parts_.done(Error{Code::Unavailable, "the log cannot be read now"});
+  });
+}
+
+void ValueRewriter::withState(const WithState& next) {
+  parts_.copy.readState([this, next](const Result<CopyState>& found) {
+    if (!found) return parts_.done(found.error());
+    if (!needsRewrite(*found, known_, groups())) return parts_.done(Outcome::Superseded);
+    auto state = *found;
+    if (state.log == Tag()) {
+      // Rows cannot be written without a state record. This one names no group, so it claims nothing.
+      state.log = known_.log;
+      state.epoch = base::tagFromBits(parts_.random());
+      state.intact = base::tagFromBits(parts_.random());
+    }
+    const auto proceed = [this, state, next] { values_.isServing() ? next(state) : parts_.done(Outcome::Superseded); };
+    const auto head = parts_.journal.names().nameOf(parts_.journal.head()).number;
+    const bool is_behind = std::ranges::any_of(state.saved, [head](const auto& group) { return group.second > head; });
+    is_behind ? catchUp(proceed) : proceed();
+  });
+}
+
+void ValueRewriter::write(std::vector<CopyRow> rows, const CopyState& state, Step next, Step retry) {
+  auto on_saved = [this, next = std::move(next), retry = std::move(retry)](const Result<void>& outcome) {
+    if (outcome) {
+      ++pages_done_;
+      return next();
+    }
+    if (outcome.error().code != Code::Conflict) return parts_.done(outcome.error());
+    retry_ = parts_.control.after(Duration(parts_.random() % kMaxConflictDelay.count()), retry);
+  };
+  parts_.copy.saveRows(std::move(rows), state, std::move(on_saved));
+}
+
+}  // namespace sse::replica

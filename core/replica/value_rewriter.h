@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "channel/journal.h"
+#include "replica/catch_ups.h"
+#include "replica/value_copy.h"
+
+namespace sse::replica {
+
+/// Returns true if the saved copy in `state` may lack changes that a table of `groups` has, given that `known` was the
+/// last state consistent with that table. Returns false for the copy of another event log, which always takes
+/// precedence.
+[[nodiscard]] bool needsRewrite(const CopyState& state, const CopyState& known, const std::vector<std::string>& groups);
+
+/// Replaces an incomplete saved copy with this node's complete table of current values. Owned by SavedValues. [control]
+///
+/// A rewrite has three steps: it deletes the rows of channels that have no value, writes the values that had been saved
+/// before, and switches the state record to a new epoch that is marked as rewritten. Newer changes are then saved in
+/// the ordinary way. Other nodes keep using the old state until the switch, and reload their tables after it. An
+/// interrupted rewrite therefore leaves the copy no worse than it was.
+///
+/// Each write is conditional on the state that was read just before it. It is sent only if the table has followed the
+/// same event log without a gap, up to every event that the copy contains. An older table can thus never replace newer
+/// rows.
+class ValueRewriter {
+ public:
+  enum class Outcome : std::uint8_t {
+    Rewritten,
+    Superseded,  ///< another node has finished first, the log has changed, or the table has missed events
+  };
+  struct Parts {
+    channel::Journal& journal;
+    ValueCopy& copy;
+    CatchUps& catch_ups;
+    Loop& control;
+    std::function<std::uint64_t()> random;
+    std::function<void(const Result<Outcome>&)> done;  ///< called once for each call to `rewrite`
+  };
+  explicit ValueRewriter(Parts parts);
+
+  /// `known` is the last state that was consistent with the table. The table has every removal after its saved numbers.
+  void rewrite(const CopyState& known);
+  /// Counts the pages that were read or written, so that a caller can see progress.
+  [[nodiscard]] std::uint64_t pagesDone() const { return pages_done_; }
+
+ private:
+  using WithState = std::function<void(const CopyState&)>;
+  using Step = std::function<void()>;
+
+  void scanRows(std::string from);
+  void deleteRows(const std::vector<std::string>& channels, const Step& next);
+  void writeValues(std::uint64_t after_place);
+  void switchState();
+  [[nodiscard]] const std::vector<std::string>& groups() const { return values_.groups().names(); }
+  void catchUp(Step next);
+  /// Calls `next` with the current state, as soon as this node may write to the copy.
+  void withState(const WithState& next);
+  /// Calls `next` after a successful write, and `retry` if another node has written first.
+  void write(std::vector<CopyRow> rows, const CopyState& state, Step next, Step retry);
+
+  const Parts parts_;
+  channel::CurrentValues& values_;
+  CopyState known_;
+  Tag epoch_{};  ///< of the rewritten copy
+  std::uint64_t pages_done_ = 0;
+  Registration retry_;
+};
+
+}  // namespace sse::replica
