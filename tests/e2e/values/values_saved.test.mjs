@@ -1,65 +1,19 @@
 // The copy of the current values that each log has beside it.
 import assert from 'node:assert/strict';
-import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { folder } from '../../harness/disk.mjs';
 import { call } from '../../harness/http.mjs';
 import { NatsServer, missing as noNats } from '../../harness/nats.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
-import { redisServer } from '../../harness/redis.mjs';
+import { overflow, warningsOf, warns, withLogs } from '../../harness/small_logs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { answerOf, batch, current, have, latest, mapOf, post } from '../../harness/values.mjs';
 import { remove, set, setMany, shown, valuesOf } from '../../harness/values.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
-/** By transport: its options for a log that is small, and how an operator deletes the log or the copy. */
-const engines = {
-  async disk(stage) {
-    const path = folder(stage);
-    const drop = (name) => ['', '-wal', '-shm'].forEach((end) => rmSync(join(path, name + end), { force: true }));
-    return { options: { path, max_size: '1MiB' }, dropLog: () => drop('events.db'), dropCopy: () => drop('values.db') };
-  },
-  async redis(stage) {
-    const server = await redisServer(stage);
-    return {
-      server,
-      options: { servers: [server.address], max_bytes: '1MiB' },
-      dropLog: () => server.cli('del', '{sse}:log', '{sse}:head'),
-      dropCopy: () => server.cli('del', '{sse}:values'),
-    };
-  },
-  async nats(stage) {
-    const server = await NatsServer.start(stage);
-    return {
-      server,
-      options: { servers: [server.address], max_bytes: '1MiB' },
-      dropLog: () => server.request('$JS.API.STREAM.DELETE.sse'),
-      dropCopy: () => server.request('$JS.API.STREAM.DELETE.sse-values'),
-    };
-  },
-};
-
-/** `body(stage, start, engine)`, where `start(options, config)` gives a new node on the same log. */
-function withLogs(name, body, only = Object.keys(engines)) {
-  for (const transport of only) {
-    const play = async (stage) => {
-      const engine = await engines[transport](stage);
-      const start = (options, config = latest) =>
-        stage.node({ ...config, transport, [transport]: { ...engine.options, ...options } });
-      await body(stage, start, engine);
-    };
-    scenario(`${transport}: ${name}`, play, { seconds: 60, skip: transport === 'nats' && noNats });
-  }
-}
-
-const warningsOf = async (node) => (await node.status()).warnings.filter(({ id }) => id.startsWith('values-'));
-const warns = (node, id) => until(id, async () => (await warningsOf(node)).find((each) => each.id === id));
 const short = { max_age: '4s' };
 const beyondAge = () => pause(5200);
-
-async function overflow(node) {
-  for (let i = 0; i < 15; i += 1) await set(node, 'large', 'x'.repeat(100_000));
-}
 
 withLogs('values outlive the size and age of the log, and a restart; a reader goes on', async (stage, start) => {
   const node = await start(short);
@@ -97,11 +51,12 @@ withLogs(
   'a node that stops reports unsaved values, also if a publish has used up drain.flush',
   async (stage, start, { server }) => {
     const node = await start({}, { ...latest, drain: { flush: '200ms' } });
-    await server.cli('set', '{sse}:values', 'of a type that cannot be saved to');
     await set(node, 's/1', '1');
     await have(node, { 's/1': '1' });
+    await server.cli('set', '{sse}:values', 'of a type that cannot be saved to');
+    await set(node, 'news', '1');
     await server.cli('client', 'pause', '60000');
-    post(node, 's/2', '2').catch(() => {});
+    post(node, 'news', '2').catch(() => {});
     await until('the publish waits', () => node.metric('sse_log_waiting'));
     await node.stop();
     assert.match(node.log, /stops before all changes of values are saved/);
@@ -148,7 +103,7 @@ withLogs('a new group takes what the log has; changes that nobody has saved are 
   await warns(node, 'values-incomplete');
 });
 
-withLogs('values outlive their log, and a copy that is gone is told', async (stage, start, { dropLog, dropCopy }) => {
+withLogs('values outlive their log, and then their saved copy', async (stage, start, { dropLog, dropCopy }) => {
   const node = await start();
   await setMany(node, 3);
   await node.restart();
@@ -163,8 +118,10 @@ withLogs('values outlive their log, and a copy that is gone is told', async (sta
   assert.deepEqual(mapOf(reader), { 's/0': '1', 's/2': 'new' });
   assert.deepEqual(await valuesOf(node), mapOf(reader));
   await dropCopy();
-  await warns(node, 'values-incomplete');
-  await have(node, { 's/2': 'new' });
+  await node.logged(/values-rewritten/);
+  await have(node, { 's/0': '1', 's/2': 'new' });
+  await node.restart();
+  assert.deepEqual(await valuesOf(node), { 's/0': '1', 's/2': 'new' });
 });
 
 withLogs(
@@ -270,7 +227,7 @@ withLogs(
 );
 
 scenario(
-  'nats: a login without the rights for the copy is told, serves events, and loses nothing',
+  'nats: a login without the rights for the copy gets a warning, serves events, and accepts no values',
   async (stage) => {
     const ofLog = ['sse.>', '$JS.API.STREAM.*.sse', '$JS.API.STREAM.MSG.GET.sse', '$JS.API.CONSUMER.CREATE.sse'];
     const ofCopy = ['STREAM.*', 'STREAM.MSG.GET', 'CONSUMER.CREATE'].map((what) => `$JS.API.${what}.sse-values`);
@@ -280,11 +237,13 @@ scenario(
     const nats = { servers: [server.address], user: 'sse', password: 'right' };
     const node = await stage.node({ ...latest, transport: 'nats', nats });
     assert.match((await warns(node, 'values-unsaved')).text, /lacks a right.*STREAM\.INFO\.sse-values/);
-    await set(node, 's/1', '1');
+    await set(node, 'news', '1');
+    await until('values are rejected', async () => (await call(node, 'DELETE', '/publish/s/1')).status === 503);
     server.configure(settings([...ofLog, ...ofCopy, 'sse-values.>']));
     server.signal('SIGHUP');
-    await have(node, { 's/1': '1' });
     await until('the warning ends', async () => (await warningsOf(node)).length === 0);
+    await set(node, 's/1', '1');
+    await have(node, { 's/1': '1' });
   },
   { skip: noNats },
 );
