@@ -1,10 +1,27 @@
 #include "input/postgres/inspector.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace sse::postgres {
 
+Inspector::Inspector(Host& host)
+    : host_(host),
+      detector_(host.node().tag,
+                [&host](const std::string& epoch) {
+                  return std::ranges::any_of(host.journal().versions(),
+                                             [&](const Identity& id) { return text(id.origin) == epoch; });
+                }),
+      split_(host.metrics().gauge("sse_postgres_split",
+                                  "1 while nodes that are not connected to each other use the same outbox table")),
+      log_changed_(
+          host.bus().subscribe<LogChanged>([this](const LogChanged& message) { detector_.followLog(message.log); })),
+      link_changed_(host.bus().subscribe<LinkChanged>([this](const LinkChanged& message) {
+        if (message.state == LinkChanged::State::Connected) detector_.addLink(message.tag);
+      })) {}
+
 void Inspector::report(const Rows& found) {
+  checkHolder(found);
   warn(found.isTrue(0, "old"), "postgres-old-tables",
        "run the new postgres.sql in this database, also while nodes read: then sse_publish stays fast under an old "
        "snapshot, and works in prepared transactions and from its owner's schema");
@@ -14,6 +31,18 @@ void Inspector::report(const Rows& found) {
   warn(found.has(0, "roles"), "postgres-open",
        "these roles can publish on every channel, or read or change events: " + found.text(0, "roles") +
            "; unless they need that, run: " + found.text(0, "revoke"));
+}
+
+void Inspector::checkHolder(const Rows& found) {
+  const auto holder = Holder::parse(found.text(0, "node"));
+  disconnected_ = detector_.observe(holder, found.text(0, "until"));
+  const bool is_split = disconnected_ || found.isTrue(0, "split");
+  split_.set(is_split ? 1 : 0);
+  warn(is_split, "postgres-split",
+       "node \"" + holder.name + "\" reads the outbox, but " +
+           (disconnected_ ? "this node" : "another node that uses the same outbox") +
+           " is not connected to it and misses those events; join the nodes into one cluster (the disk transport "
+           "supports only one node), or give each cluster its own outbox");
 }
 
 void Inspector::reportKept(bool kept) {

@@ -78,7 +78,7 @@ void Reader::stepAt(Clock::time_point when) {
 }
 
 Lease Reader::wantedLease() const {
-  Lease lease{.asleep = notified_ && now() >= event_at_ + kQuiet};
+  Lease lease{.asleep = notified_ && now() >= event_at_ + kQuiet, .log = inspector_.log()};
   if (cut_off_ || (page_.busy() && now() >= page_at_ + kStalled)) lease.hold = Lease::Hold::Yielding;
   if (leaving_ && !page_.busy() && !hasRowsToDelete()) lease.hold = Lease::Hold::GivenUp;
   return lease;
@@ -88,7 +88,8 @@ void Reader::inspect() {
   inspection_due_ = now() + kReview;
   connection_.run(statements_.inspect(), [this](const Rows& found) {
     inspector_.report(found);
-    step();
+    if (!inspector_.isDisconnected()) return step();
+    connection_.run(statements_.reportSplit(), [this](const Rows&) { step(); });
   });
 }
 

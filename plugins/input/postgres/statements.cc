@@ -40,8 +40,18 @@ SELECT to_regclass('sse_asleep') IS NULL AS old, roles,
   'REVOKE ALL ON ' || (SELECT string_agg(relnamespace::regnamespace || '.' || relname, ', ' ORDER BY relname)
     FROM tables) || ' FROM ' || roles AS revoke,
   row_security_active('sse_events') AND (SELECT bool_and(polpermissive)
-    AND bool_or(pg_get_expr(polqual, polrelid) = 'true') FROM policies) IS NOT TRUE AS hides
-FROM (SELECT string_agg(role, ', ' ORDER BY role) AS roles FROM open) named)";
+    AND bool_or(pg_get_expr(polqual, polrelid) = 'true') FROM policies) IS NOT TRUE AS hides,
+  node, until, last < 0 AND abs(last + extract(epoch FROM clock_timestamp())) < 15 AS split
+FROM (SELECT string_agg(role, ', ' ORDER BY role) AS roles FROM open) named LEFT JOIN sse_offset ON true)";
+
+/// The report is the negated time in `last`, so that it needs no new column. `last` has no other meaning while `upto`
+/// shows no row. The row of a restored dump is left alone, because updating `written` would hide the restore.
+constexpr std::string_view kReportSplit = R"(UPDATE sse_offset
+SET last = -extract(epoch FROM clock_timestamp())::bigint, written = pg_current_xact_id()
+WHERE upto::text = '1:1:' AND xmin = written::xid)";
+
+constexpr std::string_view kYields = " yields";
+constexpr std::string_view kLogPrefix = "log=";
 
 /// Rows of a restored dump have the xids of another server, which may lie anywhere, also in the future. A node of
 /// abd4bb8 saves its cursor here, and leaves published rows behind it.
@@ -49,7 +59,7 @@ constexpr std::string_view kTake = R"(WITH old AS (
   SELECT past, upto, last,
     xmin <> written::xid OR pg_snapshot_xmax(upto) > pg_snapshot_xmax(pg_current_snapshot()) AS restored
   FROM sse_offset
-  WHERE node IS NULL OR node IN ({node}, {yielding}) OR ({expired} AND until < clock_timestamp())
+  WHERE node IS NULL OR {own} OR ({expired} AND until < clock_timestamp())
     OR ({yielded} AND node LIKE '% yields')
   FOR UPDATE
 ), unread AS (
@@ -122,7 +132,7 @@ constexpr std::string_view kNamed = "id = ANY ('{ids}'::bigint[]) AND {written_a
 
 constexpr std::string_view kSave = R"(WITH saved AS (
   UPDATE sse_offset SET {renewed}, asleep = {asleep}, node = {holder}
-  WHERE {renews} AND node IN ({node}, {yielding}) RETURNING 1
+  WHERE {renews} AND {own} RETURNING 1
 ), deleted AS (
   DELETE FROM sse_events WHERE {named} RETURNING *
 ), refused AS (
@@ -173,7 +183,29 @@ void addToList(std::string& list, std::string_view item) {
   list += item;
 }
 
+/// Removes the last word from `words`, and returns it.
+std::string_view popWord(std::string_view& words) {
+  const auto space = words.rfind(' ');
+  if (space == std::string_view::npos) return std::exchange(words, {});
+  const auto word = words.substr(space + 1);
+  words = words.substr(0, space);
+  return word;
+}
+
 }  // namespace
+
+Holder Holder::parse(std::string_view node) {
+  if (node.ends_with(kYields)) node.remove_suffix(kYields.size());
+  Holder holder;
+  auto word = popWord(node);
+  if (word.starts_with(kLogPrefix)) {
+    holder.log = word.substr(kLogPrefix.size());
+    word = popWord(node);
+  }
+  holder.process = word;
+  holder.name = node;
+  return holder;
+}
 
 void Settled::add(const Settled& other) {
   addToList(ids, other.ids);
@@ -183,8 +215,8 @@ void Settled::add(const Settled& other) {
 }
 
 Statements::Statements(std::string_view node, std::string_view schema)
-    : node_(literal(node)),
-      yielding_node_(literal(std::string(node) + " yields")),
+    : node_(node),
+      is_own_("starts_with(node, " + literal(node) + ")"),
       search_path_(schema.empty() ? "" : "SET LOCAL search_path = " + identifier(schema) + ", public;\n") {}
 
 std::string Statements::transaction(std::string_view isolation, const std::string& statements) const {
@@ -195,9 +227,11 @@ std::string Statements::greet() const { return search_path_ + std::string(kGreet
 
 std::string Statements::inspect() const { return transaction(kCommitted, std::string(kInspect)); }
 
+std::string Statements::reportSplit() const { return transaction(kCommitted, std::string(kReportSplit)); }
+
 std::string Statements::takeLease(bool expired, bool yielded) const {
-  return transaction(kCommitted, filled(kTake, {{"node", node_},
-                                                {"yielding", yielding_node_},
+  return transaction(kCommitted, filled(kTake, {{"node", literal(node_)},
+                                                {"own", is_own_},
                                                 {"expired", truth(expired)},
                                                 {"yielded", truth(yielded)},
                                                 {"renewed", kRenewed}}));
@@ -235,13 +269,15 @@ std::string Statements::save(const Settled& rows, const Lease* lease) const {
                                      {"server", kServer},
                                      {"then", rows.server}});
   const auto written = lease != nullptr ? *lease : Lease();
-  const auto& holder = written.hold == Lease::Hold::Yielding ? yielding_node_ : node_;
+  auto name = node_;
+  if (!written.log.empty()) name += " " + std::string(kLogPrefix) + written.log;
+  if (written.hold == Lease::Hold::Yielding) name += kYields;
+  const auto holder = written.hold == Lease::Hold::GivenUp ? "NULL" : literal(name);
   return transaction(kCommitted, filled(kSave, {{"renews", truth(lease != nullptr)},
                                                 {"renewed", kRenewed},
                                                 {"asleep", truth(written.asleep)},
-                                                {"holder", written.hold == Lease::Hold::GivenUp ? "NULL" : holder},
-                                                {"node", node_},
-                                                {"yielding", yielding_node_},
+                                                {"holder", holder},
+                                                {"own", is_own_},
                                                 {"named", named},
                                                 {"count", std::to_string(rows.count)},
                                                 {"refused", refused},

@@ -45,9 +45,19 @@ struct Lease {
     GivenUp,
   };
   Hold hold = Hold::Firm;
-  bool asleep = false;  ///< the node wants to be notified
+  bool asleep = false;   ///< the node wants to be notified
+  std::string log = {};  ///< the epoch of the node's event log; empty without a persistent transport
 
   bool operator==(const Lease&) const = default;
+};
+
+/// The node that has the lease. `sse_offset.node` names it as `NAME PROCESS[ log=EPOCH][ yields]`.
+struct Holder {
+  std::string name = {};
+  std::string process = {};  ///< its tag; empty if no node has the lease
+  std::string log = {};      ///< as in Lease
+
+  static Holder parse(std::string_view node);
 };
 
 /// The SQL of one node. Each query is one transaction, so that it works behind a pooler. A value, for any thread.
@@ -59,7 +69,10 @@ class Statements {
   /// Listens. Returns `process`, and `prepares`, which says that transactions may be prepared and so never notify.
   [[nodiscard]] std::string greet() const;
   /// Returns `old`, `hides`, and `revoke`: the statement that takes rights from `roles`, which should not have them.
+  /// Also returns the lease's `node` and `until`, and `split`: whether a node has run reportSplit in the last 15 s.
   [[nodiscard]] std::string inspect() const;
+  /// Notifies all nodes that this one is not connected to the node with the lease.
+  [[nodiscard]] std::string reportSplit() const;
 
   /// Takes the lease if it is free or this node's, with `expired` also if it has run out, and with `yielded` also if
   /// its node yields it. Returns `taken`, `restored`, and `emptied`, which says that `sse_offset` has no row.
@@ -79,8 +92,8 @@ class Statements {
  private:
   [[nodiscard]] std::string transaction(std::string_view isolation, const std::string& statements) const;
 
-  std::string node_;  // constants of SQL
-  std::string yielding_node_;
+  std::string node_;
+  std::string is_own_;       // an SQL condition: this process has the lease
   std::string search_path_;  // a statement, or nothing
 };
 
