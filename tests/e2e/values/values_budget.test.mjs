@@ -1,0 +1,69 @@
+// Lowering latest.budget below what is stored rejects growth, and never discards a value.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { diskNode } from '../../harness/disk.mjs';
+import { engines, sharing } from '../../harness/presence.mjs';
+import { reload } from '../../harness/reload.mjs';
+import { scenario } from '../../harness/stage.mjs';
+import { have, latest, post, remove, set, setMany } from '../../harness/values.mjs';
+import { until } from '../../harness/wait.mjs';
+
+/** @typedef {import('../../harness/node.mjs').Node} Node */
+/** @typedef {import('../../harness/stage.mjs').Stage} Stage */
+
+const count = 600;
+const size = 2000;
+// The history is too small for the values, so a restarted node must get them from a peer's table or the saved copy.
+const config = { ...latest, history: { budget: '1MiB', max_events: 1 }, limits: { channels: 50 } };
+
+/** @param {Stage} stage @param {string} transport @returns {Promise<Node[]>} */
+async function startNodes(stage, transport) {
+  if (transport === 'relay') return stage.pair(config);
+  if (transport === 'disk') return [await diskNode(stage, { ...config, disk: { max_size: '1MiB' } })];
+  const server = await engines[transport].begin(stage);
+  return (await sharing(stage, transport, server, 2, { max_bytes: '1MiB' }, config)).nodes;
+}
+
+/** The server SDKs send a key with every publish. */
+const withKey = () => ({ 'idempotency-key': randomUUID() });
+
+/**
+ * Asserts that only growth is rejected, and updates `values`. Uses the channels from s/`first` on.
+ * @param {Node} node @param {Record<string, string>} values @param {number} first
+ */
+async function assertOnlyGrowthFails(node, values, first) {
+  const [same, keyed, smaller, removed, larger] = [0, 1, 2, 3, 4].map((i) => `s/${first + i}`);
+  await set(node, same, (values[same] = 'y'.repeat(size)));
+  await set(node, keyed, (values[keyed] = 'y'.repeat(size)), withKey());
+  await set(node, smaller, (values[smaller] = 'y'));
+  await remove(node, removed);
+  delete values[removed];
+  assert.equal((await post(node, larger, 'y'.repeat(2 * size))).status, 507);
+  assert.equal((await post(node, 's/new', 'y')).status, 507);
+}
+
+for (const transport of ['relay', 'disk', 'redis', 'nats']) {
+  scenario(
+    `${transport}: a budget below what is stored keeps all values through a reload and a restart`,
+    async (stage) => {
+      const nodes = await startNodes(stage, transport);
+      const values = Object.fromEntries(Array.from({ length: count }, (_, i) => [`s/${i}`, 'x'.repeat(size)]));
+      await setMany(nodes[0], count, { text: 'x'.repeat(size) });
+      await have(nodes, values);
+
+      for (const node of nodes) await reload(node, (options) => (options.latest = { budget: '1KiB' }));
+      const budget = () => nodes[0].metric('sse_channel_latest_budget_bytes');
+      await until('the new budget applies', async () => (await budget()) === 1024);
+      await assertOnlyGrowthFails(nodes[0], values, 100);
+      await have(nodes, values);
+
+      for (const node of nodes) {
+        await node.restart();
+        await have(node, values);
+      }
+      await assertOnlyGrowthFails(nodes[0], values, 200);
+      await have(nodes, values);
+    },
+    { seconds: 60, skip: engines[transport]?.skip },
+  );
+}
