@@ -292,6 +292,12 @@ export const rows = [
         'Approximate memory that the events of all nodes use in Redis.',
         [['max(sse_redis_log_bytes@)', 'memory']],
       ],
+      [
+        'Storage availability',
+        'short',
+        '1 while the node can read and write the event log, otherwise 0.',
+        [['sse_log_up@', node]],
+      ],
       ['Redis availability', 'short', '1 while the node can use Redis, otherwise 0.', [['sse_redis_up@', node]]],
     ],
   },

@@ -18,6 +18,14 @@ const share = (metric, whole, all, many, few) => [
   [{ [`${metric} a`]: grows(few), [`${whole} a`]: grows(all) }, 50],
 ];
 
+/** A counter that fires for an hour after it grows, also if it grew before the first scrape of a process. */
+const everSince = (metric) => [
+  [{ [`${metric} a`]: jumps(1) }, 21],
+  [{ [`${metric} a`]: '0+0x20 1+0x70', 'process_start_time_seconds a': '0+0x90' }, 85],
+  [{ [`${metric} a`]: '_x20 1+0x40', 'process_start_time_seconds a': '_x20 1190+0x40' }, 21],
+  [{ [`${metric} a`]: still(0), 'process_start_time_seconds a': still(0) }, 21],
+];
+
 /** A histogram with 98 % of its values at most at `le`, and all at `over`. */
 const delivery = (le, over) => {
   const bucket = (bound) => `sse_stream_delivery_seconds_bucket{le="${bound}"} a`;
@@ -115,6 +123,24 @@ export const cases = {
     [{ 'sse_log_failed_total a': still(9), 'sse_log_refused_total a': still(9) }, 10],
   ],
   SseClusterRedisAway: above('sse_redis_up', 0, 1),
+  SseClusterStorageUnavailable: [
+    ...above('sse_log_up', 0, 1),
+    // A Redis outage fires one alert, even if the two gauges do not drop at the same scrape.
+    [{ 'sse_log_up a': still(0), 'sse_redis_up a': still(1), 'sse_redis_up b': still(0) }, 10],
+    [{ 'sse_log_up a': '1+0x9 0+0x50', 'sse_redis_up a': '1+0x10 0+0x50' }, 13],
+    [{ 'sse_log_up a': still(0), 'sse_redis_up a': '0 1 0 1 0 1 0 1 0 1 0' }, 10],
+    [{ 'sse_log_up a': '1+0x9 0+0x1 1+0x50' }, 11],
+  ],
+  SseClusterValuesIncomplete: everSince('sse_log_values_incomplete_total'),
+  SseClusterPostgresRowsRejected: [
+    ...everSince('sse_postgres_rows_total{outcome="refused"}'),
+    [{ 'sse_postgres_rows_total{outcome="refused"} a': grows(1) }, 30],
+    [{ 'sse_postgres_rows_total{outcome="published"} a': grows(1), 'process_start_time_seconds a': still(0) }, 30],
+  ],
+  SseClusterPostgresSplit: [
+    [{ 'sse_postgres_split a': still(1), 'sse_postgres_split b': still(1) }, 3],
+    [{ 'sse_postgres_split a': '0+0x9 1+0x1 0+0x50' }, 11],
+  ],
   SseClusterOlderEventsUnread: faster('sse_log_pages_failed_total', 1, 0),
   SseClusterBusDropped: never('sse_bus_dropped_total'),
   SseClusterControlBehind: above('sse_bus_queued', 6001, 6000),
@@ -157,6 +183,8 @@ export const cases = {
     [{ 'sse_channel_latest_bytes a': still(0), 'sse_channel_latest_budget_bytes a': still(0) }, 30],
   ],
   SseClusterValuesUnsaved: [
+    [{ 'sse_log_values_failed_total a': '0+0x20 60+60x40' }, 24],
+    [{ 'sse_log_values_failed_total a': jumps(9) }, 24],
     [{ 'sse_channel_latest_unsaved a': grows(1) }, 30],
     [{ 'sse_channel_latest_unsaved a': jumps(9) }, 29],
     [{ 'sse_channel_latest_unsaved a': grows(900) }, 30],

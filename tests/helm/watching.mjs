@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { diskNode } from '../harness/disk.mjs';
+import { diskNode, folder } from '../harness/disk.mjs';
 import { call } from '../harness/http.mjs';
 import { JwksServer, Signer } from '../harness/jwks.mjs';
 import { freePort } from '../harness/node.mjs';
@@ -117,8 +117,10 @@ export async function keepingNodes(stage) {
 /** All that nodes may tell; each plugin was made to count what it counts only when it happens. */
 export async function realMetrics(stage) {
   const pages = await Promise.all((await keepingNodes(stage)).map((node) => pageOf(node, '/metrics')));
-  const tls = ({ certificate, key }) => ({ tls: { certificate: [certificate], key: [key] } });
-  const [{ admin, gossip }] = await fullNodes(stage, 1, tls);
+  // The plugin has its metrics even without a database, so its socket folder is empty.
+  const postgres = { input: ['postgres'], postgres: { url: `postgresql:///none?host=${folder(stage)}` } };
+  const more = ({ certificate, key }) => ({ ...postgres, tls: { certificate: [certificate], key: [key] } });
+  const [{ admin, gossip }] = await fullNodes(stage, 1, more);
   const socket = createSocket('udp4');
   stage.defer(() => socket.close());
   return until('the node has counted all', async () => {

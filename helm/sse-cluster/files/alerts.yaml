@@ -217,6 +217,38 @@ groups:
           summary: "{{ $labels.instance }} cannot reach Redis"
           description: Clients cannot publish on this node, and its subscribers receive no new events. redis-away in the log gives the reason. Check that Redis is running and reachable.
           runbook: docs/log-lines.md#start-and-stop
+      # It waits a minute longer than SseClusterRedisAway, so that only one of them fires for a Redis outage.
+      - alert: SseClusterStorageUnavailable
+        expr: sse_log_up == 0 unless on (job, namespace, instance) ALERTS{alertname="SseClusterRedisAway", alertstate="firing"}
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its event log"
+          description: Publishes on this node fail with 503, while existing streams stay open. disk-failed, nats-lost or redis-away in /status gives the reason. Check that the disk or the storage servers are reachable and have free space. Do not restart the node, because it will not become ready until the storage is back.
+          runbook: docs/log-lines.md#storage
+      # The second condition covers a loss that a starting node finds before Prometheus first scrapes it.
+      - alert: SseClusterValuesIncomplete
+        expr: increase(sse_log_values_incomplete_total[1h]) > 0 or (sse_log_values_incomplete_total > 0 and time() - process_start_time_seconds < 3600)
+        labels: {severity: critical}
+        annotations:
+          summary: Current values on {{ $labels.instance }} may be stale or missing
+          description: Changes to current values were lost; values-incomplete in the log gives the reason. Publish all values again, and remove those that should no longer exist. This alert ends after an hour, whether or not you have repaired the values.
+          runbook: docs/values.md#failure-cases-and-repair
+      - alert: SseClusterPostgresRowsRejected
+        expr: increase(sse_postgres_rows_total{outcome="refused"}[1h]) > 0 or (sse_postgres_rows_total{outcome="refused"} > 0 and ignoring (outcome) time() - process_start_time_seconds < 3600)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejected events from PostgreSQL"
+          description: The transactions have committed, but subscribers did not receive their events. Run SELECT * FROM sse_refused to see the rows and the reasons, such as a full latest.budget. Fix the cause and publish the events again. This alert ends an hour after the last rejection.
+          runbook: docs/postgres.md#failure-handling
+      - alert: SseClusterPostgresSplit
+        expr: max by (job, namespace) (sse_postgres_split) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} shares its PostgreSQL outbox with a node that it is not connected to"
+          description: Each row is published by only one node, so subscribers of the unconnected nodes miss events without receiving a gap. postgres-split in /status names the node that reads the outbox. Join the nodes into one cluster, or give each cluster its own outbox. The disk transport supports only one node.
+          runbook: docs/postgres.md#one-outbox-per-cluster
       - alert: SseClusterOlderEventsUnread
         expr: increase(sse_log_pages_failed_total[10m]) > 0
         for: 10m
@@ -338,12 +370,12 @@ groups:
           description: At the limit, new or larger values are rejected with 507, and the corresponding PostgreSQL rows move to sse_refused. Delete values, or increase latest.budget if memory is available.
           runbook: docs/limits.md#current-values
       - alert: SseClusterValuesUnsaved
-        expr: rate(sse_log_values_failed_total[5m]) > 0 or (delta(sse_channel_latest_unsaved[10m]) > 0 and resets(sse_channel_latest_unsaved[10m]) == 0)
-        for: 15m
+        expr: rate(sse_log_values_failed_total[2m]) > 0 or (delta(sse_channel_latest_unsaved[10m]) > 0 and resets(sse_channel_latest_unsaved[10m]) == 0 and min_over_time(sse_channel_latest_unsaved[10m]) > 0)
+        for: 3m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is failing to save current values or is falling behind"
-          description: Unsaved changes are lost if the event log evicts them and all nodes stop. values-unsaved in the log and in /status gives the reason.
+          description: Changes to values are rejected while they cannot be saved. values-unsaved in the log and in /status gives the reason, such as full storage or a missing permission.
           runbook: docs/log-lines.md#current-values
       - alert: SseClusterRunsCut
         expr: increase(sse_channel_runs_cut_total[15m]) > 0
