@@ -91,6 +91,9 @@ engine:
   enabled: false
   # Image of that server. Defaults to nats:2.10-alpine or redis:7.4-alpine from docker.io/library.
   image: ""
+  # Memory that Redis may use for the event log, current values and idempotency keys (its maxmemory). Set the server's
+  # memory limit to twice this size. A change restarts Redis.
+  maxMemory: 512Mi
   # CPU and memory requests and limits of that server.
   resources:
     requests:
@@ -103,6 +106,7 @@ persistence:
   # lost when the pod is deleted.
   enabled: true
   # Volume size. Must be more than config.disk.max_size or config.nats.max_bytes, or three times config.redis.max_bytes.
+  # Current values need more. See "Sizing" in the README.
   size: 2Gi
   # StorageClass of the volume. Empty uses the cluster's default, and "-" uses none.
   storageClass: ""
@@ -224,7 +228,7 @@ securityContext:
   capabilities:
     drop: [ALL]
 # CPU and memory requests and limits. Memory must cover history.budget, any current values, a base of 50 MiB, and about
-# 4 KiB per stream.
+# 4 KiB per stream. See "Sizing" in the README.
 resources:
   requests:
     cpu: 100m

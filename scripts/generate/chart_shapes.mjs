@@ -113,7 +113,7 @@ const properties = (config) => ({
     existingClaim: string,
     annotations: texts,
   }),
-  engine: younger({ enabled: boolean, image: string, resources: podResources }),
+  engine: younger({ enabled: boolean, image: string, maxMemory: orNull(storage), resources: podResources }),
   tls: section({
     enabled: boolean,
     existingSecret: string,

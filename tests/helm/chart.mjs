@@ -1,7 +1,8 @@
 // The chart rendered by a real Helm.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import YAML from 'yaml';
@@ -59,6 +60,19 @@ export function objectsOf({ status, stdout, stderr }) {
 
 /** The objects that the chart makes of `given`. */
 export const render = (given, ...more) => objectsOf(templated(given, more));
+
+/** The notes of `helm install`; as `helm template` leaves them out, a copy of the chart has them in a template. */
+export function notes(given = {}) {
+  return withFolder((place) => {
+    cpSync(folder, place, { recursive: true });
+    renameSync(join(place, 'templates/NOTES.txt'), join(place, 'templates/_notes.tpl'));
+    const carrier = 'notes: {{ include (print $.Template.BasePath "/_notes.tpl") . | quote }}';
+    writeFileSync(join(place, 'templates/carrier.yaml'), carrier);
+    const shown = ['--show-only', 'templates/carrier.yaml'];
+    const args = ['template', 'my', place, '--namespace', 'ns', ...kubernetes, ...shown, '-f', '-'];
+    return YAML.parse(execFileSync(helm, args, { encoding: 'utf8', input: JSON.stringify(given) })).notes;
+  });
+}
 
 /** What Helm says of values that it refuses. */
 export function refusal(given, ...more) {

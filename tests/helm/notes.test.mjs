@@ -1,7 +1,7 @@
 // What a person reads: the notes after an install, the README, the schema.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
-import { copyFileSync, cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import YAML from 'yaml';
@@ -11,20 +11,7 @@ import { binary, root } from '../harness/process.mjs';
 import { scenario } from '../harness/stage.mjs';
 import { newToken, TokenFile } from '../harness/tokens.mjs';
 import { until } from '../harness/wait.mjs';
-import { file, folder, helm, kubernetes, nodeOf, only, podOf, render, values, withFolder } from './chart.mjs';
-
-/** The notes of `helm install`; as `helm template` leaves them out, a copy of the chart has them in a template. */
-function notes(given = {}) {
-  return withFolder((place) => {
-    cpSync(folder, place, { recursive: true });
-    renameSync(join(place, 'templates/NOTES.txt'), join(place, 'templates/_notes.tpl'));
-    const carrier = 'notes: {{ include (print $.Template.BasePath "/_notes.tpl") . | quote }}';
-    writeFileSync(join(place, 'templates/carrier.yaml'), carrier);
-    const shown = ['--show-only', 'templates/carrier.yaml'];
-    const args = ['template', 'my', place, '--namespace', 'ns', ...kubernetes, ...shown, '-f', '-'];
-    return YAML.parse(execFileSync(helm, args, { encoding: 'utf8', input: JSON.stringify(given) })).notes;
-  });
-}
+import { file, nodeOf, notes, only, podOf, render, values } from './chart.mjs';
 
 const image = { repository: 'registry.example.org/sse-cluster' };
 

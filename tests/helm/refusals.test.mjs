@@ -358,7 +358,14 @@ function* emptied() {
 
 test('a key with nothing behind it is named, where that is no value', () => {
   // A section that released charts lack has its defaults then.
-  const optional = ['targetCPUUtilizationPercentage', 'maxUnavailable', 'withoutTimeouts', 'persistence', 'engine'];
+  const optional = [
+    'targetCPUUtilizationPercentage',
+    'maxUnavailable',
+    'withoutTimeouts',
+    'persistence',
+    'engine',
+    'maxMemory',
+  ];
   for (const [key, values] of emptied()) {
     if (optional.includes(key)) continue;
     const said = refusal(values);

@@ -49,8 +49,8 @@ class Release {
     return answer.ok ? answer.json() : undefined;
   }
 
-  async set() {
-    return this.#object('apis/apps/v1/namespaces/ns/statefulsets');
+  async set(name) {
+    return this.#object('apis/apps/v1/namespaces/ns/statefulsets', name);
   }
 
   async autoscaler() {

@@ -106,6 +106,7 @@
 {{- end -}}
 {{- if eq (include "sse.transport" .) "disk" }}{{ $config = merge $config (dict "disk" (dict "path" (include "sse.eventFolder" .))) }}{{ end -}}
 {{- if include "sse.hasEngine" . }}{{ $config = merge $config (include "sse.engineConfig" . | fromJson) }}{{ end -}}
+{{- with include "sse.derivedBudget" . }}{{ $config = merge $config (dict "latest" (dict "budget" (printf "%sMiB" .))) }}{{ end -}}
 {{- if .Values.tls.enabled -}}
 {{- $folder := include "sse.tlsFolder" . -}}
 {{- $config = merge $config (dict "tls" (dict "certificate" (list (printf "%s/tls.crt" $folder)) "key" (list (printf "%s/tls.key" $folder)))) -}}

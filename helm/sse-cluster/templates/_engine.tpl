@@ -1,6 +1,6 @@
 {{/* The server that the chart starts for transport nats or redis, to try them out. */}}
 
-{{/* Image, port and command of each. Redis takes no more memory than a pod has by engine.resources. */}}
+{{/* Image, port and command of each. */}}
 {{- define "sse.engines" -}}
 nats:
   image: docker.io/library/nats:2.10-alpine
@@ -10,7 +10,7 @@ redis:
   image: docker.io/library/redis:7.4-alpine
   port: 6379
   command: [redis-server, --dir, /data, --appendonly, "yes", --save, "", --protected-mode, "no",
-    --maxmemory, 512mb, --maxmemory-policy, noeviction]
+    --maxmemory, {{ include "sse.redisMemory" . }}mb, --maxmemory-policy, noeviction]
 {{- end -}}
 
 {{/* "yes" where the chart starts one. */}}

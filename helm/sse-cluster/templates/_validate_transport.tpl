@@ -62,8 +62,10 @@
 {{- if $named -}}
 {{- $wrong = append $wrong (printf "engine.enabled: config.%s names servers of yours; say one of them" $transport) -}}
 {{- end -}}
-{{- if and (eq $transport "redis") (gt (include "sse.size" (default "0" $options.max_bytes) | default "0" | int64) (int64 429496729)) -}}
-{{- $wrong = append $wrong (printf "config.redis.max_bytes: the chart's Redis has memory for 409MiB of events, got %v; say less, or run a server of your own" $options.max_bytes) -}}
+{{- $room := div (include "sse.redisMemory" . | int64 | mul 1048576 4) 5 -}}
+{{- $log := default "256MiB" $options.max_bytes -}}
+{{- if and (eq $transport "redis") (gt (include "sse.size" $log | default "0" | int64) $room) -}}
+{{- $wrong = append $wrong (printf "config.redis.max_bytes: the chart's Redis has memory for %dMiB of events, got %v; lower it, raise engine.maxMemory, or run your own server" (div $room 1048576) $log) -}}
 {{- end -}}
 {{- else if not (or $named (include "sse.byVariable" $variables)) -}}
 {{- $wrong = append $wrong (printf "config.%s.servers: say where your servers are, as [%s.example.org:%s], or engine.enabled: true to try it with one of the chart" $transport $transport (include "sse.enginePort" .)) -}}
