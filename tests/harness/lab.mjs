@@ -8,7 +8,7 @@ import { folder, smallDisk } from './disk.mjs';
 import { checkHistory, report } from './history_checker.mjs';
 import { makeHosts, missing, nodeOn } from './net.mjs';
 import { NatsServer, missing as noNats } from './nats.mjs';
-import { readyToFailOver, redisServer, safe, sentinel } from './redis.mjs';
+import { Redis, readyToFailOver, redisServer, safe, sentinel } from './redis.mjs';
 import { linked, scenario } from './stage.mjs';
 import { patient } from './traffic.mjs';
 import { stretched, until } from './wait.mjs';
@@ -58,6 +58,11 @@ const engines = {
       const master = await redisServer(lab.stage, options, hosts[0], lab.newStore());
       lab.servers = [master];
       if (hosts.length === 1) return { redis: { servers: [master.address] } };
+      if (lab.scene.standby) {
+        // Not started: a fault makes it a replica and promotes it, without sentinels.
+        lab.standby = new Redis(master.port, lab.newStore(), options, hosts[1]);
+        return { redis: { servers: [master.address, lab.standby.address] } };
+      }
       // The last host has a sentinel alone.
       const following = [...options, '--replicaof', master.on.address, String(master.port), '--repl-timeout', '10'];
       for (const host of hosts.slice(1, -1)) lab.servers.push(await redisServer(lab.stage, following, host));
@@ -90,11 +95,12 @@ export class Lab {
     return this.scene.disk ? smallDisk(this.stage, this.scene.disk) : folder(this.stage);
   }
 
-  async start() {
-    const { engine, servers = engines[engine].servers, config, env } = this.scene;
-    const hosts = makeHosts(this.stage, engines[engine].nodes + servers);
+  /** Starts the servers and prepares the nodes. */
+  async prepare() {
+    const { engine, nodes = engines[engine].nodes, servers = engines[engine].servers, config, env } = this.scene;
+    const hosts = makeHosts(this.stage, nodes + servers);
     this.places = hosts.map((on) => ({ on }));
-    const places = hosts.splice(0, engines[engine].nodes);
+    const places = hosts.splice(0, nodes);
     const settings = await engines[engine].start(this, servers ? hosts : places);
     this.env = env?.(this);
     this.nodes = places.map((host, i) => {
@@ -102,8 +108,12 @@ export class Lab {
       const all = { ...base, ...settings, ...own, ...config, [engine]: { ...settings[engine], ...config?.[engine] } };
       return nodeOn(this.stage, host, all, { env: this.env });
     });
+  }
+
+  async start() {
+    await this.prepare();
     await Promise.all(this.nodes.map((node) => node.start()));
-    if (engine === 'relay') await linked(this.nodes);
+    if (this.scene.engine === 'relay') await linked(this.nodes);
   }
 
   /** Subscribers that stay, that hop about, and one that is away during faults; publishers that insist. */

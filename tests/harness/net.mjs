@@ -78,6 +78,13 @@ class Host {
     ip('link', 'set', this.cable, 'up');
   }
 
+  /** Limits what this host sends to `rate`, such as `2mbit`. Returns a function that removes the limit. */
+  throttle(rate) {
+    const tc = (...words) => execFileSync('tc', ['-n', this.name, 'qdisc', ...words]);
+    tc('add', 'dev', 'eth0', 'root', 'tbf', 'rate', rate, 'burst', '16k', 'latency', '200ms');
+    return () => tc('delete', 'dev', 'eth0', 'root');
+  }
+
   /** What this host sends to `other` is lost; what comes from there arrives. */
   loseTo(other) {
     ip('-n', this.name, 'neighbour', 'replace', other.address, 'lladdr', nowhere, 'dev', 'eth0', 'nud', 'permanent');

@@ -1,0 +1,75 @@
+// The faults of nodes, networks and readers. Each function returns when the cause of its fault is gone.
+import net from 'node:net';
+import { misfortunes } from '../chaos.mjs';
+import { pause } from '../wait.mjs';
+import { publishBulk } from './features/bulk_values.mjs';
+import { exclusively, isReadyAndConnected, markIsolated, respawn, terminate } from './processes.mjs';
+import { eventually, now } from './world.mjs';
+
+const restartAfter = (signal) => (world, { node, ms }) =>
+  exclusively(node, async () => {
+    await terminate(world, node, signal);
+    await pause(ms);
+    respawn(node);
+  });
+
+const peersOf = (world, node) => world.nodes.filter((other) => other !== node);
+
+/** Nothing passes between the node and its peers or its storage. Clients still reach it. */
+function partition(world, { node, ms }) {
+  markIsolated(node);
+  const servers = [world.server, world.lab.standby].filter(Boolean);
+  return misfortunes.part(node, ms, [...peersOf(world, node), ...servers]);
+}
+
+/** Opens many readers of large values that never read, like phones that have lost their signal. */
+async function stuckReaders(world, { node, ms }) {
+  for (let i = 0; i < 2; i += 1) await publishBulk(world, node, 1, 900_000);
+  const paths = ['/subscribe?match=bulk/*&latest=true', '/values?match=bulk/*'];
+  const sockets = Array.from({ length: 400 }, (_, i) => {
+    const socket = net.connect(node.port, node.address).on('error', () => {});
+    socket.pause().write(`GET ${paths[i % 2]} HTTP/1.1\r\nHost: chaos\r\n\r\n`);
+    return socket;
+  });
+  await pause(ms);
+  for (const socket of sockets) socket.destroy();
+}
+
+/**
+ * Restarts one node after the other, as docs/upgrade.md describes. The released node of a cluster keeps its version, so
+ * that the cluster stays mixed. `beforeStart(node)` can add a fault to each start.
+ */
+async function rollingUpgrade(world, { beforeStart }) {
+  for (const node of world.nodes) {
+    await terminate(world, node, 'SIGTERM');
+    if (world.timeline.released && world.nodes.length === 1) {
+      node.options = { prefix: node.options.prefix };
+      world.timeline.released.until ??= now();
+    }
+    beforeStart?.(node);
+    node.spawn();
+    await eventually(`${node.name} is ready and connected`, () => isReadyAndConnected(world, node));
+  }
+}
+
+/** A rolling upgrade in which the first node reaches its peers late, and copying the values takes several seconds. */
+async function slowRollingUpgrade(world) {
+  for (let i = 0; i < 10; i += 1) await eventually('values are accepted', () => publishBulk(world, world.node(0), 500, 400));
+  await pause(1000);
+  const limits = world.nodes.map((node) => node.on.throttle('3mbit'));
+  const beforeStart = (node) => node === world.node(0) && misfortunes.part(node, 3000, peersOf(world, node));
+  await rollingUpgrade(world, { beforeStart });
+  for (const removeLimit of limits) removeLimit();
+}
+
+export const nodeFaults = {
+  kill: restartAfter('SIGKILL'),
+  stop: restartAfter('SIGTERM'),
+  pause: (world, { node, ms }) => exclusively(node, () => (markIsolated(node), misfortunes.freeze(node, ms))),
+  partition,
+  /** The node's cable is pulled, so clients cannot reach it either. */
+  disconnect: (world, { node, ms }) => exclusively(node.on, () => (markIsolated(node), misfortunes.cut(node, ms))),
+  stuckReaders,
+  rollingUpgrade,
+  slowRollingUpgrade,
+};

@@ -1,0 +1,71 @@
+// A Durable Stream: it has each acknowledged append once, and a reader that follows offsets has the same content.
+import { text } from '../../http.mjs';
+import { mayBeLost } from '../excuses.mjs';
+import { eventually, now, request } from '../world.mjs';
+
+const path = '/v1/stream/chaos';
+
+/** Makes one attempt at the newest append, or at a new one if that is settled. */
+async function append(world, history, producer) {
+  if (history.appends.at(-1)?.ended !== undefined || history.appends.length === 0) {
+    history.appends.push({ data: String(history.appends.length), began: now() });
+  }
+  const entry = history.appends.at(-1);
+  const headers = { ...text, 'producer-id': 'chaos', 'producer-epoch': producer.epoch, 'producer-seq': producer.seq };
+  const { status } = await request(world.pick(world.nodes), 'POST', path, { body: `${entry.data},`, headers });
+  if (status === 0 || status >= 500) return;
+  Object.assign(entry, { status, acknowledged: status === 200 || status === 204, ended: now() });
+  // After a loss, the stream expects an earlier sequence number.
+  Object.assign(producer, entry.acknowledged ? { seq: producer.seq + 1 } : { epoch: producer.epoch + 1, seq: 0 });
+}
+
+/** Reads to the end, and returns the last status. After 410, the reader starts from the beginning next time. */
+async function catchUp(node, reader) {
+  for (;;) {
+    const { status, headers, body } = await request(node, 'GET', `${path}?offset=${reader.offset}`);
+    if (status === 410) Object.assign(reader, { offset: '-1', content: '' });
+    if (status !== 200) return status;
+    Object.assign(reader, { offset: headers['stream-next-offset'], content: reader.content + body });
+    if (headers['stream-up-to-date']) return status;
+  }
+}
+
+export const durableStreams = {
+  name: 'durable streams',
+  config: { protocol: ['durable'] },
+  transports: ['disk', 'nats', 'redis'],
+
+  async start(world) {
+    const history = { appends: [], follower: { offset: '-1', content: '' }, nodes: [] };
+    const create = () => request(world.node(0), 'PUT', path, { headers: text, body: '' });
+    await eventually('the Durable Stream exists', async () => [200, 201].includes((await create()).status));
+    const producer = { epoch: 0, seq: 0 };
+    world.every(800, () => append(world, history, producer), 1);
+    world.every(800, () => catchUp(world.pick(world.nodes), history.follower), 1);
+    return history;
+  },
+
+  async observe(world, history) {
+    await catchUp(world.node(0), history.follower);
+    const read = async (node) => {
+      const reader = { offset: '-1', content: '' };
+      return { name: node.name, status: await catchUp(node, reader), content: reader.content };
+    };
+    history.nodes = await Promise.all(world.nodes.map(read));
+  },
+
+  *check({ appends, follower, nodes }, timeline) {
+    const due = appends.filter((entry) => entry.acknowledged && !mayBeLost(timeline, entry)).map(({ data }) => data);
+    for (const { name, status, content } of nodes) {
+      // docs/durable-streams.md, "Retention": a stream whose first append has been evicted cannot be read.
+      if (timeline.evicts && [404, 410].includes(status)) continue;
+      if (status !== 200) {
+        yield ['unreadable', `${name} returned ${status}`];
+        continue;
+      }
+      const stored = content.split(',').filter((data) => due.includes(data));
+      if (stored.join() !== due.join()) yield ['wrong content', `${name} has "${content}", expected "${due}"`];
+      if (follower.content !== content) yield ['reader differs', `it has "${follower.content}", ${name} "${content}"`];
+    }
+  },
+};

@@ -1,0 +1,140 @@
+// Runs: a reader receives the whole text or a gap, every run ends, and an accepted stop ends its run.
+import { subscribe } from '../../../../clients/js/src/index.mjs';
+import { Client } from '../../../../clients/js/src/server/index.mjs';
+import { requestTo, text } from '../../http.mjs';
+import { pause } from '../../wait.mjs';
+import { JavaScriptSdk, PythonSdk } from '../clients.mjs';
+import { duringFault, isReleased, mayBeLost, mayBeLostSilently } from '../excuses.mjs';
+import { now, recorded } from '../world.mjs';
+
+const chunksPerRun = 8;
+/** A run that is to be stopped never ends by itself, so its check does not depend on timing. */
+const endless = 1_000_000;
+
+function read(world, run, number) {
+  const reader = Object.assign(run.reader, { began: now() });
+  const record = ({ event, data, ended }) => {
+    if (ended) Object.assign(reader, { outcome: ended, ended: now() });
+    else if (event === 'gap') reader.gaps += 1;
+    else if (event === 'message') reader.text += data;
+  };
+  if (world.random() < 0.5) {
+    const page = subscribe(run.channel, { node: world.pick(world.nodes).url });
+    page.onmessage = page.ongap = page.onend = ({ type, data, reason }) => record({ event: type, data, ended: reason });
+    return;
+  }
+  const sdk = new (world.pick([JavaScriptSdk, PythonSdk]))(world, number + 2);
+  // The subscription ends without an event if the node responds with 204, and throws if it cannot connect at first.
+  const finish = () => reader.outcome ?? record({ ended: 'unknown' });
+  const start = () => sdk.subscribe(run.channel, {}, record).then(finish, () => pause(1000).then(start));
+  start();
+}
+
+function write(world, run, number, count) {
+  const sdk = new (world.pick([JavaScriptSdk, PythonSdk]))(world, number + 1);
+  const options = { run: 'chaos', count, intervalMs: count === endless ? 1000 : 250, writerTimeout: 6 };
+  return recorded(run.writer, () => sdk.write(run.channel, options));
+}
+
+/** Tries one node after the other, so that the history can say which node holds a pending stop. */
+async function stop(world, run, number) {
+  for (let index = number; !run.stop?.acknowledged; index += 1) {
+    if (run.stop) await pause(1000);
+    const attempt = { node: world.node(index).name };
+    const fetchAndRecord = async (...args) => {
+      const response = await fetch(...args);
+      attempt.status = response.status;
+      return response;
+    };
+    const client = new Client(world.node(index).url, { patience: 0, fetch: fetchAndRecord });
+    run.stop = await recorded(attempt, () => client.stop(run.channel, { run: 'chaos' }));
+  }
+}
+
+const kinds = {
+  complete: (world, run, number) => write(world, run, number, chunksPerRun),
+
+  async stopped(world, run, number) {
+    write(world, run, number, endless);
+    await pause(1500);
+    await stop(world, run, number);
+  },
+
+  async stoppedEarly(world, run, number) {
+    await stop(world, run, number);
+    await pause(1500);
+    write(world, run, number, endless);
+  },
+
+  /** The writer disappears in the middle of its request. */
+  async abandoned(world, run, number) {
+    const path = `/publish/${run.channel}?writer_timeout=2s`;
+    const put = requestTo(world.node(number), { method: 'PUT', path, headers: text, agent: false });
+    put.on('error', () => {}).write('0,1,');
+    run.writer.began = now();
+    await pause(1000);
+    put.destroy();
+    Object.assign(run.writer, { ended: now(), error: 'abandoned' });
+  },
+};
+
+function play(world, history, kind) {
+  const number = history.runs.length;
+  const run = { channel: `run/${number}`, kind, began: now(), writer: {}, reader: { text: '', gaps: 0 } };
+  history.runs.push(run);
+  pause(world.random() * 1500).then(() => read(world, run, number));
+  return kinds[kind](world, run, number);
+}
+
+/** docs/runs.md, "End a run": a node keeps a pending stop (202) for 30 seconds, and forgets it when it exits. */
+function mayForgetStop({ stop: { status, node, began } }, timeline) {
+  if (status !== 202) return false;
+  const expiry = { began: began + 25_000, ended: began + 25_000 };
+  const delaysRun = (fault) => fault.from < began + 10_000;
+  return (
+    timeline.exits.some((exit) => exit.node === node && exit.at >= began && exit.at <= began + 30_000) ||
+    duringFault(timeline, expiry, delaysRun) ||
+    // The released node tries only once to end the run.
+    (isReleased(timeline, node, began) && duringFault(timeline, { began, ended: began + 10_000 }))
+  );
+}
+
+function* checkText({ channel, began, writer, reader }, timeline) {
+  // docs/guarantees.md, "Runs": after a crash or partition, the relay can repeat bytes and report `lost` wrongly.
+  const isWeak = timeline.transport === 'relay' && duringFault(timeline, { began, ended: reader.ended });
+  const received = reader.text.split(',').slice(0, -1);
+  const chunks = isWeak ? [...new Set(received)] : received;
+  const isShort = reader.outcome === 'done' && chunks.length !== chunksPerRun;
+  if (isShort || chunks.some((chunk, i) => chunk !== String(i))) yield ['damaged', `${channel} is "${reader.text}"`];
+  if (writer.acknowledged && ['lost', 'stopped'].includes(reader.outcome) && !isWeak) {
+    yield ['wrong outcome', `${channel} was completed, but its reader received ${reader.outcome}`];
+  }
+}
+
+function* checkRun(run, timeline) {
+  const { channel, began, writer, reader, stop: stopRequest } = run;
+  const lifetime = { began, ended: writer.ended && Math.max(writer.ended, reader.ended ?? writer.ended) };
+  if (reader.gaps === 0 && !mayBeLostSilently(timeline, lifetime)) yield* checkText(run, timeline);
+  if (mayBeLost(timeline, lifetime)) return;
+  if (!writer.ended && [200, 202].includes(stopRequest?.status) && !mayForgetStop(run, timeline)) {
+    yield ['stop ignored', `${channel} continues, although ${stopRequest.node} returned ${stopRequest.status}`];
+  }
+  // An evicted run leaves no trace for a reader that comes later.
+  const isKnown = timeline.evicts ? reader.text !== '' && reader.gaps === 0 : reader.text !== '' || writer.acknowledged;
+  if (writer.ended && isKnown && !reader.outcome) yield ['no end', `the reader of ${channel} is still waiting`];
+}
+
+export const runs = {
+  name: 'runs',
+
+  async start(world) {
+    const history = { runs: [] };
+    const { runKinds = ['complete', ...Object.keys(kinds)], runIntervalMs = 1800 } = world.plan;
+    world.every(runIntervalMs, () => play(world, history, world.pick(runKinds)));
+    return history;
+  },
+
+  *check(history, timeline) {
+    for (const run of history.runs) yield* checkRun(run, timeline);
+  },
+};

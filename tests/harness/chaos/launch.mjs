@@ -1,0 +1,67 @@
+// Starts a chaos run in a process of its own, and collects its result.
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { root } from '../process.mjs';
+import { pythonFor } from '../python.mjs';
+import { noReleases, releases } from '../released.mjs';
+
+/**
+ * Private networks, mounts and process IDs let runs use the same addresses and keep their files in memory. Nothing of a
+ * run outlives its launcher, even if that is killed.
+ */
+const namespaces = ['--pdeathsig', 'KILL', 'unshare', '--net', '--pid', '--mount-proc', '--kill-child'];
+const setup = 'mount -t tmpfs tmpfs /run && mkdir /run/tmp && ip link set lo up && TMPDIR=/run/tmp exec "$@"';
+const isolated = (...command) => [...namespaces, 'sh', '-c', setup, 'sh', ...command];
+
+/** The first release with current values. The excuses for a released node describe its bugs. */
+const release = releases.find((one) => one.supports('values'));
+
+/** Why `plan` cannot run on this machine, or false. */
+export function cannotRun(plan) {
+  const { status, stderr, error } = spawnSync('setpriv', isolated('ip', 'netns', 'add', 'probe'), { encoding: 'utf8' });
+  if (status !== 0) return `network namespaces are not permitted here: ${error?.message ?? stderr.trim()}`;
+  if (!plan.released) return false;
+  return noReleases || (release ? release.cannotRun : 'no release in SSE_RELEASED has current values');
+}
+
+let python;
+let natsServer = process.env.SSE_NATS_SERVER;
+
+/**
+ * @param {import('./schedule.mjs').Plan} plan
+ * @param {number} deadlineMs How long the cluster and its clients may take to converge after the recovery.
+ * @returns {Promise<{ findings: object[], folder: string, seconds?: number, cpuSeconds?: number }>} `folder` has the
+ *   logs and the history if there are findings.
+ */
+export async function launch(plan, deadlineMs = 60_000) {
+  // Both may need downloads, which are impossible inside the namespaces.
+  python ??= pythonFor(join(root, 'clients/test'));
+  if (plan.transport === 'nats') natsServer ||= execFileSync(join(root, 'scripts/tools/find-nats')).toString().trim();
+  const folder = join(root, 'build/logs/chaos', plan.name.replaceAll(':', '-'));
+  rmSync(folder, { recursive: true, force: true });
+  const releaseOptions = plan.released && { program: release.program, env: { PLUGINS_PATH: release.pluginFolder } };
+  const job = JSON.stringify({ plan, folder, python, releaseOptions, deadlineMs });
+  // Optimizing compilers and helper threads cost more CPU time than they save in so short a run.
+  const node = [process.execPath, '--no-opt', '--liftoff-only', '--single-threaded-gc'];
+  const child = spawn('setpriv', isolated(...node, join(import.meta.dirname, 'run.mjs'), job), {
+    env: { ...process.env, SSE_NATS_SERVER: natsServer },
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+  try {
+    return { folder, ...JSON.parse(stdout) };
+  } catch {
+    return { folder, findings: [{ kind: 'did not finish', detail: stdout + stderr }] };
+  }
+}
+
+/** One line for each kind of finding, with its first example. */
+export function summarize({ findings, folder }) {
+  const lines = [...Map.groupBy(findings, ({ kind }) => kind)].map(
+    ([kind, all]) => `    ${kind} (${all.length}): ${all[0].detail.slice(0, 300)}`,
+  );
+  return [...lines, `    logs and history: ${folder}`].join('\n');
+}

@@ -1,0 +1,95 @@
+// One chaos run: starts the cluster and the workload, injects the faults, and checks the histories. launch.mjs starts
+// this program in namespaces of its own, with a job in JSON as its argument. It prints the result in JSON.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Stage } from '../stage.mjs';
+import { pause, stretched } from '../wait.mjs';
+import { PythonProcess } from './clients.mjs';
+import { nodeFaults } from './faults.mjs';
+import { features as allFeatures } from './features/index.mjs';
+import { recover } from './processes.mjs';
+import { storageFaults } from './storage_faults.mjs';
+import { World, now } from './world.mjs';
+
+const { plan, folder, python, releaseOptions, deadlineMs } = JSON.parse(process.argv[2]);
+const features = allFeatures.filter(({ transports }) => transports?.includes(plan.transport) ?? true);
+const world = new World(new Stage(), plan);
+
+function inject({ kind, node: index, ms }) {
+  const node = index === undefined ? undefined : world.node(index);
+  world.timeline.faults.push({ kind, node: node?.name, ms, from: now() });
+  return { ...nodeFaults, ...storageFaults }[kind](world, { node, ms });
+}
+
+async function injectGroup(group) {
+  const injected = [];
+  for (const fault of group) {
+    const start = fault.delayMs === undefined ? Promise.resolve(injected.at(-1)) : pause(fault.delayMs);
+    injected.push(start.then(() => inject(fault)));
+  }
+  await Promise.all(injected);
+}
+
+function check({ name, check: violationsOf }) {
+  const violations = [...violationsOf(world.histories[name], world.timeline)];
+  return violations.map(([kind, detail]) => ({ kind: `${name}: ${kind}`, detail }));
+}
+
+/** Returns the violations that remain at the deadline. */
+async function converge() {
+  for (const began = now(); ; await pause(1500)) {
+    await Promise.all(features.map((feature) => feature.observe?.(world, world.histories[feature.name])));
+    await pause(300); // Lets the events that `observe` has published reach their readers.
+    const findings = features.flatMap(check);
+    if (findings.length === 0 || now() - began > stretched(deadlineMs)) return findings;
+  }
+}
+
+async function run() {
+  await world.start(features.map(({ config }) => config ?? {}), releaseOptions);
+  world.python = new PythonProcess(world, python);
+  await recover(world);
+  for (const feature of features) world.histories[feature.name] = await feature.start(world);
+  for (const group of plan.groups) {
+    await pause(3000);
+    await injectGroup(group);
+    await recover(world);
+  }
+  await pause(1500);
+  await world.stopWorkload();
+  return converge();
+}
+
+function crashes() {
+  const programs = world.stage.nodes.flatMap((node) => node.programs);
+  return programs.filter(({ findings }) => findings).map(({ findings }) => ({ kind: 'crash', detail: findings }));
+}
+
+function saveEvidence(findings) {
+  const { timeline, histories } = world;
+  mkdirSync(folder, { recursive: true });
+  const startedAt = new Date(performance.timeOrigin);
+  writeFileSync(join(folder, 'history.json'), JSON.stringify({ plan, startedAt, findings, timeline, histories }, null, 1));
+  for (const node of world.stage.nodes) writeFileSync(join(folder, `${node.config.node.name}.log`), node.log);
+  if (world.lab?.servers[0]) writeFileSync(join(folder, 'storage.log'), world.server.program.output);
+}
+
+/** The CPU time of this process and all its children, whether they have exited or not. */
+function cpuSeconds() {
+  const running = [...world.stage.nodes, world.lab?.servers[0], world.python].filter((one) => one?.program?.ended === false);
+  const ticksOf = (pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 15);
+  const ticks = ['self', ...running.map(({ program }) => program.child.pid)].flatMap(ticksOf);
+  return ticks.reduce((sum, count) => sum + Number(count), 0) / 100;
+}
+
+/** Exiting is the cleanup: the kernel ends all processes, networks and mounts of the namespaces. */
+function finish(violations) {
+  const findings = [...crashes(), ...violations];
+  if (findings.length > 0) saveEvidence(findings);
+  const result = { findings, cpuSeconds: cpuSeconds(), seconds: now() / 1000 };
+  process.stdout.write(JSON.stringify(result), () => process.exit());
+}
+
+const abort = (error) => finish([{ kind: 'did not finish', detail: error.message, stack: error.stack }]);
+process.on('uncaughtException', abort);
+run().then(finish, abort);

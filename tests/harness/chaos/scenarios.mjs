@@ -1,0 +1,92 @@
+// The fixed scenarios that CI runs, longest first. Each aims at one class of bug, with the same workload and checks.
+
+/** @type {Record<string, Omit<import('./schedule.mjs').Plan, 'name'> & { title: string }>} */
+const table = {
+  'presence-partition': {
+    title: 'pages show the right users after a node has lost its storage for longer than presence waits',
+    transport: 'redis',
+    userIntervalMs: 400,
+    groups: [[{ kind: 'partition', node: 0, ms: 25_000 }, { kind: 'kill', node: 1, ms: 2500, delayMs: 21_000 }]],
+  },
+  'values-fill-redis': {
+    title: 'accepted values survive a full Redis and a restarting node',
+    transport: 'redis',
+    nodes: 2,
+    config: { redis: { max_bytes: '1MiB', timeout: '2s' } },
+    evicts: true,
+    groups: [[{ kind: 'valuesFillRedis', node: 1, ms: 14_000 }]],
+  },
+  'burst-fills-redis': {
+    title: 'a full Redis accepts writes again when its events expire',
+    transport: 'redis',
+    nodes: 1,
+    config: { redis: { max_age: '8s' } },
+    evicts: true,
+    groups: [[{ kind: 'burstFillsRedis' }, { kind: 'pause', node: 0, ms: 1500 }]],
+  },
+  'relay-partition': {
+    title: 'nodes and pages agree after a node is restarted during a partition',
+    transport: 'relay',
+    groups: [[{ kind: 'partition', node: 0, ms: 17_000 }, { kind: 'stop', node: 1, ms: 1500, delayMs: 14_000 }]],
+  },
+  'rolling-upgrade': {
+    title: 'a rolling upgrade keeps all values, however long they take to copy',
+    transport: 'relay',
+    nodes: 2,
+    config: { limits: { channels: 200, connections: 1000 } },
+    evicts: true,
+    groups: [[{ kind: 'slowRollingUpgrade' }]],
+  },
+  'paused-node': {
+    title: 'requests that waited at a paused node do not undo later changes',
+    transport: 'relay',
+    valueIntervalMs: 200,
+    groups: [[{ kind: 'pause', node: 0, ms: 8000 }, { kind: 'pause', node: 1, ms: 8000 }]],
+  },
+  'returning-master': {
+    title: 'readers receive new events after the old Redis master has returned',
+    transport: 'redis',
+    groups: [[{ kind: 'returningMaster', ms: 5000 }]],
+  },
+  'redis-power-failure': {
+    title: 'readers drop the values that Redis has lost in a power failure',
+    transport: 'redis',
+    groups: [[{ kind: 'powerFailure', ms: 3000 }, { kind: 'pause', node: 0, ms: 2500 }]],
+  },
+  'nats-power-failure': {
+    title: 'readers receive new events after NATS has lost its tail',
+    transport: 'nats',
+    groups: [[{ kind: 'powerFailure', ms: 2500 }]],
+  },
+  'early-stop': {
+    title: 'a pending stop ends its run although the first attempt to store it fails',
+    transport: 'redis',
+    runKinds: ['stoppedEarly'],
+    runIntervalMs: 300,
+    groups: [[{ kind: 'pause', node: 0, ms: 2800 }, { kind: 'fullStorage', ms: 2000, delayMs: 2000 }]],
+  },
+  deletion: {
+    title: 'deleted events stay deleted when NATS and a node restart',
+    transport: 'nats',
+    groups: [[{ kind: 'killStorage', ms: 1500 }, { kind: 'kill', node: 0, ms: 1500, delayMs: 500 }]],
+  },
+  restore: {
+    title: 'a restored backup serves at once',
+    transport: 'disk',
+    runIntervalMs: 400,
+    groups: [[{ kind: 'fullStorage', ms: 2500 }], [{ kind: 'pause', node: 0, ms: 4000 }], [{ kind: 'restore', ms: 1500 }]],
+  },
+  'stuck-readers': {
+    title: 'stuck readers of values use little memory',
+    transport: 'disk',
+    groups: [[{ kind: 'stuckReaders', node: 0, ms: 5000 }, { kind: 'kill', node: 0, ms: 300 }]],
+  },
+  'mixed-versions': {
+    title: 'a cluster with a released node survives a kill and a rolling restart',
+    transport: 'relay',
+    released: true,
+    groups: [[{ kind: 'rollingUpgrade' }, { kind: 'kill', node: 0, ms: 1500 }]],
+  },
+};
+
+export const scenarios = Object.entries(table).map(([name, row]) => ({ name, ...row }));

@@ -1,0 +1,78 @@
+// Turns a seed into a plan: two pairs of faults, with durations on both sides of the product's timeouts.
+import { pick, randomOf } from '../chaos.mjs';
+
+/**
+ * @typedef {object} Fault
+ * @property {string} kind A function in faults.mjs or storage_faults.mjs.
+ * @property {number} [node] The index of the node that it affects.
+ * @property {number} [ms] How long it lasts.
+ * @property {number} [delayMs] It starts so long after its group has started. Without it, it starts when the previous
+ *   fault has ended.
+ *
+ * @typedef {object} Plan Features can read further properties, which adjust their workload.
+ * @property {string} name
+ * @property {'relay' | 'disk' | 'redis' | 'nats'} transport
+ * @property {Fault[][]} groups The cluster recovers after each group of faults.
+ * @property {number} [seed] For the choices of the workload.
+ * @property {number} [nodes] The size of the cluster.
+ * @property {boolean} [released] Whether the last node runs an earlier release.
+ * @property {object} [config] Added to the configuration of the nodes.
+ * @property {boolean} [evicts] Whether `config` lets events be evicted during the run.
+ */
+
+export const transports = ['relay', 'disk', 'redis', 'nats'];
+
+/** The timeouts are 2, 3, 5, 10, 15 and 20 seconds. Short faults are more frequent, to keep runs short. */
+const durations = [300, 1500, 1500, 2500, 2500, 4000, 4000, 6000, 6000, 8000, 11_000, 13_000, 17_000, 23_000];
+
+const ofNode = ['kill', 'stop', 'pause', 'disconnect', 'stuckReaders'];
+const ofCluster = [...ofNode, 'kill', 'pause', 'partition', 'partition', 'rollingUpgrade'];
+const ofServer = ['killStorage', 'pauseStorage', 'fullStorage', 'loseTail', 'powerFailure', 'restore'];
+const kindsByTransport = {
+  relay: ofCluster,
+  disk: [...ofNode, 'kill', 'fullStorage', 'restore'],
+  redis: [...ofCluster, ...ofServer, 'failover', 'returningMaster'],
+  nats: [...ofCluster, ...ofServer],
+};
+
+/** These need a healthy cluster to begin with, so they come first in their pair, and the other fault follows them. */
+const procedures = ['rollingUpgrade', 'restore', 'loseTail', 'powerFailure', 'failover', 'returningMaster'];
+/** On the released node, these would only show its known bugs: it stalls after a restore, and copies values per reader. */
+const notWithRelease = ['restore', 'stuckReaders'];
+
+/** So little history that readers and peers often need events that a node no longer has in memory. */
+const smallHistory = { history: { max_events: 2 }, limits: { channels: 60, connections: 1000 } };
+
+function randomPair(random, kinds, nodes) {
+  const randomFault = (choices) => {
+    const kind = pick(random, choices);
+    const [node, ms] = [Math.floor(random() * nodes), pick(random, durations)];
+    if (kind === 'rollingUpgrade') return { kind };
+    if (procedures.includes(kind)) return { kind, ms: Math.min(ms, 4000) };
+    return ofServer.includes(kind) ? { kind, ms } : { kind, node, ms };
+  };
+  const first = randomFault(kinds);
+  const second = randomFault(kinds.filter((kind) => !procedures.includes(kind)));
+  const overlaps = !procedures.includes(first.kind) && (random() < 0.6 || first.ms + second.ms > 25_000);
+  return [first, overlaps ? { ...second, delayMs: Math.round(random() * first.ms) } : second];
+}
+
+/** @returns {Plan} */
+export function planOf(transport, seed, released = false) {
+  const random = randomOf(seed + transports.indexOf(transport) * 0x1000_0000);
+  const kinds = kindsByTransport[transport].filter((kind) => !released || !notWithRelease.includes(kind));
+  const groups = [0, 1].map(() => randomPair(random, kinds, transport === 'disk' ? 1 : 3));
+  if (released && transport === 'disk') groups.splice(1, 0, [{ kind: 'rollingUpgrade' }]);
+  const history = random() < 0.25 ? { config: smallHistory, evicts: transport === 'relay' } : {};
+  return { name: `${transport}:${seed}${released ? ':released' : ''}`, transport, seed, released, groups, ...history };
+}
+
+/** For example "pause n1 6s, at 2s kill n2 1.5s | restore 4s, then stop n3 0.3s". */
+export function describe({ groups, config }) {
+  const describeFault = ({ kind, node, ms, delayMs }, i) => {
+    const start = delayMs === undefined ? i > 0 && 'then' : `at ${delayMs / 1000}s`;
+    return [start, kind, node !== undefined && `n${node + 1}`, ms && `${ms / 1000}s`].filter(Boolean).join(' ');
+  };
+  const faults = groups.map((group) => group.map(describeFault).join(', ')).join(' | ');
+  return config === smallHistory ? `${faults} (small history)` : faults;
+}

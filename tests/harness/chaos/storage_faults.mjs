@@ -1,0 +1,182 @@
+// The faults of the event log's storage. Each function returns when the cause of its fault is gone.
+import { cpSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { misfortunes } from '../chaos.mjs';
+import { fill, folder, sql } from '../disk.mjs';
+import { ndjson } from '../http.mjs';
+import { pause } from '../wait.mjs';
+import { publishBulk } from './features/bulk_values.mjs';
+import { exclusively, respawn, terminate, terminateAll } from './processes.mjs';
+import { eventually, now, request } from './world.mjs';
+
+const storeOf = (world) => world.server?.store ?? world.lab.data;
+const addLoss = (world, from, silent) => world.timeline.losses.push({ from, until: now(), silent });
+
+function replaceFiles(store, copy) {
+  for (const name of readdirSync(store)) rmSync(join(store, name), { recursive: true });
+  if (copy) cpSync(copy, store, { recursive: true });
+}
+
+/** Returns a folder with a consistent copy of the storage. */
+async function backUp(world) {
+  const copy = folder(world.stage);
+  if (world.transport === 'disk') {
+    for (const name of ['values.db', 'events.db']) sql(join(storeOf(world), name), `VACUUM INTO '${join(copy, name)}'`);
+    return copy;
+  }
+  await world.server.program.freeze();
+  cpSync(storeOf(world), copy, { recursive: true });
+  world.server.program.signal('SIGCONT');
+  return copy;
+}
+
+const setNewEpoch = {
+  disk: (world) => sql(join(storeOf(world), 'events.db'), 'UPDATE log SET tag = lower(hex(randomblob(4)))'),
+  redis: ({ server }) => server.cli('HSET', '{sse}:head', 'tag', String(now()).padStart(8, 'a')),
+  async nats({ server }) {
+    const info = async () => JSON.parse(await server.request('$JS.API.STREAM.INFO.sse')).config;
+    const config = { ...(await eventually('NATS has the stream', info)), description: `log ${now()}` };
+    await server.request('$JS.API.STREAM.UPDATE.sse', JSON.stringify(config));
+  },
+};
+
+/** "Backup and restore" in docs/history.md, `ms` apart. For NATS, a copy of its files replaces `nats backup`. */
+async function restore(world, { ms }) {
+  const from = now();
+  const copy = await backUp(world);
+  await pause(ms);
+  await terminateAll(world, 'SIGTERM');
+  await world.server?.kill();
+  replaceFiles(storeOf(world), copy);
+  await world.server?.start();
+  await setNewEpoch[world.transport](world);
+  addLoss(world, from, false);
+  world.nodes.forEach(respawn);
+}
+
+/**
+ * NATS reuses the numbers of a lost tail, and a reader that returns after they have been reused misses events without a
+ * gap (docs/history.md, "Durability limitations"). A long tail lets all readers return before that.
+ */
+async function lengthenTail(world) {
+  const body = '{"channel":"filler","data":0}\n'.repeat(500);
+  const publish = () => request(world.pick(world.nodes), 'POST', '/publish', { body, headers: ndjson });
+  for (let i = 0; i < 4; i += 1) await eventually('a batch succeeds', async () => (await publish()).status === 200);
+}
+
+/** The server restarts without what it stored in the last `ms`. In a power failure, the nodes die with it. */
+const loseTail = (nodesDie) => async (world, { ms }) => {
+  const from = now();
+  const copy = await backUp(world);
+  if (world.transport === 'nats') await lengthenTail(world);
+  await pause(ms);
+  await Promise.all([world.server.kill(), nodesDie && terminateAll(world, 'SIGKILL')]);
+  replaceFiles(storeOf(world), copy);
+  await world.server.start();
+  addLoss(world, from, nodesDie);
+  if (nodesDie) world.nodes.forEach(respawn);
+};
+
+function swapMaster({ lab }) {
+  [lab.servers[0], lab.standby] = [lab.standby, lab.servers[0]];
+}
+
+/** The Redis master dies, and a replica that lacks the last `ms` takes over. Returns when the loss began. */
+async function failover(world, { ms }) {
+  const [master, replica] = [world.server, world.lab.standby];
+  const { args } = replica;
+  replaceFiles(replica.store);
+  await master.cli('CONFIG', 'SET', 'repl-diskless-sync-delay', '0');
+  replica.args = [...args, '--replicaof', master.on.address, String(master.port)];
+  await replica.start();
+  replica.args = args;
+  const isSynced = async () => /aof_rewrite_in_progress:0[^]*master_link_status:up/.test(await replica.cli('INFO'));
+  await eventually('the replica has the data', isSynced);
+  const from = now();
+  await master.cli('SET', 'chaos', String(from));
+  await eventually('the replica has caught up', async () => (await replica.cli('GET', 'chaos')) === String(from));
+  master.on.loseTo(replica.on);
+  await pause(ms);
+  await master.kill();
+  master.on.findAgain(replica.on);
+  await replica.cli('REPLICAOF', 'NO', 'ONE');
+  swapMaster(world);
+  addLoss(world, from, false);
+  return from;
+}
+
+/** After a failover, the new master dies together with the nodes, and the old master starts again. */
+async function returningMaster(world, { ms }) {
+  const from = await failover(world, { ms: 0 });
+  await pause(ms);
+  await Promise.all([world.server.kill(), terminateAll(world, 'SIGKILL')]);
+  swapMaster(world);
+  await world.server.start();
+  addLoss(world, from, true);
+  world.nodes.forEach(respawn);
+}
+
+/** Leaves Redis `bytes` of free memory. */
+async function limitRedis({ server }, bytes) {
+  const used = Number((await server.cli('INFO', 'memory')).match(/used_memory:(\d+)/)[1]);
+  await server.cli('CONFIG', 'SET', 'maxmemory', String(Math.max(1, used + bytes)));
+}
+
+/** Something else uses all the space for `ms`. */
+async function fullStorage(world, { ms }) {
+  if (world.transport === 'redis') {
+    await limitRedis(world, -Infinity);
+    await pause(ms);
+    return world.server.cli('CONFIG', 'SET', 'maxmemory', '0');
+  }
+  const freeSpace = fill(storeOf(world));
+  await pause(ms);
+  freeSpace();
+  // NATS disables JetStream when its disk is full, until it is restarted.
+  if (world.server) await misfortunes.kill(world.server, 0);
+  // A supervisor restarts a node that could not open its files.
+  await exclusively(world.node(0), () => world.transport === 'disk' && world.node(0).program.ended && respawn(world.node(0)));
+}
+
+/** A burst of changes fills Redis, and nobody adds memory. Requires a short `redis.max_age`, which frees it again. */
+async function burstFillsRedis(world) {
+  await limitRedis(world, 4 << 20);
+  for (const count of [100, 20, 5, 1]) {
+    const lines = Array.from({ length: count }, (_, i) => ({ channel: `bulk/burst/${i}`, text: 'x'.repeat(2000) }));
+    const body = lines.map((line) => JSON.stringify(line)).join('\n');
+    const publish = () => request(world.node(0), 'POST', '/publish', { body, headers: ndjson });
+    const isAccepted = (response) => response.status === 200 && response.json().results.every(({ id }) => id);
+    for (let i = 0; i < 200 && isAccepted(await publish()); ) i += 1;
+  }
+}
+
+/** New values fill Redis, a node restarts, and after `ms` Redis gets more memory. Requires a small `redis.max_bytes`. */
+async function valuesFillRedis(world, { node, ms }) {
+  await limitRedis(world, 3 << 20);
+  for (let i = 0; i < 150; i += 1) {
+    await publishBulk(world, world.node(0), 4, 8000);
+    await pause(40);
+  }
+  await terminate(world, node, 'SIGKILL');
+  respawn(node);
+  await pause(ms);
+  await world.server.cli('CONFIG', 'SET', 'maxmemory', '0');
+}
+
+const faults = {
+  killStorage: ({ server }, { ms }) => misfortunes.kill(server, ms),
+  pauseStorage: ({ server }, { ms }) => misfortunes.freeze(server, ms),
+  fullStorage,
+  burstFillsRedis,
+  valuesFillRedis,
+  loseTail: loseTail(false),
+  powerFailure: loseTail(true),
+  failover,
+  returningMaster,
+  restore,
+};
+
+/** Storage faults wait for each other. */
+export const storageFaults = Object.fromEntries(
+  Object.entries(faults).map(([kind, inject]) => [kind, (world, fault) => exclusively(world.lab, () => inject(world, fault))]),
+);

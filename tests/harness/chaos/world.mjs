@@ -1,0 +1,131 @@
+// The cluster of one chaos run, and what features and faults need to work on it.
+import { randomOf } from '../chaos.mjs';
+import { call } from '../http.mjs';
+import { Lab } from '../lab.mjs';
+import { merge } from '../node.mjs';
+import { pause, stretched } from '../wait.mjs';
+
+/** The clock of all histories, in milliseconds since this process started. */
+export const now = () => Math.round(performance.now());
+
+/**
+ * What happened to the cluster. Checkers use it to decide which documented exceptions apply (see excuses.mjs).
+ * @typedef {object} Timeline
+ * @property {string} transport
+ * @property {boolean} evicts Whether retention is so short that events are evicted during the run.
+ * @property {{ kind: string, node?: string, from: number, until?: number }[]} faults `until` includes the recovery.
+ * @property {{ from: number, until: number, silent: boolean }[]} losses Periods whose acknowledged writes a fault has
+ *   destroyed. `silent` means that docs/guarantees.md lists the fault under "Loss without a gap".
+ * @property {{ node: string, at: number }[]} exits When nodes were killed or stopped.
+ * @property {{ node: string, until?: number }} [released] The node that runs an earlier release, until its upgrade.
+ */
+
+/** Shorter timers, so that short faults reach them. */
+const timers = {
+  stream: { heartbeat: '3s', retry: '200ms' },
+  drain: { window: '300ms', retry: '200ms' },
+};
+const transportConfig = {
+  relay: { relay: { timeout: '3s' } },
+  disk: {},
+  redis: { redis: { timeout: '3s' } },
+  nats: { nats: { timeout: '3s', max_bytes: '24MiB' } },
+};
+
+/** Like `until`, but polls rarely, because many runs wait at the same time. A probe that throws counts as false. */
+export async function eventually(what, probe, ms = 60_000) {
+  for (const began = now(); ; await pause(250)) {
+    const value = await Promise.resolve().then(probe).catch(() => false);
+    if (value) return value;
+    if (now() - began > stretched(ms)) throw new Error(`timed out after ${now() - began} ms waiting until ${what}`);
+  }
+}
+
+/** One request. The status is 0 if there was no response within five seconds. */
+export async function request(node, method, path, options = {}) {
+  const response = call(node, method, path, options).catch(() => undefined);
+  return (await Promise.race([response, pause(options.timeout ?? 5000)])) ?? { status: 0, headers: {}, body: '' };
+}
+
+/** Runs `operation`, and records in `entry` when it began and ended, and whether it was acknowledged. */
+export async function recorded(entry, operation) {
+  entry.began = now();
+  try {
+    await operation();
+    entry.acknowledged = true;
+  } catch (error) {
+    entry.error = `${error.name}: ${error.message}`;
+  }
+  entry.ended = now();
+  return entry;
+}
+
+/** Owned by the runner. It lives as long as its process, which ends together with everything that it has started. */
+export class World {
+  /** False once the faults are over and the workload has to stop. */
+  running = true;
+  /** The history of each feature, by the feature's name. */
+  histories = {};
+  #jobs = new Set();
+
+  /** @param {import('./schedule.mjs').Plan} plan */
+  constructor(stage, plan) {
+    Object.assign(this, { stage, plan, transport: plan.transport, random: randomOf(plan.seed ?? 1) });
+    /** @type {Timeline} */
+    this.timeline = { transport: plan.transport, evicts: Boolean(plan.evicts), faults: [], losses: [], exits: [] };
+  }
+
+  /** Starts the storage servers and the nodes. `releaseOptions` are those of the node that runs an earlier release. */
+  async start(featureConfigs, releaseOptions) {
+    const { transport, plan } = this;
+    const config = [timers, transportConfig[transport], ...featureConfigs, plan.config ?? {}].reduce(merge);
+    config.channels = featureConfigs.flatMap(({ channels = [] }) => channels);
+    const storage = transport === 'redis' ? { servers: 2, standby: true } : { disk: '64m' };
+    this.lab = new Lab(this.stage, { engine: transport, nodes: plan.nodes, config, ...storage });
+    await this.lab.prepare();
+    this.nodes = this.lab.nodes;
+    for (const node of this.nodes) {
+      Object.assign(node, { name: node.config.node.name, port: 8080, url: `http://${node.address}:8080` });
+    }
+    if (plan.released) {
+      const node = this.nodes.at(-1);
+      node.options = { ...node.options, ...releaseOptions };
+      this.timeline.released = { node: node.name };
+    }
+    for (const node of this.nodes) node.spawn();
+  }
+
+  /** The NATS server, or the Redis master. */
+  get server() {
+    return this.lab.servers[0];
+  }
+
+  pick(list) {
+    return list[Math.floor(this.random() * list.length)];
+  }
+
+  /** The node `index`, counting around the cluster. */
+  node(index) {
+    return this.nodes[index % this.nodes.length];
+  }
+
+  /** Starts `job(number)` about every `ms` while the workload runs, unless `limit` earlier ones are unfinished. */
+  async every(ms, job, limit = 12) {
+    let active = 0;
+    for (let number = 0; this.running; await pause(ms * (0.5 + this.random()))) {
+      if (active >= limit) continue;
+      active += 1;
+      const done = job(number++).finally(() => {
+        active -= 1;
+        this.#jobs.delete(done);
+      });
+      this.#jobs.add(done);
+    }
+  }
+
+  /** Stops starting jobs, and waits for those that have started. */
+  async stopWorkload() {
+    this.running = false;
+    await eventually('all requests of the workload have ended', () => this.#jobs.size === 0);
+  }
+}
