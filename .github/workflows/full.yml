@@ -46,8 +46,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      # Debian 12's is too old for the NATS servers that are cut apart.
-      - if: matrix.suite == 'long'
+      # Debian 12's is too old for NATS servers that are partitioned or killed.
+      - if: contains(fromJSON('["long", "chaos"]'), matrix.suite)
         uses: actions/setup-go@v6
         with:
           go-version: stable
@@ -66,6 +66,12 @@ jobs:
       - if: matrix.suite == 'image'
         name: Test the image on Debian 13
         run: SSE_DEBIAN=13 scripts/test image
+      - if: failure() && matrix.suite == 'chaos'
+        name: Keep the logs and histories of failed seeds
+        uses: actions/upload-artifact@v7
+        with:
+          name: chaos-failures
+          path: build/logs/chaos*
 
   # The threads of each node pause at random, which exposes races that are rare on an idle machine.
   jitter:

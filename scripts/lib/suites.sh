@@ -11,7 +11,7 @@ packages_of() {
     lint) echo lint node ;;
     unit) echo nats redis ;;
     repository) echo node ;;
-    clients | e2e | released-plugins) echo node e2e ;;
+    clients | e2e | released-plugins | chaos) echo node e2e ;;
     helm | image | kubernetes) echo node helm nats redis "$1" ;;
     checked) echo clang nats redis ;;
     tidy) echo clang tidy node ;;
@@ -171,6 +171,13 @@ suite_long() {
   node_packages clients/test/runtimes && node_suite test 3 1 clients/test/runtimes/*.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{cluster/gossip,http/framing,streams/client_ids}.test.mjs
   SSE_GOSSIP_SECONDS=60 SSE_NATS_SERVER=$(scripts/tools/find-nats) node_suite test 1 1 tests/e2e/timing/*.test.mjs
+}
+
+# Fresh seeds of the chaos test. Its log names each failed seed, and build/logs/chaos has the evidence.
+suite_chaos() {
+  local released=0
+  [ -z "${SSE_RELEASED:-}" ] || released=5
+  build_node && run_file chaos/seeds scripts/chaos --seeds 25 --released "$released"
 }
 
 suite_machines() { node_packages && node_suite test 1 6 tests/machines/*.test.mjs; }

@@ -1,7 +1,8 @@
-// Current values in the lab: no wrong map at `current`, and equal nodes afterwards. SSE_SEED chooses the work.
+// Current values in the clusters that the chaos test does not have: replicated NATS, Redis with sentinels, and a node
+// from before values. No map is wrong at `current`, and nodes are equal afterwards. SSE_SEED chooses the work.
 import assert from 'node:assert/strict';
 import { misfortunes, pick, randomOf } from '../../harness/chaos.mjs';
-import { allServers, cut, freeze, kill, lag, leader, node, otherNodes, part, server } from '../../harness/faults.mjs';
+import { cut, freeze, kill, lag, leader, node } from '../../harness/faults.mjs';
 import { Lab } from '../../harness/lab.mjs';
 import { missing as noNats } from '../../harness/nats.mjs';
 import { missing } from '../../harness/net.mjs';
@@ -15,13 +16,8 @@ const seed = Number(process.env.SSE_SEED ?? 1);
 const config = { ...latest, history: { max_events: 0 }, limits: { channels: 20 }, stream: { backlog_events: 2 } };
 const any = (lab) => pick(lab.random, lab.nodes);
 const killAll = (lab) => Promise.all(lab.nodes.map((each) => misfortunes.kill(each, 100)));
-const ofLog = [kill(any, 300), part(any, 1500, allServers), freeze(any, 1500), kill(server(0), 500), killAll];
 
 const table = {
-  relay: { engine: 'relay', faults: [kill(any, 300), part(any, 17_000, otherNodes), freeze(any, 1500), kill(any, 50)] },
-  disk: { engine: 'disk', faults: [killAll, freeze(any, 500), killAll, killAll] },
-  nats: { engine: 'nats', faults: ofLog },
-  redis: { engine: 'redis', faults: ofLog },
   'three servers of nats': { engine: 'nats', servers: 3, faults: [kill(leader, 1000), killAll] },
   'a replica of redis that lags': { engine: 'redis', servers: 3, loses: true, faults: [lag(1500), kill(any, 100)] },
 };
@@ -51,7 +47,7 @@ for (const [name, scene] of Object.entries(table)) {
     const values = await checker.agreed();
     if (scene.loses) return assert.match(lab.nodes.map(({ log }) => log).join(), /values-incomplete/);
     checker.assertNewest(values);
-    if (lab.oneLog) await checker.assertAsLog();
+    await checker.assertAsLog();
   };
   scenario(`${name}: readers have their node's values, and nodes agree`, play, optionsOf(scene.engine));
 }

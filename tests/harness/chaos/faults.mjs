@@ -54,7 +54,8 @@ async function rollingUpgrade(world, { beforeStart }) {
 
 /** A rolling upgrade in which the first node reaches its peers late, and copying the values takes several seconds. */
 async function slowRollingUpgrade(world) {
-  for (let i = 0; i < 10; i += 1) await eventually('values are accepted', () => publishBulk(world, world.node(0), 500, 400));
+  const publish = () => publishBulk(world, world.node(0), 500, 400);
+  for (let i = 0; i < 10; i += 1) await eventually('values are accepted', publish);
   await pause(1000);
   const limits = world.nodes.map((node) => node.on.throttle('3mbit'));
   const beforeStart = (node) => node === world.node(0) && misfortunes.part(node, 3000, peersOf(world, node));
@@ -64,6 +65,7 @@ async function slowRollingUpgrade(world) {
 
 export const nodeFaults = {
   kill: restartAfter('SIGKILL'),
+  killAll: (world, { ms }) => Promise.all(world.nodes.map((node) => nodeFaults.kill(world, { node, ms }))),
   stop: restartAfter('SIGTERM'),
   pause: (world, { node, ms }) => exclusively(node, () => (markIsolated(node), misfortunes.freeze(node, ms))),
   partition,

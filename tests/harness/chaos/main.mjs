@@ -68,7 +68,8 @@ async function work() {
     const result = await launch(plan, 1000 * options.deadline);
     const verdict = result.findings.length === 0 ? 'ok    ' : 'FAILED';
     cpuSeconds += result.cpuSeconds ?? 0;
-    console.log(`${verdict} ${plan.name} (${Math.round(result.seconds)} s, ${result.cpuSeconds} s CPU): ${describe(plan)}`);
+    const times = `${Math.round(result.seconds ?? 0)} s, ${result.cpuSeconds ?? 0} s CPU`;
+    console.log(`${verdict} ${plan.name} (${times}): ${describe(plan)}`);
     if (result.findings.length === 0) continue;
     failed.push(plan.name);
     console.log(summarize(result));

@@ -68,17 +68,18 @@ function crashes() {
 function saveEvidence(findings) {
   const { timeline, histories } = world;
   mkdirSync(folder, { recursive: true });
-  const startedAt = new Date(performance.timeOrigin);
-  writeFileSync(join(folder, 'history.json'), JSON.stringify({ plan, startedAt, findings, timeline, histories }, null, 1));
+  const evidence = { plan, startedAt: new Date(performance.timeOrigin), findings, timeline, histories };
+  writeFileSync(join(folder, 'history.json'), JSON.stringify(evidence, null, 1));
   for (const node of world.stage.nodes) writeFileSync(join(folder, `${node.config.node.name}.log`), node.log);
-  if (world.lab?.servers[0]) writeFileSync(join(folder, 'storage.log'), world.server.program.output);
+  if (world.lab?.servers[0]?.program) writeFileSync(join(folder, 'storage.log'), world.server.program.output);
 }
 
 /** The CPU time of this process and all its children, whether they have exited or not. */
 function cpuSeconds() {
-  const running = [...world.stage.nodes, world.lab?.servers[0], world.python].filter((one) => one?.program?.ended === false);
+  const children = [...world.stage.nodes, world.lab?.servers[0], world.python].map((one) => one?.program?.child);
+  const running = children.filter((child) => child?.pid && child.exitCode === null && child.signalCode === null);
   const ticksOf = (pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 15);
-  const ticks = ['self', ...running.map(({ program }) => program.child.pid)].flatMap(ticksOf);
+  const ticks = ['self', ...running.map(({ pid }) => pid)].flatMap(ticksOf);
   return ticks.reduce((sum, count) => sum + Number(count), 0) / 100;
 }
 

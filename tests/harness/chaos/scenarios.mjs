@@ -1,4 +1,5 @@
 // The fixed scenarios that CI runs, longest first. Each aims at one class of bug, with the same workload and checks.
+import { smallHistory } from './schedule.mjs';
 
 /** @type {Record<string, Omit<import('./schedule.mjs').Plan, 'name'> & { title: string }>} */
 const table = {
@@ -25,8 +26,10 @@ const table = {
     groups: [[{ kind: 'burstFillsRedis' }, { kind: 'pause', node: 0, ms: 1500 }]],
   },
   'relay-partition': {
-    title: 'nodes and pages agree after a node is restarted during a partition',
+    title: 'nodes and pages agree after a node is restarted during a partition, with little history',
     transport: 'relay',
+    config: smallHistory,
+    evicts: true,
     groups: [[{ kind: 'partition', node: 0, ms: 17_000 }, { kind: 'stop', node: 1, ms: 1500, delayMs: 14_000 }]],
   },
   'rolling-upgrade': {
@@ -41,7 +44,7 @@ const table = {
     title: 'requests that waited at a paused node do not undo later changes',
     transport: 'relay',
     valueIntervalMs: 200,
-    groups: [[{ kind: 'pause', node: 0, ms: 8000 }, { kind: 'pause', node: 1, ms: 8000 }]],
+    groups: [[{ kind: 'pause', node: 0, ms: 17_000 }, { kind: 'pause', node: 1, ms: 6000 }]],
   },
   'returning-master': {
     title: 'readers receive new events after the old Redis master has returned',
@@ -66,19 +69,33 @@ const table = {
     groups: [[{ kind: 'pause', node: 0, ms: 2800 }, { kind: 'fullStorage', ms: 2000, delayMs: 2000 }]],
   },
   deletion: {
-    title: 'deleted events stay deleted when NATS and a node restart',
+    title: 'deleted events stay deleted when NATS and all nodes restart',
     transport: 'nats',
-    groups: [[{ kind: 'killStorage', ms: 1500 }, { kind: 'kill', node: 0, ms: 1500, delayMs: 500 }]],
+    config: smallHistory,
+    groups: [
+      [{ kind: 'partition', node: 0, ms: 1500 }, { kind: 'pause', node: 1, ms: 1500 }],
+      [{ kind: 'killStorage', ms: 1500 }, { kind: 'killAll', ms: 300, delayMs: 500 }],
+    ],
+  },
+  failover: {
+    title: 'readers receive a gap after a Redis failover, and values survive the crash of all processes',
+    transport: 'redis',
+    config: smallHistory,
+    groups: [[{ kind: 'failover', ms: 1500 }], [{ kind: 'killStorage', ms: 500 }, { kind: 'killAll', ms: 300 }]],
   },
   restore: {
     title: 'a restored backup serves at once',
     transport: 'disk',
     runIntervalMs: 400,
-    groups: [[{ kind: 'fullStorage', ms: 2500 }], [{ kind: 'pause', node: 0, ms: 4000 }], [{ kind: 'restore', ms: 1500 }]],
+    groups: [
+      [{ kind: 'fullStorage', ms: 2500 }, { kind: 'kill', node: 0, ms: 300 }],
+      [{ kind: 'restore', ms: 1500 }],
+    ],
   },
   'stuck-readers': {
     title: 'stuck readers of values use little memory',
     transport: 'disk',
+    config: smallHistory,
     groups: [[{ kind: 'stuckReaders', node: 0, ms: 5000 }, { kind: 'kill', node: 0, ms: 300 }]],
   },
   'mixed-versions': {

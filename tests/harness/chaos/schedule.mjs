@@ -27,33 +27,34 @@ const durations = [300, 1500, 1500, 2500, 2500, 4000, 4000, 6000, 6000, 8000, 11
 
 const ofNode = ['kill', 'stop', 'pause', 'disconnect', 'stuckReaders'];
 const ofCluster = [...ofNode, 'kill', 'pause', 'partition', 'partition', 'rollingUpgrade'];
-const ofServer = ['killStorage', 'pauseStorage', 'fullStorage', 'loseTail', 'powerFailure', 'restore'];
+const ofServer = ['killAll', 'killStorage', 'pauseStorage', 'fullStorage', 'loseTail', 'powerFailure', 'restore'];
 const kindsByTransport = {
   relay: ofCluster,
   disk: [...ofNode, 'kill', 'fullStorage', 'restore'],
-  redis: [...ofCluster, ...ofServer, 'failover', 'returningMaster'],
+  redis: [...ofCluster, ...ofServer, 'failover', 'returningMaster', 'deleteSavedValues'],
   nats: [...ofCluster, ...ofServer],
 };
 
 /** These need a healthy cluster to begin with, so they come first in their pair, and the other fault follows them. */
 const procedures = ['rollingUpgrade', 'restore', 'loseTail', 'powerFailure', 'failover', 'returningMaster'];
-/** On the released node, these would only show its known bugs: it stalls after a restore, and copies values per reader. */
+/** These would only show known bugs of the released node: it stalls after a restore, and copies values per reader. */
 const notWithRelease = ['restore', 'stuckReaders'];
 
 /** So little history that readers and peers often need events that a node no longer has in memory. */
-const smallHistory = { history: { max_events: 2 }, limits: { channels: 60, connections: 1000 } };
+export const smallHistory = { history: { max_events: 2 }, limits: { channels: 60, connections: 1000 } };
 
 function randomPair(random, kinds, nodes) {
   const randomFault = (choices) => {
     const kind = pick(random, choices);
     const [node, ms] = [Math.floor(random() * nodes), pick(random, durations)];
-    if (kind === 'rollingUpgrade') return { kind };
+    if (kind === 'rollingUpgrade' || kind === 'deleteSavedValues') return { kind };
     if (procedures.includes(kind)) return { kind, ms: Math.min(ms, 4000) };
     return ofServer.includes(kind) ? { kind, ms } : { kind, node, ms };
   };
   const first = randomFault(kinds);
   const second = randomFault(kinds.filter((kind) => !procedures.includes(kind)));
-  const overlaps = !procedures.includes(first.kind) && (random() < 0.6 || first.ms + second.ms > 25_000);
+  const canOverlap = first.ms && !procedures.includes(first.kind);
+  const overlaps = canOverlap && (random() < 0.6 || first.ms + second.ms > 25_000);
   return [first, overlaps ? { ...second, delayMs: Math.round(random() * first.ms) } : second];
 }
 

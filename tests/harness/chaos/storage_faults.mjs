@@ -135,22 +135,25 @@ async function fullStorage(world, { ms }) {
   // NATS disables JetStream when its disk is full, until it is restarted.
   if (world.server) await misfortunes.kill(world.server, 0);
   // A supervisor restarts a node that could not open its files.
-  await exclusively(world.node(0), () => world.transport === 'disk' && world.node(0).program.ended && respawn(world.node(0)));
+  const node = world.node(0);
+  if (world.transport === 'disk') await exclusively(node, () => node.program.ended && respawn(node));
 }
 
-/** A burst of changes fills Redis, and nobody adds memory. Requires a short `redis.max_age`, which frees it again. */
+/**
+ * A burst of changes takes Redis over its limit while some are not saved yet, and nobody adds memory. Requires a short
+ * `redis.max_age`, so that the expiry of the first changes makes room again.
+ */
 async function burstFillsRedis(world) {
-  await limitRedis(world, 4 << 20);
-  for (const count of [100, 20, 5, 1]) {
-    const lines = Array.from({ length: count }, (_, i) => ({ channel: `bulk/burst/${i}`, text: 'x'.repeat(2000) }));
-    const body = lines.map((line) => JSON.stringify(line)).join('\n');
-    const publish = () => request(world.node(0), 'POST', '/publish', { body, headers: ndjson });
-    const isAccepted = (response) => response.status === 200 && response.json().results.every(({ id }) => id);
-    for (let i = 0; i < 200 && isAccepted(await publish()); ) i += 1;
-  }
+  const lines = Array.from({ length: 100 }, (_, i) => ({ channel: `bulk/burst/${i}`, text: 'x'.repeat(2000) }));
+  const body = lines.map((line) => JSON.stringify(line)).join('\n');
+  const publish = () => request(world.node(0), 'POST', '/publish', { body, headers: ndjson });
+  for (let i = 0; i < 20; i += 1) await publish();
+  await pause(2500);
+  await publish();
+  await limitRedis(world, -(1 << 20));
 }
 
-/** New values fill Redis, a node restarts, and after `ms` Redis gets more memory. Requires a small `redis.max_bytes`. */
+/** New values fill Redis, a node restarts, and Redis gets more memory after `ms`. Needs a small `redis.max_bytes`. */
 async function valuesFillRedis(world, { node, ms }) {
   await limitRedis(world, 3 << 20);
   for (let i = 0; i < 150; i += 1) {
@@ -166,6 +169,7 @@ async function valuesFillRedis(world, { node, ms }) {
 const faults = {
   killStorage: ({ server }, { ms }) => misfortunes.kill(server, ms),
   pauseStorage: ({ server }, { ms }) => misfortunes.freeze(server, ms),
+  deleteSavedValues: ({ server }) => server.cli('DEL', '{sse}:values'),
   fullStorage,
   burstFillsRedis,
   valuesFillRedis,
@@ -176,7 +180,7 @@ const faults = {
   restore,
 };
 
+const inTurn = (inject) => (world, fault) => exclusively(world.lab, () => inject(world, fault));
+
 /** Storage faults wait for each other. */
-export const storageFaults = Object.fromEntries(
-  Object.entries(faults).map(([kind, inject]) => [kind, (world, fault) => exclusively(world.lab, () => inject(world, fault))]),
-);
+export const storageFaults = Object.fromEntries(Object.entries(faults).map(([kind, inject]) => [kind, inTurn(inject)]));

@@ -1,6 +1,6 @@
 // A Durable Stream: it has each acknowledged append once, and a reader that follows offsets has the same content.
 import { text } from '../../http.mjs';
-import { mayBeLost } from '../excuses.mjs';
+import { isReleased, mayBeLost } from '../excuses.mjs';
 import { eventually, now, request } from '../world.mjs';
 
 const path = '/v1/stream/chaos';
@@ -41,7 +41,9 @@ export const durableStreams = {
     await eventually('the Durable Stream exists', async () => [200, 201].includes((await create()).status));
     const producer = { epoch: 0, seq: 0 };
     world.every(800, () => append(world, history, producer), 1);
-    world.every(800, () => catchUp(world.pick(world.nodes), history.follower), 1);
+    // The released node accepts an offset that the storage has lost, so the reader uses it only if there is no other.
+    const readable = world.nodes.filter(({ name }, i) => i === 0 || !isReleased(world.timeline, name));
+    world.every(800, () => catchUp(world.pick(readable), history.follower), 1);
     return history;
   },
 

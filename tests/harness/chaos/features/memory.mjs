@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 
 const limitMiB = 192;
 
-/** The peak resident memory of a running node. It is 0 under a sanitizer, which reserves terabytes for itself. */
-function peakMiB({ program }) {
+/** The peak resident memory of a node in MiB. It is 0 under a sanitizer, which reserves terabytes for itself. */
+function measurePeak({ program }) {
   try {
     const status = readFileSync(`/proc/${program.child.pid}/status`, 'utf8');
     const field = (name) => Number(status.match(new RegExp(`^${name}:\\s+(\\d+)`, 'm'))[1]) / 1024;
@@ -23,8 +23,8 @@ export const memory = {
     return history;
   },
 
-  async observe(world, history) {
-    for (const node of world.nodes) history.peakMiB[node.name] = Math.max(history.peakMiB[node.name] ?? 0, peakMiB(node));
+  async observe(world, { peakMiB }) {
+    for (const node of world.nodes) peakMiB[node.name] = Math.max(peakMiB[node.name] ?? 0, measurePeak(node));
   },
 
   *check(history) {

@@ -1,0 +1,155 @@
+// The checks of the chaos test: each one fails on a wrong history, and each excuse applies only to its own fault.
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { features } from '../../harness/chaos/features/index.mjs';
+import { planOf, transports } from '../../harness/chaos/schedule.mjs';
+
+const calm = { transport: 'redis', evicts: false, faults: [], losses: [], exits: [] };
+const relay = { transport: 'relay' };
+const released = { released: { node: 'n1' } };
+const loss = (from, until, silent = false) => ({ losses: [{ from, until, silent }] });
+const fault = (kind, from, until) => ({ faults: [{ kind, node: 'n1', from, until }] });
+const acknowledged = (began, more) => ({ began, ended: began + 1, acknowledged: true, ...more });
+
+/** The events a, b and c are published at 10, 20 and 30 ms, and z after the recovery. "gap@25" arrives at 25 ms. */
+function channels(received) {
+  const writes = [...'abcz'].map((data, i) => acknowledged(10 * (i + 1), { channel: 'news', data }));
+  writes[3].afterRecovery = true;
+  const parse = (word) => (word.startsWith('gap@') ? { gap: '{}', at: Number(word.slice(4)) } : { data: word, at: 50 });
+  return { writes, readers: [{ name: 'reader', received: received.split(' ').map(parse) }] };
+}
+
+/** The channel v is set to "old" at 10 ms and to "new" at 20 ms. Each node is [its value, the value of its page]. */
+function values(nodes, { by = 'javascript', last = {}, comparisons = [] } = {}) {
+  const writes = [
+    acknowledged(10, { channel: 'v', data: 'old', by }),
+    acknowledged(20, { channel: 'v', data: 'new', by, ...last }),
+  ];
+  const describe = ([v, shown = v], i) => ({ name: `n${i + 1}`, values: v && { v }, page: { v: shown } });
+  return { writes, comparisons, nodes: nodes.map(describe) };
+}
+
+const bulk = (present) => ({
+  batches: [acknowledged(10, { accepted: ['a', 'b'] })],
+  nodes: [{ name: 'n1', channels: present }],
+});
+
+const whole = '0,1,2,3,4,5,6,7,';
+const run = (reader, more) => ({
+  runs: [{ began: 10, writer: acknowledged(10), reader: { gaps: 0, outcome: 'done', ended: 20, ...reader }, ...more }],
+});
+const unstopped = (status) =>
+  run({ text: '0,', outcome: undefined }, { writer: { began: 10 }, stop: { status, node: 'n1', began: 10 } });
+
+const presence = (listed, shown) => ({ connected: ['ann'], nodes: [{ name: 'n1', listed, shown }] });
+
+const deletion = (events, more) => ({
+  deleted: [acknowledged(10, { number: 1 })],
+  readings: [{ node: 'n1', by: 'a pattern', events, gaps: 0, complete: true, ...more }],
+});
+
+const durable = (content, followed = content, status = 200) => ({
+  appends: [acknowledged(10, { data: '0' }), acknowledged(20, { data: '1' })],
+  follower: { content: followed },
+  nodes: [{ name: 'n1', status, content }],
+});
+
+/** By feature: [what happened, history, timeline, the expected kind of violation if there is one]. */
+const table = {
+  channels: [
+    ['every event arrives', channels('a b c z'), {}],
+    ['an event is missing', channels('a c z'), {}, 'lost without a gap'],
+    ['a gap replaces it', channels('a gap@25 c z'), { evicts: true }],
+    ['the gap is older than the event', channels('a gap@15 c z'), { evicts: true }, 'lost without a gap'],
+    ['the gap follows a later event', channels('a c gap@35 z'), { evicts: true }, 'lost without a gap'],
+    ['a power failure destroyed it', channels('a c z'), loss(18, 22, true)],
+    ['a power failure destroyed another time', channels('a c z'), loss(25, 28, true), 'lost without a gap'],
+    ['a failover destroyed it, without a gap', channels('a c z'), loss(18, 22), 'lost without a gap'],
+    ['a gap has no cause', channels('a gap@25 c z'), {}, 'needless gap'],
+    ['an event arrives twice', channels('a b b c z'), {}, 'order'],
+    ['the relay delivers it twice', channels('a b b c z'), relay],
+    ['events are swapped', channels('a c b z'), {}, 'order'],
+    ['nothing arrives after a gap', channels('a gap@35'), loss(18, 22), 'no new events'],
+  ],
+  values: [
+    ['all have the last value', values([['new'], ['new']]), {}],
+    ['an old value returns', values([['old']]), {}, 'change undone'],
+    ['it returns after a pause', values([['old']]), { ...relay, ...fault('pause', 5, 30) }, 'change undone'],
+    ['the released node was paused', values([['old']]), { ...relay, ...released, ...fault('pause', 5, 30) }],
+    ['the network held plain HTTP', values([['old']], { by: 'http' }), { ...relay, ...fault('disconnect', 5, 30) }],
+    ['the network held an SDK', values([['old']]), { ...relay, ...fault('disconnect', 5, 30) }, 'change undone'],
+    ['the storage lost the change', values([['old']]), loss(18, 22)],
+    ['the storage lost only an earlier one', values([['old']]), loss(8, 12), 'change undone'],
+    ['writes still fail', values([['old']], { last: { acknowledged: false } }), {}, 'rejected after recovery'],
+    ['nodes disagree', values([['new'], ['old']]), {}, 'nodes differ'],
+    ['a node serves no values', values([[undefined]]), {}, 'unreadable'],
+    ['a page keeps a lost value', values([['old', 'new']]), loss(18, 22, true), 'page differs'],
+    ['it does so on the released node', values([['old', 'new']]), { ...released, ...loss(18, 22, true) }],
+    ['a map is wrong', values([['new']], { comparisons: [{ differences: ['v'] }] }), {}, 'wrong at current'],
+  ],
+  'bulk values': [
+    ['all are present', bulk(['a', 'b']), {}],
+    ['one is missing', bulk(['a']), {}, 'lost'],
+    ['a restore removed it', bulk(['a']), loss(5, 15)],
+  ],
+  runs: [
+    ['the text is whole', run({ text: whole }), {}],
+    ['its end is missing', run({ text: '0,1,' }), {}, 'damaged'],
+    ['its middle is missing', run({ text: '0,2,', outcome: 'lost' }, { writer: { ended: 20 } }), {}, 'damaged'],
+    ['a gap reports that', run({ text: '0,2,', gaps: 1 }), {}],
+    ['a chunk repeats', run({ text: `0,${whole}` }), fault('kill', 5, 30), 'damaged'],
+    ['the relay repeats it after a crash', run({ text: `0,${whole}` }), { ...relay, ...fault('kill', 5, 30) }],
+    ['a complete run ends as lost', run({ text: whole, outcome: 'lost' }), {}, 'wrong outcome'],
+    ['the end never arrives', run({ text: whole, outcome: undefined }), {}, 'no end'],
+    ['a pending stop has no effect', unstopped(202), fault('fullStorage', 5, 3000), 'stop ignored'],
+    ['its node has exited', unstopped(202), { exits: [{ node: 'n1', at: 500 }] }],
+    ['another node has exited', unstopped(202), { exits: [{ node: 'n2', at: 500 }] }, 'stop ignored'],
+    ['a stored stop has no effect', unstopped(200), { exits: [{ node: 'n1', at: 500 }] }, 'stop ignored'],
+  ],
+  presence: [
+    ['all lists are right', presence(['ann'], ['ann']), {}],
+    ['a node lists a user who has left', presence(['ann', 'bob'], ['ann', 'bob']), {}, 'wrong list'],
+    ['a page lacks a user', presence(['ann'], []), {}, 'page differs'],
+    ['it is on the released node', presence(['ann'], []), released],
+  ],
+  deletion: [
+    ['only the kept event arrives', deletion(['kept 1']), {}],
+    ['a deleted event arrives', deletion(['several 1', 'kept 1']), {}, 'deleted event delivered'],
+    ['the released node delivers it', deletion(['several 1', 'kept 1']), released],
+    ['it delivers one of a single channel', deletion(['single 1', 'kept 1']), released, 'deleted event delivered'],
+    ['the kept event is gone', deletion([]), {}, 'too much deleted'],
+    ['the reader stalls', deletion([], { complete: false }), {}, 'unreadable'],
+  ],
+  'durable streams': [
+    ['the content is right', durable('0,1,'), {}],
+    ['an append is missing', durable('0,'), {}, 'wrong content'],
+    ['an append is repeated', durable('0,1,1,'), {}, 'wrong content'],
+    ['a reader keeps what was lost', durable('0,', '0,1,'), loss(18, 22, true), 'reader differs'],
+    ['the stream is gone', durable('', '', 410), {}, 'unreadable'],
+  ],
+  latency: [
+    ['the probe arrives', { probes: [{ node: 'n1', delayMs: 0 }] }, {}],
+    ['it does not arrive', { probes: [{ node: 'n1' }] }, {}, 'stalled'],
+  ],
+  memory: [
+    ['a node stays small', { peakMiB: { n1: 40 } }, {}],
+    ['a node grows', { peakMiB: { n1: 400 } }, {}, 'unbounded'],
+  ],
+};
+
+for (const feature of features) {
+  test(`${feature.name}: the check reports exactly the violations in a history`, () => {
+    assert.ok(table[feature.name]?.some((row) => row[3]), 'add a row in which the check fails');
+    for (const [what, history, timeline, expected] of table[feature.name]) {
+      const kinds = [...feature.check(history, { ...calm, ...timeline })].map(([kind]) => kind);
+      assert.deepEqual(kinds, expected ? [expected] : [], what);
+    }
+  });
+}
+
+test('a seed always has the same faults, and other seeds have others', () => {
+  for (const transport of transports) {
+    assert.deepEqual(planOf(transport, 7), planOf(transport, 7));
+    assert.notDeepEqual(planOf(transport, 7).groups, planOf(transport, 8).groups);
+  }
+});
