@@ -126,6 +126,7 @@ const table = {
     ['an append is repeated', durable('0,1,1,'), {}, 'wrong content'],
     ['a reader keeps what was lost', durable('0,', '0,1,'), loss(18, 22, true), 'reader differs'],
     ['the stream is gone', durable('', '', 410), {}, 'unreadable'],
+    ['410 reports a loss', durable('', '', 410), loss(18, 22)],
   ],
   latency: [
     ['the probe arrives', { probes: [{ node: 'n1', delayMs: 0 }] }, {}],

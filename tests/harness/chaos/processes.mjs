@@ -1,6 +1,6 @@
 // Starts and ends the processes of a chaos run, and keeps the timeline of what that may have lost.
 import { call } from '../http.mjs';
-import { within } from '../wait.mjs';
+import { stretched, within } from '../wait.mjs';
 import { HttpPublisher } from './clients.mjs';
 import { eventually, now } from './world.mjs';
 
@@ -20,12 +20,15 @@ export function markIsolated(node) {
 
 /** Sends SIGKILL or SIGTERM to a node, and waits until it has exited. */
 export async function terminate(world, node, signal) {
+  const signaledAt = now();
   node.program.signal(signal);
   await within(`${node.name} exits after ${signal}`, node.program.exited, 60_000);
   world.timeline.exits.push({ node: node.name, at: now() });
-  if (world.transport === 'relay' && node.isolatedSince !== undefined) {
-    world.timeline.losses.push({ from: node.isolatedSince, until: now(), silent: true });
-  }
+  if (world.transport !== 'relay') return;
+  // Without waiting for peers, a node also acknowledges what it is only about to send.
+  const unsentMs = world.plan.waitsForPeers === false ? stretched(500) : 0;
+  const since = node.isolatedSince ?? (unsentMs > 0 && signal === 'SIGKILL' ? signaledAt : undefined);
+  if (since !== undefined) world.timeline.losses.push({ from: since - unsentMs, until: now(), silent: true });
 }
 
 export const terminateAll = (world, signal) => Promise.all(world.nodes.map((node) => terminate(world, node, signal)));

@@ -43,8 +43,9 @@ const table = {
   'paused-node': {
     title: 'requests that waited at a paused node do not undo later changes',
     transport: 'relay',
-    valueIntervalMs: 200,
-    groups: [[{ kind: 'pause', node: 0, ms: 17_000 }, { kind: 'pause', node: 1, ms: 6000 }]],
+    waitsForPeers: false,
+    valueIntervalMs: 300,
+    groups: [[{ kind: 'pause', node: 0, ms: 17_000 }, { kind: 'pause', node: 1, ms: 8000, delayMs: 12_000 }]],
   },
   'returning-master': {
     title: 'readers receive new events after the old Redis master has returned',

@@ -16,6 +16,7 @@ import { pick, randomOf } from '../chaos.mjs';
  * @property {number} [seed] For the choices of the workload.
  * @property {number} [nodes] The size of the cluster.
  * @property {boolean} [released] Whether the last node runs an earlier release.
+ * @property {boolean} [waitsForPeers] False selects the relay's default, `publish.wait: journal`.
  * @property {object} [config] Added to the configuration of the nodes.
  * @property {boolean} [evicts] Whether `config` lets events be evicted during the run.
  */
@@ -41,7 +42,7 @@ const procedures = ['rollingUpgrade', 'restore', 'loseTail', 'powerFailure', 'fa
 const notWithRelease = ['restore', 'stuckReaders'];
 
 /** So little history that readers and peers often need events that a node no longer has in memory. */
-export const smallHistory = { history: { max_events: 2 }, limits: { channels: 60, connections: 1000 } };
+export const smallHistory = { history: { max_events: 2 }, limits: { channels: 100, connections: 1000 } };
 
 function randomPair(random, kinds, nodes) {
   const randomFault = (choices) => {
@@ -65,15 +66,18 @@ export function planOf(transport, seed, released = false) {
   const groups = [0, 1].map(() => randomPair(random, kinds, transport === 'disk' ? 1 : 3));
   if (released && transport === 'disk') groups.splice(1, 0, [{ kind: 'rollingUpgrade' }]);
   const history = random() < 0.25 ? { config: smallHistory, evicts: transport === 'relay' } : {};
-  return { name: `${transport}:${seed}${released ? ':released' : ''}`, transport, seed, released, groups, ...history };
+  const waitsForPeers = transport !== 'relay' || random() < 0.5;
+  const name = `${transport}:${seed}${released ? ':released' : ''}`;
+  return { name, transport, seed, released, groups, waitsForPeers, ...history };
 }
 
 /** For example "pause n1 6s, at 2s kill n2 1.5s | restore 4s, then stop n3 0.3s". */
-export function describe({ groups, config }) {
+export function describe({ groups, config, waitsForPeers }) {
   const describeFault = ({ kind, node, ms, delayMs }, i) => {
     const start = delayMs === undefined ? i > 0 && 'then' : `at ${delayMs / 1000}s`;
     return [start, kind, node !== undefined && `n${node + 1}`, ms && `${ms / 1000}s`].filter(Boolean).join(' ');
   };
   const faults = groups.map((group) => group.map(describeFault).join(', ')).join(' | ');
-  return config === smallHistory ? `${faults} (small history)` : faults;
+  const notes = [config === smallHistory && '(small history)', waitsForPeers === false && '(no wait for peers)'];
+  return [faults, ...notes].filter(Boolean).join(' ');
 }

@@ -116,18 +116,16 @@ async function returningMaster(world, { ms }) {
   world.nodes.forEach(respawn);
 }
 
-/** Leaves Redis `bytes` of free memory. */
-async function limitRedis({ server }, bytes) {
-  const used = Number((await server.cli('INFO', 'memory')).match(/used_memory:(\d+)/)[1]);
-  await server.cli('CONFIG', 'SET', 'maxmemory', String(Math.max(1, used + bytes)));
-}
+const usedMemory = async ({ server }) => Number((await server.cli('INFO', 'memory')).match(/used_memory:(\d+)/)[1]);
+/** 0 removes the limit. */
+const limitMemory = ({ server }, bytes) => server.cli('CONFIG', 'SET', 'maxmemory', String(bytes));
 
 /** Something else uses all the space for `ms`. */
 async function fullStorage(world, { ms }) {
   if (world.transport === 'redis') {
-    await limitRedis(world, -Infinity);
+    await limitMemory(world, 1);
     await pause(ms);
-    return world.server.cli('CONFIG', 'SET', 'maxmemory', '0');
+    return limitMemory(world, 0);
   }
   const freeSpace = fill(storeOf(world));
   await pause(ms);
@@ -147,15 +145,16 @@ async function burstFillsRedis(world) {
   const lines = Array.from({ length: 100 }, (_, i) => ({ channel: `bulk/burst/${i}`, text: 'x'.repeat(2000) }));
   const body = lines.map((line) => JSON.stringify(line)).join('\n');
   const publish = () => request(world.node(0), 'POST', '/publish', { body, headers: ndjson });
-  for (let i = 0; i < 20; i += 1) await publish();
-  await pause(2500);
+  const limit = (await usedMemory(world)) + (2 << 20);
+  for (let i = 0; i < 30; i += 1) await publish();
+  await pause(2000);
   await publish();
-  await limitRedis(world, -(1 << 20));
+  await limitMemory(world, limit);
 }
 
 /** New values fill Redis, a node restarts, and Redis gets more memory after `ms`. Needs a small `redis.max_bytes`. */
 async function valuesFillRedis(world, { node, ms }) {
-  await limitRedis(world, 3 << 20);
+  await limitMemory(world, (await usedMemory(world)) + (3 << 20));
   for (let i = 0; i < 150; i += 1) {
     await publishBulk(world, world.node(0), 4, 8000);
     await pause(40);
@@ -163,7 +162,7 @@ async function valuesFillRedis(world, { node, ms }) {
   await terminate(world, node, 'SIGKILL');
   respawn(node);
   await pause(ms);
-  await world.server.cli('CONFIG', 'SET', 'maxmemory', '0');
+  await limitMemory(world, 0);
 }
 
 const faults = {

@@ -80,6 +80,7 @@ export class World {
     const { transport, plan } = this;
     const config = [timers, transportConfig[transport], ...featureConfigs, plan.config ?? {}].reduce(merge);
     config.channels = featureConfigs.flatMap(({ channels = [] }) => channels);
+    if (plan.waitsForPeers === false) config.publish = { wait: 'journal' };
     const storage = transport === 'redis' ? { servers: 2, standby: true } : { disk: '64m' };
     this.lab = new Lab(this.stage, { engine: transport, nodes: plan.nodes, config, ...storage });
     await this.lab.prepare();

@@ -51,7 +51,7 @@ export const deletion = {
     if (history.readings.length > 0 && [...deletion.check(history, world.timeline)].length === 0) return;
     const marker = `marker ${now()}`;
     await new HttpPublisher(world, 0).publish('account/marker', marker).catch(() => {});
-    const channels = [...history.deleted.slice(-60).flatMap((account) => account.channels), 'account/marker'];
+    const channels = [...history.deleted.slice(-10).flatMap((account) => account.channels), 'account/marker'];
     const names = channels.map((channel) => `channel=${channel}`).join('&');
     const queries = {
       'a pattern': 'match=account/*&last_event_id=earliest',

@@ -61,6 +61,8 @@ export const durableStreams = {
     for (const { name, status, content } of nodes) {
       // docs/durable-streams.md, "Retention": a stream whose first append has been evicted cannot be read.
       if (timeline.evicts && [404, 410].includes(status)) continue;
+      // 410 is the protocol's gap: a node that cannot rule out a loss does not read across it.
+      if (status === 410 && timeline.losses.length > 0) continue;
       if (status !== 200) {
         yield ['unreadable', `${name} returned ${status}`];
         continue;

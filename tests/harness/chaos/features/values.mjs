@@ -26,9 +26,10 @@ async function changeChannel(world, history, idle, number) {
     await change(history, publisher, channel, world.random() < 0.25 ? null : `value ${history.writes.length}`);
     await pause(200);
   }
-  if (world.random() > 0.1) return idle.push(channel);
+  // Without waiting for peers, the deletion of a channel can overtake a change that was sent to another node.
+  if (world.random() > 0.1 || world.plan.waitsForPeers === false) return idle.push(channel);
   const remove = () => new HttpPublisher(world, number).send('DELETE', `/channel/${encodeURIComponent(channel)}`);
-  return change(history, { name: 'http', remove }, channel, null);
+  return change(history, { name: 'http', remove }, channel, null, { deletesChannel: true });
 }
 
 async function snapshotOf(node) {
@@ -58,21 +59,25 @@ function startHttpReader(world, history) {
 }
 
 /** An abandoned request can arrive after later ones. Only these cannot be recognized as outdated. */
-function mayArriveLate(write, timeline) {
+function mayArriveLate(write, timeline, isChannelDeleted) {
   // Without an SDK there is no deadline, and a node cannot know how long the network has held the request.
   const wasHeldByNetwork = (fault) => fault.kind === 'disconnect' && write.by === 'http';
   // The released node ignores the deadline, and executes the requests that waited while it was paused.
   const waitedAtRelease = (fault) =>
     ['pause', 'disconnect'].includes(fault.kind) && isReleased(timeline, fault.node, fault.from);
-  const isLate = (fault) => wasHeldByNetwork(fault) || waitedAtRelease(fault);
   // An event log recognizes the idempotency key of a request whose retry has succeeded.
-  return (timeline.transport === 'relay' || !write.acknowledged) && duringFault(timeline, write, isLate);
+  if (timeline.transport === 'relay' || !write.acknowledged) {
+    return duringFault(timeline, write, (fault) => wasHeldByNetwork(fault) || waitedAtRelease(fault));
+  }
+  // With Redis, the released node ignores the key of an event that has been deleted.
+  return timeline.transport === 'redis' && isChannelDeleted && duringFault(timeline, write, waitedAtRelease);
 }
 
 /** The values that a channel may end with. `writes` did not overlap each other, and are in order. */
 function allowedValues(writes, timeline) {
   const last = writes.findLastIndex((write) => write.acknowledged && !mayBeLost(timeline, write));
-  const allowed = writes.filter((write, i) => i >= last || mayArriveLate(write, timeline)).map(({ data }) => data);
+  const mayWin = (write, i) => i >= last || mayArriveLate(write, timeline, writes.at(-1).deletesChannel);
+  const allowed = writes.filter(mayWin).map(({ data }) => data);
   return last < 0 ? [null, ...allowed] : allowed;
 }
 
