@@ -156,7 +156,7 @@ export class HttpStream {
     const current = requestTo(node, { path: this.path, headers, agent: false, timeout: 8000 });
     this.#request = current;
     current.on('timeout', () => current.destroy()).on('error', () => {});
-    current.on('close', () => setTimeout(() => this.#connect(), 400));
+    current.on('close', () => pause(400).then(() => this.#connect()));
     current.on('response', (response) => {
       let rest = '';
       response.on('error', () => {});
