@@ -24,7 +24,7 @@ function partition(world, { node, ms }) {
 
 /** Opens many readers of large values that never read, like phones that have lost their signal. */
 async function stuckReaders(world, { node, ms }) {
-  for (let i = 0; i < 2; i += 1) await publishBulk(world, node, 1, 900_000);
+  for (let i = 0; i < 2; i += 1) await eventually('a value is accepted', () => publishBulk(world, node, 1, 900_000));
   const paths = ['/subscribe?match=bulk/*&latest=true', '/values?match=bulk/*'];
   const sockets = Array.from({ length: 400 }, (_, i) => {
     const socket = net.connect(node.port, node.address).on('error', () => {});

@@ -45,7 +45,7 @@ const table = {
     transport: 'relay',
     waitsForPeers: false,
     valueIntervalMs: 300,
-    groups: [[{ kind: 'pause', node: 0, ms: 17_000 }, { kind: 'pause', node: 1, ms: 8000, delayMs: 12_000 }]],
+    groups: [[{ kind: 'pause', node: 0, ms: 11_000 }, { kind: 'pause', node: 1, ms: 11_000 }]],
   },
   'returning-master': {
     title: 'readers receive new events after the old Redis master has returned',

@@ -146,7 +146,7 @@ async function burstFillsRedis(world) {
   const body = lines.map((line) => JSON.stringify(line)).join('\n');
   const publish = () => request(world.node(0), 'POST', '/publish', { body, headers: ndjson });
   const limit = (await usedMemory(world)) + (2 << 20);
-  for (let i = 0; i < 30; i += 1) await publish();
+  await Promise.all(Array.from({ length: 30 }, publish));
   await pause(2000);
   await publish();
   await limitMemory(world, limit);

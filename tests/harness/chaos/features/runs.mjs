@@ -106,7 +106,8 @@ function* checkText({ channel, began, writer, reader }, timeline) {
   const chunks = isWeak ? [...new Set(received)] : received;
   const isShort = reader.outcome === 'done' && chunks.length !== chunksPerRun;
   if (isShort || chunks.some((chunk, i) => chunk !== String(i))) yield ['damaged', `${channel} is "${reader.text}"`];
-  if (writer.acknowledged && ['lost', 'stopped'].includes(reader.outcome) && !isWeak) {
+  const isStored = writer.acknowledged && !mayBeLost(timeline, writer);
+  if (isStored && ['lost', 'stopped'].includes(reader.outcome) && !isWeak) {
     yield ['wrong outcome', `${channel} was completed, but its reader received ${reader.outcome}`];
   }
 }
