@@ -28,9 +28,12 @@ async function stuckReaders(world, { node, ms }) {
   const paths = ['/subscribe?match=bulk/*&latest=true', '/values?match=bulk/*'];
   const sockets = Array.from({ length: 400 }, (_, i) => {
     const socket = net.connect(node.port, node.address).on('error', () => {});
-    socket.pause().write(`GET ${paths[i % 2]} HTTP/1.1\r\nHost: chaos\r\n\r\n`);
+    socket.once('readable', () => {}).write(`GET ${paths[i % 2]} HTTP/1.1\r\nHost: chaos\r\n\r\n`);
     return socket;
   });
+  // A node may also make readers wait, or another fault may have hit it.
+  const isServed = (socket) => socket.bytesRead > 0 || socket.destroyed;
+  await eventually('the readers are served', () => sockets.every(isServed), 3000).catch(() => {});
   await pause(ms);
   for (const socket of sockets) socket.destroy();
 }
