@@ -9,6 +9,7 @@ const relay = { transport: 'relay' };
 const released = { released: { node: 'n1' } };
 const loss = (from, until, silent = false) => ({ losses: [{ from, until, silent }] });
 const fault = (kind, from, until) => ({ faults: [{ kind, node: 'n1', from, until }] });
+const failed = { acknowledged: false };
 const acknowledged = (began, more) => ({ began, ended: began + 1, acknowledged: true, ...more });
 
 /** The events a, b and c are published at 10, 20 and 30 ms, and z after the recovery. "gap@25" arrives at 25 ms. */
@@ -20,9 +21,9 @@ function channels(received) {
 }
 
 /** The channel v is set to "old" at 10 ms and to "new" at 20 ms. Each node is [its value, the value of its page]. */
-function values(nodes, { by = 'javascript', last = {}, comparisons = [] } = {}) {
+function values(nodes, { by = 'javascript', first = {}, last = {}, comparisons = [] } = {}) {
   const writes = [
-    acknowledged(10, { channel: 'v', data: 'old', by }),
+    acknowledged(10, { channel: 'v', data: 'old', by, ...first }),
     acknowledged(20, { channel: 'v', data: 'new', by, ...last }),
   ];
   const describe = ([v, shown = v], i) => ({ name: `n${i + 1}`, values: v && { v }, page: { v: shown } });
@@ -78,9 +79,11 @@ const table = {
     ['the released node was paused', values([['old']]), { ...relay, ...released, ...fault('pause', 5, 30) }],
     ['the network held plain HTTP', values([['old']], { by: 'http' }), { ...relay, ...fault('disconnect', 5, 30) }],
     ['the network held an SDK', values([['old']]), { ...relay, ...fault('disconnect', 5, 30) }, 'change undone'],
+    ['the storage held a failed write', values([['old']], { first: failed }), fault('pauseStorage', 5, 30)],
+    ['a node held a failed write', values([['old']], { first: failed }), fault('pause', 5, 30), 'change undone'],
     ['the storage lost the change', values([['old']]), loss(18, 22)],
     ['the storage lost only an earlier one', values([['old']]), loss(8, 12), 'change undone'],
-    ['writes still fail', values([['old']], { last: { acknowledged: false } }), {}, 'rejected after recovery'],
+    ['writes still fail', values([['old']], { last: failed }), {}, 'rejected after recovery'],
     ['nodes disagree', values([['new'], ['old']]), {}, 'nodes differ'],
     ['a node serves no values', values([[undefined]]), {}, 'unreadable'],
     ['a page keeps a lost value', values([['old', 'new']]), loss(18, 22, true), 'page differs'],

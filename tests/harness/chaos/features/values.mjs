@@ -65,6 +65,9 @@ function mayArriveLate(write, timeline, isChannelDeleted) {
   // The released node ignores the deadline, and executes the requests that waited while it was paused.
   const waitedAtRelease = (fault) =>
     ['pause', 'disconnect'].includes(fault.kind) && isReleased(timeline, fault.node, fault.from);
+  // A write that has failed may already be on its way to the storage, where no node can cancel it.
+  const delaysStorage = (fault) => ['pauseStorage', 'partition', 'disconnect'].includes(fault.kind);
+  if (timeline.transport !== 'relay' && !write.acknowledged && duringFault(timeline, write, delaysStorage)) return true;
   // An event log recognizes the idempotency key of a request whose retry has succeeded.
   if (timeline.transport === 'relay' || !write.acknowledged) {
     return duringFault(timeline, write, (fault) => wasHeldByNetwork(fault) || waitedAtRelease(fault));
