@@ -67,7 +67,7 @@ const table = {
     transport: 'redis',
     runKinds: ['stoppedEarly'],
     runIntervalMs: 300,
-    groups: [[{ kind: 'pause', node: 0, ms: 2800 }, { kind: 'fullStorage', ms: 2000, delayMs: 2000 }]],
+    groups: [0, 1].map((node) => [{ kind: 'pause', node, ms: 3500 }, { kind: 'fullStorage', ms: 3000, delayMs: 2500 }]),
   },
   deletion: {
     title: 'deleted events stay deleted when NATS and all nodes restart',
