@@ -6,6 +6,7 @@ import { planOf, transports } from '../../harness/chaos/schedule.mjs';
 
 const calm = { transport: 'redis', evicts: false, faults: [], losses: [], exits: [] };
 const relay = { transport: 'relay' };
+const restartedRelay = { ...relay, exits: [{ node: 'n1', at: 15 }] };
 const released = { released: { node: 'n1' } };
 const loss = (from, until, silent = false) => ({ losses: [{ from, until, silent }] });
 const fault = (kind, from, until) => ({ faults: [{ kind, node: 'n1', from, until }] });
@@ -104,6 +105,8 @@ const table = {
     ['the relay repeats it after a crash', run({ text: `0,${whole}` }), { ...relay, ...fault('kill', 5, 30) }],
     ['a complete run ends as lost', run({ text: whole, outcome: 'lost' }), {}, 'wrong outcome'],
     ['the end never arrives', run({ text: whole, outcome: undefined }), {}, 'no end'],
+    ['it does not follow a gap', run({ text: '0,', gaps: 1, outcome: undefined }), relay, 'no end'],
+    ['a restarted relay node sent the gap', run({ text: '0,', gaps: 1, outcome: undefined }), restartedRelay],
     ['a pending stop has no effect', unstopped(202), fault('fullStorage', 5, 3000), 'stop ignored'],
     ['its node has exited', unstopped(202), { exits: [{ node: 'n1', at: 500 }] }],
     ['another node has exited', unstopped(202), { exits: [{ node: 'n2', at: 500 }] }, 'stop ignored'],

@@ -99,6 +99,11 @@ function mayForgetStop({ stop: { status, node, began } }, timeline) {
   );
 }
 
+/** docs/cluster.md, "Late history": a relay node that started without its peers sends a gap for their events. */
+function mayHaveLateHistory({ began }, { transport, exits }) {
+  return transport === 'relay' && exits.some(({ at }) => Math.abs(at - began) < 60_000);
+}
+
 function* checkText({ channel, began, writer, reader }, timeline) {
   // docs/guarantees.md, "Runs": after a crash or partition, the relay can repeat bytes and report `lost` wrongly.
   const isWeak = timeline.transport === 'relay' && duringFault(timeline, { began, ended: reader.ended });
@@ -122,7 +127,8 @@ function* checkRun(run, timeline) {
   }
   // An evicted run leaves no trace for a reader that comes later.
   const isKnown = timeline.evicts ? reader.text !== '' && reader.gaps === 0 : reader.text !== '' || writer.acknowledged;
-  if (writer.ended && isKnown && !reader.outcome) yield ['no end', `the reader of ${channel} is still waiting`];
+  if (!writer.ended || !isKnown || reader.outcome || (reader.gaps > 0 && mayHaveLateHistory(run, timeline))) return;
+  yield ['no end', `the reader of ${channel} is still waiting`];
 }
 
 export const runs = {
