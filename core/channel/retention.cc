@@ -27,6 +27,44 @@ bool isInChannel(const Entry& entry) {
   return !ChannelPattern::isName(Store::logOf(entry).name()) || !entry.moreChannels().empty();
 }
 
+bool isAddressedTo(const Entry& entry, std::string_view channel) {
+  bool found = entry.channel() == channel;
+  forEachName(entry.moreChannels(), [&](std::string_view name) { found = found || name == channel; });
+  return found;
+}
+
+/// Removes an entry of the channel `deleted` from a view, unless another matching channel still has the entry.
+///
+/// Such a channel may have evicted the entry, and may or may not have been deleted since. The view then counts the
+/// entry as lost, so that its readers receive it from the event log, or receive a `gap`.
+void removeFromView(Store& store, StoredLog& view, Entry& entry, const StoredLog& deleted) {
+  if (store.belongsTo(view, entry, deleted)) return;
+  bool is_lost = false;
+  const auto check = [&](std::string_view name) {
+    if (is_lost || name == deleted.name() || !store.views.patternOf(view).matches(name)) return;
+    const StoredLog* other = store.find(name);
+    is_lost = other == nullptr || other->deletion() < entry.position();
+  };
+  check(entry.channel());
+  forEachName(entry.moreChannels(), check);
+  if (is_lost) {
+    view.raiseFloor(std::max(view.floor(), entry.position()));
+    view.extras().lost.raise(entry.identity());
+  }
+  store.takeOut(entry, view);
+}
+
+/// A view can keep entries for longer than their channel does. Removes those that `deleted` has already evicted.
+void removeEvictedFromView(Store& store, StoredLog& view, const StoredLog& deleted) {
+  const auto evicted_upto = std::max(deleted.fullFloor(), deleted.silentFloor());
+  const auto upto = deleted.size() > 0 ? std::min(evicted_upto, deleted.at(0)->position() - 1) : evicted_upto;
+  std::vector<Entry*> entries;
+  for (std::uint32_t i = 0, end = view.after(upto); i < end; ++i) {
+    if (view.at(i)->deliverable() && isAddressedTo(*view.at(i), deleted.name())) entries.push_back(view.at(i));
+  }
+  for (Entry* entry : entries) removeFromView(store, view, *entry, deleted);
+}
+
 }  // namespace
 
 StoredLog* Retention::findOrMake(std::string_view channel, std::int64_t now_us) {
@@ -172,6 +210,7 @@ void Retention::dropOldest(StoredLog& log) {
 /// A peer's deletion leaves this node's own events that no peer has read: they were published at the same time, and
 /// stay on the nodes where they arrive after the deletion. An own deletion goes to the peers after all that it takes.
 void Retention::clear(StoredLog& log, const Identity& deletion) {
+  for (StoredLog* view : store_.views.of(log)) removeEvictedFromView(store_, *view, log);
   std::vector<Entry*> kept;
   while (log.size() > 0) {
     const Entry& oldest = *log.at(0);
@@ -180,9 +219,7 @@ void Retention::clear(StoredLog& log, const Identity& deletion) {
       continue;
     }
     // Streams that read by a pattern are not shown it later either.
-    for (StoredLog* view : store_.views.of(log)) {
-      if (!store_.belongsTo(*view, oldest, log)) store_.takeOut(*log.at(0), *view);
-    }
+    for (StoredLog* view : store_.views.of(log)) removeFromView(store_, *view, *log.at(0), log);
     dropOldest(log);
   }
   for (Entry* entry : kept) log.push(entry, limits_.backlog_bytes);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <unordered_map>
 #include <utility>
 
 #include "channel/entry.h"
@@ -47,13 +48,34 @@ LogPages::LogPages(const channel::PositionNames& names, Bus& bus, Loop& control,
       failed_(metrics.counter("sse_log_pages_failed_total", "of these, pages that could not be read")) {
   subscriptions_.push_back(bus.subscribe<OlderEventsRead>([this](const OlderEventsRead& message) { onPage(message); }));
   subscriptions_.push_back(bus.subscribe<LogChanged>([this](const LogChanged&) { searches_.clear(); }));
-  // What was found in a channel that is deleted must not be sent any more.
-  subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) {
-    const auto deletes = [](const EventView& event) { return event.kind == EventKind::DeleteChannel; };
-    if ((searches_.empty() && in_flight_.empty()) || std::ranges::none_of(message.batch.events, deletes)) return;
+  subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { noteDeletions(message); }));
+}
+
+void LogPages::noteDeletions(const PeerEvents& message) {
+  if (searches_.empty() && in_flight_.empty()) return;
+  for (const auto& event : message.batch.events) {
+    if (event.kind != EventKind::DeleteChannel) continue;
     searches_.clear();
-    for (auto& [ticket, request] : in_flight_) request.outdated = true;
-  }));
+    if (!in_flight_.empty()) deletions_.push_back({std::string(event.channel), event.id.number, last_ticket_});
+  }
+}
+
+bool LogPages::hasDeletedEvents(const OlderEventsRead& page) const {
+  std::unordered_map<std::string_view, std::uint64_t> deleted;
+  for (const auto& deletion : deletions_) {
+    if (deletion.last_ticket >= page.ticket) deleted[deletion.channel] = deletion.number;
+  }
+  if (deleted.empty()) return false;
+  return std::ranges::any_of(page.batch.events, [&](const EventView& event) {
+    bool found = false;
+    const auto check = [&](std::string_view channel) {
+      const auto deletion = deleted.find(channel);
+      found = found || (deletion != deleted.end() && event.id.number < deletion->second);
+    };
+    check(event.channel);
+    forEachName(event.more_channels, check);
+    return found;
+  });
 }
 
 void LogPages::beforeLast(std::vector<std::string> channels, std::size_t count, std::uint64_t head,
@@ -86,7 +108,13 @@ void LogPages::begins(std::uint64_t known, std::uint64_t head, std::function<voi
 
 void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {
   if (position >= kNever) return done(false);
-  auto on_page = [done = std::move(done)](const Page& page) { done(page.failed || !page.entries.empty()); };
+  auto on_page = [this, position, done = std::move(done)](const Page& page) {
+    if (page.failed || !page.entries.empty()) return done(true);
+    if (page.upto >= kNever) return done(false);
+    // The page may have consisted of deleted events, so the end of the log decides.
+    auto on_end = [position, done](const Page& end) { done(end.failed || end.upto + 1 >= position); };
+    add({{{std::string(kEveryChannel)}, names_.base(), kNever}, {std::move(on_end)}, 1, kShortTimeout});
+  };
   add({.wanted = {{std::string(kEveryChannel)}, position - 1, kNever},
        .done = {std::move(on_page)},
        .timeout = kShortTimeout,
@@ -145,6 +173,8 @@ void LogPages::remember(const Wanted& wanted, const Page& page) {
 }
 
 void LogPages::sendWaiting() {
+  const auto oldest_ticket = in_flight_.empty() ? UINT64_MAX : in_flight_.begin()->first;
+  while (!deletions_.empty() && deletions_.front().last_ticket < oldest_ticket) deletions_.pop_front();
   while (!waiting_.empty() && in_flight_.size() < kMaxInFlight) {
     auto next = std::move(waiting_.front());
     waiting_.pop_front();
@@ -167,6 +197,11 @@ void LogPages::sendWaiting() {
 void LogPages::onPage(const OlderEventsRead& message) {
   const auto sent = in_flight_.find(message.ticket);
   if (sent == in_flight_.end()) return;
+  if (hasDeletedEvents(message)) {
+    sent->second.timer.cancel();
+    waiting_.push_front(std::move(in_flight_.extract(sent).mapped()));
+    return sendWaiting();
+  }
   const auto& request = sent->second;
   Page page;
   page.failed = message.failed || request.wanted.after < names_.base();
@@ -188,7 +223,7 @@ void LogPages::onPage(const OlderEventsRead& message) {
     }
     page.entries.push_back(channel::Entry::make(event, position));
   }
-  const bool plain = request.last == 0 && !request.unfiltered && !request.outdated;
+  const bool plain = request.last == 0 && !request.unfiltered;
   if (plain && !page.failed && isSearch(request.wanted.channels)) remember(request.wanted, page);
   complete(message.ticket, page);
 }

@@ -27,6 +27,9 @@ namespace sse::replica {
 /// Transports do not support patterns, so a stream that subscribes to a pattern has to scan the events of all channels.
 /// Streams with the same pattern share that scan. For example, one stream has scanned events 1 to 90,000 for `rare/*`.
 /// The next stream that starts at 1 receives the cached matches immediately, and continues from 90,000.
+///
+/// Transports leave out the events of deleted channels. If a channel is deleted while a page with its events is in
+/// flight, the page is requested again.
 class LogPages {
  public:
   using Wanted = channel::OlderEvents::Wanted;
@@ -77,7 +80,6 @@ class LogPages {
     Duration timeout = kTimeout;
     bool unfiltered = false;  ///< include events that a pattern subscription would not receive
     bool counted = true;      ///< include this request in the page metrics
-    bool outdated = false;    ///< a channel was deleted after the request was sent, so do not cache the result
     Clock::time_point added = {};
     Registration timer = {};
   };
@@ -89,6 +91,15 @@ class LogPages {
     std::size_t bytes = 0;
   };
 
+  /// A channel that was deleted while the requests up to `last_ticket` were in flight.
+  struct Deletion {
+    std::string channel;
+    std::uint64_t number = 0;
+    std::uint64_t last_ticket = 0;
+  };
+
+  void noteDeletions(const PeerEvents& message);
+  [[nodiscard]] bool hasDeletedEvents(const OlderEventsRead& page) const;
   void add(Request request);
   /// Returns true if a cached scan or another pending request serves `request`, so that the transport need not be
   /// queried for it.
@@ -107,6 +118,7 @@ class LogPages {
   std::deque<Request> waiting_;
   std::map<std::uint64_t, Request> in_flight_;  ///< requests in flight, by ticket
   std::list<Search> searches_;                  ///< newest first
+  std::deque<Deletion> deletions_;              ///< oldest first; each is kept for at most kTimeout
   Registration forget_;
   std::vector<Registration> subscriptions_;
 };

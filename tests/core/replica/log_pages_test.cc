@@ -91,6 +91,23 @@ TEST_CASE_FIXTURE(Log, "streams that ask for the same page at a time get it by o
   CHECK(wanted->size() == 1);
 }
 
+TEST_CASE_FIXTURE(Log, "a page that was read before one of its channels was deleted is requested again") {
+  int responses = 0;
+  pages.read({{kRare}, 95, 1005}, [&](const channel::OlderEvents::Page&) { ++responses; });
+  loop.run();
+  PeerEvents message;
+  auto& deletion = message.batch.events.emplace_back();
+  deletion.kind = EventKind::DeleteChannel;
+  deletion.id = {tagOf("log"), 1001};
+  std::size_t requests = 0;
+  SUBCASE("a channel of the page") { deletion.channel = "rare/1", requests = 2; }
+  SUBCASE("but not for another channel") { deletion.channel = "rare/2", requests = 1; }
+  bus.publish(std::move(message));
+  answer();
+  CHECK(responses == 1);
+  CHECK(wanted->size() == requests);
+}
+
 TEST_CASE_FIXTURE(Log, "the log is asked whether it reaches a position") {
   std::optional<bool> reaches;
   const auto ask = [&](std::uint64_t number) { pages.reaches(number + 5, [&](bool answer) { reaches = answer; }); };
