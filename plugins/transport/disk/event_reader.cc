@@ -4,8 +4,9 @@
 #include <SQLiteCpp/Transaction.h>
 #include <algorithm>
 #include <deque>
-#include <functional>
+#include <iterator>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -21,14 +22,14 @@ constexpr const char* kOfAll =
 
 // Of a deleted channel only what came later is read, as the rest is erased step by step.
 constexpr const char* kOfChannel =
-    "SELECT number, kind, channel, client, id, key, body FROM event "
+    "SELECT number FROM event "
     "WHERE channel = ?1 AND number > max(?2, ifnull((SELECT number - 1 FROM deleted WHERE channel = ?1), 0)) "
     "AND number <= ?3 ORDER BY number LIMIT ?4";
 
 constexpr const char* kOfSeveral =
-    "SELECT event.number, kind, event.channel, client, id, key, body FROM also JOIN event USING (number) "
-    "WHERE also.channel = ?1 AND also.number > max(?2, ifnull((SELECT number FROM deleted WHERE channel = ?1), 0)) "
-    "AND also.number <= ?3 ORDER BY also.number LIMIT ?4";
+    "SELECT number FROM also "
+    "WHERE channel = ?1 AND number > max(?2, ifnull((SELECT number FROM deleted WHERE channel = ?1), 0)) "
+    "AND number <= ?3 ORDER BY number LIMIT ?4";
 
 constexpr const char* kOfEvery =
     "SELECT number, kind, channel, client, id, key, body FROM event "
@@ -43,21 +44,19 @@ constexpr const char* kLastNumbers =
 /// Makes events of rows, and keeps their texts.
 class Collector {
  public:
-  /// At most `most` events of one query. `deleted` gives the number up to which a channel was deleted.
+  /// Collects at most `most` rows and about a megabyte. `deleted` gives the number up to which a channel was deleted.
   Collector(const Tag& tag, std::size_t most, Statement& deleted) : tag_(tag), most_(most), deleted_(deleted) {}
 
-  /// Adds the events of a query. If there may be more of them, gives the number of the last one that was added.
-  std::optional<std::uint64_t> add(StatementRun& rows) {
-    std::size_t count = 0;
-    std::size_t bytes = 0;
+  /// Adds the events of a query. Returns false once the page is full.
+  bool add(StatementRun& rows) {
     while (rows.next()) {
-      const auto event = eventOf(rows);
-      if (event) batch_.events.push_back(*event);
-      last_ = std::max(last_, rows.number(0));
-      bytes += event ? event->body.size() + event->idempotency.size() : 0;
-      if (++count == most_ || bytes > kMostBytes) return rows.number(0);
+      if (const auto event = eventOf(rows)) batch_.events.push_back(*event);
+      last_ = rows.number(0);
+      // A deleted event takes as long to read as any other.
+      bytes_ += rows.text(5).size() + rows.text(6).size();
+      if (++rows_ == most_ || bytes_ > kMostBytes) return false;
     }
-    return std::nullopt;
+    return true;
   }
   /// The greatest number of all rows; 0: there was none.
   [[nodiscard]] std::uint64_t last() const { return last_; }
@@ -109,6 +108,8 @@ class Collector {
   const std::size_t most_;
   Statement& deleted_;
   std::uint64_t last_ = 0;
+  std::size_t rows_ = 0;
+  std::size_t bytes_ = 0;
   EventBatch batch_;
   std::shared_ptr<std::deque<std::string>> texts_ = std::make_shared<std::deque<std::string>>();
 };
@@ -127,6 +128,25 @@ struct EventReader::Database {
   Statement last_numbers{connection, kLastNumbers};
   Statement deleted{connection, "SELECT number FROM deleted WHERE channel = ?"};
   Statement lost{connection, "SELECT lost FROM log"};
+
+  /// Returns the first `most` event numbers of `channels` and of broadcasts in a range. It reads only indexes, so that
+  /// a page of many channels loads no more events than it returns.
+  std::set<std::uint64_t> firstNumbers(const std::vector<std::string>& channels, std::uint64_t after,
+                                       std::uint64_t until, std::size_t most) {
+    std::set<std::uint64_t> numbers;
+    const auto add = [&](Statement& query, std::string_view channel) {
+      StatementRun rows(query, channel, after, until, most);
+      while (rows.next()) numbers.insert(rows.number(0));
+      while (numbers.size() > most) numbers.erase(std::prev(numbers.end()));
+      if (numbers.size() == most) until = *numbers.rbegin();
+    };
+    for (const auto& channel : channels) {
+      add(of_channel, channel);
+      add(of_several, channel);
+    }
+    add(of_channel, "");
+    return numbers;
+  }
 };
 
 EventReader::EventReader(std::string path, const Tag& tag) : path_(std::move(path)), tag_(tag) {}
@@ -161,30 +181,21 @@ Result<Page> EventReader::read(const std::vector<std::string>& channels, std::ui
     // All queries see the file at the same moment.
     SQLite::Transaction moment(database_->connection);
     Collector collector(tag_, most, database_->deleted);
-    const auto add = [&](Statement& query, std::string_view channel) {
-      StatementRun rows(query, channel, after, page.upto, most);
-      page.upto = collector.add(rows).value_or(page.upto);
+    const auto add = [&](std::uint64_t from, std::uint64_t to) {
+      StatementRun rows(database_->of_every, from, to, most);
+      return collector.add(rows);
     };
-    for (const auto& channel : channels) {
-      if (channel == kEveryChannel) {
-        StatementRun rows(database_->of_every, after, page.upto, most);
-        page.upto = collector.add(rows).value_or(page.upto);
-        continue;
-      }
-      add(database_->of_channel, channel);
-      add(database_->of_several, channel);
+    if (std::ranges::find(channels, kEveryChannel) != channels.end()) {
+      if (!add(after, until)) page.upto = collector.last();
+    } else {
+      const auto numbers = database_->firstNumbers(channels, after, until, most);
+      if (numbers.size() == most) page.upto = *numbers.rbegin();
+      if (!std::ranges::all_of(numbers, [&](auto number) { return add(number - 1, number); }))
+        page.upto = collector.last();
     }
-    add(database_->of_channel, "");
     StatementRun log(database_->lost);
     page.lost = log.next() ? log.number(0) : 0;
     page.batch = collector.take();
-    auto& events = page.batch.events;
-    const auto number = [](const EventView& event) { return event.id.number; };
-    std::ranges::sort(events, {}, number);
-    const auto again = std::ranges::unique(events, {}, number);
-    events.erase(again.begin(), again.end());
-    if (events.size() > most) page.upto = std::min(page.upto, events[most - 1].id.number);
-    std::erase_if(events, [&](const EventView& event) { return event.id.number > page.upto; });
     return page;
   });
 }
@@ -192,17 +203,18 @@ Result<Page> EventReader::read(const std::vector<std::string>& channels, std::ui
 Result<std::uint64_t> EventReader::beforeLast(const std::vector<std::string>& channels, std::uint64_t until,
                                               std::size_t count) {
   return guarded(path_, [&]() -> std::uint64_t {
-    std::vector<std::uint64_t> numbers;
+    std::set<std::uint64_t> numbers;  // an event of several channels counts once
     const auto add = [&](std::string_view channel) {
       StatementRun rows(database_->last_numbers, channel, until, count);
-      while (rows.next()) numbers.push_back(rows.number(0));
+      while (rows.next()) {
+        if (numbers.size() == count && rows.number(0) < *numbers.begin()) return;
+        numbers.insert(rows.number(0));
+        if (numbers.size() > count) numbers.erase(numbers.begin());
+      }
     };
     for (const auto& channel : channels) add(channel);
     add("");
-    if (numbers.size() < count) return 0;
-    const auto last = numbers.begin() + static_cast<std::ptrdiff_t>(count) - 1;
-    std::ranges::nth_element(numbers, last, std::greater());
-    return *last - 1;
+    return numbers.size() < count ? 0 : *numbers.begin() - 1;
   });
 }
 
