@@ -16,12 +16,14 @@ namespace {
 
 constexpr const char* kPageSize = "256";
 constexpr std::size_t kMostCounted = 10'000;  ///< events that `?last=N` goes back
+constexpr Duration kMaxSearchTime{15'000};    ///< for `?last=N`; the node has stopped waiting by then
 
 }  // namespace
 
 void Pages::read(const OlderEventsWanted& wanted) {
-  const bool is_first = wanted.after == 0 && wanted.last == 0 && wanted.channels.size() == 1;
-  (is_first && full_.room == 0 ? small_ : full_).waiting.push_back(wanted);
+  const bool is_first =
+      wanted.after == 0 && wanted.last == 0 && wanted.channels.size() == 1 && wanted.channels.front() != kEveryChannel;
+  (is_first && full_.room == 0 ? small_ : full_).waiting.push_back({wanted, host_.loop().now()});
   askWaiting();
 }
 
@@ -34,15 +36,16 @@ void Pages::use(std::shared_ptr<Session> session, const Tag& log) {
 void Pages::askWaiting() {
   for (Lane* lane : {&small_, &full_}) {
     while (!lane->waiting.empty() && (!session_ || lane->room > 0)) {
-      const auto wanted = std::move(lane->waiting.front());
+      const auto request = std::move(lane->waiting.front());
       lane->waiting.pop_front();
-      ask(*lane, wanted);
+      ask(*lane, request);
     }
   }
 }
 
-void Pages::ask(Lane& lane, const OlderEventsWanted& wanted) {
-  if (!session_) {
+void Pages::ask(Lane& lane, const Request& request) {
+  const auto& wanted = request.wanted;
+  if (!session_ || (wanted.last > 0 && host_.loop().now() > request.received + kMaxSearchTime)) {
     host_.bus().publish(OlderEventsRead{.ticket = wanted.ticket, .failed = true});
     return;
   }
@@ -59,17 +62,26 @@ void Pages::ask(Lane& lane, const OlderEventsWanted& wanted) {
   }
   words.emplace_back("");  // the list of events to all channels
   words.insert(words.end(), wanted.channels.begin(), wanted.channels.end());
-  const auto on_reply = [this, &lane, wanted, log = log_, alive = std::weak_ptr(alive_)](const Result<Reply>& reply) {
+  const auto on_reply = [this, &lane, request, log = log_, alive = std::weak_ptr(alive_)](const Result<Reply>& reply) {
     if (alive.expired()) return;
     ++lane.room;
-    if (&lane == &small_ && reply && itemsOf(**reply).empty() && log == log_) {
-      full_.waiting.push_back(wanted);
+    if (auto rest = reply && log == log_ ? remainderOf(request, **reply) : std::nullopt) {
+      full_.waiting.push_back(std::move(*rest));
     } else {
-      answer(wanted.ticket, {log, wanted.after}, reply);
+      answer(request.wanted.ticket, {log, request.wanted.after}, reply);
     }
     askWaiting();
   };
   session_->call(wanted.last > 0 ? Script::Last : Script::Page, words, on_reply);
+}
+
+std::optional<Pages::Request> Pages::remainderOf(Request request, const redisReply& reply) {
+  if (itemsOf(reply).empty()) return request;
+  const auto still_wanted = numberAt(reply, 3);
+  if (still_wanted == 0) return std::nullopt;
+  request.wanted.until = static_cast<std::uint64_t>(numberAt(reply, 0));
+  request.wanted.last = static_cast<std::size_t>(still_wanted);
+  return request;
 }
 
 void Pages::answer(std::uint64_t ticket, const Identity& after, const Result<Reply>& reply) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 
 #include "sse/host.h"
 #include "sse/messages.h"
@@ -27,13 +28,19 @@ class Pages {
   void use(std::shared_ptr<Session> session, const Tag& log);
 
  private:
+  struct Request {
+    OlderEventsWanted wanted;
+    Clock::time_point received;
+  };
   struct Lane {
     int room = 0;  ///< for more pages under way
-    std::deque<OlderEventsWanted> waiting = {};
+    std::deque<Request> waiting = {};
   };
 
   void askWaiting();
-  void ask(Lane& lane, const OlderEventsWanted& wanted);
+  void ask(Lane& lane, const Request& request);
+  /// Returns what must be requested next if the page was not small, or if the search for `last` is unfinished.
+  static std::optional<Request> remainderOf(Request request, const redisReply& reply);
   void answer(std::uint64_t ticket, const Identity& after, const Result<Reply>& reply);
 
   Host& host_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -13,10 +12,10 @@
 
 #include "sse/config.h"
 #include "sse/host.h"
-#include "sse/log_outbox.h"
 #include "sse/log_tag.h"
 #include "sse/messages.h"
 #include "sse/pack.h"
+#include "transport/redis/appender.h"
 #include "transport/redis/event_texts.h"
 #include "transport/redis/pages.h"
 #include "transport/redis/scripts.h"
@@ -282,184 +281,13 @@ void Feed::deliver(const redisReply& entries, const Reply& storage, std::uint64_
   if (dropped > reached_) message.hole = Identity{log_, reached_ = dropped};
   if (!events.empty()) {
     reached_ = newest_ = events.back().id.number;
-    count_ = std::clamp(kBytes * itemsOf(entries).size() / (bytes + 1), std::size_t{16}, kMostCount);
+    count_ =
+        std::clamp(kBytes * itemsOf(entries).size() / (bytes + 1), std::size_t{1}, std::min(4 * count_, kMostCount));
   }
   if (events.empty() && !message.hole) return;
   message.batch.storage = storage;
   host_.bus().publish(std::move(message));
   events_.delivered(reached_);
-}
-
-/// Sends this node's publishes to Redis, many in one call of Script::Append, and answers their publishers by the rules
-/// of LogOutbox. Each event carries `<epoch>.<ticket>`, as "0a1b2c3d.17". So the node knows it again in the feed, even
-/// if the answer of the call was lost. Owned by the plugin. [control]
-class Appender {
- public:
-  /// `trouble` is called when Redis refuses publishes. Those that it may take later are sent after the next `open`.
-  Appender(Host& host, const Terms& terms, std::function<void(const Error& error)> trouble);
-
-  void offer(const EventsOffered& message);
-  /// Sends by `session` from now on, into `log`.
-  void open(std::shared_ptr<Session> session, const Tag& log);
-  /// Sends nothing until the next `open`. Publishers that wait for too long are told `problem`.
-  void close(const std::string& problem);
-  /// The feed has brought event `number`, which carries `by`.
-  void arrived(std::string_view by, std::uint64_t number);
-  /// These two are those of LogOutbox, and tell the publishers.
-  void delivered(std::uint64_t number);
-  void rejectLost();
-
- private:
-  using Tickets = std::vector<std::uint64_t>;
-
-  void send();
-  bool sendGroup();
-  void answered(const Tickets& tickets, const Result<Reply>& reply);
-  void refused(const Tickets& tickets, const Error& error);
-  void tell();
-  void expire();
-
-  Host& host_;
-  const Terms& terms_;
-  const std::function<void(const Error& error)> trouble_;
-  const std::string self_;  ///< how `by` begins
-  LogOutbox outbox_;
-  std::shared_ptr<Session> session_;
-  Tag log_{};
-  std::string problem_ = "the log has not been read yet";
-  int calls_ = 0;  ///< without an answer
-  Registration timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-};
-
-namespace {
-
-constexpr std::size_t kMostEvents = 256;                     ///< of one call: Redis does nothing else meanwhile
-constexpr std::size_t kMostBytes = std::size_t{256} * 1024;  ///< likewise
-constexpr int kMostCalls = 2;         ///< under way; what comes meanwhile goes together, which costs Redis less
-constexpr std::size_t kKeyName = 16;  ///< bytes of a key that name it; those behind them tell the content
-constexpr Duration kExpiry{200};      ///< between checks for publishes that have waited too long
-
-}  // namespace
-
-Appender::Appender(Host& host, const Terms& terms, std::function<void(const Error& error)> trouble)
-    : host_(host),
-      terms_(terms),
-      trouble_(std::move(trouble)),
-      self_(std::string(text(host.node().tag)) + "."),
-      outbox_({.name = "redis", .patience = terms.timeout, .packs = terms.packs}) {}
-
-void Appender::offer(const EventsOffered& message) {
-  outbox_.offer(message, host_.loop().now());
-  if (!timer_.active()) timer_ = host_.loop().after(kExpiry, [this] { expire(); });
-  send();
-}
-
-void Appender::open(std::shared_ptr<Session> session, const Tag& log) {
-  session_ = std::move(session);
-  if (log != std::exchange(log_, log)) outbox_.changeLog();
-  send();
-}
-
-void Appender::close(const std::string& problem) {
-  session_.reset();
-  problem_ = problem;
-}
-
-void Appender::send() {
-  while (session_ && calls_ < kMostCalls) {
-    if (!sendGroup()) return;
-  }
-}
-
-/// Sends as many of the waiting publishes as one call takes. False if none waits.
-bool Appender::sendGroup() {
-  auto next = outbox_.next(host_.loop().now());
-  if (!next) return false;
-  Tickets tickets;
-  std::deque<std::string> texts;
-  const auto keep = [&texts](std::string text) -> std::string_view { return texts.emplace_back(std::move(text)); };
-  std::vector<std::string_view> words{keep(std::to_string(kFormat)), text(log_),
-                                      keep(std::to_string(terms_.max_bytes))};
-  for (std::size_t bytes = 0; next; next = outbox_.next(host_.loop().now())) {
-    const auto& [ticket, event] = *next;
-    const auto key = event.isPiece() ? std::string_view() : event.idempotency;
-    const auto name = key.substr(0, kKeyName);
-    const auto count = words.size();
-    words.insert(words.end(), {"", keep(hexOf(name)), keep(hexOf(key.substr(name.size())))});
-    const auto by = keep(self_ + std::to_string(ticket));
-    if (const auto pieces = outbox_.countOf(ticket); pieces > 1) {
-      appendPackTexts(event, keep(std::to_string(pieces)), by, words);
-    } else {
-      appendTexts(event, by, words);
-    }
-    words[count] = keep(std::to_string(words.size() - count - 3));
-    bytes += event.body.size() + event.idempotency.size();
-    tickets.push_back(ticket);
-    if (tickets.size() >= kMostEvents || bytes >= kMostBytes) break;
-  }
-  ++calls_;
-  session_->call(Script::Append, words, [this, tickets, alive = std::weak_ptr<bool>(alive_)](const auto& reply) {
-    if (!alive.expired()) answered(tickets, reply);
-  });
-  return true;
-}
-
-/// The script answers each event with its number, with minus the number of an earlier one of its key, or with 0.
-void Appender::answered(const Tickets& tickets, const Result<Reply>& reply) {
-  --calls_;
-  if (!reply) refused(tickets, reply.error());
-  for (std::size_t i = 0; reply && i < tickets.size(); ++i) {
-    const auto number = numberAt(**reply, i);
-    if (number > 0) outbox_.stored(tickets[i], {log_, static_cast<std::uint64_t>(number)}, false);
-    if (number < 0) outbox_.accept(tickets[i], {log_, static_cast<std::uint64_t>(-number)}, true);
-    if (number == 0) outbox_.reject(tickets[i], {Code::Conflict, "the key has another content"});
-  }
-  tell();
-  send();
-}
-
-void Appender::refused(const Tickets& tickets, const Error& error) {
-  const bool again = error.code == Code::Unavailable || error.code == Code::Conflict || error.code == Code::Unsupported;
-  for (const auto ticket : tickets) {
-    if (error.code == Code::Timeout) {
-      outbox_.lose(ticket);
-    } else if (again) {
-      outbox_.refused(ticket, {Code::Unavailable, error.text}, host_.loop().now());
-    } else {
-      outbox_.reject(ticket, {Code::Unavailable, error.text});
-    }
-  }
-  if (error.code == Code::Timeout) return;
-  if (again) close(error.text);
-  trouble_(error);
-}
-
-void Appender::arrived(std::string_view by, std::uint64_t number) {
-  if (!by.starts_with(self_)) return;
-  std::uint64_t ticket = 0;
-  std::from_chars(by.data() + self_.size(), by.data() + by.size(), ticket);
-  outbox_.accept(ticket, {log_, number}, false);
-}
-
-void Appender::delivered(std::uint64_t number) {
-  outbox_.delivered(number);
-  tell();
-}
-
-void Appender::rejectLost() {
-  outbox_.rejectLost();
-  tell();
-}
-
-void Appender::tell() {
-  if (auto taken = outbox_.outcomes()) host_.bus().publish(std::move(*taken));
-}
-
-void Appender::expire() {
-  outbox_.expire(host_.loop().now(), session_ ? "" : problem_);
-  tell();
-  timer_ = outbox_.empty() ? Registration() : host_.loop().after(kExpiry, [this] { expire(); });
 }
 
 namespace {
@@ -562,7 +390,7 @@ void Redis::connect() {
 void Redis::connected() {
   following_ = false;
   writes_ = false;
-  silence_ = 0;
+  silence_ = polls_in_flight_ = 0;
   resolver_->settle();
   checkServer();
   tick();
@@ -580,6 +408,7 @@ void Redis::tick() {
 void Redis::poll() {
   if (!session_) return;
   ++silence_;
+  ++polls_in_flight_;
   const bool returned = returned_ != Tag{};
   const std::string words[] = {std::to_string(kFormat),
                                std::string(text(returned ? returned_ : feed_->log())),
@@ -595,6 +424,7 @@ void Redis::poll() {
   session_->call(Script::Poll, views, [this, session = std::weak_ptr<Session>(session_)](const Result<Reply>& reply) {
     if (session.expired() || session.lock() != session_) return;
     silence_ = 0;
+    --polls_in_flight_;
     if (!reply) return session_->fail(reply.error());
     if (const auto found = LogStatus::of(**reply)) return take(*found);
     session_->fail({Code::System, "expected the state of the log, got something else"});
@@ -608,7 +438,8 @@ void Redis::take(const LogStatus& found) {
     if (!session_) return;
   }
   writes_ = writes_ || found.problem.empty();
-  if (found.more) poll();
+  // Otherwise each tick would start one more chain of polls, and publishes would wait for all of them.
+  if (found.more && polls_in_flight_ == 0) poll();
   const bool same = found.tag == feed_->log();
   // Of a log that was away nobody knows what it lacks.
   returned_ = left_logs_.contains(found.tag) ? found.tag : Tag{};

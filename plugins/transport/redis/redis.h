@@ -95,6 +95,7 @@ class Redis final : public Transport {
   std::set<Tag> left_logs_;  ///< that another one has followed
   Tag returned_{};           ///< one of them that is there again, and needs another name; zeros: none
   int polls_ = 0;
+  int polls_in_flight_ = 0;
   int silence_ = 0;              ///< polls in a row without an answer
   bool following_ = false;       ///< feed and appender use the present session
   bool writes_ = false;          ///< its server has written since it is used, so numbers are not given twice

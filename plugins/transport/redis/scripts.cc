@@ -2,6 +2,9 @@
 
 #include <string>
 
+#include "transport/redis/eviction_script.h"
+#include "transport/redis/read_scripts.h"
+
 namespace sse::redis {
 namespace {
 
@@ -68,62 +71,69 @@ local function channelsOf(texts, from, each)
   for name in string.gmatch(texts[from + 3], '([^\n]+)\n') do each(name) end
 end
 
+-- Redis serves nobody else while a script runs, so each script stops after `maxWork`, which takes a few milliseconds.
+-- A unit of work is one byte that is copied into Lua. Looking at a channel's list counts as `channelWork`.
+local work, maxWork, channelWork = 0, 524288, 1024
+
+-- Iterates over the records after number `after` and up to the ID `upto`. Returns number, record and size.
+-- A record's size is unknown until it has been read, so only a few are read ahead, and none after a large one.
+local function records(after, upto)
+  local batch, at, step = {}, 0, 1
+  return function()
+    at = at + 1
+    if not batch[at] then batch, at = redis.call('XRANGE', log, digits(after + 1), upto, 'COUNT', step), 1 end
+    local record = batch[at]
+    if not record then return nil end
+    local size = sizeOf(record[2], 1, #record[2])
+    after, step, work = parts(record[1]), size < 4096 and '4' or '1', work + size
+    return after, record, size
+  end
+end
+
+-- Returns the record with this number and its size, or nil.
+local function recordAt(number)
+  local record = redis.call('XRANGE', log, digits(number), digits(number))[1]
+  local size = record and sizeOf(record[2], 1, #record[2]) or 0
+  work = work + size
+  return record, size
+end
+
+-- Returns the channels of a record that have not been deleted since it was stored. A deletion starts a new list for its
+-- channel, so the record is deleted there if that list begins with a higher number.
+local listStarts = {}
+local function remainingChannels(record, number)
+  local names = {}
+  channelsOf(record[2], 1, function(name)
+    if not listStarts[name] then
+      listStarts[name], work = tonumber(redis.call('LINDEX', keyOf('c', name), '0') or 0), work + channelWork
+    end
+    if listStarts[name] <= number then names[#names + 1] = name end
+  end)
+  return names
+end
+
 -- Stores an event, whose texts are `texts[from]` to `texts[to]`.
 local function add(time, texts, from, to)
   last = last + countOf(texts, from)
   redis.call('XADD', log, string.format('%d-%d', last, time), unpack(texts, from, to))
   channelsOf(texts, from, function(name)
     if redis.call('RPUSH', keyOf('c', name), digits(last)) == 1 then bytes = bytes + listSize end
+    work = work + channelWork
   end)
-  bytes = bytes + sizeOf(texts, from, to)
-end
-
--- Deletes at most `most` of the oldest events: those from before `oldest`, and more while the log is too large. Whether
--- there is more to delete.
-local function trim(most, oldest, largest)
-  local step, lost = 1, nil
-  local function finish(left, more)
-    if lost then redis.call('HSET', head, 'lost', digits(lost), 'bytes', digits(bytes), 'oldest', digits(left)) end
-    return more
-  end
-  while most > 0 do
-    local upto, channels = nil, {}
-    local events = redis.call('XRANGE', log, '-', '+', 'COUNT', math.min(most, step))
-    step = 16
-    for _, event in ipairs(events) do
-      local number, time = parts(event[1])
-      if bytes <= largest and time >= oldest then break end
-      upto = number
-      bytes = bytes - sizeOf(event[2], 1, #event[2])
-      channelsOf(event[2], 1, function(name) channels[name] = (channels[name] or 0) + 1 end)
-    end
-    if not upto then return finish(events[1] and firstNumber(events[1]) or last + 1, false) end
-    lost = upto
-    redis.call('XTRIM', log, 'MINID', upto + 1)
-    for channel, count in pairs(channels) do
-      local list, gone = keyOf('c', channel), 0
-      for _, number in ipairs(redis.call('LRANGE', list, 0, count - 1)) do
-        if tonumber(number) <= upto then gone = gone + 1 end
-      end
-      if gone > 0 then
-        redis.call('LPOP', list, gone)
-        if redis.call('EXISTS', list) == 0 then bytes = bytes - listSize end
-      end
-    end
-    most = most - #events
-  end
-  return finish(oldestNumber(), true)
+  local size = sizeOf(texts, from, to)
+  bytes, work = bytes + size, work + size
 end
 )lua";
 
 /// Stores events. Arguments: format, tag, greatest size of the log; then for each event the number of its texts, name
 /// and content of its Idempotency-Key, and its texts: names and values in turn. Answers with a number for each event:
 /// its own, that of the first event with the same key as a negative one, or 0 if that event has another content.
+/// If Redis is out of memory and only some of the events are stored, each other event has the error text instead.
 constexpr const char* kAppendScript = R"lua(
 if state.tag ~= tag then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
 local time, largest, numbers, at = now(), tonumber(ARGV[3]), {}, 4
 
--- A long list takes time: Look deletes its events step by step.
+-- A long list takes time, so the poll script erases its events step by step.
 local function deleteChannel(name)
   local place = keyOf('c', name)
   if redis.call('EXISTS', place) == 0 then return end
@@ -131,12 +141,40 @@ local function deleteChannel(name)
   redis.call('RPUSH', keyOf('deleted', ''), last + 1)
 end
 
+-- Whether the event at `ARGV[from]` deletes an existing channel or removes a saved value. Events of inputs, which have
+-- the field `key`, do not count: they must not overtake an earlier event that the input will retry.
+local removalStart = '^event: sse%-cluster%-removed\n'
+local function freesMemory(from)
+  local kind, channel, body = ARGV[from + 3], ARGV[from + 4], from + 2 + ARGV[from]
+  if kind == 'delete' then
+    if redis.call('EXISTS', keyOf('c', channel)) == 1 then return true end
+  elseif kind ~= 'event' or not string.find(ARGV[body], removalStart) or ARGV[body - 5] == 'key' then
+    return false
+  end
+  return redis.call('HEXISTS', string.sub(log, 1, -4) .. 'values', channel) == 1
+end
+
+-- Returns the error text if Redis is out of memory and some of the events would free memory. The script can then write
+-- all the same, because Redis checks the limit only until a script's first write, and never for HDEL.
+local function admitAtMemoryLimit()
+  local from = at
+  while from < #ARGV and not freesMemory(from) do from = from + 3 + ARGV[from] end
+  if from >= #ARGV then return nil end
+  local probe = redis.pcall('HSET', head, 'last', digits(last))
+  if type(probe) ~= 'table' or not string.find(probe.err, '^OOM') then return nil end
+  redis.call('HDEL', head, '')
+  return probe.err
+end
+
+local no_memory, rejected = admitAtMemoryLimit(), {}
 while at < #ARGV do
   local count, name, content = tonumber(ARGV[at]), ARGV[at + 1], ARGV[at + 2]
   local known = name ~= '' and redis.call('GET', keyOf('key', name))
   local number, same = string.match(known or '', '^(%d+) (.*)$')
   if number and redis.call('XRANGE', log, number, number)[1] then
     numbers[#numbers + 1] = same == content and -number or 0
+  elseif no_memory and (rejected[ARGV[at + 4]] or not freesMemory(at)) then
+    numbers[#numbers + 1], rejected[ARGV[at + 4]] = no_memory, true
   else
     if ARGV[at + 3] == 'delete' then deleteChannel(ARGV[at + 4]) end
     if ARGV[at + 3] == 'pack' and state.format == '1' then
@@ -151,7 +189,7 @@ while at < #ARGV do
   at = at + 3 + count
 end
 redis.call('HSET', head, 'last', digits(last), 'bytes', digits(bytes))
-if bytes > largest then trim(2 * #numbers + 16, 0, largest) end
+if bytes > largest then trim(2 * work + 16 * channelWork, 0, largest) end
 return numbers
 )lua";
 
@@ -229,31 +267,11 @@ try(function()
   if not same or math.abs(now() - signed_at) >= tonumber(ARGV[10]) then sign() end
 end)
 
--- Events of deleted channels.
-local function erase(most)
-  local channel = redis.call('LINDEX', keyOf('deleted', ''), 0)
-  if not channel then return false end
-  for _, number in ipairs(redis.call('LPOP', keyOf('deleted', channel), most) or {}) do
-    local event = redis.call('XRANGE', log, number, number)[1]
-    -- An event that is in other channels, too, stays there.
-    if event and event[2][3] ~= 'also' then
-      bytes = bytes - sizeOf(event[2], 1, #event[2])
-      redis.call('XDEL', log, event[1])
-    end
-  end
-  if redis.call('EXISTS', keyOf('deleted', channel)) == 0 then
-    redis.call('LPOP', keyOf('deleted', ''))
-    bytes = bytes - listSize
-  end
-  change('bytes', bytes)
-  return true
-end
-
 try(function()
   local lost = lostNumber()
   if lost > tonumber(state.lost) then change('lost', digits(lost)) end
-  local erased = erase(500)
-  more = trim(500, now() - ARGV[6], tonumber(ARGV[7])) or erased
+  local erased = erase(maxWork)
+  more = trim(maxWork, now() - ARGV[6], tonumber(ARGV[7])) or erased
   local oldest = digits(oldestNumber())
   if oldest ~= redis.call('HGET', head, 'oldest') then change('oldest', oldest) end
 end)
@@ -268,107 +286,6 @@ for from, to in string.gmatch(skipped, '(%d+):(%d+) ') do
 end
 return {state.tag, last, tonumber(redis.call('HGET', head, 'lost')), tonumber(state.since), math.max(first, 0),
   more and 1 or 0, bytes, problem, after_restarts}
-)lua";
-
-/// Reads older events. Arguments: format, tag, number behind which and up to which they are wanted, greatest count,
-/// whether only a small page is wanted, channels. Answers with the number up to which nothing is left out, the newest
-/// number that was dropped, and the events; with nothing if the page is not small. The first and the last pack may have
-/// more than is wanted.
-constexpr const char* kPageScript = R"lua(
-if state.tag ~= tag then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
-local after, upto, most, lost = tonumber(ARGV[3]), tonumber(ARGV[4]), tonumber(ARGV[5]), lostNumber()
-
--- A node that lived through a takeover may have the last events of the old master, but not those before them, which are
--- wanted here.
-read('skipped')
-for from, to in string.gmatch(state.skipped or '', '(%d+)-(%d+) ') do
-  if upto > tonumber(from) and upto < tonumber(to) then
-    if after < tonumber(from) then upto = tonumber(from) else lost = upto end
-  end
-end
-
--- A pack with a number up to so much greater may begin with events that are wanted.
-local beyond = state.format == '1' and 0 or mostPieces - 1
-
--- Index of the first number behind `after` in a list that grows.
-local function search(list)
-  local low, high = 0, redis.call('LLEN', list)
-  while low < high do
-    local middle = math.floor((low + high) / 2)
-    if tonumber(redis.call('LINDEX', list, middle)) > after then high = middle else low = middle + 1 end
-  end
-  return low
-end
-
--- The next numbers of a channel; '\1' stands for all of them.
-local function numbersOf(channel)
-  if channel ~= '\1' then
-    local list = keyOf('c', channel)
-    local from = search(list)
-    return redis.call('LRANGE', list, from, from + most - 1)
-  end
-  local found = redis.call('XRANGE', log, after + 1, upto + beyond, 'COUNT', most)
-  for i, event in ipairs(found) do found[i] = parts(event[1]) end
-  return found
-end
-
-local only_small, numbers = ARGV[6] == '1', {}
-for i = 7, #ARGV do
-  local found = numbersOf(ARGV[i])
-  for _, number in ipairs(found) do numbers[#numbers + 1] = tonumber(number) end
-  if #found == most then upto = math.min(upto, tonumber(found[most])) end
-end
-if only_small and #numbers > 64 then return {} end
-table.sort(numbers)
-local events, count, size = {}, 0, 0
-for i, number in ipairs(numbers) do
-  if number > upto + beyond then break end
-  local event = number ~= numbers[i - 1] and redis.call('XRANGE', log, number, number)[1]
-  if event then
-    if firstNumber(event) > upto then break end
-    events[#events + 1] = event
-    count = count + countOf(event[2], 1)
-    size = size + sizeOf(event[2], 1, #event[2])
-  end
-  if only_small and size > 16384 then return {} end
-  if count >= most or size > 1048576 then upto = math.min(upto, number) end
-end
-return {upto, lost, events}
-)lua";
-
-/// Finds the last events that all readers of some channels get. Arguments: format, tag, number up to which they count,
-/// how many, channels. Answers as the script for pages, with the number before them and no events.
-constexpr const char* kLastScript = R"lua(
-if state.tag ~= tag then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
-local upto, count, numbers = tonumber(ARGV[3]), tonumber(ARGV[4]), {}
-
--- Who asks beyond the end for the last event of all channels wants to know where the log ends: any event counts.
-local newest = count == 1 and ARGV[6] == '\1' and redis.call('XREVRANGE', log, '+', '-', 'COUNT', 1)[1]
-if newest and parts(newest[1]) < upto then return {parts(newest[1]) - 1, 0, {}} end
-
-local function collect(list)
-  local found, from = 0, redis.call('LLEN', list)
-  while from > 0 and found < count do
-    local places = redis.call('LRANGE', list, math.max(from - 256, 0), from - 1)
-    from = from - #places
-    for i = #places, 1, -1 do
-      if found >= count then break end
-      local number = tonumber(places[i])
-      local event = number < upto + mostPieces and redis.call('XRANGE', log, number, number)[1]
-      local kind = event and event[2][#event[2]] ~= '' and event[2][1]  -- the last text is the body
-      if kind == 'event' or kind == 'broadcast' or kind == 'several' or kind == 'pack' then
-        for each = firstNumber(event), math.min(number, upto) do
-          found = found + 1
-          numbers[#numbers + 1] = each
-        end
-      end
-    end
-  end
-end
-
-for i = 5, #ARGV do collect(keyOf('c', ARGV[i])) end
-table.sort(numbers, function(a, b) return a > b end)
-return {(numbers[count] or 1) - 1, 0, {}}
 )lua";
 
 /// Stores current values, unless another node was faster. Arguments: format, tag, key of the hash, the state that is
@@ -387,11 +304,17 @@ return 1
 }  // namespace
 
 std::string textOf(Script script) {
-  constexpr const char* kTexts[kScripts] = {kAppendScript, kPollScript, kPageScript, kLastScript, kSaveScript};
+  const std::string common = kCommonScript;
+  switch (script) {
+    case Script::Append: return common + kEvictionScript + kAppendScript;
+    case Script::Poll: return common + kEvictionScript + kPollScript;
+    case Script::Page: return common + kListScript + kPageScript;
+    case Script::Last: return common + kListScript + kLastScript;
+    case Script::Save: break;
+  }
   // Publishes stop at maxmemory, but values that were accepted before must still be saved. Otherwise the log could
   // evict them, and nothing would expire by age while they wait.
-  const std::string flags = script == Script::Save ? "#!lua flags=allow-oom" : "";
-  return flags + kCommonScript + kTexts[static_cast<std::size_t>(script)];
+  return "#!lua flags=allow-oom" + common + kSaveScript;
 }
 
 }  // namespace sse::redis

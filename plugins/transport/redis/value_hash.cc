@@ -1,26 +1,36 @@
 #include "transport/redis/value_hash.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
+
+#include "sse/units.h"
 
 namespace sse::redis {
 namespace {
 
-constexpr const char* kPageRows = "256";
+constexpr std::size_t kFirstPageRows = 4;
+constexpr std::size_t kMaxPageRows = 256;
+constexpr std::size_t kRowPageBytes = 1 << 20;
 
-/// From the answer to HSCAN: a cursor, then names and values in turn.
-void readRows(const std::string& run, const redisReply& reply, CopyAnswered& answer) {
+/// Reads the reply to HSCAN: a cursor, then names and values in turn. `count` rows were requested. CopyAnswered::next
+/// is `<run><cursor> <count>`, where the count suits the size of the rows so far.
+void readRows(const std::string& run, std::size_t count, const redisReply& reply, CopyAnswered& answer) {
   const auto parts = itemsOf(reply);
   if (parts.size() != 2) {
     answer.outcome = Error{Code::System, "expected rows, got something else"};
     return;
   }
-  if (textOf(*parts[0]) != "0") answer.next = run + std::string(textOf(*parts[0]));
+  std::size_t bytes = 1;
   const auto texts = itemsOf(*parts[1]);
   for (std::size_t i = 0; i + 1 < texts.size(); i += 2) {
     const auto channel = textOf(*texts[i]);
     if (!channel.empty()) answer.rows.push_back({std::string(channel), std::string(textOf(*texts[i + 1]))});
+    bytes += texts[i + 1]->len;
   }
+  if (textOf(*parts[0]) == "0") return;
+  count = std::clamp(kRowPageBytes * answer.rows.size() / bytes, std::size_t{1}, std::min(4 * count, kMaxPageRows));
+  answer.next = run + std::string(textOf(*parts[0])) + " " + std::to_string(count);
 }
 
 }  // namespace
@@ -64,10 +74,13 @@ void ValueHash::read(const CopyWanted& wanted) {
     };
     return session_->command({"HGET", terms_.values, ""}, answerBy(wanted.ticket, read_state));
   }
-  const auto from = wanted.rows_from->empty() ? run + "0" : *wanted.rows_from;
-  if (!from.starts_with(run)) return refuse(wanted.ticket);
-  session_->command({"HSCAN", terms_.values, from.substr(run.size()), "COUNT", kPageRows},
-                    answerBy(wanted.ticket, std::bind_front(readRows, run)));
+  const auto from = wanted.rows_from->empty() ? run + "0 " + std::to_string(kFirstPageRows) : *wanted.rows_from;
+  const auto space = from.rfind(' ');
+  if (!from.starts_with(run) || space == std::string::npos) return refuse(wanted.ticket);
+  const auto count = parseNumber<std::size_t>(from.substr(space + 1)).value_or(kFirstPageRows);
+  session_->command(
+      {"HSCAN", terms_.values, from.substr(run.size(), space - run.size()), "COUNT", std::to_string(count)},
+      answerBy(wanted.ticket, std::bind_front(readRows, run, count)));
 }
 
 void ValueHash::save(const CopyOffered& offered) {
