@@ -36,6 +36,7 @@ enum : int {
   kAccountIsFull = 10002,
   kServerIsFull = 10023,
   kStorageIsFull = 10047,
+  kMaxBytesRequired = 10113,
 };
 
 /// Why a server that restarts or copies its data stores nothing for a moment.
@@ -52,6 +53,7 @@ Error errorOf(const Json& error) {
     case kWrongLastNumber:
     case kWrongLastNumberInFlight:
     case kNameInUse: return {Code::Conflict, text};
+    case kMaxBytesRequired: return {Code::InvalidArgument, text};
     case kNoCluster: return {Code::Unsupported, text};
     case kStoreFailed: return {std::ranges::count(kPassing, text) > 0 ? Code::Unavailable : Code::LimitReached, text};
     case kAccountIsFull:
@@ -151,14 +153,17 @@ Result<StreamState> readStream(const Message& answer) {
     const auto tag = Description(config).tag;
     const auto unnamed = json.at("created").dump() + config.dump() + state.at("last_seq").dump();
     const auto messages = std::max<std::uint64_t>(state.value("messages", std::uint64_t{0}), 1);
-    return StreamState{tag ? *tag : tagOf(unnamed),
-                       tag.has_value(),
-                       state.at("first_seq").get<std::uint64_t>(),
-                       state.at("last_seq").get<std::uint64_t>(),
-                       config.value("num_replicas", 1) > 1,
-                       isLed(json),
-                       config.dump(),
-                       state.value("bytes", std::uint64_t{0}) / messages};
+    return StreamState{
+        tag ? *tag : tagOf(unnamed),
+        tag.has_value(),
+        state.at("first_seq").get<std::uint64_t>(),
+        state.at("last_seq").get<std::uint64_t>(),
+        config.value("num_replicas", 1) > 1,
+        isLed(json),
+        config.dump(),
+        state.value("bytes", std::uint64_t{0}) / messages,
+        state.value("bytes", std::uint64_t{0}),
+        static_cast<std::uint64_t>(std::max<std::int64_t>(config.value("max_bytes", std::int64_t{0}), 0))};
   });
 }
 
@@ -223,17 +228,24 @@ std::string renamed(const StreamState& stream, const Tag& newest) {
   return config.dump();
 }
 
-std::string newValueStream(const std::string& name, unsigned replicas) {
-  return Json{{"name", name},     {"subjects", {name + ".>"}}, {"retention", "limits"},
+std::string newValueStream(const std::string& name, unsigned replicas, std::uint64_t max_bytes) {
+  Json config{{"name", name},     {"subjects", {name + ".>"}}, {"retention", "limits"},
               {"discard", "new"}, {"storage", "file"},         {"num_replicas", replicas},
-              {"max_age", 0},     {"max_msgs_per_subject", 1}, {"duplicate_window", 1000 * kNanoseconds}}
-      .dump();
+              {"max_age", 0},     {"max_msgs_per_subject", 1}, {"duplicate_window", 1000 * kNanoseconds}};
+  if (max_bytes > 0) config["max_bytes"] = max_bytes;
+  return config.dump();
+}
+
+std::string resized(const StreamState& stream, std::uint64_t max_bytes) {
+  auto config = Json::parse(stream.config);
+  config["max_bytes"] = max_bytes;
+  return config.dump();
 }
 
 Result<void> checkValueStream(const StreamState& stream) {
   if (!stream.led) return Error{Code::Unavailable, "the stream of values has no leader"};
   const auto is = Json::parse(stream.config);
-  const auto wanted = Json::parse(newValueStream(is.value("name", ""), 1));
+  const auto wanted = Json::parse(newValueStream(is.value("name", ""), 1, 0));
   for (const std::string key : {"subjects", "retention", "discard", "max_age", "max_msgs_per_subject"}) {
     const auto value = is.value(key, Json());
     if (value == wanted.at(key)) continue;

@@ -39,13 +39,15 @@ struct StreamState {
   bool led = true;               ///< its leader has just heard a majority of them; else all of this may be old
   std::string config;            ///< JSON, as the server tells it
   std::uint64_t mean_bytes = 0;  ///< of a message
+  std::uint64_t bytes = 0;       ///< of all messages
+  std::uint64_t max_bytes = 0;   ///< 0: unlimited
 };
 
 /// Code::NotFound: there is no such stream. Code::Unavailable: JetStream does not answer.
 Result<StreamState> readStream(const Message& answer);
 /// Of any answer that is of no further interest. Codes as above; Code::Unsupported if the servers form no cluster but
 /// replicas were asked for; Code::Conflict if there is another stream of that name; Code::LimitReached if there is no
-/// room.
+/// room; Code::InvalidArgument if the account requires a size for each stream.
 Result<void> readOutcome(const Message& answer);
 
 std::string newStream(const StreamTerms& terms, unsigned replicas);
@@ -56,8 +58,10 @@ std::vector<std::string> differences(const StreamState& stream, const StreamTerm
 /// one that was valid, so nodes that do this at the same time write the same.
 std::string renamed(const StreamState& stream, const Tag& newest);
 
-/// The stream of current values.
-std::string newValueStream(const std::string& name, unsigned replicas);
+/// The stream of current values. A `max_bytes` of 0 sets no limit.
+std::string newValueStream(const std::string& name, unsigned replicas, std::uint64_t max_bytes);
+/// A request that changes only the stream's size limit.
+std::string resized(const StreamState& stream, std::uint64_t max_bytes);
 /// Whether one that exists keeps the newest message of each subject, and only that, for good.
 Result<void> checkValueStream(const StreamState& stream);
 /// A request that deletes all messages before this number.

@@ -218,11 +218,13 @@ void Pages::begin(const Tag& log) {
 
 void Pages::pause() {
   log_.reset();
+  window_.clear();
   kept_.clear();
   for (auto& [ticket, open] : open_) open = {open.wanted, open.beyond};
 }
 
-void Pages::forget(std::string_view channel) {
+void Pages::forget(std::string_view channel, std::uint64_t number) {
+  deletions_.add(channel, number);
   std::erase_if(kept_, [&](const auto& reader) { return reader->reads(channel); });
   for (auto& [ticket, open] : open_) open.outdated = open.outdated || (open.reader && open.reader->reads(channel));
 }
@@ -259,10 +261,20 @@ void Pages::arrived(std::uint64_t ticket, Page page) {
   page.lost = std::min(asking_.layout.numberOf(page.lost), wanted.until);
   pack::keepBetween(page.events.events, wanted.last > 0 ? 0 : wanted.after, page.upto);
   if (wanted.last > 0 && !page.failed) return count(ticket, page);
-  const auto open = std::move(open_.extract(ticket).mapped());
+  auto on_filtered = [this, ticket, upto = page.upto, lost = page.lost, failed = page.failed](auto events) {
+    const bool has_failed = failed || !events;
+    deliver({ticket, std::move(events).value_or(EventBatch()), upto, lost, has_failed});
+  };
+  deletions_.apply(std::move(page.events), wanted.channels, std::move(on_filtered));
+}
+
+void Pages::deliver(OlderEventsRead page) {
+  const auto request = open_.extract(page.ticket);
+  if (!request) return;
+  const auto& open = request.mapped();
   const bool reusable = !page.failed && !open.outdated && !open.beyond;
   if (reusable && page.upto < open.wanted.until) keep(open.reader);
-  done_({ticket, std::move(page.events), page.upto, page.lost, page.failed});
+  done_(std::move(page));
 }
 
 void Pages::keep(std::shared_ptr<Reader> reader) {

@@ -14,6 +14,8 @@
 #include "sse/event.h"
 #include "sse/messages.h"
 #include "transport/nats/connection.h"
+#include "transport/nats/deletion_filter.h"
+#include "transport/nats/request_window.h"
 #include "transport/nats/source.h"
 
 namespace sse::nats {
@@ -28,7 +30,7 @@ class Pages {
  public:
   using Done = std::function<void(OlderEventsRead)>;
 
-  Pages(Asking asking, Done done) : asking_(std::move(asking)), done_(std::move(done)) {}
+  Pages(Asking asking, Done done) : window_(std::move(asking)), asking_(window_.asking()), done_(std::move(done)) {}
 
   /// Answers once there is a connection. `newest`: the stream has had a message with this number.
   void read(const OlderEventsWanted& wanted, std::uint64_t newest);
@@ -36,8 +38,10 @@ class Pages {
   void begin(const Tag& log);
   /// No answer comes any more to what was asked.
   void pause();
-  /// The channel was deleted: what was read ahead of it counts no more.
-  void forget(std::string_view channel);
+  /// The node follows a new log, and will report every deletion after the event `number`.
+  void enterLog(std::uint64_t number) { deletions_.beginAfter(number); }
+  /// The event `number` has deleted the channel, so what was read ahead of it is discarded.
+  void forget(std::string_view channel, std::uint64_t number);
 
  private:
   struct Open {
@@ -53,6 +57,7 @@ class Pages {
   void start(Open& open);
   void readOn(Open& open);
   void arrived(std::uint64_t ticket, Page page);
+  void deliver(OlderEventsRead page);
   void count(std::uint64_t ticket, const Page& page);
   void askEnd(const OlderEventsWanted& wanted);
   /// Tells the number before the newest event in the messages `first` to `last`; 0: there is none.
@@ -61,8 +66,10 @@ class Pages {
   void askNewest(const OlderEventsWanted& wanted);
   void keep(std::shared_ptr<Reader> reader);
 
+  RequestWindow window_;
   const Asking asking_;
   const Done done_;
+  DeletionFilter deletions_{asking_};
   std::map<std::uint64_t, Open> open_;       ///< by ticket
   std::list<std::shared_ptr<Reader>> kept_;  ///< between two pages, the newest last
   Registration forget_;

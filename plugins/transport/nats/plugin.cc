@@ -396,7 +396,7 @@ void Nats::deliver() {
   auto news = feed_->news();
   for (const auto& subject : news.replies) connection_->send(Message(subject, "", ""));
   for (const auto& event : news.events.events) {
-    if (event.kind == EventKind::DeleteChannel) pages_->forget(event.channel);
+    if (event.kind == EventKind::DeleteChannel) pages_->forget(event.channel, event.id.number);
   }
   if (!news.events.events.empty()) {
     PeerEvents message;
@@ -604,6 +604,7 @@ void Nats::found(const StreamState& stream) {
   former_.insert(feed_->last().origin);
   feed_->enter(stream.log, after);
   outbox_->changeLog();
+  pages_->enterLog(idOf(after).number);
   host_->bus().publish(LogChanged{LogChanged::State::Entered, stream.log, idOf(after).number});
   follow(stream);
 }

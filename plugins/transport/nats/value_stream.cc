@@ -49,7 +49,10 @@ ValueStream::ValueStream(Host& host, const std::string& stream)
     if (!wanted.rows_from) return readState();
     if (!wanted.rows_from->empty()) return readRows();
     compaction_.owed = 0;
-    seekFloor([this] { readRows(); });
+    seekFloor([this] {
+      scan_ = std::exchange(source_, nullptr);
+      readRows();
+    });
   }));
   subscriptions_.push_back(host.bus().subscribe<CopyOffered>([this](const CopyOffered& offered) {
     if (begin(offered.ticket)) save(offered);
@@ -59,6 +62,7 @@ ValueStream::ValueStream(Host& host, const std::string& stream)
 void ValueStream::use(std::shared_ptr<Connection> connection) {
   answer({.outcome = away()});
   source_.reset();
+  scan_.reset();
   connection_ = std::move(connection);
 }
 
@@ -84,6 +88,8 @@ void ValueStream::ask(const std::string& what, const std::string& body, Connecti
 
 void ValueStream::answer(CopyAnswered answer) {
   chain_.reset();
+  // The node takes a conflict as proof that another node can save. That node's chain may have failed like this one's.
+  if (!answer.outcome && answer.outcome.error().code == Code::Conflict && no_room_) answer.outcome = *no_room_;
   answer.ticket = std::exchange(ticket_, 0);
   if (answer.ticket != 0) host_.bus().publish(std::move(answer));
 }
@@ -93,24 +99,36 @@ void ValueStream::readState() {
   source_.reset();
   ask("STREAM.INFO", "", [this](const Message& info) {
     const auto stream = readStream(info);
-    if (!stream && stream.error().code == Code::NotFound) return makeStream(kReplicas);
+    if (!stream && stream.error().code == Code::NotFound) return makeStream(kReplicas, 0);
     if (!stream) return answer({.outcome = stream.error()});
     if (const auto fit = checkValueStream(*stream); !fit) return answer({.outcome = fit});
+    if (const auto max_bytes = capacity_.update(*stream)) return resize(*stream, *max_bytes);
     purgeLater(stream->first);
     ask("STREAM.MSG.GET", newestOf(of_state_), [this, last = stream->last](const Message& message) {
       const auto found = readFound(message);
       if (!found && found.error().code != Code::NotFound) return answer({.outcome = found.error()});
+      if (const auto number = found ? found->number : 0; std::exchange(state_number_, number) != number)
+        no_room_.reset();
       answer({.state = std::string(found ? found->message.data() : ""), .version = std::to_string(last)});
     });
   });
 }
 
-void ValueStream::makeStream(unsigned replicas) {
-  ask("STREAM.CREATE", newValueStream(asking_.stream, replicas), [this, replicas](const Message& message) {
+/// A limit reserves that much storage on the servers, so the stream has one only if the account requires it.
+void ValueStream::makeStream(unsigned replicas, std::uint64_t max_bytes) {
+  ask("STREAM.CREATE", newValueStream(asking_.stream, replicas, max_bytes), [=, this](const Message& message) {
     const auto made = readOutcome(message);
     if (made || made.error().code == Code::Conflict) return readState();
-    if (made.error().code == Code::Unsupported && replicas > 1) return makeStream(1);
-    answer({.outcome = Error{Code::System, "the stream " + asking_.stream + " cannot be made: " + made.error().text}});
+    if (made.error().code == Code::Unsupported && replicas > 1) return makeStream(1, max_bytes);
+    if (made.error().code == Code::InvalidArgument && max_bytes == 0) return makeStream(replicas, capacity_.wanted());
+    answer({.outcome = capacity_.creationError(made.error(), max_bytes)});
+  });
+}
+
+void ValueStream::resize(const StreamState& stream, std::uint64_t max_bytes) {
+  ask("STREAM.UPDATE", resized(stream, max_bytes), [this](const Message& message) {
+    if (const auto outcome = readOutcome(message); !outcome) capacity_.warnNotRaised(outcome.error());
+    readState();
   });
 }
 
@@ -125,14 +143,16 @@ void ValueStream::seekFloor(std::function<void()> then) {
 }
 
 void ValueStream::readRows() {
-  if (!source_) return answer({.outcome = away()});
-  source_->fetch(kEnd, kPageRows, [this] { onFetched(); });
+  if (!scan_) return answer({.outcome = away()});
+  scan_->fetch(kEnd, kPageRows, [this, ticket = ticket_] {
+    if (ticket == ticket_) onFetched();
+  });
 }
 
 void ValueStream::onFetched() {
-  if (source_->failed()) return answer({.outcome = unreadable()});
-  CopyAnswered page{.next = source_->has(kEnd) ? "" : std::to_string(source_->from())};
-  for (const auto& [number, message] : std::exchange(source_->messages(), {})) {
+  if (scan_->failed()) return answer({.outcome = unreadable()});
+  CopyAnswered page{.next = scan_->has(kEnd) ? "" : std::to_string(scan_->from())};
+  for (const auto& [number, message] : std::exchange(scan_->messages(), {})) {
     if (!message.subject().starts_with(of_rows_)) continue;
     page.rows.push_back({textOf(message.subject().substr(of_rows_.size())), std::string(message.data())});
     // Where removals outnumber the values, a node has stopped before it had compacted them.
@@ -152,6 +172,9 @@ std::string_view ValueStream::storedOf(const CopyRow& row) const {
 }
 
 void ValueStream::save(const CopyOffered& offered) {
+  std::uint64_t bytes = offered.state.size();
+  for (const auto& row : offered.rows) bytes += row.bytes.size() + subjectPart(row.channel).size() + kRowExtra;
+  if (const auto room = capacity_.checkRoom(bytes); !room) return answer({.outcome = room});
   const auto removals = std::ranges::count_if(offered.rows, [](const CopyRow& row) { return row.bytes.empty(); });
   const auto last = parseNumber<std::uint64_t>(offered.version).value_or(0);
   beginChain(last, [this, removals](std::uint64_t state) {
@@ -171,13 +194,24 @@ void ValueStream::save(const CopyOffered& offered) {
 void ValueStream::yieldToClaim(std::uint64_t last, std::uint64_t claimed) {
   const auto now = host_.loop().now();
   if (blocked_.at != last) blocked_ = {last, now};
-  if (now >= blocked_.since + kAbandoned) fillClaim(*connection_, asking_.stream + ".filler", last, claimed);
-  answer({.outcome = Error{Code::Conflict, "another node is saving"}});
+  const Error busy{Code::Conflict, "another node is saving"};
+  if (now < blocked_.since + kAbandoned) return answer({.outcome = busy});
+  // The first filler is acknowledged, because the chain may have been abandoned for lack of room.
+  const auto filler = asking_.stream + ".filler";
+  beginChain(last, [=, this](std::uint64_t filled) {
+    fillClaim(*connection_, filler, filled, claimed);
+    answer({.outcome = busy});
+  });
+  chain_->add(filler, "");
+  chain_->send();
 }
 
 void ValueStream::beginChain(std::uint64_t after, std::function<void(std::uint64_t last)> stored) {
   const auto done = [this, stored = std::move(stored)](const Result<std::uint64_t>& last) {
-    last ? stored(*last) : answer({.outcome = last.error()});
+    if (last) return stored(*last);
+    if (last.error().code != Code::LimitReached) return answer({.outcome = last.error()});
+    no_room_ = capacity_.saveError(last.error().text);
+    answer({.outcome = *no_room_});
   };
   chain_ = std::make_unique<Chain>(*connection_, of_claim_, after, done);
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "transport/nats/chain.h"
 #include "transport/nats/connection.h"
 #include "transport/nats/source.h"
+#include "transport/nats/value_capacity.h"
 
 namespace sse::nats {
 
@@ -48,7 +50,8 @@ class ValueStream {
   void ask(const std::string& what, const std::string& body, Connection::Answer then);
   void answer(CopyAnswered answer);
   void readState();
-  void makeStream(unsigned replicas);
+  void makeStream(unsigned replicas, std::uint64_t max_bytes);
+  void resize(const StreamState& stream, std::uint64_t max_bytes);
   void seekFloor(std::function<void()> then);
   void readRows();
   void onFetched();
@@ -72,8 +75,12 @@ class ValueStream {
   const std::string of_rows_;  ///< how their subjects begin
   const bool wanted_;
   Counter& purges_ = host_.metrics().counter("sse_log_values_purges_total", "purges of removed values in NATS");
-  std::uint64_t ticket_ = 0;  ///< that is to be answered; 0: none
-  std::shared_ptr<Source> source_;
+  std::uint64_t ticket_ = 0;        ///< that is to be answered; 0: none
+  std::shared_ptr<Source> source_;  ///< for compaction
+  std::shared_ptr<Source> scan_;    ///< for the node's read of all rows, between whose pages it may save
+  ValueCapacity capacity_{host_, asking_.stream};
+  std::uint64_t state_number_ = 0;  ///< of the newest state record that was read
+  std::optional<Error> no_room_;    ///< why a save has failed, until any node stores a state record
   std::unique_ptr<Chain> chain_;
   struct {
     std::uint64_t at = 0;  ///< the stream's last number when an unfinished chain was met

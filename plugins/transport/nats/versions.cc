@@ -14,6 +14,8 @@ namespace sse::nats {
 namespace {
 
 constexpr Duration kAgain{60'000};
+constexpr Duration kAgainIfUnknown{3'000};
+constexpr int kSilentProbes = 3;  ///< before a warning, as servers may start together with the node
 constexpr std::size_t kMostText = 64 << 10;
 const Poco::Timespan kPatience(2, 0);  ///< with each server
 
@@ -66,25 +68,49 @@ std::string tooOld(std::string_view greeting, bool has_values) {
 bool purgesSafely(std::string_view greeting) { return isGood(memberOf(greeting, "version")); }
 
 Versions::Versions(Host& host, std::vector<std::string> servers, bool has_values, std::function<void(bool)> checked)
-    : host_(host), servers_(std::move(servers)), has_values_(has_values), checked_(std::move(checked)) {
+    : host_(host),
+      servers_(std::move(servers)),
+      has_values_(has_values),
+      checked_(std::move(checked)),
+      greetings_(servers_.size()) {
   ask();
 }
 
 void Versions::ask() {
-  timer_ = host_.loop().after(kAgain, [this] { ask(); });
   const auto greetings = std::make_shared<std::vector<std::string>>();
   const auto probe = [servers = servers_, greetings] {
     for (const auto& server : servers) greetings->push_back(greetingOf(server));
   };
   host_.offload(probe, [this, alive = std::weak_ptr<bool>(alive_), greetings] {
-    if (alive.expired() || greetings->empty()) return;
-    std::string found;
-    for (const auto& greeting : *greetings) {
-      if (const auto one = tooOld(greeting, has_values_); !one.empty()) found += (found.empty() ? "" : ", ") + one;
-    }
-    warn(found);
-    checked_(std::ranges::all_of(*greetings, purgesSafely));
+    if (!alive.expired()) take(*greetings);
   });
+}
+
+void Versions::take(const std::vector<std::string>& greetings) {
+  for (std::size_t i = 0; i < greetings.size(); ++i) {
+    if (!memberOf(greetings[i], "version").empty()) greetings_[i] = greetings[i];
+  }
+  std::string old;
+  std::string unknown;
+  for (std::size_t i = 0; i < servers_.size(); ++i) {
+    if (const auto one = tooOld(greetings_[i], has_values_); !one.empty()) old += (old.empty() ? "" : ", ") + one;
+    if (has_values_ && greetings_[i].empty()) unknown += (unknown.empty() ? "" : ", ") + servers_[i];
+  }
+  warn(old);
+  warnUnknown(unknown);
+  checked_(std::ranges::all_of(greetings_, purgesSafely));
+  timer_ = host_.loop().after(unknown.empty() ? kAgain : kAgainIfUnknown, [this] { ask(); });
+}
+
+void Versions::warnUnknown(const std::string& servers) {
+  const std::string id = "nats-values-not-purged";
+  if (servers.empty()) return warnings_.withdraw(id, "");
+  if (++silent_probes_ < kSilentProbes) return;
+  const std::string text =
+      "removed values are not purged, because some servers have not reported their version; start them, or remove "
+      "them from nats.servers";
+  if (silent_probes_ == kSilentProbes) host_.log().write(Level::Warning, id, text, {{"servers", servers}});
+  warnings_.tell(host_, {id, text + ": " + servers, ""});
 }
 
 void Versions::warn(const std::string& found) {

@@ -25,9 +25,12 @@ std::string tooOld(std::string_view greeting, bool has_values = false);
 bool purgesSafely(std::string_view greeting);
 
 /// Warns of servers that are too old, for as long as there are some. Owned by the plugin; lives on the control thread.
+///
+/// A server that is down keeps the version that it reported last. One that has never reported a version may be an old
+/// replica, so it prevents purges, with a warning.
 class Versions {
  public:
-  /// Asks `servers` at once, and then every minute.
+  /// Asks `servers` at once, and then every minute, or more often while a version is needed and unknown.
   /// Each time, `checked` is told whether all of them purge safely.
   Versions(Host& host, std::vector<std::string> servers, bool has_values, std::function<void(bool)> checked);
   ~Versions() { warnings_.clear(); }
@@ -36,12 +39,16 @@ class Versions {
 
  private:
   void ask();
+  void take(const std::vector<std::string>& greetings);
   void warn(const std::string& found);
+  void warnUnknown(const std::string& servers);
 
   Host& host_;
   const std::vector<std::string> servers_;
   const bool has_values_;
   const std::function<void(bool)> checked_;
+  std::vector<std::string> greetings_;  ///< the last of each server; empty: none yet
+  int silent_probes_ = 0;
   StandingWarnings warnings_;
   std::string told_;
   Registration timer_;

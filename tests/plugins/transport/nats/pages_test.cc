@@ -1,6 +1,7 @@
 #include "transport/nats/pages.h"
 
 #include <algorithm>
+#include <deque>
 #include <doctest/doctest.h>
 #include <map>
 #include <string>
@@ -227,12 +228,12 @@ TEST_CASE("what was read ahead of a channel counts no more once it is deleted") 
   const auto asked = world.questions;
   std::erase_if(world.stream, [](const auto& each) { return each.second == "sse.c.a"; });
   SUBCASE("another one was") {
-    world.pages.forget("b");
+    world.pages.forget("b", 901);
     CHECK(world.readPage(upto, 900, {"a"}).batch.events.size() > 10);
     CHECK(world.questions <= asked + 2);
   }
   SUBCASE("this one was") {
-    world.pages.forget("a");
+    world.pages.forget("a", 901);
     CHECK(world.readPage(upto, 900, {"a"}).batch.events.empty());
   }
 }
@@ -256,6 +257,32 @@ TEST_CASE("the last events of channels are counted over all of them") {
   // Further back, the newest event of the channel is found.
   CHECK(before({"a"}, 20'000, 5) == 899);
   CHECK(before({"none"}, 20'000, 5) == 10'000);
+}
+
+TEST_CASE("few requests for large messages are in flight, and lost ones do not block the others") {
+  conformance::FakeLoop loop;
+  std::deque<Connection::Answer> in_flight;
+  const auto send = [&](const auto&, const auto&, Connection::Answer answer) {
+    in_flight.push_back(std::move(answer));
+  };
+  RequestWindow window({"sse", loop, send, {}});
+  const auto asking = window.asking();
+  for (int i = 0; i < 1000; ++i) asking.ask(asking.api("STREAM.MSG.GET"), "", [](const Message&) {});
+  CHECK(in_flight.size() == RequestWindow::kInitial);
+  const auto respond = [&](int count, std::size_t bytes) {
+    for (int i = 0; i < count; ++i) {
+      const auto answer = in_flight.front();
+      in_flight.pop_front();
+      answer(Message("answer", "", std::string(bytes, 'x')));
+    }
+  };
+  respond(10, 600'000);
+  CHECK(in_flight.size() == RequestWindow::kMin);
+  in_flight.clear();
+  loop.advance(RequestWindow::kTimeout);
+  REQUIRE(in_flight.size() == RequestWindow::kMin);
+  respond(300, 100);
+  CHECK(in_flight.size() == RequestWindow::kMax);
 }
 
 TEST_CASE("a page that cannot be read has failed, and one without a connection waits for the next") {

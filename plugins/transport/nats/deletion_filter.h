@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sse/event.h"
+#include "transport/nats/source.h"
+
+namespace sse::nats {
+
+/// Removes deleted channels from the multi-channel events of a page. Owned by Pages. [control]
+///
+/// A deletion replaces the messages on its channel's subject, but multi-channel events are stored on a shared subject
+/// and remain. Such an event is deleted in a channel if the next message on that channel's subject is a deletion.
+/// Checking that takes a request for each channel. The filter avoids most requests with a fixed-size table of the
+/// deletions that this node has seen. Channels may share a slot, which only causes a needless request.
+class DeletionFilter {
+ public:
+  /// Receives the filtered events, or nullopt if the stream cannot be read now.
+  using Done = std::function<void(std::optional<EventBatch>)>;
+
+  /// `asking` must outlive this object.
+  explicit DeletionFilter(const Asking& asking) : asking_(asking) {}
+
+  /// The node follows a new log, and will `add` every deletion after the event `number`.
+  void beginAfter(std::uint64_t number);
+  void add(std::string_view channel, std::uint64_t number);
+
+  /// Drops each multi-channel event that is left in none of `channels`, which may be kEveryChannel. Calls `done` once,
+  /// possibly before it returns, unless the connection ends.
+  void apply(EventBatch batch, const std::vector<std::string>& channels, Done done);
+
+ private:
+  static constexpr std::size_t kSlots = 16'384;
+  [[nodiscard]] static std::size_t slotOf(std::string_view channel);
+  [[nodiscard]] bool mayBeDeleted(std::string_view channel, std::uint64_t number) const;
+
+  const Asking& asking_;
+  std::uint64_t known_after_ = UINT64_MAX;
+  std::vector<std::uint64_t> newest_ = std::vector<std::uint64_t>(kSlots);  ///< the newest deletion of each slot
+};
+
+}  // namespace sse::nats

@@ -1,0 +1,222 @@
+// The events of a deleted channel are never delivered, whatever the transport and the kind of subscription.
+import assert from 'node:assert/strict';
+import { diskNode, sql } from '../../harness/disk.mjs';
+import { call, ndjson, text } from '../../harness/http.mjs';
+import { hub, hubConfig, legacyToken, withToken } from '../../harness/mercure.mjs';
+import { NatsServer, missing as noNats, natsNodes, prepareNode } from '../../harness/nats.mjs';
+import { freePort } from '../../harness/node.mjs';
+import { redisNodes, redisServer } from '../../harness/redis.mjs';
+import { released } from '../../harness/released.mjs';
+import { put, relayNodes } from '../../harness/runs.mjs';
+import { scenario } from '../../harness/stage.mjs';
+import { until } from '../../harness/wait.mjs';
+
+/** By transport: starts the nodes. `countStored` returns how many stored events contain the word "gone". */
+const transports = {
+  relay: async (stage, config, count = 2) => ({ nodes: (await relayNodes(stage, count, config)).nodes }),
+  async disk(stage, config) {
+    const node = await diskNode(stage, config);
+    const countStored = () => sql(node.events, "SELECT count(*) FROM event WHERE body LIKE '%gone%'")[0];
+    return { nodes: [node], countStored };
+  },
+  async redis(stage, config) {
+    const server = await redisServer(stage, []);
+    const nodes = await redisNodes(stage, 2, { ...config, redis: { servers: [server.address], pack: true } });
+    const countStored = async () => (await server.cli('xrange', '{sse}:log', '-', '+')).split('gone').length - 1;
+    return { nodes, countStored };
+  },
+  nats: async (stage, config) => ({
+    nodes: await natsNodes(stage, await NatsServer.start(stage), 2, { ...config, nats: { pack: true } }),
+  }),
+};
+
+const withMercure = (history) => hubConfig({ history, open: { admin: ['*'], publish: ['*'], subscribe: ['*'] } });
+
+async function publishLines(node, lines) {
+  const body = lines.map((line) => JSON.stringify(line)).join('\n');
+  const response = await call(node, 'POST', '/publish', { body, headers: ndjson, timeout: 20_000 });
+  assert.equal(response.status, 200, response.body.slice(0, 300));
+}
+
+async function deleteChannels(node, ...channels) {
+  for (const channel of channels) {
+    assert.equal((await call(node, 'DELETE', `/channel/${encodeURIComponent(channel)}`)).status, 204);
+  }
+}
+
+/** Publishes every kind of event, deletes the channels `u/7/…`, and uses one of them again. */
+async function publishAndDelete(node) {
+  await publishLines(node, [
+    { channel: 'u/7/a', text: 'gone: one channel' },
+    { channels: ['u/7/a', 'u/7/b'], text: 'gone: two channels' },
+    { channels: ['u/7/a', 'u/8/a'], text: 'shared 1' },
+    { channels: ['u/8/a', 'u/7/b', 'u/7/a'], text: 'shared 2' },
+    { channels: ['u/7/a'], text: 'gone: restricted', restricted: true },
+    { channels: ['u/7/b', 'u/7/a'], text: 'gone: restricted, two channels', restricted: true },
+    { channel: 'u/8/a', text: 'other' },
+  ]);
+  const forClient = await call(node, 'POST', '/channel/u%2F7%2Fa/client/ann', { body: 'gone: client', headers: text });
+  assert.equal(forClient.status, 200);
+  assert.equal((await put(node, '/publish/u%2F7%2Frun', 'gone 1\ngone 2\ngone 3\n', ndjson)).status, 200);
+  await deleteChannels(node, 'u/7/a', 'u/7/b', 'u/7/run');
+  await publishLines(node, [
+    { channels: ['u/7/a', 'u/8/a'], text: 'again' },
+    { channels: ['u/7/a', 'u/7/b', 'u/7/run', 'u/8/a'], text: 'end' },
+  ]);
+}
+
+const ofDeleted = ['again', 'end'];
+const ofAll = ['shared 1', 'shared 2', 'other', 'again', 'end'];
+
+/** What each subscription receives from the earliest event on. */
+const subscriptions = [
+  ['/subscribe?channel=u/7/a', ofDeleted],
+  ['/subscribe?channel=u/7/a&client=ann', ofDeleted],
+  ['/subscribe?channel=u/7/a&channel=u/7/b', ofDeleted],
+  ['/subscribe?channel=u/7/run', ['end']],
+  ['/subscribe?channel=u/8/a', ofAll],
+  ['/subscribe?channel=u/7/a&channel=u/8/a', ofAll],
+  ['/subscribe?match=u/7/*', ofDeleted],
+  ['/subscribe?match=u/*', ofAll],
+  ['/subscribe?match=*', ofAll],
+  ['/subscribe?channel=u/7/b&match=u/7/a*', ofDeleted],
+  ['/subscribe?channel=u/7/a&last=50', ofDeleted],
+  ['/subscribe?channel=u/7/a&channel=u/8/a&last=4', ofAll.slice(-4)],
+  ['/events?channel=u/7/a', ofDeleted],
+  ['/events?match=u/7/*', ofDeleted],
+  ['/events?match=u/*', ofAll],
+  [`${hub}?topic=u/7/a`, ofDeleted],
+  [`${hub}?topic=u/7/%7Bname%7D`, ofDeleted],
+  [`${hub}?topic=*`, ofAll],
+];
+
+const isEvent = ({ event }) => event !== 'gap';
+
+/** Returns the data of the events that a stream or a series of polls receives, up to the event `end`. */
+async function readToEnd(stage, node, path) {
+  let events = [];
+  const hasEnded = () => events.some(({ data }) => data === 'end');
+  if (path.startsWith('/events')) {
+    for (let id = 'earliest'; !hasEnded(); ) {
+      const poll = (await call(node, 'GET', `${path}&wait=5s&last_event_id=${id}`)).json();
+      events.push(...poll.events);
+      id = poll.last_event_id;
+    }
+  } else {
+    const headers = path.startsWith(hub) ? withToken(legacyToken([], ['*'])) : {};
+    const lastEventId = path.includes('last=') ? undefined : 'earliest';
+    const reader = await stage.subscribe(node, path, { raw: true, headers, lastEventId });
+    assert.equal(reader.status, 200, path);
+    events = reader.events;
+    await until(`the last event of ${path}`, hasEnded);
+    reader.close();
+  }
+  return events.filter(isEvent).map(({ data }) => data);
+}
+
+async function assertSubscriptions(stage, node, when, rows = subscriptions) {
+  const received = await Promise.all(rows.map(async ([path]) => [path, await readToEnd(stage, node, path)]));
+  assert.deepEqual({ [when]: received }, { [when]: rows });
+}
+
+/** A deletion reaches other nodes like any event, so a node has it once it has a later one. */
+const caughtUp = (stage, node) => readToEnd(stage, node, '/subscribe?channel=u/8/a');
+
+for (const [name, start] of Object.entries(transports)) {
+  const options = { skip: name === 'nats' && noNats, seconds: 90 };
+
+  for (const source of name === 'relay' ? ['memory'] : ['memory', 'storage']) {
+    const history = source === 'storage' ? { max_events: 1 } : {};
+    scenario(
+      `${name}: no subscription receives deleted events from ${source}`,
+      async (stage) => {
+        const { nodes, countStored } = await start(stage, withMercure(history));
+        // These patterns collect the events as they arrive. The others look for them after the deletion.
+        for (const pattern of ['u/7/*', '*']) await stage.subscribe(nodes[0], `/subscribe?match=${pattern}`);
+        await publishAndDelete(nodes[0]);
+        await assertSubscriptions(stage, nodes[0], 'at once');
+        const other = nodes.at(-1);
+        await caughtUp(stage, other);
+        await assertSubscriptions(stage, other, 'on another node');
+        if (countStored) await until('the events are erased', async () => (await countStored()) === 0);
+        await other.restart();
+        await assertSubscriptions(stage, other, 'after a restart');
+      },
+      options,
+    );
+  }
+
+  scenario(
+    `${name}: a pattern loses the deleted events that it has kept for longer than their channel`,
+    async (stage) => {
+      // A relay node with peers would keep the events for them.
+      const { nodes } = await start(stage, { channels: [{ match: 'u/short-*', history: { max_events: 1 } }] }, 1);
+      await stage.subscribe(nodes[0], '/subscribe?match=u/*');
+      await publishLines(nodes[0], [
+        { channels: ['u/short-1', 'u/long'], text: 'shared' },
+        ...[1, 2, 3].map((i) => ({ channel: 'u/short-1', text: `gone ${i}` })),
+      ]);
+      const events = async (node) => (await call(node, 'GET', '/channels/u%2Fshort-1')).json().events;
+      await until('the channel has evicted its older events', async () => (await events(nodes[0])) === 1);
+      await deleteChannels(nodes[0], 'u/short-1');
+      await publishLines(nodes[0], [{ channel: 'u/long', text: 'end' }]);
+      assert.deepEqual(await readToEnd(stage, nodes[0], '/subscribe?match=u/*'), ['shared', 'end']);
+    },
+    options,
+  );
+
+  scenario(
+    `${name}: a reader in the middle of the history stops receiving a channel that is deleted`,
+    async (stage) => {
+      const history = name === 'relay' ? { max_bytes: '64MiB' } : { max_events: 1 };
+      const [node] = (await start(stage, { history })).nodes;
+      // This is more than the sockets buffer, so the reader cannot get past it while it is paused.
+      const filler = { channel: 'u/filler', text: 'x'.repeat(400_000) };
+      for (let i = 0; i < 40; i++) await publishLines(node, [filler]);
+      await publishLines(node, [
+        { channel: 'u/7/a', text: 'gone' },
+        { channels: ['u/7/a', 'u/7/b'], text: 'gone' },
+        { channels: ['u/7/a', 'u/8/a'], text: 'shared' },
+        { channel: 'u/8/a', text: 'end' },
+      ]);
+      const reader = await stage.subscribe(node, '/subscribe?match=u/*', { lastEventId: 'earliest', raw: true });
+      reader.response.pause();
+      await deleteChannels(node, 'u/7/a', 'u/7/b');
+      reader.response.resume();
+      await until('the last event', () => reader.datas.includes('end'), 30_000);
+      const datas = reader.events.filter(isEvent).map(({ data }) => data);
+      assert.deepEqual(datas.slice(40), ['shared', 'end']);
+    },
+    options,
+  );
+}
+
+/** By transport: starts a released node and one of this version on the same storage. */
+const mixedClusters = {
+  async redis(stage, config, release) {
+    const redis = { servers: [(await redisServer(stage, [])).address] };
+    const http = { port: await freePort() };
+    const old = stage.prepare({ ...config, http, transport: 'redis', redis }, release.options);
+    return [await old.start(), ...(await redisNodes(stage, 1, { ...config, redis }))];
+  },
+  async nats(stage, config, release) {
+    const server = await NatsServer.start(stage);
+    const old = await prepareNode(stage, server, 'old', config, release.options);
+    return [await old.start(), ...(await natsNodes(stage, server, 1, config))];
+  },
+};
+
+for (const [name, start] of Object.entries(mixedClusters)) {
+  released(
+    `${name}: the deletions of a released node apply here, and that node still reads the log`,
+    async (stage, release) => {
+      const [old, node] = await start(stage, withMercure({ max_events: 1 }), release);
+      await publishAndDelete(old);
+      await caughtUp(stage, node);
+      await assertSubscriptions(stage, node, 'beside a released node');
+      const byName = subscriptions.filter(([path]) => !/match|last|mercure/.test(path));
+      await assertSubscriptions(stage, old, 'on the released node', byName);
+    },
+    { only: (release) => release.supports('values'), skip: name === 'nats' && noNats, seconds: 60 },
+  );
+}
