@@ -18,7 +18,7 @@ namespace sse::nats {
 class RequestWindow {
  public:
   static constexpr std::size_t kInitial = 8;
-  static constexpr std::size_t kMin = 2;
+  static constexpr std::size_t kMin = 1;
   static constexpr std::size_t kMax = 256;
   static constexpr Duration kTimeout{1'000};  ///< without any response, after which the requests count as lost
 

@@ -8,6 +8,8 @@ namespace {
 
 constexpr std::size_t kFew = 4;    ///< questions before a consumer is worth its cost
 constexpr std::size_t kMany = 16;  ///< questions where there must be none
+/// A request returns its message as base64 in JSON, so a consumer is cheaper after one message of this size.
+constexpr std::size_t kLargeMessage = 64 << 10;
 /// A cluster also gives consumers to a server that is down. All of a stream is too much for questions, so a source of
 /// all subjects soon tries another consumer.
 constexpr int kTriesForAll = 7;
@@ -43,9 +45,10 @@ void Source::answered(Result<Found> found) {
     from_ = std::max(from_, until_ + 1);
     return end();
   }
+  const bool is_large = found->message.data().size() > kLargeMessage;
   add(found->number, std::move(found->message));
   if (from_ > until_) return end();
-  long_ = --left_ == 0;
+  long_ = --left_ == 0 || is_large;
   long_ ? end() : ask();
 }
 
