@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sse/messages.h"
+#include "sse/value_budget.h"
 
 namespace sse::replica {
 namespace {
@@ -33,6 +34,8 @@ void SavedValues::start(std::function<void()> tried) {
 
 void SavedValues::step() {
   timer_.cancel();
+  const auto budget = values_.totals().budget;
+  if (std::exchange(budget_, budget) != budget) parts_.bus.publish(ValueBudgetChanged{budget});
   if (!known_ || !values_.isServing()) return reload();
   copy_.readState([this](const Result<CopyState>& state) { state ? onState(*state) : fail(state.error()); });
 }

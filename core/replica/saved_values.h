@@ -75,10 +75,11 @@ class SavedValues {
   std::optional<CopyState> known_;  ///< newest state consistent with the table; nullopt if the table needs loading
   bool has_new_epoch_ = false;      ///< the table must be reloaded as soon as its changes are saved
   std::optional<Clock::time_point> failing_since_;
-  std::uint64_t saved_ = 0;  ///< event number up to which the copy was complete when last checked
-  bool lags_ = true;         ///< the value last published in CopyLagChanged
-  std::string problem_;      ///< the error last logged, or empty if there is none
-  Registration timer_;       ///< inactive while a step is in progress
+  std::uint64_t saved_ = 0;   ///< event number up to which the copy was complete when last checked
+  std::uint64_t budget_ = 0;  ///< the value last published in ValueBudgetChanged
+  bool lags_ = true;          ///< the value last published in CopyLagChanged
+  std::string problem_;       ///< the error last logged, or empty if there is none
+  Registration timer_;        ///< inactive while a step is in progress
   struct {
     std::function<void()> done;  ///< null if no flush is in progress
     std::uint64_t upto = 0;

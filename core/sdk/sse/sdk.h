@@ -34,4 +34,5 @@
 #include "sse/transport.h"
 #include "sse/unix_time.h"
 #include "sse/url.h"
+#include "sse/value_budget.h"
 #include "sse/values.h"
