@@ -18,6 +18,7 @@ bool Roster::enter(const Tag& node, const PresentClient& client) {
     seen.since = client.since;
     seen.about = client.about;
     ++size_;
+    ++versions_[versionIndex(client.channel)];
   }
   if (std::ranges::find(seen.nodes, node) == seen.nodes.end()) seen.nodes.push_back(node);
   return fresh;
@@ -34,6 +35,7 @@ bool Roster::leave(const Tag& node, const PresentClient& client) {
   channel->second.erase(seen);
   if (channel->second.empty()) channels.erase(channel);
   --size_;
+  ++versions_[versionIndex(client.channel)];
   return true;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -53,8 +54,16 @@ class Roster {
   /// Rows of this one's kind in its channel.
   [[nodiscard]] std::size_t count(const PresentClient& client) const;
   [[nodiscard]] std::size_t size() const;
+  /// A number that changes whenever the channel's list does. Channels share these counters, so it also changes at
+  /// other times. Takes no lock.
+  [[nodiscard]] std::uint32_t version(std::string_view channel) const { return versions_[versionIndex(channel)]; }
 
  private:
+  static constexpr std::size_t kVersions = 16'384;
+  static std::size_t versionIndex(std::string_view channel) {
+    return std::hash<std::string_view>()(channel) % kVersions;
+  }
+
   struct Seen {
     std::uint64_t since = 0;
     std::string about;
@@ -69,6 +78,7 @@ class Roster {
   Channels own_;
   Channels protocols_;
   std::size_t size_ = 0;
+  std::vector<std::atomic<std::uint32_t>> versions_ = std::vector<std::atomic<std::uint32_t>>(kVersions);
 };
 
 /// A client that is there since now, or that is gone.
@@ -99,8 +109,13 @@ class Watcher {
 /// A node withholds the event of a client that another node has, too. If that node's leave crosses the move, the event
 /// is published after all. Example: ann closes her tabs on a and b at once. Each node still lists her on the other, and
 /// withholds the leave. Each then gets the other's leave before its own is confirmed, and publishes it.
+///
+/// Faults can still lose or reorder these events. stream::PresenceRepair then corrects the lists of this node's
+/// readers.
 class Presence {
  public:
+  /// The maximum number of clients in a `clients` event.
+  static constexpr std::size_t kMaxListed = 1000;
   static constexpr Duration kGrace{10'000};
   /// A client that chose its id, or that a protocol tells of, mostly comes back at once: a page was loaded anew, a node
   /// restarted, a token ended. Only later is its leave told.
@@ -128,6 +143,12 @@ class Presence {
   [[nodiscard]] bool isTold(std::string_view channel) const;
   [[nodiscard]] const std::vector<std::string>& channels() const { return shown_; }  ///< as configured. [any]
   [[nodiscard]] const Roster& roster() const { return roster_; }                     ///< [any]
+  /// The content of a `clients` event. [any]
+  [[nodiscard]] Roster::Page listOf(std::string_view channel) const { return roster_.page(channel, "", kMaxListed); }
+  /// Whether a channel with so many clients has a complete `clients` event, and reports joins and leaves. [any]
+  [[nodiscard]] bool isFullyReported(std::size_t clients) const {
+    return clients <= kMaxListed && clients <= parts_.most_told;
+  }
   /// A stream of this node has opened or ended. `chosen`: its client chose the id. Calls `known` when all linked nodes
   /// list the clients, or after kPatience. [any]
   void note(std::vector<PresentClient> clients, bool here, bool chosen, std::function<void()> known = {});

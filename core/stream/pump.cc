@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "stream/gap.h"
 #include "stream/naming.h"
+#include "stream/presence_repair.h"
 #include "stream/readers.h"
 #include "stream/run_endings.h"
 #include "stream/streamer.h"
@@ -280,7 +281,8 @@ std::string_view Pump::frameOf(const Session& session, const channel::Entry& ent
 }
 
 void Pump::addEvent(const Session& session, const channel::EntryRef& entry) {
-  const Part part{What::Entry, entry->position(), entry.get()};
+  Part part{What::Entry, entry->position(), entry.get()};
+  if (isPresenceChannel(entry->channel())) part.move = entry.get();
   if (session.extra() != nullptr && session.extra()->hasOwnFrames()) return addOwnFrame(session, entry, part);
   if (!session.gzipped()) return add(frameOf(session, *entry), part);
   Packer& packer = *owner_.settings_.packer;
@@ -444,6 +446,7 @@ std::size_t Pump::sentUpTo(Session& session, std::size_t sent) {
     if (part.what == What::Entry) {
       ++delivered;
       if (oldest == nullptr) oldest = part.entry;
+      if (part.move != nullptr) owner_.presence_repair_->noteSent(session, *part.move);
     }
     if (taken == size) continue;
     if (part.entry != nullptr) {

@@ -33,6 +33,7 @@ class Pump {
     std::uint64_t position = 0;             ///< the cursor once its first byte is out; 0: where it is
     const channel::Entry* entry = nullptr;  ///< of Entry, Partial and Dictionary
     GzipState gzip = {};                    ///< of a stream in gzip, behind it
+    const channel::Entry* move = nullptr;   ///< of an Entry that is a join or leave, as it is in the journal
   };
 
   void collect(Session& session);

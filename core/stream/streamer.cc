@@ -10,6 +10,7 @@
 #include "stream/client_kind.h"
 #include "stream/fan_out.h"
 #include "stream/naming.h"
+#include "stream/presence_repair.h"
 #include "stream/pump.h"
 #include "stream/run_endings.h"
 #include "stream/value_reader.h"
@@ -132,6 +133,7 @@ Streamer::Streamer(net::EventLoop& loop, unsigned number, channel::Journal& jour
       metrics_(metrics),
       pump_(std::make_unique<Pump>(*this)),
       expiry_(std::make_unique<Expiry>(*this)),
+      presence_repair_(std::make_unique<PresenceRepair>(*this)),
       fan_out_(std::make_unique<FanOut>(*this)) {
   journal_.joinBroadcasts(number_, true);
   ticker_ = loop_.after(kTick, [this] { tick(); });
@@ -185,7 +187,7 @@ std::uint32_t Streamer::freeSlot() {
 Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) {
   const std::uint32_t slot = freeSlot();
   const bool identities = opening.options.identities;
-  if (identities) opening.greeting += hadLine(start.had);
+  const auto had_line = identities ? hadLine(start.had) : std::string();
   auto current_line = identities ? currentLine(journal_, start.after.value_or(0)) : std::string();
   const std::string shown_id = std::move(start.shown_id);
   seconds_ = static_cast<std::uint32_t>(nowUs() / 1'000'000);
@@ -211,6 +213,8 @@ Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) 
     loop_.retarget(session->fd(), session);
   }
   place(*session, opening, joined);
+  if (opening.lists_clients) opening.greeting += presence_repair_->add(*session);
+  opening.greeting += had_line;
   prepare(*session, opening, shown_id);
   if (!opening.present.empty()) appear(*session, std::move(opening.present));
   expiry_->set(*session, opening.expires);
@@ -324,6 +328,7 @@ void Streamer::end(Session& session, CloseReason reason) {
   if (session.extra() != nullptr && !session.extra()->present.empty()) {
     presence_->note(std::move(session.extras().present), false, hasOwnClient(session));
   }
+  presence_repair_->remove(session);
   expiry_->drop(session);
   session.leave([&](Readers* readers, std::uint32_t place) { leave(readers, place, session.gzipped()); });
   slots_[session.slot()] = nullptr;
@@ -408,6 +413,7 @@ bool Streamer::turn() {
 void Streamer::tick() {
   ticker_ = loop_.after(kTick, [this] { tick(); });
   expiry_->tick();
+  presence_repair_->tick();
   const std::size_t rounds = std::max<std::int64_t>(settings_.heartbeat_ms / 4 / kTick.count(), 1);
   const std::size_t share = slots_.size() / rounds + 1;
   for (std::size_t i = 0; i < share && i < slots_.size(); ++i) {

@@ -64,6 +64,7 @@ class LifeCheck {
 };
 
 class FanOut;
+class PresenceRepair;
 class Pump;
 
 /// Where a stream starts.
@@ -87,6 +88,7 @@ struct Opening {
   std::optional<Clock::time_point> expires;  ///< it ends then
   std::vector<PresentClient> present;        ///< its presence entries; an empty `client` stands for its id
   std::string greeting;                      ///< comments and blocks before the first event
+  bool lists_clients = false;                ///< it has joined presence channels, and gets `clients` events
 };
 
 /// The channels of an opening joined, before it is known where to start: what a resume is measured against.
@@ -146,6 +148,7 @@ class Streamer {
   friend class Search;
   friend class Session;
   friend class FanOut;
+  friend class PresenceRepair;
   friend class Pump;
   /// A session to be pumped. Named, as it may end before its turn comes.
   struct Due {
@@ -192,7 +195,7 @@ class Streamer {
   channel::Journal& journal_;
   ClientRegistry& clients_;
   channel::OlderEvents* older_ = nullptr;
-  presence::Presence* const presence_;  ///< null: no stream has Opening::present
+  presence::Presence* const presence_;  ///< null: no stream has Opening::present or lists_clients
   StreamSettings settings_;
   OwnLines own_lines_{settings_};
   StreamMetrics& metrics_;
@@ -203,6 +206,7 @@ class Streamer {
   std::unordered_map<const channel::Log*, Readers> readers_;
   std::unique_ptr<Pump> pump_;
   std::unique_ptr<Expiry> expiry_;
+  std::unique_ptr<PresenceRepair> presence_repair_;
   LifeCheck life_check_{*this};
   std::uint32_t seconds_ = 0;  ///< of the loop's clock, at this turn
   std::vector<Due> opened_;    ///< sessions that wait for their first write

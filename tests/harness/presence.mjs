@@ -59,6 +59,17 @@ export async function changes(reader, count, ms) {
   return seen;
 }
 
+/** The sorted clients that a page shows after these events, if it follows the recipe in docs/presence.md. */
+export function shownAfter(events) {
+  let shown = new Set();
+  for (const { event, data } of events) {
+    if (event === 'clients') shown = new Set(JSON.parse(data).clients.map(({ client }) => client));
+    if (event === 'client-joined') shown.add(JSON.parse(data).client);
+    if (event === 'client-left') shown.delete(JSON.parse(data).client);
+  }
+  return [...shown].sort();
+}
+
 /** The transports with a server that nodes share: how a test gets one, and why it cannot. */
 export const engines = {
   nats: { skip: missing, begin: (stage, settings) => NatsServer.start(stage, settings) },

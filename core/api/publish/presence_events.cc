@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "api/subscribe/present_clients.h"
+#include "presence/event_text.h"
 #include "publish/publication.h"
 
 namespace sse::api {
@@ -11,12 +11,12 @@ namespace {
 
 channel::EntryRef ownEvent(const presence::Move& move) {
   const auto channel = std::string(kPresenceOf) + move.client.channel;
-  const auto data = moveText(move.client);
+  const auto data = presence::moveData(move);
   // A kind that nodes of older versions are not sent: they would list its channel.
   channel::Draft draft;
   draft.kind = EventKind::Several;
   draft.channel = channel;
-  draft.event = move.here ? "client-joined" : "client-left";
+  draft.event = presence::moveName(move);
   draft.data = data;
   return channel::Entry::make(draft);
 }

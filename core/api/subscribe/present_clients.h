@@ -17,11 +17,4 @@ std::vector<PresentClient> presentIn(const presence::Presence& presence, const s
 /// The channels, and those that carry their joins and leaves. [any]
 std::vector<std::string> withPresence(const presence::Presence& presence, const std::vector<std::string>& channels);
 
-/// An event `clients` for each of these channels whose presence is told: who is there now. With `named`, each has the
-/// comment with its channel. [any]
-std::string listsOf(const presence::Presence& presence, const std::vector<std::string>& channels, bool named);
-
-/// The data of `client-joined` and `client-left`. [any]
-std::string moveText(const PresentClient& client);
-
 }  // namespace sse::api

@@ -277,7 +277,7 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   // An empty line behind it would be an event to some clients.
   if (!doubt.empty()) opening.greeting = ": " + doubt + "\n";
   opening.greeting += ignoredLine(ignored);
-  if (wanted.presence) opening.greeting += listsOf(parts_.presence, wanted.channels, wanted.options.named != nullptr);
+  opening.lists_clients = wanted.presence;
   opening.channels = std::move(wanted.channels);
   opening.options = std::move(wanted.options);
   const auto* session = parts_.streamer.open(std::move(opening), joined, std::move(start));

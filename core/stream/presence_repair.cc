@@ -1,0 +1,151 @@
+#include "stream/presence_repair.h"
+
+#include <utility>
+
+#include "presence/event_text.h"
+#include "sse/presence.h"
+#include "stream/naming.h"
+#include "stream/own_lines.h"
+#include "stream/streamer.h"
+
+namespace sse::stream {
+namespace {
+
+constexpr std::size_t kRepairWorkPerTurn = 10'000;  ///< a few milliseconds
+constexpr std::size_t kWorkPerWrite = 20;
+constexpr std::size_t kBytesPerWork = 256;
+
+std::string listLines(const Session& session, std::string_view channel, const std::string& event) {
+  const bool named = session.extra() != nullptr && session.extra()->named != nullptr;
+  return named ? channelLine(channel) + event : event;
+}
+
+/// A stream that is still replaying could be wrong again at once, and lists must not pile up for a slow one.
+bool canTakeList(const Session& session) {
+  const bool has_pending = session.extra() != nullptr && !session.extra()->pending.empty();
+  return session.pace() != Pace::Catching && OwnLines::fit(session) && !has_pending;
+}
+
+}  // namespace
+
+PresenceRepair::PresenceRepair(Streamer& owner)
+    : owner_(owner),
+      repairs_(owner.metrics_.metrics.counter("sse_presence_repairs_total",
+                                              "lists of clients sent again to streams whose list was outdated")) {}
+
+std::string PresenceRepair::add(const Session& session) {
+  if (opened_at_us_.size() <= session.slot()) opened_at_us_.resize(session.slot() + 1);
+  opened_at_us_[session.slot()] = owner_.nowUs();
+  std::string lines;
+  for (const auto* log : session.logs()) {
+    if (!isPresenceChannel(log->name())) continue;
+    const auto name = std::string_view(log->name()).substr(kPresenceOf.size());
+    const auto list = owner_.presence_->listOf(name);
+    lines += listLines(session, name, presence::listEvent(name, list));
+    if (tapOf(session) != nullptr) continue;
+    auto& lists = track(name).lists;
+    if (owner_.presence_->isFullyReported(list.total)) {
+      lists.replace(session.slot(), list.clients);
+    } else {
+      lists.invalidate(session.slot());
+    }
+  }
+  return lines;
+}
+
+void PresenceRepair::remove(const Session& session) {
+  if (channels_.empty()) return;
+  for (const auto* log : session.logs()) {
+    if (Channel* channel = find(log->name())) channel->lists.remove(session.slot());
+  }
+}
+
+void PresenceRepair::noteSent(const Session& session, const channel::Entry& move) {
+  Channel* channel = find(move.channel());
+  if (channel == nullptr) return;
+  if (const auto parsed = presence::parseMove(move.body())) {
+    channel->lists.apply(session.slot(), *parsed, mayBeDropped(session, move));
+  }
+}
+
+/// With `identities=true`, a client discards the events that it has received on an earlier stream, although the new
+/// `clients` event has replaced their effect. On the relay, its id does not cover all of them if it has visited
+/// several nodes. An event log has one order, so there it does.
+bool PresenceRepair::mayBeDropped(const Session& session, const channel::Entry& move) const {
+  const auto* extra = session.extra();
+  if (extra == nullptr || !extra->identities || !session.resumed()) return false;
+  if (owner_.journal_.names().followsLog()) return false;
+  const auto& [origin, number] = move.identity();
+  if (move.position() <= extra->opened_at_head || number <= highestOf(extra->had, origin)) return true;
+  return move.publishedAt() < opened_at_us_[session.slot()];
+}
+
+PresenceRepair::Channel& PresenceRepair::track(std::string_view name) {
+  if (const auto found = channels_.find(name); found != channels_.end()) return *found->second;
+  auto added = std::make_unique<Channel>(Channel{.name = std::string(name), .due = owner_.loop_.now() + kInterval});
+  Channel& channel = *queue_.emplace_back(added.get());
+  channels_.emplace(channel.name, std::move(added));
+  return channel;
+}
+
+PresenceRepair::Channel* PresenceRepair::find(std::string_view presence_channel) const {
+  if (!isPresenceChannel(presence_channel)) return nullptr;
+  const auto found = channels_.find(presence_channel.substr(kPresenceOf.size()));
+  return found == channels_.end() ? nullptr : found->second.get();
+}
+
+void PresenceRepair::tick() {
+  work_ = 0;
+  const auto now = owner_.loop_.now();
+  while (!queue_.empty() && queue_.front()->due <= now) {
+    Channel& channel = *queue_.front();
+    if (++work_ > kRepairWorkPerTurn || !check(channel)) {
+      next_turn_ = owner_.loop_.after(Duration(0), [this] { tick(); });
+      return;
+    }
+    queue_.pop_front();
+    if (channel.lists.readers() == 0) {
+      channels_.erase(channels_.find(channel.name));
+    } else {
+      channel.due = now + kInterval;
+      queue_.push_back(&channel);
+    }
+  }
+}
+
+bool PresenceRepair::check(Channel& channel) {
+  const auto& presence = *owner_.presence_;
+  // The version is read before the list, so that a change in between causes another comparison.
+  const auto version = presence.roster().version(channel.name);
+  if (channel.lists.isSettled() && version == channel.roster_version) return true;
+  const bool is_continuing = std::exchange(channel.is_sending, false);
+  const auto list = presence.listOf(channel.name);
+  work_ += list.clients.size();
+  if (!presence.isFullyReported(list.total)) return true;
+  work_ += channel.lists.readers();
+  if (!is_continuing) {
+    channel.roster_version = version;
+    channel.lists.compare(list.clients);
+  }
+  channel.is_sending = !sendLists(channel, list);
+  return !channel.is_sending;
+}
+
+bool PresenceRepair::sendLists(Channel& channel, const presence::Roster::Page& list) {
+  std::string event;
+  for (const auto slot : channel.lists.outdated()) {
+    Session* session = owner_.slots_[slot];
+    if (session == nullptr || !canTakeList(*session)) continue;
+    // Each call sends at least one list, so that a channel with very many readers makes progress.
+    if (!event.empty() && work_ > kRepairWorkPerTurn) return false;
+    if (event.empty()) event = presence::listEvent(channel.name, list);
+    work_ += kWorkPerWrite + list.clients.size() + event.size() / kBytesPerWork;
+    channel.lists.replace(slot, list.clients);
+    repairs_.add();
+    owner_.own_lines_.tell(*session, listLines(*session, channel.name, event));
+    owner_.pumpNow(*session);
+  }
+  return true;
+}
+
+}  // namespace sse::stream

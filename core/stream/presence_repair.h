@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "channel/entry.h"
+#include "presence/presence.h"
+#include "presence/reader_lists.h"
+#include "sse/loop.h"
+#include "sse/metrics.h"
+#include "stream/session.h"
+
+namespace sse::stream {
+
+class Streamer;
+
+/// Keeps the client list of each stream with `presence=true` equal to this node's roster. Joins and leaves reach a
+/// stream through the journal, and the roster learns of them separately, so any fault can make the two disagree. This
+/// class tracks what each stream was sent, compares that with the roster, and sends a new `clients` event if a
+/// difference persists. Owned by the Streamer, lives on its loop.
+///
+/// Polls are not tracked, because each response begins with a new list. A channel that is too large for complete lists
+/// and events (Presence::isFullyReported) is repaired once it has shrunk.
+class PresenceRepair {
+ public:
+  /// The time between two comparisons of a channel. A wrong list is replaced after one to two intervals.
+  static constexpr Duration kInterval{2'000};
+
+  explicit PresenceRepair(Streamer& owner);
+
+  /// Starts tracking a new stream that has joined presence channels, and returns its first `clients` events.
+  [[nodiscard]] std::string add(const Session& session);
+  /// Call it before the stream leaves its channels.
+  void remove(const Session& session);
+  /// Call it for each join or leave once its first byte is written.
+  void noteSent(const Session& session, const channel::Entry& move);
+  /// Checks the channels that are due. Continues in later turns if that is too much work for one.
+  void tick();
+
+ private:
+  struct Channel {
+    std::string name;
+    presence::ReaderLists lists = {};
+    std::uint32_t roster_version = 0;  ///< at the last comparison
+    Clock::time_point due = {};        ///< of the next comparison
+    bool is_sending = false;           ///< compared already, but some readers get their list in the next turn
+  };
+
+  [[nodiscard]] bool mayBeDropped(const Session& session, const channel::Entry& move) const;
+  Channel& track(std::string_view name);
+  [[nodiscard]] Channel* find(std::string_view presence_channel) const;
+  /// Returns false if the turn's budget ran out before the channel was done.
+  bool check(Channel& channel);
+  bool sendLists(Channel& channel, const presence::Roster::Page& list);
+
+  Streamer& owner_;
+  Counter& repairs_;
+  std::unordered_map<std::string_view, std::unique_ptr<Channel>> channels_;  ///< the key refers to Channel::name
+  std::deque<Channel*> queue_;              ///< each channel once, in the order of `due`
+  std::size_t work_ = 0;                    ///< done in this turn; a unit is one client or reader looked at
+  std::vector<std::int64_t> opened_at_us_;  ///< by the slot of a stream
+  Registration next_turn_;
+};
+
+}  // namespace sse::stream
