@@ -1,31 +1,86 @@
 import { ClusterError, Unavailable } from './errors.mjs';
 import { errorOf, randomId } from './nodes.mjs';
+/** @import { Changes } from './changes.mjs' */
 /** @import { Publication } from './index.mjs' */
-/** @import { Nodes, Reply } from './nodes.mjs' */
+/** @import { Reply } from './nodes.mjs' */
+/** @import { Turn } from './ordering.mjs' */
 
 const kMostLines = 500;
 const kMostBytes = 256 << 10;
 const encoder = new TextEncoder();
 
+/** @typedef {string | ClusterError} Result An event's ID, or why it has none. */
+
 /**
- * Publishes in requests that a node takes, one after the other. Gives an id or an error for each event.
- * @param {Nodes} nodes
+ * Publishes one event. Without a `key` of its own, it may share a request with others that wait for the same channel.
+ * @param {Changes} changes
+ * @param {Publication & { channel: string }} event
+ * @param {string} [key]
+ * @returns {Promise<Result>}
+ */
+export async function publishOne(changes, event, key) {
+  if (key) return (await publishBatch(changes, [event], key))[0];
+  const line = JSON.stringify(event);
+  return changes.inOrder({ channels: [event.channel], line, send: (turn, lines) => sendMerged(changes, turn, lines) });
+}
+
+/**
+ * Publishes any number of events, and returns a result for each.
+ * @param {Changes} changes
  * @param {Iterable<Publication>} events
  * @param {string} [key]
+ * @returns {Promise<Result[]>}
  */
-export async function publishBatch(nodes, events, key) {
-  key ||= randomId();
-  /** @type {(string | ClusterError)[]} */
+export async function publishBatch(changes, events, key) {
+  /** @type {Set<string>} */
+  const channels = new Set();
+  const lines = Array.from(events, (event) => {
+    for (const name of [event?.channel ?? [], event?.channels ?? []].flat()) channels.add(name);
+    return JSON.stringify(event);
+  });
+  const send = async (/** @type {Turn} */ turn) => [await sendInParts(changes, turn, lines, key || randomId())];
+  return changes.inOrder({ channels: [...channels], send }).catch((error) => {
+    if (!(error instanceof ClusterError)) throw error;
+    return lines.map(() => error);
+  });
+}
+
+/**
+ * Sends requests of a size that nodes accept, one after the other.
+ * @param {Changes} changes
+ * @param {Turn} turn
+ * @param {string[]} all
+ * @param {string} key
+ */
+async function sendInParts(changes, turn, all, key) {
+  /** @type {Result[]} */
   const results = [];
   /** @type {ClusterError | undefined} */
   let outage;
-  for (const lines of split(Array.from(events, (event) => JSON.stringify(event)))) {
+  for (const lines of split(all)) {
     const ownKey = `${encodeURIComponent(key)}/${results.length}`;
-    const part = outage ? Array(lines.length).fill(outage) : await send(nodes, lines, ownKey);
+    const part = outage ? Array(lines.length).fill(outage) : await send(changes, turn, lines, { key: ownKey });
     outage = part.find((result) => result instanceof Unavailable);
     results.push(...part);
   }
   return results;
+}
+
+/**
+ * Sends the events of separate calls for one channel in one request.
+ * @param {Changes} changes
+ * @param {Turn} turn
+ * @param {string[]} lines
+ * @returns {Promise<Result[]>}
+ */
+async function sendMerged(changes, turn, lines) {
+  const results = await send(changes, turn, lines, { key: `${randomId()}/0`, keepsOrder: true });
+  const isTooLarge = results.every((result) => typeof result !== 'string' && result.status === 413);
+  if (lines.length === 1 || !isTooLarge) return results;
+  // The body limit of the node or a proxy may still allow each event by itself.
+  const half = lines.length >> 1;
+  const first = await sendMerged(changes, turn, lines.slice(0, half));
+  return [...first, ...(await sendMerged(changes, turn, lines.slice(half)))];
 }
 
 /** @param {string[]} lines */
@@ -47,14 +102,18 @@ function* split(lines) {
 
 /**
  * If a line is refused for now, it is sent again in its place: a line's key depends on its number.
- * @param {Nodes} nodes
+ * @param {Changes} changes
+ * @param {Turn} turn
  * @param {string[]} lines
- * @param {string} key
+ * @param {{ key: string, keepsOrder?: boolean }} how With `keepsOrder`, a line fails instead of being retried once a
+ *   later line is published.
  */
-async function send(nodes, lines, key) {
-  /** @type {(string | ClusterError)[]} */
+async function send(changes, turn, lines, { key, keepsOrder = false }) {
+  /** @type {Result[]} */
   const results = [];
-  const isOpen = (/** @type {number} */ i) => results[i] === undefined || results[i] instanceof Unavailable;
+  let firstOpen = 0;
+  const isOpen = (/** @type {number} */ i) =>
+    i >= firstOpen && (results[i] === undefined || results[i] instanceof Unavailable);
   const headers = { 'content-type': 'application/x-ndjson', 'idempotency-key': key };
   const call = { method: 'POST', headers, body: lines.join('\n') };
   /** @param {Reply} reply */
@@ -63,13 +122,14 @@ async function send(nodes, lines, key) {
     for (const [i, line] of body.results.entries()) {
       if (isOpen(i)) results[i] = line.status ? errorOf(line.status, { detail: line.detail }) : line.id;
     }
-    const passing = results.find((result) => result instanceof Unavailable);
+    if (keepsOrder) firstOpen = results.map((result) => typeof result).lastIndexOf('string') + 1;
+    const passing = results.find((_, i) => isOpen(i));
     if (!passing) return;
     call.body = lines.map((line, i) => (isOpen(i) ? line : '{}')).join('\n');
     throw passing;
   };
   try {
-    await nodes.request('/publish', call, { check });
+    await changes.request(turn, '/publish', call, { check });
     return results;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

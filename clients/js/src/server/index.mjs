@@ -1,4 +1,5 @@
-import { publishBatch } from './batch.mjs';
+import { publishBatch, publishOne } from './batch.mjs';
+import { Changes } from './changes.mjs';
 import { BatchFailed } from './errors.mjs';
 import { Nodes } from './nodes.mjs';
 import { readEvents } from './reader.mjs';
@@ -14,6 +15,7 @@ const kOwnTokenMs = 600_000;
 /** A backend's way to a cluster. Make one, and share it. All times are seconds. */
 export class Client {
   #nodes;
+  #changes;
   #options;
   /** @type {{ token: string, until: number } | undefined} */
   #own;
@@ -30,6 +32,7 @@ export class Client {
       patienceMs: 1000 * patience,
       fetch,
     });
+    this.#changes = new Changes(this.#nodes);
   }
 
   /**
@@ -46,13 +49,13 @@ export class Client {
   }
 
   /**
-   * Publishes `data` as JSON, once, and gives the event's id.
+   * Publishes `data` as JSON, once, and gives the event's id. Calls for one channel take effect in order.
    * @param {string} channel
    * @param {unknown} data
    * @param {PublishOptions} options
    */
   async publish(channel, data, { event, id, text = false, key } = {}) {
-    const [result] = await publishBatch(this.#nodes, [{ channel, event, id, [text ? 'text' : 'data']: data }], key);
+    const result = await publishOne(this.#changes, { channel, event, id, [text ? 'text' : 'data']: data }, key);
     if (typeof result !== 'string') throw result;
     return result;
   }
@@ -63,7 +66,7 @@ export class Client {
    * @param {{ key?: string }} options
    */
   async publishMany(events, { key } = {}) {
-    const results = await publishBatch(this.#nodes, events, key);
+    const results = await publishBatch(this.#changes, events, key);
     const failure = results.find((result) => typeof result !== 'string');
     if (failure) throw new BatchFailed(results, failure);
     return /** @type {string[]} */ (results);
@@ -75,7 +78,7 @@ export class Client {
    * @param {{ key?: string }} options Another call with the same key and channel removes nothing more.
    */
   remove(channel, { key } = {}) {
-    return removeValue(this.#nodes, channel, key);
+    return removeValue(this.#changes, channel, key);
   }
 
   /**

@@ -1,7 +1,7 @@
 import { parseJson } from '../refusal.mjs';
 import { ClusterError, Denied, Lost, Refused, Stopped, Unavailable } from './errors.mjs';
 
-const kAnswerMs = 5000;
+export const kAnswerMs = 5000;
 const kFirstPauseMs = 100;
 const kLongestPauseMs = 2000;
 
@@ -87,15 +87,17 @@ export class Nodes {
 export class Retries {
   #nodes;
   #failures = 0;
-  #workedAt = performance.now();
+  #workedAt;
   /** @type {Map<string, number>} By node, the time that its `Retry-After` names. */
   #notBefore = new Map();
 
   /**
    * @param {Nodes} nodes
    * @param {AbortSignal} [signal] Ends a pause.
+   * @param {number} [since] When the retry timeout began.
    */
-  constructor(nodes, signal) {
+  constructor(nodes, signal, since = performance.now()) {
+    this.#workedAt = since;
     this.#nodes = nodes;
     this.signal = signal;
     this.patienceMs = nodes.patienceMs;

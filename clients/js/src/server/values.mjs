@@ -1,6 +1,7 @@
 import { Unavailable } from './errors.mjs';
 import { Retries, errorOf, publishPath, randomId } from './nodes.mjs';
 import { Connection, queryOf } from './reader.mjs';
+/** @import { Changes } from './changes.mjs' */
 /** @import { Nodes } from './nodes.mjs' */
 
 /**
@@ -29,15 +30,19 @@ export async function readValues(nodes, channels, match) {
 }
 
 /**
- * @param {Nodes} nodes
+ * @param {Changes} changes
  * @param {string} channel
  * @param {string} [key]
  * @returns {Promise<string>}
  */
-export async function removeValue(nodes, channel, key) {
+export async function removeValue(changes, channel, key) {
   const headers = { 'idempotency-key': `${encodeURIComponent(key || randomId())}/remove` };
   const call = { method: 'DELETE', headers };
-  const { status, body } = await nodes.request(publishPath(channel), call, { refusalOf: valuesErrorOf });
+  const path = publishPath(channel);
+  const { status, body } = await changes.inOrder({
+    channels: [channel],
+    send: async (turn) => [await changes.request(turn, path, call, { refusalOf: valuesErrorOf })],
+  });
   if (typeof body.id !== 'string') throw errorOf(status, {});
   return body.id;
 }

@@ -14,7 +14,7 @@ export class Client {
      */
     token(user: string | number, { expires, claims, ...rights }?: TokenOptions): Promise<string>;
     /**
-     * Publishes `data` as JSON, once, and gives the event's id.
+     * Publishes `data` as JSON, once, and gives the event's id. Calls for one channel take effect in order.
      * @param {string} channel
      * @param {unknown} data
      * @param {PublishOptions} options

@@ -25,7 +25,7 @@ class AsyncClient(BaseClient):
         text: bool = False,
         key: str | None = None,
     ) -> str:
-        """Publishes `data` as JSON, once, and gives the event's id.
+        """Publishes `data` as JSON, once, and gives the event's id. Calls for one channel take effect in order.
 
         text: `data` is a string, and goes out without the quotes of JSON.
         key: another call with the same key and event publishes nothing more.

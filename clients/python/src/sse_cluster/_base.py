@@ -7,7 +7,8 @@ from typing import Any
 
 import jwt
 
-from ._batch import publish_batch
+from ._batch import publish_batch, publish_one
+from ._changes import Changes
 from ._errors import BatchFailed, ClusterError, Unavailable
 from ._nodes import Nodes, publish_path
 from ._values import remove_value
@@ -47,6 +48,7 @@ class BaseClient:
         self._signed_token = ""
         self._signed_at = -math.inf
         self._nodes = Nodes(listed(nodes), self._own_token, patience, tls)
+        self._changes = Changes(self._nodes)
 
     def token(
         self,
@@ -85,20 +87,20 @@ class BaseClient:
     ) -> str:
         given = {name: value for name, value in (("event", event), ("id", id)) if value is not None}
         line = {"channel": channel, **given, "text" if text else "data": data}
-        [result] = await publish_batch(self._nodes, [line], key or secrets.token_hex(10))
+        result = await publish_one(self._changes, line, key)
         if isinstance(result, ClusterError):
             raise result
         return result
 
     async def _publish_many(self, events: Iterable[Mapping[str, object]], key: str | None) -> list[str]:
-        results = await publish_batch(self._nodes, events, key or secrets.token_hex(10))
+        results = await publish_batch(self._changes, events, key or secrets.token_hex(10))
         for result in results:
             if isinstance(result, ClusterError):
                 raise BatchFailed(result.detail, result.status, results)
         return [str(result) for result in results]
 
     async def _remove(self, channel: str, key: str | None) -> str:
-        return await remove_value(self._nodes, channel, key or secrets.token_hex(10))
+        return await remove_value(self._changes, channel, key or secrets.token_hex(10))
 
     async def _stop(self, channel: str, run: str | None) -> bool:
         try:

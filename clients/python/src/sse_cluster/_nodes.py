@@ -93,11 +93,14 @@ class Nodes:
 class Retries:
     """When one request is tried again: at once at the next node, and after a pause when all have failed."""
 
-    def __init__(self, nodes: Nodes) -> None:
+    def __init__(self, nodes: Nodes, since: float | None = None) -> None:
+        """since: when the retry timeout began, if not now."""
         self.patience = nodes.patience
         self._nodes = nodes
         self._not_before: dict[str, float] = {}  # by node, the time that its Retry-After names
         self.reset()
+        if since is not None:
+            self._worked_at = since
 
     def reset(self) -> None:
         self._failures = 0

@@ -4,8 +4,10 @@ from urllib.parse import quote, urlencode
 
 import httpx
 
+from ._changes import Changes
 from ._errors import ClusterError, Unavailable, error_of
 from ._nodes import Nodes, body_of, publish_path
+from ._ordering import Turn
 from ._reader import query_of
 
 
@@ -22,9 +24,14 @@ async def read_values(nodes: Nodes, channels: Sequence[str], match: bool) -> dic
     return values
 
 
-async def remove_value(nodes: Nodes, channel: str, key: str) -> str:
+async def remove_value(changes: Changes, channel: str, key: str) -> str:
     headers = {"idempotency-key": f"{quote(str(key), safe='')}/remove"}
-    response = await nodes.request("DELETE", publish_path(channel), headers, refusal_of=_error_of)
+    path = publish_path(channel)
+
+    async def send(turn: Turn, _: list[bytes]) -> list[httpx.Response]:
+        return [await changes.request(turn, "DELETE", path, headers, refusal_of=_error_of)]
+
+    response = await changes.in_order([channel], send)
     event_id = body_of(response).get("id")
     if not isinstance(event_id, str):
         raise error_of(response.status_code, {})

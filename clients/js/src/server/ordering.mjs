@@ -1,0 +1,216 @@
+import { Unavailable } from './errors.mjs';
+
+const kMaxRequests = 32;
+const kMaxCallsPerChannel = 100_000;
+const kMaxMergedLines = 500;
+const kMaxMergedLength = 64 << 10;
+
+/**
+ * A call that changes channels.
+ * @template T
+ * @typedef {object} Call
+ * @property {readonly string[]} channels
+ * @property {string} [line] Set for a publish that may share a request with its neighbors in the channel's queue.
+ * @property {(turn: Turn, lines: string[]) => Promise<T[]>} send Makes the requests. It returns one result, or one for
+ *   each of `lines` if the call has a `line`.
+ */
+
+/**
+ * @typedef {object} Queued
+ * @property {Call<any>} call
+ * @property {number} queuedAt
+ * @property {number} blockers In how many of its channels an earlier call is not finished.
+ * @property {() => void} start
+ * @property {(result: any) => void} resolve
+ * @property {(error: unknown) => void} reject
+ */
+
+/** @typedef {{ error: Unavailable, since: number, at: number }} Outage A request was retried from `since` to `at`. */
+/** @typedef {{ calls: Queued[], outage?: Outage }} ChannelQueue */
+
+/**
+ * Makes the calls for each channel take effect in the order in which they were made. A call starts when all earlier
+ * calls for its channels are finished, including their retries, and none of their abandoned attempts can still be
+ * applied. Each client has one. It does no I/O, and all times are those of `performance.now()`.
+ */
+export class Ordering {
+  /** @type {Map<string, ChannelQueue>} */
+  #queues = new Map();
+  /** @type {Map<string, number>} By channel, until when an abandoned attempt may still be applied. */
+  #holds = new Map();
+  /** @type {Set<() => void>} Attempts that wait for one of the `kMaxRequests` slots. */
+  #slotWaiters = new Set();
+  #requests = 0;
+  /** @type {Outage | undefined} Set while no node responds at all, which concerns every channel. */
+  outage;
+
+  /** @param {number} retryMs How long a request is retried. */
+  constructor(retryMs, maxCallsPerChannel = kMaxCallsPerChannel) {
+    this.retryMs = retryMs;
+    this.maxCallsPerChannel = maxCallsPerChannel;
+  }
+
+  /**
+   * Queues the call, and returns its result. Throws `Unavailable` if the queue of one of its channels is full.
+   * @template T
+   * @param {Call<T>} call
+   * @returns {Promise<T>}
+   */
+  run(call) {
+    return new Promise((resolve, reject) => {
+      const full = call.channels.find((name) => this.#queues.get(name)?.calls.length === this.maxCallsPerChannel);
+      if (full !== undefined) {
+        throw new Unavailable(`channel: ${this.maxCallsPerChannel} calls already wait for "${full}"; await some first`);
+      }
+      /** @type {Queued} */
+      const queued = { call, queuedAt: performance.now(), blockers: 0, start: () => {}, resolve, reject };
+      // Through a promise, so that the request runs in the caller's async context and not in that of the call before.
+      new Promise((start) => (queued.start = () => start(undefined))).then(() => this.#send(queued));
+      for (const name of call.channels) {
+        const queue = this.#queues.get(name) ?? { calls: [] };
+        this.#queues.set(name, queue);
+        if (queue.calls.push(queued) > 1) queued.blockers += 1;
+      }
+      if (queued.blockers === 0) this.#startAfterHolds(queued);
+    });
+  }
+
+  /**
+   * Runs `attempt` as soon as fewer than `kMaxRequests` others are running.
+   * @template T
+   * @param {() => Promise<T>} attempt
+   */
+  async withSlot(attempt) {
+    if (this.#requests < kMaxRequests) this.#requests += 1;
+    else await new Promise((resolve) => this.#slotWaiters.add(() => resolve(undefined)));
+    try {
+      return await attempt();
+    } finally {
+      const [next] = this.#slotWaiters;
+      if (this.#slotWaiters.delete(next)) next();
+      else this.#requests -= 1;
+    }
+  }
+
+  /** @param {Queued} queued */
+  #startAfterHolds(queued) {
+    const until = queued.call.channels.reduce((latest, name) => Math.max(latest, this.#holds.get(name) ?? 0), 0);
+    const ms = until - performance.now();
+    if (ms > 0) setTimeout(queued.start, ms);
+    else queued.start();
+  }
+
+  /** @param {Queued} first */
+  async #send(first) {
+    const queues = first.call.channels.map((name) => /** @type {ChannelQueue} */ (this.#queues.get(name)));
+    const group = first.call.line === undefined ? [first] : mergeable(queues[0].calls);
+    const turn = new Turn(this, group[group.length - 1].queuedAt, queues);
+    try {
+      const lines = group.flatMap(({ call }) => call.line ?? []);
+      const results = await first.call.send(turn, lines);
+      group.forEach(({ resolve }, i) => resolve(results[i]));
+    } catch (error) {
+      for (const { reject } of group) reject(error);
+    }
+    this.#hold(first.call.channels, turn.holdUntil);
+    for (const [i, { calls }] of queues.entries()) {
+      calls.splice(0, group.length);
+      if (calls.length === 0) this.#queues.delete(first.call.channels[i]);
+      else if (--calls[0].blockers === 0) this.#startAfterHolds(calls[0]);
+    }
+  }
+
+  /**
+   * @param {readonly string[]} channels
+   * @param {number} until
+   */
+  #hold(channels, until) {
+    const now = performance.now();
+    for (const [name, time] of this.#holds) {
+      if (time > now) break;
+      this.#holds.delete(name);
+    }
+    if (until <= now) return;
+    for (const name of channels) {
+      this.#holds.delete(name);
+      this.#holds.set(name, until);
+    }
+  }
+}
+
+/**
+ * The publishes at the front of a channel's queue that fit into one request.
+ * @param {Queued[]} calls
+ */
+function mergeable(calls) {
+  let length = 0;
+  const end = calls.findIndex(({ call: { line } }, i) => {
+    length += line?.length ?? Infinity;
+    return i > 0 && (i === kMaxMergedLines || length > kMaxMergedLength);
+  });
+  return end < 0 ? [...calls] : calls.slice(0, end);
+}
+
+/**
+ * The state of the call that is being sent, through which its requests report to the `Ordering`.
+ *
+ * Waiting behind requests that succeed does not count toward a call's retry timeout, so a long queue does not fail by
+ * itself. Waiting behind one that gives up does count, so during an outage the whole queue fails in about that time.
+ */
+export class Turn {
+  /** The next call for these channels must not start before this time. */
+  holdUntil = 0;
+  /** @type {number | undefined} When the retry timeout of the current request began, once it has had a slot. */
+  since;
+  #ordering;
+  #queuedAt;
+  #queues;
+
+  /**
+   * @param {Ordering} ordering
+   * @param {number} queuedAt
+   * @param {ChannelQueue[]} queues
+   */
+  constructor(ordering, queuedAt, queues) {
+    this.#ordering = ordering;
+    this.#queuedAt = queuedAt;
+    this.#queues = queues;
+  }
+
+  /**
+   * Runs one attempt in a slot. Throws instead if the retry timeout ran out while the call waited for its first one.
+   * @template T
+   * @param {() => Promise<T>} attempt
+   */
+  attempt(attempt) {
+    return this.#ordering.withSlot(() => {
+      this.since ??= this.#startOfTimeout();
+      return attempt();
+    });
+  }
+
+  /** A request has received its final response. */
+  completed() {
+    this.since = undefined;
+    this.#ordering.outage = undefined;
+    for (const queue of this.#queues) queue.outage = undefined;
+  }
+
+  /** @param {Unavailable} error A request has used up its retry timeout. */
+  gaveUp(error) {
+    const at = performance.now();
+    const outage = { error, since: this.since ?? at, at };
+    if (error.status === 0) this.#ordering.outage = outage;
+    for (const queue of this.#queues) queue.outage = outage;
+  }
+
+  #startOfTimeout() {
+    const now = performance.now();
+    const outages = [...this.#queues, this.#ordering].map(({ outage }) => outage);
+    const outage = outages.find((each) => each && each.at >= this.#queuedAt);
+    if (!outage) return now;
+    const since = Math.max(this.#queuedAt, outage.since);
+    if (now - since >= this.#ordering.retryMs) throw outage.error;
+    return since;
+  }
+}

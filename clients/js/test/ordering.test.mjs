@@ -1,0 +1,125 @@
+// The order of the server SDK's calls, against a mock node whose faults each test chooses.
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { BatchFailed, Client, Unavailable } from '../src/server/index.mjs';
+import { Ordering } from '../src/server/ordering.mjs';
+
+const numbers = (count) => Array.from({ length: count }, (_, n) => n);
+const problem = (status, more) => Response.json({ detail: 'no', ...more }, { status });
+
+/** `fault(request)` may return a response instead of the node's. `lineFault(event)` may return a status. */
+function mockNode({ fault = () => {}, lineFault = () => {}, ...options } = {}) {
+  const node = { stored: [], requests: [], open: 0, maxOpen: 0 };
+  const store = (event) => {
+    const status = event.channel || event.channels ? lineFault(event) : 400;
+    return status ? { status, detail: 'no' } : { id: `${node.stored.push(event.data)}` };
+  };
+  const fetch = async (url, { method, headers, body = '' }) => {
+    const request = { body, deadline: Number(headers['publish-deadline']), number: node.requests.length };
+    node.requests.push(request);
+    node.maxOpen = Math.max(node.maxOpen, ++node.open);
+    await pause(1);
+    node.open -= 1;
+    const response = await fault(request);
+    if (response) return response;
+    if (method === 'DELETE') return Response.json(store({ channel: url, data: 'removed' }));
+    return Response.json({ results: body.split('\n').map((line) => store(JSON.parse(line))) });
+  };
+  return Object.assign(node, { client: new Client('http://node.invalid', { fetch, ...options }) });
+}
+
+test('calls for a channel take effect in order, although requests fail', async () => {
+  const { client, stored } = mockNode({ fault: ({ number }) => number % 3 === 0 && problem(503) });
+  await Promise.all([
+    client.publish('a', 1),
+    client.publish('b', 'b').then(() => stored.splice(stored.indexOf('b'), 1)),
+    client.remove('a'),
+    client.publishMany([{ channels: ['b', 'a'], data: 2 }]),
+    client.publish('b', 3, { key: 'k' }),
+  ]);
+  assert.deepEqual(stored, [1, 'removed', 2, 3]);
+});
+
+test('publishes that wait for one channel share requests, and each gets its own result', async () => {
+  const { client, stored, requests } = mockNode({ lineFault: ({ data }) => data === 4999 && 400 });
+  const results = await Promise.all(numbers(5000).map((n) => client.publish('a', n).catch(({ name }) => name)));
+  assert.deepEqual(stored, numbers(4999));
+  assert.deepEqual(results, [...numbers(4999).map((n) => `${n + 1}`), 'Refused']);
+  assert.equal(requests.length, 10);
+});
+
+test('publishes that are too large together are sent separately', async () => {
+  const { client, stored } = mockNode({ fault: ({ body }) => body.length > 60 && problem(413) });
+  await Promise.all(numbers(9).map((n) => client.publish('a', n)));
+  assert.deepEqual(stored, numbers(9));
+});
+
+test('a publish is not retried after a later one of its channel has succeeded', async () => {
+  const failing = new Set([0, 2]);
+  const { client, stored } = mockNode({ lineFault: ({ data }) => failing.delete(data) && 503 });
+  const results = await Promise.all(numbers(3).map((n) => client.publish('a', n).catch(({ name }) => name)));
+  assert.deepEqual(results, ['Unavailable', '1', '2']);
+  assert.deepEqual(stored, [1, 2]);
+});
+
+test('at most 32 requests are open, and channels that are retried do not occupy them', async () => {
+  let isLimited = true;
+  const node = mockNode({ lineFault: ({ data }) => data < 40 && isLimited && 429 });
+  const calls = numbers(200).map((n) => node.client.publish(`c/${n}`, n));
+  await Promise.all(calls.slice(40));
+  isLimited = false;
+  await Promise.all(calls);
+  assert.equal(node.maxOpen, 32);
+});
+
+test('waiting behind calls that succeed does not use up the retry timeout', async () => {
+  const fault = ({ number }) => (number === 4 ? problem(503) : pause(200));
+  const { client, stored } = mockNode({ fault, patience: 0.75 });
+  await Promise.all(numbers(5).map((n) => client.publish('a', n, { key: `${n}` })));
+  assert.deepEqual(stored, numbers(5));
+});
+
+test('during an outage the waiting calls fail with the first one, and later calls are tried again', async () => {
+  let isDown = true;
+  const { client, requests } = mockNode({ fault: () => isDown && problem(503), patience: 0 });
+  await Promise.all([
+    ...numbers(100).map(() => assert.rejects(client.remove('a'), Unavailable)),
+    assert.rejects(client.publishMany([{ channel: 'a', data: 1 }]), BatchFailed),
+  ]);
+  assert.equal(requests.length, 1);
+  isDown = false;
+  await client.remove('a');
+});
+
+test('a refused connection does not delay the next call', async () => {
+  const refused = new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
+  const { client, requests } = mockNode({ fault: ({ number }) => number === 0 && Promise.reject(refused) });
+  await Promise.all([client.publish('a', 1), client.remove('a')]);
+  assert.ok(Date.now() < requests[0].deadline);
+});
+
+test("a client whose clock is behind takes the node's time from a rejection", async () => {
+  const now = () => Date.now() + 3_600_000;
+  const fault = ({ deadline }) => deadline < now() && problem(503, { now: now() });
+  const { client, requests } = mockNode({ fault, patience: 0 });
+  for (const n of numbers(2)) await client.publish('a', n);
+  assert.equal(requests.length, 3);
+});
+
+test("a client whose clock is ahead takes the node's time from the Date header", async () => {
+  const now = () => Date.now() - 3_600_000;
+  const fault = () => Response.json({ id: '1' }, { headers: { date: new Date(now()).toUTCString() } });
+  const { client, requests } = mockNode({ fault });
+  await client.remove('a');
+  await client.remove('a');
+  assert.ok(requests[1].deadline < now() + 5000);
+});
+
+test('a call is rejected if the queue of its channel is full', async () => {
+  const ordering = new Ordering(1000, 2);
+  const run = (channel) => ordering.run({ channels: [channel], send: async () => ['sent'] });
+  const results = await Promise.all(['a', 'a', 'a', 'b'].map((name) => run(name).catch(({ name }) => name)));
+  assert.deepEqual(results, ['sent', 'sent', 'Unavailable', 'sent']);
+  assert.equal(await run('a'), 'sent');
+});

@@ -1,0 +1,141 @@
+"""The order of calls, against a mock node whose faults each test chooses."""
+
+import asyncio
+import json
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import pytest
+from sse_cluster import AsyncClient, Client, Refused, Unavailable, _changes, _ordering
+
+NO = {"detail": "no"}
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_POST(self):
+        node = self.server
+        body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        node.deadlines.append(int(self.headers["publish-deadline"]) / 1000)
+        status, response = node.fault(len(node.deadlines) - 1, body) or (200, self.apply(body))
+        self.send_response_only(status)
+        self.end_headers()
+        self.wfile.write(json.dumps(response).encode())
+
+    do_DELETE = do_POST
+
+    def apply(self, body):
+        if self.command == "DELETE":
+            return self.store({"data": "removed"})
+        return {"results": [self.store(json.loads(line)) for line in body.splitlines()]}
+
+    def store(self, event):
+        if status := self.server.line_fault(event["data"]) if event else 400:
+            return {"status": status, **NO}
+        self.server.stored.append(event["data"])
+        return {"id": str(len(self.server.stored))}
+
+
+@pytest.fixture
+def node():
+    """`fault(number, body)` may return a status and a body. `line_fault(data)` may return a status."""
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.url = f"http://127.0.0.1:{server.server_port}"
+        server.stored, server.deadlines = [], []
+        server.fault = server.line_fault = lambda *_: None
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        yield server
+        server.shutdown()
+
+
+def together(node, calls, **options):
+    """Makes all calls at once, and returns the result or the error's class of each."""
+
+    async def main():
+        async with AsyncClient(node.url, **options) as client:
+            return await asyncio.gather(*calls(client), return_exceptions=True)
+
+    return [type(result) if isinstance(result, Exception) else result for result in asyncio.run(main())]
+
+
+def test_calls_for_a_channel_take_effect_in_order_although_requests_fail(node):
+    node.fault = lambda number, _: number % 2 == 0 and (503, NO)
+    both = [{"channels": ["b", "a"], "data": 2}]
+    together(node, lambda c: [c.publish("a", 1), c.remove("a"), c.publish_many(both), c.publish("b", 3, key="k")])
+    assert node.stored == [1, "removed", 2, 3]
+
+
+def test_publishes_that_wait_share_requests_and_each_gets_its_own_result(node):
+    node.line_fault = lambda data: data == 2000 and 400
+    results = together(node, lambda client: [client.publish("a", n) for n in range(2001)])
+    assert node.stored == list(range(2000))
+    assert results == [*(str(n + 1) for n in range(2000)), Refused]
+    assert len(node.deadlines) == 5
+
+
+def test_publishes_that_are_too_large_together_are_sent_separately(node):
+    node.fault = lambda _, body: len(body) > 60 and (413, NO)
+    together(node, lambda client: [client.publish("a", n) for n in range(9)])
+    assert node.stored == list(range(9))
+
+
+def test_a_publish_is_not_retried_after_a_later_one_has_succeeded(node):
+    statuses = {1: 503, 3: 503}
+    node.line_fault = lambda data: statuses.pop(data, None)
+    assert together(node, lambda client: [client.publish("a", n) for n in range(4)]) == ["1", Unavailable, "2", "3"]
+    assert node.stored == [0, 2, 3]
+
+
+def test_during_an_outage_the_waiting_calls_fail_with_the_first_one(node):
+    node.fault = lambda *_: (503, NO)
+    assert together(node, lambda client: [client.remove("a") for _ in range(50)], patience=0) == [Unavailable] * 50
+    assert len(node.deadlines) == 1
+
+
+def test_a_call_is_rejected_if_the_queue_of_its_channel_is_full(node, monkeypatch):
+    monkeypatch.setattr(_ordering, "MAX_CALLS_PER_CHANNEL", 2)
+    assert together(node, lambda client: [client.remove("a") for _ in range(3)]) == ["1", "2", Unavailable]
+
+
+@pytest.fixture
+def short_deadline(monkeypatch):
+    monkeypatch.setattr(_changes, "RESPONSE_SECONDS", 4.5)
+    monkeypatch.setattr(_changes, "CLOCK_ERROR_SECONDS", 0.1)
+
+
+def test_the_call_after_an_abandoned_attempt_waits_for_its_deadline(node, short_deadline):
+    node.fault = lambda number, _: number == 0 and (504, {})
+    with Client(node.url) as client:
+        client.publish("a", 1)
+        client.publish("a", 2)
+    assert time.time() > node.deadlines[0]
+
+
+def test_cancelled_calls_neither_block_nor_undo_later_ones(node, short_deadline):
+    arrived, released = threading.Event(), threading.Event()
+    node.fault = lambda number, _: number == 0 and (arrived.set(), released.wait(), (503, NO))[-1]
+
+    async def main():
+        async with AsyncClient(node.url) as client:
+            sent, waiting, last = (asyncio.create_task(client.publish("a", n)) for n in range(3))
+            await asyncio.to_thread(arrived.wait)
+            sent.cancel()
+            waiting.cancel()
+            await last
+
+    asyncio.run(main())
+    released.set()
+    assert node.stored == [2]
+    assert time.time() > node.deadlines[0]
+
+
+def test_a_client_whose_clock_is_behind_takes_the_time_from_a_rejection(node):
+    def fault(number, _):
+        now = time.time() + 3600
+        return node.deadlines[number] < now and (503, {**NO, "now": int(1000 * now)})
+
+    node.fault = fault
+    with Client(node.url, patience=0) as client:
+        client.publish("a", 1)
+        client.publish("a", 2)
+    assert len(node.deadlines) == 3
