@@ -2,7 +2,7 @@ import { blamesRequest, Connection } from './connection.mjs';
 import { LONGEST_PAUSE_MS, SHORT_PAUSE_MS } from './endpoint.mjs';
 import { Group } from './group.mjs';
 import { hasLast } from './options.mjs';
-import { isNodeId } from './position.mjs';
+import { isNodeId, isUnknownId } from './position.mjs';
 import { Refusal } from './refusal.mjs';
 import { Machine, STATES } from './states.mjs';
 import { Timer } from './timer.mjs';
@@ -201,7 +201,9 @@ export class Feed {
   /** @param {Post} post */
   #readPost(post) {
     if (post.type === 'event') return this.#readSharedEvent(post.event);
-    if (isNodeId(post.id)) this.position.id = post.id;
+    // Either the stream lags, or the log has lost events that only this feed had. A request of its own finds out.
+    if (post.type === 'current' && this.position.isAheadOf(post.id)) return this.#loseTrack();
+    if (isNodeId(post.id)) this.position.follow(post.id);
     if (post.type === 'had' || post.type === 'current') this.position.noteStart(post.type, post.vector);
     if (post.type !== 'alive') this.listener.onMove();
     if (post.type === 'broken') this.listener.onTrouble(post.message);
@@ -221,7 +223,8 @@ export class Feed {
     if (isSelected && mayBeRestricted) return this.#loseTrack();
     // The node's own events only repeat the id before them, which may be a publisher's id in another channel.
     const hasOwnId = isSelected && event.type !== 'gap' && event.type !== 'clients';
-    if (isNodeId(event.id) || hasOwnId) this.position.id = event.id;
+    if (isUnknownId(event) && isNodeId(event.id)) this.position.id = event.id;
+    else if (isNodeId(event.id) || hasOwnId) this.position.follow(event.id);
     if (isSelected) this.#deliver(event);
   }
 
@@ -333,6 +336,7 @@ export class Feed {
 
   /** @param {StreamEvent} event */
   #deliver(event) {
+    if (isUnknownId(event)) this.position.forgetSeen();
     if (event.type === 'token-expiring' || !this.position.add(event.identity)) return;
     const { names, patterns } = this.selection;
     const named = { ...event, channel: this.selection.channelOf(event) };

@@ -1,5 +1,5 @@
 import { blamesRequest, Connection } from './connection.mjs';
-import { isNodeId } from './position.mjs';
+import { isNodeId, isUnknownId } from './position.mjs';
 import { Renewal } from './renewal.mjs';
 import { sortedSet } from './selection.mjs';
 import { Timer } from './timer.mjs';
@@ -172,6 +172,7 @@ export class Leader {
       return this.#passFailure(stream, { type: 'failed', message, status: 0, final: false, id: this.#id });
     }
     this.#id = event.id;
+    if (isUnknownId(event)) stream.reached = {};
     raise(stream.reached, event.identity);
     if (event.type === 'gap') stream.canOffer = false;
     this.#post({ type: 'event', event, id: event.id });

@@ -1,4 +1,5 @@
 import { messageOf } from './connection.mjs';
+import { isUnknownId } from './position.mjs';
 import { Timer } from './timer.mjs';
 /** @import { Platform } from './browser.mjs' */
 /** @import { FeedEvent } from './feed.mjs' */
@@ -43,6 +44,7 @@ export class Loader {
   /** @param {Delivery} delivery */
   receive(delivery) {
     const isGap = delivery.event?.type === 'gap';
+    if (delivery.event && isUnknownId(delivery.event)) this.#onUnknownId(JSON.parse(delivery.event.data).last_event_id);
     // The state will have what was lost before it is loaded.
     if (this.#step === 'loading' || (this.#step === 'placing' && !isGap)) this.#held.push(delivery);
     if (this.#step !== 'loaded') return;
@@ -64,6 +66,14 @@ export class Loader {
   close() {
     this.#step = 'closed';
     this.#timer.clear();
+  }
+
+  /** @param {string} id The event log may have lost the event with this ID. */
+  #onUnknownId(id) {
+    // The node now sends these again, and the page does not get the gap that would announce duplicates.
+    if (this.#step === 'placing') this.#held = [];
+    // The state may return to the loaded ID, which is not to blame for this gap.
+    if (this.#step === 'loaded' && id !== this.#loadedId) this.#loadedId = '';
   }
 
   /** @param {string} [id] */

@@ -1,6 +1,7 @@
 import { parseJson } from './refusal.mjs';
-import { covers, raise } from './vector.mjs';
+import { covers, parseVector, raise } from './vector.mjs';
 /** @import { Platform } from './browser.mjs' */
+/** @import { StreamEvent } from './parser.mjs' */
 /** @import { Vector } from './vector.mjs' */
 
 /** How far a subscription has read. `id` says where to resume, and `seen` tells the events that then come again. */
@@ -32,6 +33,29 @@ export class Position {
     raise(this.seen, identity);
     this.#hasEvents ||= isNew;
     return isNew;
+  }
+
+  /** Call it after `isUnknownId`. From then on, no event counts as a duplicate of one that came before. */
+  forgetSeen() {
+    this.seen = {};
+  }
+
+  /**
+   * True if both IDs count in the same sequence, and `id` comes before this position.
+   * @param {string} id
+   */
+  isAheadOf(id) {
+    const isPlain = (/** @type {string} */ each) => isNodeId(each) && !each.includes('~');
+    return id !== this.id && isPlain(id) && isPlain(this.id) && covers(parseVector(this.id), parseVector(id));
+  }
+
+  /**
+   * Moves to the ID of a shared stream, unless that stream is behind. The ID must stay as high as `seen`, because the
+   * node needs it to detect that the event log has lost events that this subscription has received.
+   * @param {string} id
+   */
+  follow(id) {
+    if (!this.isAheadOf(id)) this.id = id;
   }
 
   /**
@@ -71,6 +95,15 @@ export class Position {
     if (mayHaveRuns && position.#hasEvents) position.replay = new Position();
     return position;
   }
+}
+
+/**
+ * True for the gap by which a node reports that it does not know the last event ID. An event log may then have lost its
+ * newest events, so new events can have lower numbers than old ones of the same epoch.
+ * @param {StreamEvent} event
+ */
+export function isUnknownId({ type, data }) {
+  return type === 'gap' && parseJson(data)?.reason === 'unknown-id';
 }
 
 /**

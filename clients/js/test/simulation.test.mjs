@@ -41,6 +41,9 @@ const rules = [
   ['a lost post is noticed', 'feed', '!isNext || ', '', /starved/],
   ['a feed joins only where nothing lies between', 'feed', ' && covers(reached, offer.vector)', '', /starved/],
   ["a publisher's id resumes only its own channel", 'feed', 'isNodeId(event.id) ||', 'true ||', /starved|needless gap/],
+  ['numbers may fall after an unknown ID', 'feed', 'this.position.forgetSeen()', '{}', /starved/],
+  ['a shared stream that lags leaves the ID alone', 'position', '!this.isAheadOf(id)', 'true', /starved/],
+  ['a feed that is ahead checks its ID', 'feed', 'this.position.isAheadOf(post.id)', 'false', /starved/],
   ['a run is replayed after a reload', 'position', 'mayHaveRuns &&', 'false &&', /starved/],
 ];
 

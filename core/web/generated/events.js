@@ -308,6 +308,16 @@ var Position = class _Position {
     this.#hasEvents ||= isNew;
     return isNew;
   }
+  forgetSeen() {
+    this.seen = {};
+  }
+  isAheadOf(id) {
+    const isPlain = (each) => isNodeId(each) && !each.includes("~");
+    return id !== this.id && isPlain(id) && isPlain(this.id) && covers(parseVector(this.id), parseVector(id));
+  }
+  follow(id) {
+    if (!this.isAheadOf(id)) this.id = id;
+  }
   noteStart(comment, vector) {
     if (this.#knowsStart) return;
     raise(this.seen, vector);
@@ -328,6 +338,9 @@ var Position = class _Position {
     return position;
   }
 };
+function isUnknownId({ type, data }) {
+  return type === "gap" && parseJson(data)?.reason === "unknown-id";
+}
 function isNodeId(id) {
   return /^\d+-[0-9a-v]{8}(~\d+-[0-9a-v]{8})?$/.test(id);
 }
@@ -687,6 +700,7 @@ var Leader = class {
       return this.#passFailure(stream, { type: "failed", message, status: 0, final: false, id: this.#id });
     }
     this.#id = event.id;
+    if (isUnknownId(event)) stream.reached = {};
     raise(stream.reached, event.identity);
     if (event.type === "gap") stream.canOffer = false;
     this.#post({ type: "event", event, id: event.id });
@@ -967,7 +981,8 @@ var Feed = class {
   }
   #readPost(post) {
     if (post.type === "event") return this.#readSharedEvent(post.event);
-    if (isNodeId(post.id)) this.position.id = post.id;
+    if (post.type === "current" && this.position.isAheadOf(post.id)) return this.#loseTrack();
+    if (isNodeId(post.id)) this.position.follow(post.id);
     if (post.type === "had" || post.type === "current") this.position.noteStart(post.type, post.vector);
     if (post.type !== "alive") this.listener.onMove();
     if (post.type === "broken") this.listener.onTrouble(post.message);
@@ -983,7 +998,8 @@ var Feed = class {
     const mayBeRestricted = !this.#isOwner && hasOtherChannel && event.restricted !== false;
     if (isSelected && mayBeRestricted) return this.#loseTrack();
     const hasOwnId = isSelected && event.type !== "gap" && event.type !== "clients";
-    if (isNodeId(event.id) || hasOwnId) this.position.id = event.id;
+    if (isUnknownId(event) && isNodeId(event.id)) this.position.id = event.id;
+    else if (isNodeId(event.id) || hasOwnId) this.position.follow(event.id);
     if (isSelected) this.#deliver(event);
   }
   #onSharedFailure(failure) {
@@ -1062,6 +1078,7 @@ var Feed = class {
     this.listener.onRefusal(new Refusal(failure.status, failure.message));
   }
   #deliver(event) {
+    if (isUnknownId(event)) this.position.forgetSeen();
     if (event.type === "token-expiring" || !this.position.add(event.identity)) return;
     const { names, patterns } = this.selection;
     const named = { ...event, channel: this.selection.channelOf(event) };
@@ -1111,6 +1128,7 @@ var Loader = class {
   }
   receive(delivery) {
     const isGap = delivery.event?.type === "gap";
+    if (delivery.event && isUnknownId(delivery.event)) this.#onUnknownId(JSON.parse(delivery.event.data).last_event_id);
     if (this.#step === "loading" || this.#step === "placing" && !isGap) this.#held.push(delivery);
     if (this.#step !== "loaded") return;
     if (isGap) this.#loadAgain();
@@ -1125,6 +1143,10 @@ var Loader = class {
   close() {
     this.#step = "closed";
     this.#timer.clear();
+  }
+  #onUnknownId(id) {
+    if (this.#step === "placing") this.#held = [];
+    if (this.#step === "loaded" && id !== this.#loadedId) this.#loadedId = "";
   }
   #onLoaded(id) {
     if (this.#step === "closed") return;

@@ -6,13 +6,15 @@ const EXPIRY_GRACE_MS = 3000;
 
 /**
  * Watches one subscription, also across reloads of its page. It gets each event once and in order, or a gap, soon after
- * the faults end, and never an event without the right to it.
+ * the faults end, and never an event without the right to it. After an `unknown-id` gap, events may come again.
  */
 export class Checker {
   /** The credentials that the subscription has had on this load of the page. */
   users = [];
   #simulation;
   #got = new Set();
+  /** Events from before an `unknown-id` gap. */
+  #gotEarlier = new Set();
   #lastGap = new Map();
   /** It is owed the events from this one on, and all of the run. */
   #owedFrom = Infinity;
@@ -31,8 +33,13 @@ export class Checker {
     subscription.onopen = () => (this.#owedFrom = Math.min(this.#owedFrom, events.length));
     subscription.onmessage = ({ data, channel }) => this.#checkEvent(events[data], channel);
     subscription.onend = ({ data, channel }) => data && this.#checkEvent(events[data], channel);
-    subscription.ongap = ({ channel }) => {
-      if (this.#simulation.cluster.history === Infinity) this.#fail('a needless gap');
+    subscription.ongap = ({ channel, data }) => {
+      const { history, rollbacks } = this.#simulation.cluster;
+      if (history === Infinity && rollbacks === 0) this.#fail('a needless gap');
+      if (JSON.parse(data).reason === 'unknown-id') {
+        for (const event of this.#got) this.#gotEarlier.add(event);
+        this.#got.clear();
+      }
       this.#lastGap.set(channel, events.length);
     };
   }
@@ -60,7 +67,8 @@ export class Checker {
       const by = this.wanted.filter((each) => names.some((name) => fits(each, name)));
       const isOwed = by.length > 0 && (index >= this.#owedFrom || (names[0] === 'run' && !this.hasState));
       const isTold = by.some((each) => this.#lastGap.get(each) > index);
-      if (isOwed && !isTold && !this.#got.has(event)) this.#fail(`starved: it lacks ${index}, without a gap`);
+      const hasIt = this.#got.has(event) || this.#gotEarlier.has(event);
+      if (isOwed && !event.isLost && !isTold && !hasIt) this.#fail(`starved: it lacks ${index}, without a gap`);
     }
   }
 

@@ -1,7 +1,9 @@
 // Three relay nodes behind a load balancer, as in docs/guarantees.md. Each has the events in its own order.
+// With `hasLog` they follow one event log instead, which can lose its newest events without changing its epoch.
 import { mayRead, userOf } from './users.mjs';
 
 const HEARTBEAT_MS = 8000;
+const LOG_EPOCH = 'eeeeeee0';
 const textOf = (vector) =>
   Object.entries(vector)
     .map(([epoch, number]) => `${number}-${epoch}`)
@@ -14,27 +16,44 @@ export class Cluster {
   /** What a client with each id has. */
   vectors = new Map();
   epochs = 0;
+  /** How often the log has lost its newest events. */
+  rollbacks = 0;
 
-  constructor(clock, { history, lagMs, maxChannels }) {
-    Object.assign(this, { clock, history, lagMs, maxChannels });
+  constructor(clock, { history, lagMs, maxChannels, hasLog }) {
+    Object.assign(this, { clock, history, lagMs, maxChannels, hasLog });
     this.nodes = [0, 1, 2].map(() => new Node(this));
   }
 
   /** `fields`: channels, and perhaps restricted, isEnd or a publisher's id. The run is written at the first node. */
   publish(fields) {
     const origin = fields.channels[0] === 'run' ? this.nodes[0] : this.clock.pick(this.nodes);
-    const place = { epoch: origin.epoch, number: origin.journal.length + 1 };
+    const count = origin.journal.length + 1;
+    // As in Redis, numbers can fall after a rollback, but none is used twice.
+    const place = { epoch: origin.epoch, number: this.hasLog ? 1000 * count + this.rollbacks : count };
     const event = { ...fields, ...place, data: String(this.events.length), at: this.clock.now };
     this.clock.log('publish', JSON.stringify(event));
     this.events.push(event);
     origin.append(event);
-    for (const node of this.nodes.filter((each) => each !== origin)) node.link(() => node.append(event));
+    for (const node of this.nodes.filter((each) => each !== origin)) {
+      if (this.hasLog) node.append(event);
+      else node.link(() => node.append(event));
+    }
   }
 
   /** Its successor has a new epoch, and has copied the history. */
   kill(index) {
     for (const reader of this.nodes[index].readers) reader.answer.end();
     this.nodes[index] = new Node(this);
+  }
+
+  /** The log loses its newest `count` events, and all nodes restart. They no longer know the IDs of those events. */
+  rollBack(count) {
+    this.rollbacks += 1;
+    for (const event of this.nodes[0].journal.slice(-count)) {
+      event.isLost = true;
+      this.vectors.delete(`${event.number}-${event.epoch}`);
+    }
+    this.nodes.forEach((_, index) => this.kill(index));
   }
 }
 
@@ -46,14 +65,15 @@ class Node {
   constructor(cluster) {
     cluster.epochs += 1;
     this.cluster = cluster;
-    this.epoch = String(cluster.epochs).padStart(8, 'e');
+    this.epoch = cluster.hasLog ? LOG_EPOCH : String(cluster.epochs).padStart(8, 'e');
     this.link = cluster.clock.wire(cluster.lagMs);
     cluster.vectors.set(this.idAt(0), {});
-    for (const event of cluster.events) this.append(event);
+    for (const event of cluster.events.filter(({ isLost }) => !isLost)) this.append(event);
   }
 
   idAt(position) {
-    return `${position}-${this.epoch}`;
+    const number = this.cluster.hasLog && position > 0 ? this.journal[position - 1].number : position;
+    return `${number}-${this.epoch}`;
   }
 
   append(event) {
@@ -110,7 +130,10 @@ class Reader {
     this.begin(id ?? (missed.length > 0 ? this.node.idAt(journal.indexOf(missed[0])) : this.headId), textOf(had ?? {}));
     for (const channel of this.wanted) {
       const hasLost = !had || dropped.some((event) => event.channels.some((name) => fits(channel, name)));
-      if (hasLost) this.write({ event: 'gap', data: JSON.stringify({ channel }) });
+      const data = JSON.stringify({ channel, last_event_id: id, reason: had ? 'history' : 'unknown-id' });
+      // Of the gaps for an unknown ID, the last one moves the client to the start of the log.
+      const place = !had && channel === this.wanted.at(-1) && { id: this.node.idAt(0) };
+      if (hasLost) this.write({ ...place, event: 'gap', data });
     }
     for (const event of missed.filter((each) => !dropped.includes(each))) this.#send(event);
     this.caughtUp(parseInt(query.get('wait') ?? '0'));

@@ -39,7 +39,7 @@ const HAPPENINGS = [
   [1, (simulation) => simulation.signIn(simulation.clock.pick(['ann', 'bob', undefined]))],
   [1, (simulation, page) => page && (page.hasNoToken = !page.hasNoToken)],
   [1, ({ browser }) => (browser.losesMessages = !browser.losesMessages)],
-  [2, ({ cluster, clock }) => cluster.kill(clock.below(3))],
+  [2, (simulation) => simulation.breakCluster()],
   [1, ({ network }) => network.answers.forEach((answer) => answer.die())],
   [1, (simulation) => simulation.breakNetwork()],
 ].flatMap(([weight, happening]) => Array(weight).fill(happening));
@@ -57,8 +57,10 @@ export class Simulation {
   constructor(seed, Subscription, isVerbose = false) {
     const clock = new Clock(seed, isVerbose);
     this.#Subscription = Subscription;
-    this.#hasOwnIds = clock.oneIn(5);
+    const hasLog = seed % 4 === 0;
+    this.#hasOwnIds = clock.oneIn(5) && !hasLog;
     const setting = {
+      hasLog,
       history: clock.pick([Infinity, Infinity, 4]),
       maxChannels: clock.pick([100, 100, 100, 3]),
       lagMs: this.#hasOwnIds ? 0 : clock.pick([5, 500]),
@@ -123,6 +125,12 @@ export class Simulation {
     for (const { checker, credentials } of this.#views) {
       if (credentials === 'cookie' || credentials === 'function') checker.noteToken(this.browser.cookie);
     }
+  }
+
+  breakCluster() {
+    const { cluster, clock } = this;
+    if (cluster.hasLog && !clock.oneIn(3)) cluster.rollBack(1 + clock.below(12));
+    else cluster.kill(clock.below(3));
   }
 
   breakNetwork() {
