@@ -13,8 +13,8 @@ namespace {
 constexpr std::string_view kExposed =
     "Access-Control-Expose-Headers: Retry-After, WWW-Authenticate, Last-Event-ID, Heartbeat-Interval\r\n";
 /// The headers that requests to a node have use for. Every preflight is told of all, so that a browser asks once.
-constexpr std::array<std::string_view, 5> kHeaders = {"Authorization", "Cache-Control", "Content-Type",
-                                                      "Idempotency-Key", "Last-Event-ID"};
+constexpr std::array<std::string_view, 6> kHeaders = {"Authorization",   "Cache-Control", "Content-Type",
+                                                      "Idempotency-Key", "Last-Event-ID", "Publish-Deadline"};
 constexpr std::size_t kLongestAsked = 1024;  ///< bytes of Access-Control-Request-Headers
 
 /// `https://host:8443` → `host:8443`.

@@ -18,7 +18,7 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
       loop_(loop),
       streamer_(streamer),
       appender_(*node.publishing, loop),
-      publisher_({appender_, node.refusals, *node.log}),
+      publisher_({appender_, node.refusals, *node.log, loop.pauses()}),
       errors_({publisher_, node.refusals, *node.log, node.cors, node.trusted_proxies, loop}),
       waiting_(publisher_),
       authorizer_(
@@ -45,6 +45,12 @@ void Api::attach(server::HttpServer& server) {
   publisher_.attach(server);
   waiting_.attach(server);
   grows_.attach(server);
+  // The server's timer wakes the loop every 100 ms, so an idle loop does not look paused.
+  loop_.detectPauses([&log = *node_.log](Duration pause) {
+    log.write(Level::Warning, "loop-paused",
+              "an event loop did not run for several seconds; changes of values that waited meanwhile get 503",
+              {{"ms", std::to_string(pause.count())}});
+  });
 }
 
 void Api::revoke(const std::vector<std::uint64_t>& credentials) {

@@ -41,6 +41,11 @@ void Intake::publish(Submission& submission, std::int64_t now_us) {
       return;
     }
   }
+  // This comes after the stamp, so that an accepted value is older than its deadline even if the thread pauses here.
+  if (submission.expiry.isSet()) {
+    submission.problem = submission.expiry.check();
+    if (submission.problem) return;
+  }
   if (keeps_values) {
     ValueIntake::Pending none;
     submission.problem = values_.refusalOf(*submission.entry, none);

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "channel/entry.h"
+#include "channel/expiry.h"
 #include "sse/event.h"
 #include "sse/result.h"
 
@@ -23,9 +24,13 @@ struct Submission {
   Identity identity{};
   /// Why a log outside refused it. Code::AlreadyExists: its channel has ended, or its mark does not count.
   std::shared_ptr<const Error> problem = {};
+  /// Checked as late as possible: under the journal's lock, or when the event is passed to a transport's event log.
+  Expiry expiry = {};
 
   /// Whether the publisher may rely on it.
   [[nodiscard]] bool accepted() const { return outcome == Outcome::Appended || outcome == Outcome::Repeated; }
+  /// Whether it was rejected because of its `expiry`.
+  [[nodiscard]] bool hasExpired() const { return problem && (problem == deadlineError() || problem == pauseError()); }
   /// Whether its channel has ended, or its mark does not count.
   [[nodiscard]] bool isLeftOut() const { return problem && problem->code == Code::AlreadyExists; }
 };

@@ -96,6 +96,7 @@ void EventLoop::remove(int fd) {
 
 void EventLoop::run() {
   thread_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+  pauses_ = PauseDetector(Clock::now());
   bool more = false;
   while (!stopping_.load(std::memory_order_acquire)) {
     turn(!more);
@@ -115,9 +116,15 @@ void EventLoop::stop() {
 
 void EventLoop::turn(bool may_sleep) {
   std::array<epoll_event, 512> events;  // NOLINT(cppcoreguidelines-pro-type-member-init): filled by the kernel
-  const int count = ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()),
-                                 may_sleep && !posted_here_ && setAlarm() ? -1 : 0);
+  const bool has_work = !may_sleep || posted_here_;
+  // Only a wait that returns at once can show that the input from a pause has all been read.
+  const bool sleeps = !has_work && !pauses_.isCatchingUp() && setAlarm();
+  const int count = ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), sleeps ? -1 : 0);
   now_ = Clock::now();
+  if (on_pause_) {
+    const auto pause = pauses_.beginTurn(now_, count == 0 && !has_work);
+    if (pause > Duration::zero()) on_pause_(pause);
+  }
   for (int i = 0; i < count; ++i) {
     const auto& event = events[static_cast<std::size_t>(i)];
     if (event.data.fd == wake_.get()) {

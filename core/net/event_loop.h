@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/fd.h"
+#include "net/pause_detector.h"
 #include "sse/loop.h"
 
 namespace sse::net {
@@ -64,6 +65,12 @@ class EventLoop final : public Loop {
   /// Ends the wait of the next turn at once, or this thread's next sleep. Cheap when told before. [any]
   void wake();
 
+  /// Makes the loop detect pauses, and call `on_pause` with the length of each before it handles any input. The loop
+  /// must have a frequent timer; see PauseDetector. [loop, before run]
+  void detectPauses(std::function<void(Duration)> on_pause) { on_pause_ = std::move(on_pause); }
+  /// Reports no pause unless `detectPauses` was called. [loop]
+  [[nodiscard]] const PauseDetector& pauses() const { return pauses_; }
+
   Registration after(Duration delay, std::function<void()> call) override;
   Registration watch(int fd, std::uint32_t interest, std::function<void(std::uint32_t)> call) override;
   void post(std::function<void()> call) override;
@@ -99,6 +106,8 @@ class EventLoop final : public Loop {
   std::atomic<bool> stopping_{false};
   std::atomic<std::thread::id> thread_{};
   Clock::time_point now_ = Clock::now();
+  PauseDetector pauses_{now_};
+  std::function<void(Duration)> on_pause_;
 
   std::mutex posted_mutex_;
   std::vector<std::function<void()>> posted_;

@@ -69,10 +69,25 @@ void Appender::appendToLog(Submissions submissions, Source source, Done done) {
   shared_.log->append(std::move(submissions), [this, source, done = std::move(done)](Submissions stored) mutable {
     loop_.post([this, source, done = std::move(done), outcomes = std::move(stored)]() mutable {
       shared_.journal.review(outcomes);
+      findExpiredRetries(outcomes);
       count(outcomes, source);
       answerFromLog(outcomes, source, std::move(done));
     });
   });
+}
+
+/// The event log never sees an expired event, so it cannot recognize a retry. The journal knows the keys too.
+void Appender::findExpiredRetries(Submissions& outcomes) const {
+  for (auto& each : outcomes) {
+    if (!each.hasExpired()) continue;
+    const auto key = idempotencyKeyIn(each.entry->idempotency());
+    if (key.empty()) continue;
+    const auto original = shared_.journal.history().findKey(key, base::microseconds(loop_.now()));
+    if (!original) continue;
+    each.outcome = Outcome::Repeated;
+    each.identity = *original;
+    each.problem = nullptr;
+  }
 }
 
 /// A publisher takes "it has ended" for final, and this node may not have read the Begin of the next run yet.
@@ -129,10 +144,13 @@ void Appender::confirm(const Identity& event, Source source, PeerWaits::Done don
 
 void Appender::count(std::span<const channel::Submission> outcomes, Source source) const {
   const auto counts = policyOf(source).counts;
-  if (counts == Policy::Counts::Nothing) return;
   auto& counters = shared_.counters;
   std::uint64_t published = 0;
   for (const auto& each : outcomes) {
+    if (each.hasExpired()) {
+      (each.problem == channel::pauseError() ? counters.expired_pause : counters.expired_deadline).add();
+    }
+    if (counts == Policy::Counts::Nothing) continue;
     if (each.outcome == Outcome::Appended) {
       published += counts == Policy::Counts::All || hasPublishersEvent(*each.entry) ? 1 : 0;
       continue;

@@ -24,6 +24,7 @@ using Submissions = std::vector<channel::Submission>;
 ///   1. The events are rejected if the node's state does not allow publishing.
 ///   2. The events go into the journal, or into the transport's event log if there is one. An event log stores whatever
 ///      it receives, so the journal checks before and after whether the channel has ended and the marks are accepted.
+///      An event whose channel::Expiry has passed is rejected, unless it is a retry of one that the journal has.
 ///   3. The metrics are updated.
 ///   4. Without an event log, completion may be delayed until all connected peers have the events.
 ///
@@ -84,6 +85,7 @@ class Appender {
   /// Returns false, and sets the error on every submission, if the node's state rejects `source`.
   bool admit(std::span<channel::Submission> submissions, Source source) const;
   void appendToLog(Submissions submissions, Source source, Done done);
+  void findExpiredRetries(Submissions& outcomes) const;
   void answerFromLog(const Submissions& outcomes, Source source, Done done);
   void awaitPeers(Submissions submissions, Done done);
   void count(std::span<const channel::Submission> outcomes, Source source) const;

@@ -51,6 +51,8 @@ void LogAppends::offer(const std::shared_ptr<Batch>& batch) {
     }
     return batch->done(std::move(batch->submissions));
   }
+  rejectExpired(*batch);
+  if (batch->open == 0) return batch->done(std::move(batch->submissions));
   batch->until = control_.now() + kTimeout;
   bytes_ += batch->bytes;
   EventsOffered message;
@@ -64,6 +66,14 @@ void LogAppends::offer(const std::shared_ptr<Batch>& batch) {
   waiting_.set(static_cast<std::int64_t>(open_.size()));
   if (!timer_.active()) timer_ = control_.after(kExpiryInterval, [this] { expire(); });
   bus_.publish(std::move(message));
+}
+
+void LogAppends::rejectExpired(Batch& batch) {
+  for (auto& submission : batch.submissions) {
+    if (submission.problem || !submission.expiry.isSet()) continue;
+    submission.problem = submission.expiry.check();
+    if (submission.problem) --batch.open;
+  }
 }
 
 void LogAppends::onTaken(const EventsTaken& message) {

@@ -27,8 +27,8 @@ class LogAppends {
 
   LogAppends(Bus& bus, Loop& control, Metrics& metrics);
 
-  /// Implements EventLog::append. A submission fails with Code::Unavailable if too much is in flight or the transport
-  /// does not respond in time. After a timeout, the event may still have been stored. [any]
+  /// Implements EventLog::append. A submission fails with Code::Unavailable if it has expired, too much is in flight or
+  /// the transport does not respond in time. After a timeout, the event may still have been stored. [any]
   void append(std::vector<channel::Submission> submissions, Done done);
   /// Calls `done` as soon as no publish is in flight. After `limit`, fails those that still are with Code::Unavailable.
   /// Only one call may be pending at a time. [control]
@@ -48,6 +48,7 @@ class LogAppends {
   };
 
   void offer(const std::shared_ptr<Batch>& batch);
+  static void rejectExpired(Batch& batch);
   void onTaken(const EventsTaken& message);
   void settle(const EventsTaken::Outcome& outcome);
   void finish(Batch& batch);

@@ -92,6 +92,7 @@ void Connection::readAll() {
   for (int i = 0; i < HttpServer::kReadsPerTurn; ++i) {
     if (closed_) return;
     const bool wanted = reading_ == Reading::On ? pieces_->state() == http::Parse::NeedMore : !held_ && !crammed();
+    if (wanted && !unread_ && in_.empty()) received_at_ = server_.loop_.now();
     unread_ = waiting_in_ || !wanted;
     if (unread_) return;
     const ssize_t got = socket_.receive(buffer);
@@ -475,7 +476,6 @@ void Connection::resume() {
   }
   if (held_ || lingering_) return;
   if (!framing_.keep_alive || pieces_) return server_.markDirty(*this);
-  unread_ = false;
   if (!in_.empty()) {
     const std::size_t used = process(in_);
     if (!closed_) in_.erase(0, used);

@@ -13,6 +13,7 @@
 #include "http/response.h"
 #include "net/connected.h"
 #include "net/outlet.h"
+#include "sse/loop.h"
 
 namespace sse::server {
 
@@ -92,6 +93,8 @@ class Exchange {
   [[nodiscard]] bool overload() const { return origin().overload; }
   [[nodiscard]] bool admin() const { return origin().admin; }
   [[nodiscard]] std::string address() const { return net::addressText(origin().address); }
+  /// When the loop began to read the request. For a pipelined request it may be the time of an earlier one. [loop]
+  [[nodiscard]] Clock::time_point receivedAt() const { return received_at_; }
 
   /// Answers the request being handled, or held. HEAD gets the head alone. [loop]
   virtual void respond(int status, std::string_view content_type, std::string_view body,
@@ -192,6 +195,7 @@ class Exchange {
   std::string headers_;
   BodyReader* reader_ = nullptr;
   const http::Head* asked_ = nullptr;
+  Clock::time_point received_at_;
   Framing framing_;
   bool held_ = false;
   Reading reading_ = Reading::Over;

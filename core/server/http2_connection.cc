@@ -102,6 +102,7 @@ void Http2Connection::count() {
 http::Http2Stream* Http2Connection::onStream(std::int32_t /*id*/) {
   auto* exchange = new Http2Exchange(*this, static_cast<std::uint32_t>(exchanges_.size()));
   exchange->since_ = server_.nowSeconds();
+  exchange->received_at_ = server_.loop_.now();
   if (exchanges_.empty()) server_.http_.idle(origin_).remove(*this);
   exchanges_.push_back(exchange);
   ++busy_;

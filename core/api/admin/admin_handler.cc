@@ -1,5 +1,6 @@
 #include "api/admin/admin_handler.h"
 
+#include "api/publish/deadline.h"
 #include "channel/entry.h"
 
 namespace sse::api {
@@ -11,11 +12,13 @@ void AdminHandler::authorize(const Request& request, EventKind kind) {
 }
 
 void AdminHandler::append(const Request& request, EventKind kind) const {
+  const auto deadline = parseDeadline(request.head);
+  if (!deadline) return parts_.errors.problem(request, 400, deadline.error().text);
   channel::Draft draft;
   draft.kind = kind;
   draft.channel = request.channel;
   draft.client = request.client;
-  parts_.publisher.appendDeletion(channel::Entry::make(draft), request.connection);
+  parts_.publisher.appendDeletion(channel::Entry::make(draft), request.connection, *deadline);
 }
 
 }  // namespace sse::api

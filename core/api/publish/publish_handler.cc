@@ -10,6 +10,7 @@
 #include "api/http_status.h"
 #include "api/ignored_parameters.h"
 #include "api/publish/been_to.h"
+#include "api/publish/deadline.h"
 #include "base/clock.h"
 #include "channel/idempotency.h"
 #include "channel/position.h"
@@ -137,6 +138,8 @@ void PublishHandler::publish(const Request& request) {
 }
 
 void PublishHandler::append(const Request& request, const Decision& publisher) {
+  const auto deadline = parseDeadline(request.head);
+  if (!deadline) return parts_.errors.problem(request, 400, deadline.error().text);
   std::optional<std::uint32_t> subscribers;
   if (!request.head.query.empty()) {
     const auto wanted = wantsSubscribers(request);
@@ -157,19 +160,22 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
     std::ranges::move(ignoredByPublish(request.head.query), std::back_inserter(event->ignored));
   const auto idempotency = idempotencyOf(request, publisher, request.channel, request.client, request.body);
   auto entry = makeEntry(*event, kindOf(request.verb), request.channel, request.client, idempotency);
-  parts_.publisher.add(std::move(entry), request.connection, {std::move(event->ignored), event->hint, subscribers});
+  parts_.publisher.add(std::move(entry), request.connection, {std::move(event->ignored), event->hint, subscribers},
+                       *deadline);
 }
 
 void PublishHandler::removeValue(const Request& request) {
   if (!mayBegin(request)) return;
   const auto remove = [this](const Request& asked, const Decision& publisher) {
+    const auto deadline = parseDeadline(asked.head);
+    if (!deadline) return parts_.errors.problem(asked, 400, deadline.error().text);
     const auto latest = parts_.appender.checkLatest(asked.channel);
     if (!latest) return parts_.errors.problem(asked, 400, latest.error().text);
     if (!nodeAccepts(asked) || !takes(asked, publisher, asked.channel)) return;
     const auto data = channel::removalData(asked.channel);
     const auto key = idempotencyOf(asked, publisher, asked.channel, {}, kRemovalEvent);
     const channel::Draft removal{EventKind::Channel, asked.channel, {}, {}, key, kRemovalEvent, data, {}};
-    parts_.publisher.add(channel::Entry::make(removal), asked.connection, {});
+    parts_.publisher.add(channel::Entry::make(removal), asked.connection, Remarks(), *deadline);
   };
   parts_.authorizer.authorize(request, {Action::Publish, {&request.channel, 1}}, remove);
 }
@@ -266,10 +272,13 @@ std::optional<BatchReply::Line> PublishHandler::refusalOf(const Result<Batch::Li
 }
 
 void PublishHandler::appendBatch(const Request& request, const Batch& batch, const Decision& publisher) {
+  const auto deadline = parseDeadline(request.head);
+  if (!deadline) return parts_.errors.problem(request, 400, deadline.error().text);
   const auto& lines = batch.lines();
   if (!nodeAccepts(request) || !underRate(request, publisher, lines.size())) return;
   auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(lines.size());
+  reply->deadline_ms = *deadline;
   reply->ignored = ignoredByPublish(request.head.query);
   std::vector<bool> refused;
   for (std::size_t i = 0; i < lines.size(); ++i) {

@@ -1,5 +1,6 @@
 #include "api/publish/publisher.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -7,6 +8,7 @@
 
 #include "api/http_status.h"
 #include "api/json_text.h"
+#include "api/publish/deadline.h"
 #include "channel/position.h"
 #include "http/head.h"
 
@@ -57,6 +59,7 @@ void refuse(server::Exchange& connection, const channel::Submission& refused) {
   asked.method_text = deletes ? "DELETE" : "POST";
   asked.path = path;
   const server::Exchange::Answering earlier(connection, &asked);
+  if (refused.problem == channel::deadlineError()) return rejectPastDeadline(connection);
   const int status = statusOf(refused);
   if (status == 503) return connection.retryLater(status, refusal.text);
   connection.problem(status, refusal.text);
@@ -64,15 +67,26 @@ void refuse(server::Exchange& connection, const channel::Submission& refused) {
 
 }  // namespace
 
-void Publisher::add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks) {
-  submissions_.push_back({std::move(entry), channel::Submission::Outcome::Refused, {}});
+/// Only a change of a value expires in a pause. Any other event is still worth delivering, because it replaces nothing.
+channel::Submission Publisher::submissionOf(channel::EntryRef entry, Clock::time_point received,
+                                            std::int64_t deadline_ms) const {
+  channel::Expiry expiry{deadline_ms};
+  if (const auto* values = parts_.appender.shared().journal.values()) {
+    const bool may_change = entry->kind() == EventKind::Channel || entry->kind() == EventKind::DeleteChannel;
+    if (may_change && values->groups().has(entry->channel())) expiry.stale_at = parts_.pauses.staleAt(received);
+  }
+  return {.entry = std::move(entry), .expiry = expiry};
+}
+
+void Publisher::add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks, std::int64_t deadline_ms) {
+  submissions_.push_back(submissionOf(std::move(entry), connection.receivedAt(), deadline_ms));
   waiters_.push_back({connection.id(), connection.framing(), nullptr, 0, std::move(remarks)});
   if (answersLater()) connection.hold();
 }
 
 void Publisher::add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch,
                     std::size_t line) {
-  submissions_.push_back({std::move(entry), channel::Submission::Outcome::Refused, {}});
+  submissions_.push_back(submissionOf(std::move(entry), connection.receivedAt(), batch->deadline_ms));
   waiters_.push_back({connection.id(), connection.framing(), std::move(batch), line, {}});
   if (answersLater()) connection.hold();
 }
@@ -93,7 +107,7 @@ bool Publisher::addBatch(std::vector<channel::EntryRef> lines, server::Exchange&
   for (const auto& line : lines) waiting_bytes_ += line ? line->footprint() : 0;
   flush();
   const Waiter first{connection.hold(), connection.framing(), std::move(batch), 0, {}, true};
-  large_.push_back(std::make_shared<LargeBatch>(LargeBatch{std::move(lines), first}));
+  large_.push_back(std::make_shared<LargeBatch>(LargeBatch{std::move(lines), first, connection.receivedAt()}));
   if (!timer_.active()) appendLarge();
   return true;
 }
@@ -125,7 +139,7 @@ void Publisher::appendPart(const std::shared_ptr<LargeBatch>& batch) {
     if (!batch->lines[line]) continue;
     channels += channelsOfLine(batch->lines[line]);
     waiting_bytes_ -= batch->lines[line]->footprint();
-    some.push_back({std::move(batch->lines[line])});
+    some.push_back(submissionOf(std::move(batch->lines[line]), batch->received, batch->next.batch->deadline_ms));
     waiters.push_back(batch->next);
   }
   if (some.empty()) return;
@@ -139,9 +153,9 @@ void Publisher::appendPart(const std::shared_ptr<LargeBatch>& batch) {
   parts_.appender.append(std::move(some), publish::Source::Post, std::move(done));
 }
 
-void Publisher::appendDeletion(channel::EntryRef entry, server::Exchange& connection) {
+void Publisher::appendDeletion(channel::EntryRef entry, server::Exchange& connection, std::int64_t deadline_ms) {
   flush();
-  add(std::move(entry), connection, {});
+  add(std::move(entry), connection, Remarks(), deadline_ms);
   append(publish::Source::Deletion);
 }
 
@@ -207,6 +221,7 @@ void Publisher::noteLine(const channel::Submission& outcome, const Waiter& waite
     return;
   }
   line = {"", statusOf(outcome), refusal.text, {}};
+  if (outcome.hasExpired()) batch.expired = outcome.problem;
   if (batch.respond) return;
   const auto* connection = server_->find(waiter.connection);
   const auto address = connection != nullptr ? connection->address() : std::string();
@@ -217,6 +232,10 @@ void Publisher::noteLine(const channel::Submission& outcome, const Waiter& waite
 void Publisher::answerBatch(server::Exchange& connection, const BatchReply& batch) {
   if (!batch.unconfirmed.empty()) return connection.retryLater(503, batch.unconfirmed);
   if (batch.respond) return batch.respond(connection, batch);
+  if (batch.expired && std::ranges::all_of(batch.lines, [](const auto& line) { return line.status != 0; })) {
+    if (batch.expired == channel::deadlineError()) return rejectPastDeadline(connection);
+    return connection.retryLater(503, batch.expired->text);
+  }
   // As text: a tree of 50,000 objects would hold the loop for longer than their events did.
   std::string text = R"({"results":[)";
   bool failed = false;

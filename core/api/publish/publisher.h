@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "api/refusals.h"
+#include "channel/expiry.h"
+#include "net/pause_detector.h"
 #include "publish/appender.h"
 #include "server/http_server.h"
 #include "sse/log.h"
@@ -37,6 +39,9 @@ struct BatchReply {
   std::vector<std::string> ignored;  ///< parameters of the query that meant nothing
   std::size_t open = 0;              ///< lines that are not decided yet
   std::string unconfirmed;           ///< why peers have not confirmed one of the events; then that is the whole answer
+  std::int64_t deadline_ms = channel::Expiry::kNoDeadline;  ///< the request's `Publish-Deadline`
+  /// Why a line has expired, or null if none has. It is the whole response if no line was accepted.
+  std::shared_ptr<const Error> expired = {};
   /// Writes the answer, if it is not that of `POST /publish`.
   std::function<void(server::Exchange& connection, const BatchReply& batch)> respond = {};
 };
@@ -50,6 +55,7 @@ class Publisher {
     publish::Appender& appender;
     Refusals& refusals;
     Logger& logger;
+    const net::PauseDetector& pauses;
   };
   static constexpr std::size_t kMostWaiting = 64 << 20;
 
@@ -57,8 +63,8 @@ class Publisher {
   /// Before the first request. [loop]
   void attach(server::HttpServer& server) { server_ = &server; }
 
-  /// A publish whose answer is `{"id"}`, with the remarks beside it. [loop]
-  void add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks);
+  /// A publish whose answer is `{"id"}`, with the remarks beside it. `deadline_ms` is as in channel::Expiry. [loop]
+  void add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks, std::int64_t deadline_ms);
   /// Line `line` of a batch. [loop]
   void add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch, std::size_t line);
   /// The lines of `POST /publish`, null where one is refused. Lines that would hold the node for long go in slices
@@ -69,7 +75,7 @@ class Publisher {
   /// Appends what was added and answers. [loop]
   void flush() { append(publish::Source::Post); }
   /// Appends an event without content, which closes streams or deletes a channel. The answer is 204. [loop]
-  void appendDeletion(channel::EntryRef entry, server::Exchange& connection);
+  void appendDeletion(channel::EntryRef entry, server::Exchange& connection, std::int64_t deadline_ms);
 
   /// Answers a batch whose lines are all decided. [loop]
   static void answerBatch(server::Exchange& connection, const BatchReply& batch);
@@ -86,9 +92,12 @@ class Publisher {
   struct LargeBatch {
     std::vector<channel::EntryRef> lines;
     Waiter next;
+    Clock::time_point received;
   };
   /// A deletion waits as a `POST` does.
   [[nodiscard]] bool answersLater() const { return !parts_.appender.isImmediate(publish::Source::Post); }
+  [[nodiscard]] channel::Submission submissionOf(channel::EntryRef entry, Clock::time_point received,
+                                                 std::int64_t deadline_ms) const;
   void append(publish::Source source);
   void enqueue(std::shared_ptr<LargeBatch> batch);
   void appendLarge();

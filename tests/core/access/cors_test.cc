@@ -166,7 +166,8 @@ TEST_CASE("a preflight allows the headers that the page asks for") {
     const auto start = lines.find("Access-Control-Allow-Headers: ") + 30;
     return lines.substr(start, lines.find('\r', start) - start);
   };
-  const std::string known = "Authorization, Cache-Control, Content-Type, Idempotency-Key, Last-Event-ID";
+  const std::string known =
+      "Authorization, Cache-Control, Content-Type, Idempotency-Key, Last-Event-ID, Publish-Deadline";
   CHECK(allowed("") == known);
   CHECK(allowed("authorization,content-type") == known);
   CHECK(allowed("content-type,sentry-trace, x-request-id") == known + ", sentry-trace, x-request-id");

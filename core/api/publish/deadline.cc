@@ -1,0 +1,37 @@
+#include "api/publish/deadline.h"
+
+#include <charconv>
+#include <string>
+#include <string_view>
+
+#include <nlohmann/json.hpp>
+
+#include "api/json_text.h"
+#include "base/clock.h"
+#include "channel/expiry.h"
+#include "http/response.h"
+
+namespace sse::api {
+
+Result<std::int64_t> parseDeadline(const http::Head& head) {
+  constexpr std::string_view kName = "Publish-Deadline";
+  constexpr std::size_t kMaxShown = 40;
+  const auto count = head.count(kName);
+  if (count == 0) return channel::Expiry::kNoDeadline;
+  if (count > 1) return invalid("Publish-Deadline: expected one such header, got " + std::to_string(count));
+  const auto text = head.header(kName);
+  std::int64_t deadline_ms = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), deadline_ms);
+  if (error == std::errc() && end == text.data() + text.size() && !text.starts_with('-')) return deadline_ms;
+  return invalid("Publish-Deadline: expected a Unix time in whole milliseconds, such as 1767225600000, got " +
+                 jsonString(text.substr(0, kMaxShown)));
+}
+
+void rejectPastDeadline(server::Exchange& connection) {
+  auto problem = nlohmann::json::parse(http::problemJson(503, channel::deadlineError()->text));
+  problem["now"] = base::unixMilliseconds();
+  const http::Header retry_after{"Retry-After", "1"};
+  connection.respond(503, http::kProblemType, jsonText(problem), {&retry_after, 1});
+}
+
+}  // namespace sse::api

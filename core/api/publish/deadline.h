@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdint>
+
+#include "http/head.h"
+#include "server/exchange.h"
+#include "sse/result.h"
+
+namespace sse::api {
+
+/// Parses a request's `Publish-Deadline` into Unix milliseconds. Returns channel::Expiry::kNoDeadline if the header is
+/// absent, and Code::InvalidArgument if it is malformed. [any]
+[[nodiscard]] Result<std::int64_t> parseDeadline(const http::Head& head);
+
+/// Responds with 503 to a request whose deadline has passed. The body includes the node's time as `now`, with which a
+/// client can correct for a wrong clock. [loop]
+void rejectPastDeadline(server::Exchange& connection);
+
+}  // namespace sse::api

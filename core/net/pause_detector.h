@@ -1,0 +1,51 @@
+#pragma once
+
+#include "sse/loop.h"
+
+namespace sse::net {
+
+/// Notices that an event loop has not run for a while: the process was stopped, its virtual machine was paused, or a
+/// single turn took that long. It works from the times at which turns start, so it reads no clock itself, and the loop
+/// must have a timer that fires much more often than every kMinPause.
+///
+/// After a pause the loop is *catching up*: whatever it reads may have waited in a socket buffer or the accept queue.
+/// That ends with the first turn that finds nothing to do.
+///
+/// Owned by an EventLoop, and used on its thread.
+class PauseDetector {
+ public:
+  static constexpr Duration kMinPause{3'000};
+  /// A saturated loop never runs out of work, so catching up also ends after this long.
+  static constexpr Duration kMaxCatchUp{3'000};
+
+  explicit PauseDetector(Clock::time_point now) : last_turn_(now) {}
+
+  /// Call at the start of each turn. `idle`: no descriptor is ready, and the previous turn left no work. Returns the
+  /// length of the pause that precedes this turn, or zero.
+  Duration beginTurn(Clock::time_point now, bool idle) {
+    const auto elapsed = now - last_turn_;
+    last_turn_ = now;
+    if (elapsed > kMinPause) {
+      resumed_at_ = now;
+      caught_up_at_ = Clock::time_point::max();
+      return std::chrono::duration_cast<Duration>(elapsed);
+    }
+    if (isCatchingUp() && (idle || now - resumed_at_ > kMaxCatchUp)) caught_up_at_ = now;
+    return Duration::zero();
+  }
+
+  [[nodiscard]] bool isCatchingUp() const { return caught_up_at_ == Clock::time_point::max(); }
+
+  /// For input that the loop began to read at `received`, returns the time after which it counts as having waited
+  /// through a pause. That time is in the past if it already has. Otherwise only a pause in this turn can reach it.
+  [[nodiscard]] Clock::time_point staleAt(Clock::time_point received) const {
+    return received < caught_up_at_ ? Clock::time_point::min() : last_turn_ + kMinPause;
+  }
+
+ private:
+  Clock::time_point last_turn_;
+  Clock::time_point resumed_at_;
+  Clock::time_point caught_up_at_ = Clock::time_point::min();
+};
+
+}  // namespace sse::net
