@@ -17,6 +17,9 @@ def before_call(context, case, kwargs):
     # A poll would wait for up to two minutes.
     if isinstance(case.query, dict) and re.search(r"[0-9](ms|s|m)", str(case.query.get("wait"))):
         case.query["wait"] = "10ms"
+    # A deadline in the past gets 503, which schemathesis takes for a crash. abandoned_requests.test.mjs covers that.
+    if re.fullmatch(r"[0-9]{1,13}", str((case.headers or {}).get("Publish-Deadline")).strip()):
+        case.headers["Publish-Deadline"] = "9" * 13
 
 
 @schemathesis.hook
