@@ -77,6 +77,12 @@ class LogOutbox {
   [[nodiscard]] std::optional<Next> next(Clock::time_point now) {
     while (!waiting_.empty() && sent_ < terms_.most_sent && now >= paused_until_) {
       const auto place = open_.find(*waiting_.begin());
+      // After a pause of the process, this can run before `expire`. The event could then undo a newer change.
+      if (place->second.offered + terms_.patience < now) {
+        const auto& why = place->second.problem;
+        reject(place->first, notStored(why.empty() ? "it has waited too long" : why));
+        continue;
+      }
       if (place->first > barred_ || !place->second.event.isOfInput()) {
         change(place, State::Sent);
         return Next{place->first, place->second.event};

@@ -67,6 +67,14 @@ TEST_CASE("an event that is stored and not delivered is overdue after a second")
   CHECK_FALSE(world.outbox.isOverdue(kStart + LogOutbox::kLate));
 }
 
+TEST_CASE("an event that has waited beyond its timeout is rejected instead of being sent") {
+  Publishing world(1);
+  CHECK(world.next(Duration(10'001)) == 0);
+  const auto outcomes = world.outcomes();
+  REQUIRE(outcomes.size() == 1);
+  CHECK(outcomes[0].problem.code == Code::Unavailable);
+}
+
 TEST_CASE("an event that the server did not store is sent again after a pause, before later ones") {
   Publishing world(3);
   CHECK(world.next() == 1);
