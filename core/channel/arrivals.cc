@@ -42,7 +42,12 @@ Arrivals::Taken Arrivals::take(std::span<const Loss> losses, std::span<const Eve
                                std::int64_t now_us) {
   Turn turn{serving, now_us};
   sort(losses, serving, now_us, [&](auto news) { turn.taken.gaps += journal_.appendLosses(news, !serving, now_us); });
-  lineUp(events, turn);
+  // An event log is in order already. Its marks may name an earlier epoch of the log, whose events never arrive.
+  if (journal_.names().followsLog()) {
+    pass(events, turn);
+  } else {
+    lineUp(events, turn);
+  }
   passLines(turn);
   if (held_bytes_ > 0 && held_bytes_ > journal_.budget() / 4) release(now_us);
   while (!held_calls_.empty() && (lines_.empty() || held_calls_.begin()->first <= now_us)) {
