@@ -35,6 +35,10 @@ Cluster::Cluster(Bus& bus, Loop& loop, Logger& log, Metrics& metrics, Settings s
   subscriptions_.push_back(bus.subscribe<SyncChanged>([this](const SyncChanged& message) { onSync(message); }));
   subscriptions_.push_back(
       bus.subscribe<PeerEvents>([this](const PeerEvents& message) { fed_ = fed_ || message.fill; }));
+  subscriptions_.push_back(bus.subscribe<ValueCopyChanged>([this](const ValueCopyChanged& message) {
+    table_.valueCopy(message);
+    look();
+  }));
   ticker_ = loop_.after(kTick, [this] { everySecond(); });
 }
 

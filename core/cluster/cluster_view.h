@@ -23,6 +23,7 @@ struct NodeView {
   std::string reason;  ///< why there is no link
   std::uint64_t lag_events = 0;
   bool filled = false;
+  bool copying_values = false;       ///< this node has not finished copying the peer's current values
   bool reads = false;                ///< it is connected and takes this node's events
   std::vector<std::string> sources;  ///< discovery plugins that know it
 };

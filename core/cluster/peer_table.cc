@@ -46,6 +46,8 @@ const char* stateText(Member::State state) {
 const char* linkText(const NodeView& node) {
   // Nothing is wrong with a node that went in an orderly way.
   if (node.state == Member::State::Left) return "ended";
+  // A rolling restart continues at `connected`, and a peer of release 0.2.0 exits without waiting for the copy.
+  if (node.copying_values) return "connecting";
   switch (node.link) {
     case LinkChanged::State::Connecting: return "connecting";
     case LinkChanged::State::Connected: return "connected";
@@ -103,6 +105,7 @@ void PeerTable::join(const std::string& key, Peer& peer, Changes& changes, Clock
     peer.gone_at = now;
     if (peer.link) std::tie(peer.last_name, peer.last_tag) = std::tie(peer.link->name, peer.link->tag);
     peer.link.reset();
+    peer.copying_values = false;
   }
 }
 
@@ -121,6 +124,11 @@ void PeerTable::link(const LinkChanged& message, Clock::time_point now) {
   const bool was_broken = peer.link && peer.link->state == LinkChanged::State::Broken;
   if (message.state == LinkChanged::State::Broken && !was_broken) peer.broken_at = now;
   peer.link = message;
+}
+
+void PeerTable::valueCopy(const ValueCopyChanged& message) {
+  const auto found = peers_.find(message.key);
+  if (found != peers_.end() && found->second.active) found->second.copying_values = message.running;
 }
 
 bool PeerTable::tick(Clock::time_point now) {
@@ -182,6 +190,7 @@ NodeView PeerTable::nodeOf(const Peer& peer, Clock::time_point now) const {
   node.link = peer.link->state;
   node.reason = peer.link->reason;
   node.filled = peer.link->filled;
+  node.copying_values = peer.copying_values && node.link == LinkChanged::State::Connected;
   node.tag = peer.link->tag;
   node.lag_events = peer.link->lag_events;
   if (!peer.link->name.empty()) node.name = peer.link->name;
@@ -225,8 +234,10 @@ ClusterView PeerTable::view(Clock::time_point now) const {
     } else {
       // An endpoint that leads to a process read by another one tells nothing of how far that is.
       const bool filled = node.filled && same->filled;
+      const bool copying_values = node.copying_values || same->copying_values;
       if (counts(node) > counts(*same)) *same = std::move(node);
       same->filled = filled;
+      same->copying_values = copying_values;
     }
   }
   for (const auto& [tag, link] : incoming_) {

@@ -9,6 +9,7 @@
 #include "cluster/cluster_view.h"
 #include "sse/loop.h"
 #include "sse/messages.h"
+#include "sse/value_handover.h"
 
 namespace sse::cluster {
 
@@ -39,6 +40,9 @@ class PeerTable {
 
   /// Takes what a transport tells of a link.
   void link(const LinkChanged& message, Clock::time_point now);
+
+  /// Records whether this node is copying a peer's current values.
+  void valueCopy(const ValueCopyChanged& message);
 
   /// Forgets peers that have been gone for long enough; true where the view changed by time alone.
   bool tick(Clock::time_point now);
@@ -72,6 +76,7 @@ class PeerTable {
     std::string last_name;  // as its last link said
     Tag last_tag{};         // likewise
     std::optional<LinkChanged> link;
+    bool copying_values = false;
     Clock::time_point broken_at;
     std::vector<std::string> sources;
   };

@@ -35,6 +35,7 @@ void Drain::cancel() {
   timer_.cancel();
   missing_peers_.cancel();
   flush_.cancel();
+  value_flush_.cancel();
 }
 
 void Drain::closePort() {
@@ -48,10 +49,11 @@ void Drain::closePort() {
 
 /// Behind a closed port load balancers take another node at once. But a peer whose link is broken comes back by it.
 void Drain::keepPort() {
-  if (port_open_ && !peer_missing_) {
+  const bool awaits_link = peer_missing_ || value_flush_.state().needs_port;
+  if (port_open_ && !awaits_link) {
     parts_.http.close_port();
     port_open_ = false;
-  } else if (!port_open_ && peer_missing_) {
+  } else if (!port_open_ && awaits_link) {
     port_open_ = parts_.http.reopen_port();
   }
   timer_ = parts_.loop.after(kPortTick, [this] { keepPort(); });
@@ -75,8 +77,15 @@ void Drain::waitForPeers() {
   const auto head = parts_.appends.newest();
   if (head > 0 && !hasPeers()) reportUnlinked();
   const auto acknowledged = hasPeers() ? parts_.acknowledged.load(std::memory_order_acquire) : head;
+  if (value_flush_.state().pending) reportHandover();
   if (acknowledged < head) reportAwaited();
-  flush_.begin(head, acknowledged, settings_.flush, [this] { parts_.loop.post(gone_); });
+  open_waits_ = 2;
+  flush_.begin(head, acknowledged, settings_.flush, [this] { endWait(); });
+  value_flush_.begin(settings_.flush, [this] { endWait(); });
+}
+
+void Drain::endWait() {
+  if (--open_waits_ == 0) parts_.loop.post(gone_);
 }
 
 bool Drain::hasPeers() const {
@@ -96,6 +105,12 @@ void Drain::reportAwaited() {
   if (peers.empty()) peers = "its peers";
   const auto text = "waits for " + peers + " to take what was published here, for drain.flush at most";
   parts_.log.write(Level::Info, "awaits-peers", text, {{"limit", std::to_string(settings_.flush.count()) + "ms"}});
+  parts_.readiness.setReason("draining: " + text);
+}
+
+void Drain::reportHandover() {
+  const std::string text = "waiting for a peer to copy this node's current values";
+  parts_.log.write(Level::Info, "values-handover", text);
   parts_.readiness.setReason("draining: " + text);
 }
 

@@ -9,6 +9,7 @@
 #include "api/node.h"
 #include "cluster/cluster_view.h"
 #include "cluster/peer_flush.h"
+#include "cluster/value_flush.h"
 #include "config/values.h"
 #include "kernel/plugin_set.h"
 #include "kernel/readiness_check.h"
@@ -20,7 +21,8 @@
 namespace sse::kernel {
 
 /// Takes a leaving node out of service in steps: not ready; port closed and streams ending; publishes refused; waiting
-/// for peers; gone. Owned by the node, lives on the control thread. docs/architecture.md tells the steps.
+/// for peers to copy its events and current values; gone. Owned by the node, lives on the control thread.
+/// docs/architecture.md describes the steps.
 class Drain {
  public:
   struct Settings {
@@ -52,7 +54,10 @@ class Drain {
   };
 
   Drain(Parts parts, Settings settings)
-      : parts_(std::move(parts)), settings_(settings), flush_(parts_.bus, parts_.loop, parts_.log) {}
+      : parts_(std::move(parts)),
+        settings_(settings),
+        flush_(parts_.bus, parts_.loop, parts_.log),
+        value_flush_(parts_.bus, parts_.loop) {}
 
   Drain(const Drain&) = delete;
   Drain& operator=(const Drain&) = delete;
@@ -73,11 +78,15 @@ class Drain {
   void waitForPeers();
   [[nodiscard]] bool hasPeers() const;
   void reportAwaited();
+  void reportHandover();
+  void endWait();
   void reportUnlinked() const;
 
   const Parts parts_;
   Settings settings_;
   cluster::PeerFlush flush_;
+  cluster::ValueFlush value_flush_;
+  int open_waits_ = 0;  ///< of `flush_` and `value_flush_`
   std::function<void()> gone_;
   bool cancelled_ = false;
   bool port_open_ = true;

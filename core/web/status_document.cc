@@ -29,6 +29,7 @@ nlohmann::json clusterJson(const cluster::ClusterView& view) {
                           {"lag_events", node.lag_events},
                           {"known_by", node.sources}};
     if (!node.reason.empty()) row["reason"] = node.reason;
+    if (node.copying_values) row["copying_values"] = true;
     nodes.push_back(std::move(row));
   }
   return {{"nodes", nodes}};

@@ -35,4 +35,5 @@
 #include "sse/unix_time.h"
 #include "sse/url.h"
 #include "sse/value_budget.h"
+#include "sse/value_handover.h"
 #include "sse/values.h"

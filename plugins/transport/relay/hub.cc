@@ -25,6 +25,7 @@ Hello Hub::hello(std::uint64_t version) const {
   hello.secret = !node.cluster_secret.empty();
   hello.runs = version != kReleasedVersion;
   hello.values = version != kReleasedVersion && host.journal().values() != nullptr;
+  hello.handover = hello.values;
   hello.lookups = version != kReleasedVersion;
   hello.tag = node.tag;
   hello.head = host.journal().ownHead();

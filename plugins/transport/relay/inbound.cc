@@ -48,6 +48,9 @@ void Inbound::greeted(Hello hello) {
   accepted_ = true;
   values_.wanted = ours_.values && theirs_.values;
   link_.trust(kOfSender);
+  if (hub_.draining()) announceStop();
+  if (!link_.open()) return;
+  if (values_.wanted) extendStartup();
   owner_.onGreeted();
 }
 
@@ -75,12 +78,27 @@ void Inbound::mergeValues(const ValuePage& page) {
     hub_.host.log().write(Level::Error, "values-differ", text, {{"peer", theirs_.name}});
     hub_.host.bus().publish(Warned{"values-differ", text, "", true});
   }
-  // A node that starts waits for as long as parts of a sync come.
-  if (hub_.starting()) hub_.host.bus().publish(PeerEvents{theirs_.name, {}, {}, true});
+  extendStartup();
   values_.after = page.next;
   if (page.more) return wantValues();
   values_.running = false;
+  // The next request acknowledges this page.
+  if (std::exchange(values_.urgent, false)) wantValues();
   if (!std::exchange(values_.has_ended, true)) owner_.onCaught(Scope::Own, {});
+}
+
+/// A starting node delays its readiness for as long as parts of a sync arrive.
+void Inbound::extendStartup() {
+  if (hub_.starting()) hub_.host.bus().publish(PeerEvents{theirs_.name, {}, {}, true});
+}
+
+void Inbound::announceStop() {
+  if (values_.wanted && theirs_.handover) link_.say(Stopping{});
+}
+
+void Inbound::onPeerStopping() {
+  values_.urgent = true;
+  if (caught_ && !values_.running) wantValues();
 }
 
 /// A frame of an accepted peer. False if it does not belong here.
@@ -95,6 +113,8 @@ bool Inbound::take(Frame& frame, const std::shared_ptr<const void>& storage) {
     takePresence(std::move(*present));
   } else if (const auto* page = std::get_if<ValuePage>(&frame); page != nullptr && values_.running) {
     mergeValues(*page);
+  } else if (std::holds_alternative<Stopping>(frame) && values_.wanted) {
+    onPeerStopping();
   } else {
     return ((asking_ || caught_) && takeAnswer(frame, storage)) || hub_.take(link_, frame);
   }

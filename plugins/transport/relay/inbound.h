@@ -41,6 +41,7 @@ class Inbound : public LinkOwner {
     bool wanted = false;  ///< both nodes have such a table
     bool running = false;
     bool has_ended = false;  ///< one pass has, on this link
+    bool urgent = false;     ///< the peer is stopping, and waits for a pass and its acknowledgment
     std::uint64_t after = 0;
     Clock::time_point asked_at = {};
   };
@@ -53,6 +54,8 @@ class Inbound : public LinkOwner {
   void want(const Want& want);
   /// Begins a pass. The first one ends with Owner::onCaught.
   void wantValues();
+  /// Notifies the peer that this node is stopping, if the peer understands that.
+  void announceStop();
   /// Asks the peer what it counts.
   void count(const PeerCountsWanted& asked);
   /// Looks at the clock.
@@ -100,6 +103,8 @@ class Inbound : public LinkOwner {
   bool take(Frame& frame, const std::shared_ptr<const void>& storage);
   void takePresence(Present present);
   void mergeValues(const ValuePage& page);
+  void onPeerStopping();
+  void extendStartup();
   void greeted(Hello hello);
   void refuse(const std::string& reason);
 

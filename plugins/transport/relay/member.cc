@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "sse/value_handover.h"
 #include "transport/relay/address.h"
 #include "transport/relay/v1/inbound.h"
 
@@ -96,6 +97,16 @@ void Member::onGreeted() {
                          {"protocol", protocolOf(theirs_.version)}});
   report(LinkChanged::State::Connected);
   owner_.onUp(*this);
+}
+
+void Member::onCaught(Scope scope, const std::vector<Identity>& reached) {
+  reportValueCopy();
+  owner_.onCaught(scope, reached);
+}
+
+void Member::reportValueCopy() {
+  const bool running = state_ == State::Up && inbound_->valuePass().wanted && !inbound_->valuePass().has_ended;
+  if (std::exchange(copying_values_, running) != running) hub_.host.bus().publish(ValueCopyChanged{peer_.key, running});
 }
 
 void Member::markSynced() {
@@ -206,7 +217,10 @@ void Member::report(LinkChanged::State state, const std::string& reason) {
   };
   if (reported_ && facts(now) == facts(*reported_)) return;
   reported_ = now;
+  // In this order, a link whose copy is unfinished never shows as `connected`.
+  if (state == LinkChanged::State::Connected) reportValueCopy();
   hub_.host.bus().publish(std::move(now));
+  reportValueCopy();
 }
 
 /// The peer's subscribers get this node's events late or never, and nothing here fails.

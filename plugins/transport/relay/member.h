@@ -113,7 +113,7 @@ class Member final : private Inbound::Owner, private PosterOwner {
  private:
   // Inbound::Owner
   void onGreeted() override;
-  void onCaught(Scope scope, const std::vector<Identity>& reached) override { owner_.onCaught(scope, reached); }
+  void onCaught(Scope scope, const std::vector<Identity>& reached) override;
   void onClosed(Inbound::End end, const std::string& reason) override;
   // PosterOwner
   const NodeNames& names() override { return owner_.names(); }
@@ -130,6 +130,7 @@ class Member final : private Inbound::Owner, private PosterOwner {
   void checkUnread(Clock::time_point now);
   void retryLater(bool refused);
   void report(LinkChanged::State state, const std::string& reason = {});
+  void reportValueCopy();
   [[nodiscard]] bool spare() const { return state_ == State::Alias || state_ == State::Self; }
 
   Hub& hub_;
@@ -150,6 +151,7 @@ class Member final : private Inbound::Owner, private PosterOwner {
   bool synced_ = false;
   bool closed_ = false;
   bool unread_ = false;
+  bool copying_values_ = false;       // as published last
   const char* trouble_ = "";          // id of the log line that told why there is no link
   StandingWarnings warnings_;         // of a missing link
   StandingWarnings unread_warnings_;  // of a peer that does not read this node

@@ -52,8 +52,11 @@ bool Outbound::take(const Frame& frame) {
   } else if (const auto* taken = std::get_if<Taken>(&frame)) {
     presence_taken_ = taken->ticket;
     owner_.onPresenceTaken();
-  } else if (const auto* query = std::get_if<ValueQuery>(&frame); query != nullptr && ours_.values) {
-    link_.say(hub_.host.journal().values()->read(*query));
+  } else if (const auto* query = std::get_if<ValueQuery>(&frame); query != nullptr && value_feed_) {
+    link_.say(value_feed_->respond(*query));
+    owner_.onValuesRequested();
+  } else if (std::holds_alternative<Stopping>(frame) && value_feed_) {
+    peer_stopping_ = true;
   } else if (feed_->want(frame, theirs_)) {
     wanted();
   } else {
@@ -70,6 +73,7 @@ void Outbound::greeted(Hello hello) {
   if (!refusal.empty()) return end(refusal);
   ours_ = hub_.hello(version_);
   if (version_ == kReleasedVersion) released::answerHello(theirs_, ours_);
+  if (ours_.values) value_feed_.emplace(*hub_.host.journal().values());
   older_by_ = hub_.olderBy(theirs_.age);
   if (ours_.secret) {
     if (!theirs_.secret) return end(kOneSecret);
@@ -94,6 +98,7 @@ void Outbound::wanted() {
   hub_.host.log().write(Level::Info, "relay-feed-begun", "a peer reads this node's events",
                         {{"peer", theirs_.name}, {"address", remote_}});
   owner_.onFeeding(*this);
+  if (hub_.state == NodeStateChanged::State::Leaving) beginHandover();
   pump();
   if (theirs_.released.presence) hub_.host.bus().publish(PresenceWanted{theirs_.tag});
 }
@@ -182,6 +187,12 @@ void Outbound::tick(Clock::time_point now, const Checkpoint& checkpoint) {
 void Outbound::end(const std::string& reason) {
   link_.say(Refuse{reason});
   link_.fail(reason);
+}
+
+void Outbound::beginHandover() {
+  if (!feeding() || valueFeed() == nullptr) return;
+  value_feed_->beginHandover();
+  if (theirs_.handover) link_.say(Stopping{});
 }
 
 void Outbound::leave() {

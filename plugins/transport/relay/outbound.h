@@ -10,6 +10,7 @@
 #include "transport/relay/feed.h"
 #include "transport/relay/hub.h"
 #include "transport/relay/link.h"
+#include "transport/relay/value_feed.h"
 
 namespace sse::relay {
 
@@ -29,6 +30,8 @@ class Outbound final : private LinkOwner {
     virtual void onAcknowledged() = 0;
     /// The peer has confirmed which clients this node has.
     virtual void onPresenceTaken() = 0;
+    /// The peer has requested current values.
+    virtual void onValuesRequested() = 0;
     /// The last call.
     virtual void onClosed(Outbound& link) = 0;
   };
@@ -45,6 +48,8 @@ class Outbound final : private LinkOwner {
   void tell(std::uint64_t ticket, const PresenceChange& change);
   /// Sends the text if it is for this peer, unless the peer cannot read it or is far behind.
   void tell(const LookupSent& lookup);
+  /// Asks the peer to copy the current values now, because this node accepts no more publishes.
+  void beginHandover();
   /// Sends a checkpoint, and that the node leaves. The peer closes then.
   void leave();
   /// Says why, and closes.
@@ -59,6 +64,12 @@ class Outbound final : private LinkOwner {
   [[nodiscard]] bool wasFed() const { return was_fed_; }
   /// The peer has said that it leaves.
   [[nodiscard]] bool left() const { return left_; }
+  /// The peer has announced that it is stopping, although it still reads.
+  [[nodiscard]] bool isPeerStopping() const { return peer_stopping_; }
+  /// Null unless both nodes keep current values.
+  [[nodiscard]] const ValueFeed* valueFeed() const { return theirs_.values && value_feed_ ? &*value_feed_ : nullptr; }
+  /// A number that grows whenever the peer acknowledges events or requests values.
+  [[nodiscard]] std::uint64_t steps() const { return acked_ + (value_feed_ ? value_feed_->requests() : 0); }
   [[nodiscard]] const Hello& peer() const { return theirs_; }
   [[nodiscard]] const std::string& remote() const { return remote_; }
   [[nodiscard]] Link& link() { return link_; }
@@ -100,9 +111,11 @@ class Outbound final : private LinkOwner {
   const Clock::time_point since_;
   Link link_;
   std::unique_ptr<Feed> feed_;
+  std::optional<ValueFeed> value_feed_;
   State state_ = State::Greeting;
   bool was_fed_ = false;
   bool left_ = false;
+  bool peer_stopping_ = false;
   bool caught_up_ = false;
   Hello ours_;
   Hello theirs_;

@@ -45,6 +45,8 @@ class Progress {
   void sendPresence(const PresenceChanged& message);
   /// Publishes PresenceHeld, if it has changed.
   void tellPresenceHeld();
+  /// True if a peer that discovery no longer lists is expected to return.
+  [[nodiscard]] bool hasAbsentees() const { return absentees_.any(); }
   /// Tells everything, and sets the metrics.
   void tick(Clock::time_point now);
 

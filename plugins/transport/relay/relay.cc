@@ -12,6 +12,7 @@
 #include "sse/messages.h"
 #include "sse/transport.h"
 #include "transport/relay/address.h"
+#include "transport/relay/handover.h"
 #include "transport/relay/hub.h"
 #include "transport/relay/links.h"
 #include "transport/relay/member.h"
@@ -78,6 +79,7 @@ class Peers final : private Member::Owner, private Outbound::Owner {
   void onFeeding(Outbound& link) override;
   void onAcknowledged() override { progress_.tellAcknowledged(); }
   void onPresenceTaken() override { progress_.tellPresenceHeld(); }
+  void onValuesRequested() override { handover_.update(); }
   void onClosed(Outbound& link) override;
 
   template <typename Message, typename Handler>
@@ -103,6 +105,7 @@ class Peers final : private Member::Owner, private Outbound::Owner {
   Links links_;
   Syncs syncs_;
   Progress progress_;
+  Handover handover_;
   std::optional<NodeNames> names_;      // until a member changes
   std::vector<std::string> originals_;  // as published
   std::vector<Registration> subscriptions_;
@@ -111,7 +114,7 @@ class Peers final : private Member::Owner, private Outbound::Owner {
   Registration sweep_;
 };
 
-Peers::Peers(Hub& hub) : hub_(hub), syncs_(hub, links_), progress_(hub, links_) {
+Peers::Peers(Hub& hub) : hub_(hub), syncs_(hub, links_), progress_(hub, links_), handover_(hub, links_, progress_) {
   on<PeerAdded>([this](const PeerAdded& peer) { added(peer); });
   on<PeerRemoved>([this](const PeerRemoved& peer) { removed(peer); });
   on<NodeStateChanged>([this](const NodeStateChanged& changed) { changeState(changed.state); });
@@ -135,9 +138,17 @@ Peers::Peers(Hub& hub) : hub_(hub), syncs_(hub, links_), progress_(hub, links_) 
 // The node.
 
 void Peers::changeState(NodeStateChanged::State state) {
+  const bool was_draining = hub_.draining();
   hub_.state = state;
-  if (state == NodeStateChanged::State::Leaving) drain();
   if (!hub_.draining()) return;
+  for (const auto& [key, member] : links_.members) {
+    if (!was_draining && member->inbound() != nullptr) member->inbound()->announceStop();
+  }
+  if (state == NodeStateChanged::State::Leaving) {
+    drain();
+    for (const auto& link : links_.outbound) link->beginHandover();
+  }
+  handover_.update();
   progress_.tellAcknowledged();
   progress_.tellMissing();
 }
@@ -178,6 +189,7 @@ void Peers::tick() {
   countLinks();
   followJournal();
   progress_.tick(now);
+  handover_.update();
 }
 
 /// Asks on one link to each peer. If there is one to `wanted.node`, only there: no other node knows the exact answer.
@@ -310,6 +322,7 @@ void Peers::onFeeding(Outbound& link) {
   }
   countLinks();
   progress_.feeding(link);
+  handover_.update();
   dialBack(link);
   leaveReplaced();
 }
@@ -411,6 +424,7 @@ void Peers::waitFor(short what) const {
 }
 
 void Peers::stop() {
+  handover_.logOutcome();
   hub_.stopping = true;
   ticker_.cancel();
   subscriptions_.clear();

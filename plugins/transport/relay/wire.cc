@@ -62,6 +62,7 @@ Hello readHello(Input& in) {
   hello.runs = (features & 4) != 0;
   hello.values = (features & 8) != 0;
   hello.lookups = (features & 16) != 0;
+  hello.handover = (features & 32) != 0;
   hello.tag = in.tag();
   hello.head = in.number();
   hello.age = in.number();
@@ -198,6 +199,7 @@ Frame readFrame(FrameType type, Input& in) {
     case FrameType::WantValues: return ValueQuery{in.number(), in.number(), in.identities()};
     case FrameType::Values: return readValues(in);
     case FrameType::Lookup: return Lookup{std::string(in.rest())};
+    case FrameType::Stopping: return Stopping{};
     case FrameType::ReleasedWant:
     case FrameType::ReleasedEvents:
     case FrameType::ReleasedHole:
@@ -216,7 +218,7 @@ struct Encoder {
     frame(out, FrameType::Hello, [&](Output& to) {
       to.number(hello.version);
       if (hello.version == kReleasedVersion) return released::writeHello(to, hello);
-      to.bits({hello.starting, hello.secret, hello.runs, hello.values, hello.lookups});
+      to.bits({hello.starting, hello.secret, hello.runs, hello.values, hello.lookups, hello.handover});
       to.array(hello.tag);
       to.number(hello.head);
       to.number(hello.age.value_or(0));
@@ -284,6 +286,9 @@ struct Encoder {
   }
   void operator()(const Ping&) const {
     frame(out, FrameType::Ping, [](Output&) {});
+  }
+  void operator()(const Stopping&) const {
+    frame(out, FrameType::Stopping, [](Output&) {});
   }
   void operator()(const Ask& ask) const {
     frame(out, FrameType::Ask, [&](Output& to) { to.identity({ask.node, ask.position}); });
@@ -406,8 +411,8 @@ Result<std::optional<FrameHead>> decodeHead(std::string_view bytes, const FrameL
   std::size_t size = 0;
   for (std::size_t i = 0; i < 4; ++i) size |= static_cast<std::size_t>(static_cast<unsigned char>(bytes[i])) << (8 * i);
   const auto type = static_cast<std::uint8_t>(bytes[4]);
-  if (type < static_cast<std::uint8_t>(FrameType::Hello) || type > static_cast<std::uint8_t>(FrameType::Lookup)) {
-    return Error{Code::InvalidArgument, "frame: expected a type from 1 to 25, got " + std::to_string(type)};
+  if (type < static_cast<std::uint8_t>(FrameType::Hello) || type > static_cast<std::uint8_t>(FrameType::Stopping)) {
+    return Error{Code::InvalidArgument, "frame: expected a type from 1 to 26, got " + std::to_string(type)};
   }
   if ((limits.never & bitsOf({static_cast<FrameType>(type)})) != 0) {
     return Error{Code::InvalidArgument, "frame: expected none of type " + std::to_string(type) + " from this side"};

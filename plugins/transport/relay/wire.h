@@ -61,6 +61,7 @@ enum class FrameType : std::uint8_t {
   WantValues = 23,
   Values = 24,
   Lookup = 25,
+  Stopping = 26,
 };
 
 using Nonce = std::array<char, 16>;
@@ -85,6 +86,7 @@ struct Hello {
   bool runs = false;      ///< reads Loss::grown and Checkpoint::own_number
   bool values = false;    ///< keeps current values, and answers WantValues
   bool lookups = false;   ///< reads Lookup
+  bool handover = false;  ///< reads Stopping
   Tag tag{};
   std::uint64_t head = 0;  ///< number of its newest own event; 0: it has published nothing
   std::string name;
@@ -189,8 +191,11 @@ struct Lookup {
   std::string text;
 };
 
+/// From a receiver: do not count on this node to keep your values. From a sender: copy this node's values now.
+struct Stopping {};
+
 using Frame = std::variant<Hello, Proof, Refuse, Want, Events, Lost, Caught, CheckpointFrame, Ack, Ping, Ask, Answer,
-                           Count, Counts, Present, Taken, ReleasedFrame, ValueQuery, ValuePage, Lookup>;
+                           Count, Counts, Present, Taken, ReleasedFrame, ValueQuery, ValuePage, Lookup, Stopping>;
 
 /// Which frames may come.
 struct FrameLimits {

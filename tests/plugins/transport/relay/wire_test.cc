@@ -265,3 +265,15 @@ TEST_CASE("any bytes decode or are refused, and what decodes encodes to somethin
     if (decoded.ok()) CHECK(parse(bytesOf(*decoded)).ok());
   }
 }
+
+TEST_CASE("Stopping is an empty frame 26 that both sides may send, and feature 32 announces it") {
+  const auto bytes = bytesOf(Stopping{});
+  CHECK(bytes == std::string("\0\0\0\0\32", 5));
+  CHECK(decodeHead(bytes, kOfSender).ok());
+  CHECK(decodeHead(bytes, kOfReceiver).ok());
+  Hello hello;
+  hello.tag = tagOf("t");
+  hello.handover = true;
+  CHECK(roundTrip(hello).handover);
+  CHECK(bytesOf(hello).at(kFrameHead + 1) == 32);
+}
