@@ -284,11 +284,10 @@ struct Encoder {
       to.number(ack.count);
     });
   }
-  void operator()(const Ping&) const {
-    frame(out, FrameType::Ping, [](Output&) {});
-  }
-  void operator()(const Stopping&) const {
-    frame(out, FrameType::Stopping, [](Output&) {});
+  /// Ping and Stopping, which have no body.
+  template <typename Empty>
+  void operator()(const Empty&) const {
+    frame(out, Empty::kType, [](Output&) {});
   }
   void operator()(const Ask& ask) const {
     frame(out, FrameType::Ask, [&](Output& to) { to.identity({ask.node, ask.position}); });

@@ -148,7 +148,9 @@ struct Ack {
   std::uint64_t count = 0;
 };
 
-struct Ping {};
+struct Ping {
+  static constexpr FrameType kType = FrameType::Ping;
+};
 
 /// Do you keep a checkpoint of `node` at or before `position`?
 struct Ask {
@@ -192,7 +194,9 @@ struct Lookup {
 };
 
 /// From a receiver: do not count on this node to keep your values. From a sender: copy this node's values now.
-struct Stopping {};
+struct Stopping {
+  static constexpr FrameType kType = FrameType::Stopping;
+};
 
 using Frame = std::variant<Hello, Proof, Refuse, Want, Events, Lost, Caught, CheckpointFrame, Ack, Ping, Ask, Answer,
                            Count, Counts, Present, Taken, ReleasedFrame, ValueQuery, ValuePage, Lookup, Stopping>;

@@ -33,8 +33,7 @@ for (const [name, transport] of Object.entries(transports)) {
     const writer = new Put(stage, b, '/publish/c?run=r&writer_timeout=1h');
     await until('the End is on its way', async () => (await a.metric('sse_log_waiting')) > 0);
     proxy.cut();
-    const failures = async () => (await a.metric('sse_log_failed_total')) + (await a.metric('sse_log_unanswered_total'));
-    await until('the End has failed', async () => (await failures()) > 0, 30_000);
+    await until('the End has failed', () => a.metric('sse_log_failed_total'), 30_000);
     proxy.restore();
 
     assert.equal((await writer.answer(20_000)).ended, 'stopped');

@@ -122,7 +122,7 @@ for (const [transport, setup] of Object.entries(setups)) {
 
   if (transport === 'disk') continue;
 
-  scenario(`${transport}: a running node keeps its runs and Durable Streams when the log gets a new epoch`, async (stage) => {
+  scenario(`${transport}: a running node keeps its runs and Durable Streams across a new epoch`, async (stage) => {
     const { node, server, newEpoch } = await setup(stage, durable());
     await storeData(stage, node);
     const { tag } = (await node.status()).log;
