@@ -30,6 +30,7 @@ namespace sse::channel {
 /// It also keeps the pieces of a writer in order that has moved from node a to node b. Its first mark at b names the
 /// newest piece that b had of the channel (WriterMark::after). If that has not come here yet, the mark waits for it,
 /// and so do all later events of b. After kLongestWaitUs the channel's readers are told a `gap` instead.
+/// Events from an event log never wait, because the log has ordered them.
 ///
 /// Owned by the node's replica; lives on the control thread.
 class Arrivals {
