@@ -194,7 +194,7 @@ TEST_CASE("a head is awaited, and refused by type and size") {
   CHECK(!*decodeHead(std::string_view("\1\0\0\0", 4), {10}));
   CHECK((*decodeHead(std::string_view("\7\0\0\0\12", 5), {10}))->size == 7);
   CHECK(!decodeHead(std::string_view("\7\0\0\0\0", 5), {10}).ok());
-  CHECK(!decodeHead(std::string_view("\7\0\0\0\32", 5), {10}).ok());
+  CHECK(!decodeHead(std::string_view("\7\0\0\0\33", 5), {10}).ok());
   const auto large = decodeHead(std::string_view("\13\0\0\0\12", 5), {10});
   REQUIRE(!large.ok());
   CHECK(large.error().code == Code::TooLarge);
