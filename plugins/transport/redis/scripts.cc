@@ -166,12 +166,15 @@ local function admitAtMemoryLimit()
   return probe.err
 end
 
+local plainKeyContent = 16  -- hexadecimal digits
 local no_memory, rejected = admitAtMemoryLimit(), {}
 while at < #ARGV do
   local count, name, content = tonumber(ARGV[at]), ARGV[at + 1], ARGV[at + 2]
   local known = name ~= '' and redis.call('GET', keyOf('key', name))
   local number, same = string.match(known or '', '^(%d+) (.*)$')
-  if number and redis.call('XRANGE', log, number, number)[1] then
+  -- A retry must not bring back an event that was deleted since. Only a mark, which is longer than a plain key, applies
+  -- again, because its run may start over.
+  if number and (#content <= plainKeyContent or redis.call('XRANGE', log, number, number)[1]) then
     numbers[#numbers + 1] = same == content and -number or 0
   elseif no_memory and (rejected[ARGV[at + 4]] or not freesMemory(at)) then
     numbers[#numbers + 1], rejected[ARGV[at + 4]] = no_memory, true

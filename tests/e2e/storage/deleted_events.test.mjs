@@ -220,3 +220,19 @@ for (const [name, start] of Object.entries(mixedClusters)) {
     { only: (release) => release.supports('values'), skip: name === 'nats' && noNats, seconds: 60 },
   );
 }
+
+// With `disk`, the key is stored in the event's row, and is deleted with it.
+for (const transport of ['relay', 'redis', 'nats']) {
+  const retryAfterDeletion = async (stage) => {
+    const { nodes, countStored } = await transports[transport](stage, {});
+    const request = { body: 'gone', headers: { ...text, 'idempotency-key': 'once' } };
+    const publish = async () => (await call(nodes[0], 'POST', '/publish/c', request)).json().id;
+    const id = await publish();
+    await deleteChannels(nodes[0], 'c');
+    await until('the event is erased', async () => !countStored || (await countStored()) === 0);
+    assert.equal(await publish(), id);
+    assert.deepEqual((await call(nodes[0], 'GET', '/events?channel=c&last_event_id=earliest')).json().events, []);
+  };
+  const skip = transport === 'nats' && noNats;
+  scenario(`${transport}: a retry does not bring back a deleted event`, retryAfterDeletion, { skip });
+}
