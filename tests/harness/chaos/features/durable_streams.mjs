@@ -19,11 +19,15 @@ async function append(world, history, producer) {
   Object.assign(producer, entry.acknowledged ? { seq: producer.seq + 1 } : { epoch: producer.epoch + 1, seq: 0 });
 }
 
-/** Reads to the end, and returns the last status. After 410, the reader starts from the beginning next time. */
-async function catchUp(node, reader) {
+/**
+ * Reads to the end, and returns the last status. After 410, the reader starts from the beginning next time. It also
+ * does if its offset is beyond the end of a log that has lost its tail, which NATS cannot tell from a wrong offset.
+ */
+async function catchUp({ timeline }, node, reader) {
   for (;;) {
     const { status, headers, body } = await request(node, 'GET', `${path}?offset=${reader.offset}`);
-    if (status === 410) Object.assign(reader, { offset: '-1', content: '' });
+    const isLost = status === 410 || (status === 400 && timeline.transport === 'nats' && timeline.losses.length > 0);
+    if (isLost) Object.assign(reader, { offset: '-1', content: '' });
     if (status !== 200) return status;
     Object.assign(reader, { offset: headers['stream-next-offset'], content: reader.content + body });
     if (headers['stream-up-to-date']) return status;
@@ -43,15 +47,15 @@ export const durableStreams = {
     world.every(800, () => append(world, history, producer), 1);
     // The released node accepts an offset that the storage has lost, so the reader uses it only if there is no other.
     const readable = world.nodes.filter(({ name }, i) => i === 0 || !isReleased(world.timeline, name));
-    world.every(800, () => catchUp(world.pick(readable), history.follower), 1);
+    world.every(800, () => catchUp(world, world.pick(readable), history.follower), 1);
     return history;
   },
 
   async observe(world, history) {
-    await catchUp(world.node(0), history.follower);
+    await catchUp(world, world.node(0), history.follower);
     const read = async (node) => {
       const reader = { offset: '-1', content: '' };
-      return { name: node.name, status: await catchUp(node, reader), content: reader.content };
+      return { name: node.name, status: await catchUp(world, node, reader), content: reader.content };
     };
     history.nodes = await Promise.all(world.nodes.map(read));
   },
