@@ -51,6 +51,20 @@ void Outbox::sent(std::size_t bytes) {
   clear();
 }
 
+void Outbox::compact() {
+  if (first_ == 0 && first_sent_ == 0) return;
+  Part& first = parts_[first_];
+  if (first.data != nullptr) {
+    first.data += first_sent_;
+  } else {
+    copied_at_ += first_sent_;
+  }
+  first.size -= first_sent_;
+  parts_.erase(parts_.begin(), parts_.begin() + static_cast<std::ptrdiff_t>(first_));
+  copies_.substr(copied_at_).swap(copies_);
+  first_ = first_sent_ = copied_at_ = 0;
+}
+
 void Outbox::drop(const Part& part) {
   if (part.owner != nullptr) keeper_->drop(part.owner);
 }

@@ -20,12 +20,17 @@ class Outbox {
   Outbox& operator=(const Outbox&) = delete;
 
   [[nodiscard]] std::size_t size() const { return size_; }
+  /// Returns the memory that copied bytes use, including sent ones until `compact` is called.
+  [[nodiscard]] std::size_t copiedSize() const { return copies_.size(); }
   void copy(std::string_view bytes);
   void share(std::string_view bytes, const void* owner, const Keeper& keeper);
   /// Appends the parts in order, at most `max`. They are good until the next change.
   void gather(std::vector<iovec>& into, std::size_t max) const;
   /// The first `bytes` of them are out.
   void sent(std::size_t bytes);
+  /// Frees the memory of what has been sent. Otherwise that happens only when the outbox becomes empty, which it may
+  /// never do for a client that reads slowly.
+  void compact();
   void clear();
 
  private:

@@ -14,6 +14,10 @@ namespace {
 
 constexpr std::size_t kMaxParts = 1024;     ///< the system takes no more in one write
 constexpr std::int64_t kRestTimeMs = 1000;  ///< for a client to see that it need not send the rest of a request
+/// While the send queues of all connections together hold kCrowdedQueues bytes, each accepts only one more frame after
+/// kMaxCopiesWhenCrowded private bytes. Shared bytes cost no memory, and may still fill `http2.send_queue`.
+constexpr std::int64_t kCrowdedQueues = 32 << 20;
+constexpr std::size_t kMaxCopiesWhenCrowded = 4 << 10;
 
 http::Http2Limits limitsOf(const ServerSettings& settings) {
   http::Http2Limits limits = settings.http2;
@@ -223,9 +227,13 @@ std::size_t Http2Connection::sendNow(Http2Exchange& exchange, std::span<const ne
 /// While the socket takes it, what is too much for the outbox goes out at once.
 bool Http2Connection::room() {
   const std::size_t limit = server_.settings_.http2_send_queue;
-  if (outbox_.size() < limit) return true;
+  if (outbox_.size() < limit && !hasTooManyCopies()) return true;
   flush();
-  return outbox_.size() < limit;
+  return outbox_.size() < limit && !hasTooManyCopies();
+}
+
+bool Http2Connection::hasTooManyCopies() const {
+  return outbox_.copiedSize() >= kMaxCopiesWhenCrowded && server_.metrics_.http2_queued.value() >= kCrowdedQueues;
 }
 
 void Http2Connection::waitForRoom(Http2Exchange& exchange) {
@@ -235,7 +243,7 @@ void Http2Connection::waitForRoom(Http2Exchange& exchange) {
 }
 
 void Http2Connection::wake() {
-  if (waiting_.empty() || outbox_.size() > server_.settings_.http2_send_queue / 2) return;
+  if (waiting_.empty() || outbox_.size() > server_.settings_.http2_send_queue / 2 || hasTooManyCopies()) return;
   std::vector<Http2Exchange*> woken;
   woken.swap(waiting_);
   for (Http2Exchange* exchange : woken) exchange->waiting_ = false;
@@ -258,6 +266,7 @@ void Http2Connection::flush() {
       outbox_.sent(static_cast<std::size_t>(sent));
     } else if (errno == EAGAIN) {
       blocked_ = true;
+      outbox_.compact();
     } else {
       broken_ = true;
     }

@@ -83,6 +83,7 @@ class Http2Connection final : public net::Pollable, public Idle, private http::H
   void refuse(Http2Exchange& exchange, const http::Problem& problem, std::string_view request);
   void forget(Http2Exchange& exchange);
   std::size_t sendNow(Http2Exchange& exchange, std::span<const net::Piece> pieces, const net::Keeper& keeper);
+  [[nodiscard]] bool hasTooManyCopies() const;
   void waitForRoom(Http2Exchange& exchange);
   void wake();
   void flush();

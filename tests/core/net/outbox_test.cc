@@ -55,6 +55,25 @@ TEST_CASE("what is added while some is out comes behind it") {
   CHECK(text(outbox) == "g");
 }
 
+TEST_CASE("an outbox that never becomes empty frees what it has sent") {
+  const std::string shared = "shared";
+  Outbox outbox;
+  std::string expected;
+  for (std::size_t round = 0; round < 100; ++round) {
+    outbox.copy("copied");
+    outbox.share(shared, &shared, kCounter);
+    expected += "copiedshared";
+    const std::size_t sent = expected.size() - 1 - round % 11;
+    outbox.sent(sent);
+    expected.erase(0, sent);
+    outbox.compact();
+    REQUIRE(text(outbox) == expected);
+    REQUIRE(outbox.copiedSize() <= outbox.size());
+  }
+  outbox.clear();
+  CHECK(kept == 0);
+}
+
 TEST_CASE("an outbox that goes gives back what it shared") {
   const std::string shared = "shared";
   {
