@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/prefetch.h"
 #include "channel/frame.h"
+#include "stream/pump.h"
 #include "stream/session.h"
 #include "stream/streamer.h"
 
@@ -92,6 +93,8 @@ bool FanOut::take() {
   for (const auto& fresh : fresh_) {
     if (fresh.log == owner_.journal_.broadcasts()) {
       walkBroadcast(fresh);
+    } else if (fresh.floor == channel::ValueView::kLogFloor) {
+      wakeValueReaders(fresh.log);
     } else {
       begin(fresh);
     }
@@ -124,6 +127,16 @@ void FanOut::begin(const channel::Fresh& fresh) {
   walk.cut = walk.cut || cut;
   if (walk.cut) return letGo(walk);
   for (std::size_t i = fresh.begin; i < fresh.end; ++i) add(walk, std::move(entries_[i]));
+}
+
+/// They read for themselves, so there is nothing to write, and a walk would cost far more than to queue them.
+void FanOut::wakeValueReaders(const channel::Log* log) {
+  if (log == owner_.journal_.values()->anyChange()) return owner_.pump_->wakeUntracked();
+  const auto found = owner_.readers_.find(log);
+  if (found == owner_.readers_.end()) return;
+  for (std::size_t place = 0; place < found->second.places(); ++place) {
+    if (Session* session = found->second.at(place)) owner_.pumpSoon(*session);
+  }
 }
 
 void FanOut::letGo(Walk& walk) {

@@ -77,6 +77,7 @@ class FanOut {
   bool take();
   void fetchReaders() const;
   void begin(const channel::Fresh& fresh);
+  void wakeValueReaders(const channel::Log* log);
   Walk& walkFor(Readers& readers, const channel::Fresh& fresh);
   void add(Walk& walk, channel::EntryRef entry);
   void letGo(Walk& walk);

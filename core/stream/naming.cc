@@ -17,13 +17,19 @@ std::string vectorLine(std::string_view word, const std::vector<Identity>& ids) 
 
 }  // namespace
 
-std::string channelLine(std::string_view channel) { return ": channel " + std::string(channel) + "\n"; }
+void appendChannelLine(std::string& out, std::string_view channel) { out.append(": channel ").append(channel) += '\n'; }
+
+std::string channelLine(std::string_view channel) {
+  std::string line;
+  appendChannelLine(line, channel);
+  return line;
+}
 
 std::string namingLines(const StreamOptions& options, const channel::Entry& entry) {
   std::string lines;
   const auto name = [&](std::string_view channel) {
     if (isPresenceChannel(channel)) channel.remove_prefix(kPresenceOf.size());
-    if (entry.moreChannels().empty() || options.named->has(channel)) lines += channelLine(channel);
+    if (entry.moreChannels().empty() || options.named->has(channel)) appendChannelLine(lines, channel);
   };
   if (options.named && !entry.channel().empty()) {
     name(entry.channel());

@@ -17,6 +17,7 @@ namespace sse::stream {
 
 /// `: channel news`
 [[nodiscard]] std::string channelLine(std::string_view channel);
+void appendChannelLine(std::string& out, std::string_view channel);
 
 /// What a stream with identities begins with, if its client has these events from another node.
 [[nodiscard]] std::string hadLine(const std::vector<Identity>& had);

@@ -39,6 +39,13 @@ inline constexpr std::array kOptions = std::to_array<Option>({
      .help = "size of the kernel send buffer per connection (the kernel doubles this value); 0 uses the system default",
      .min = 0,
      .max = 1 << 30},
+    {.key = "stream.stalled_budget",
+     .type = OptionType::Size,
+     .default_text = "128MiB",
+     .help = "memory per event loop for unsent data of streams whose sockets are full; beyond this, the streams that "
+             "have been stalled longest are closed",
+     .min = 1 << 20,
+     .reload = true},
     {.key = "stream.compression",
      .type = OptionType::String,
      .default_text = "none",

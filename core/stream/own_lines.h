@@ -17,9 +17,7 @@ class OwnLines {
   explicit OwnLines(const StreamSettings& settings) : settings_(settings) {}
 
   /// False while something is half written: bytes in the middle of it would spoil it.
-  [[nodiscard]] static bool fit(const Session& session) {
-    return !session.blocked() && partialOf(session).entry == nullptr;
-  }
+  [[nodiscard]] static bool fit(const Session& session) { return !session.blocked() && !isHalfWritten(session); }
   /// The first bytes of a stream, to be sent before anything else. `head`: as Opening::head.
   void begin(Session& session, std::string head);
   /// Lines to be sent before any event. Only where they `fit`.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "channel/frame.h"
 #include "stream/gap.h"
 #include "stream/naming.h"
 #include "stream/presence_repair.h"
@@ -19,6 +20,15 @@ namespace {
 
 constexpr std::size_t kMaxParts = 512;  ///< of gaps and events in one write; the system takes 1,024
 constexpr int kMostLooks = 8;           ///< at a history that goes on falling away
+/// Current values are rendered in large chunks, to save system calls. A stream that stalls keeps the rest of its chunk,
+/// so chunks are small while such streams use more than kLargeChunkShare of their budget.
+constexpr std::size_t kLargeChunk = 128 << 10;
+constexpr std::size_t kSmallChunk = 8 << 10;
+constexpr std::size_t kLargeChunkShare = 8;  ///< as a divisor
+/// A tap renders nothing more while its stream has this many unsent bytes. Headers and the node's own lines are fewer.
+constexpr std::size_t kMaxUnsent = 4 << 10;
+/// An event of this size is sent from the shared entry, even if the stream has its own comments before it.
+constexpr std::size_t kMinSharedEvent = 8 << 10;
 
 /// Appends `block` with its first line, the id, moved to the end of its event.
 void appendWithIdLast(std::string& out, std::string_view block) {
@@ -42,6 +52,13 @@ void keepRest(std::string& pending, std::string_view part, std::size_t sent,
 
 }  // namespace
 
+Pump::Pump(Streamer& owner)
+    : owner_(owner),
+      stalls_(owner.metrics_.stalled_bytes),
+      searches_(owner.loop_, owner.journal_.values(), [this](SearchQueue::Stream stream) {
+        if (Session* session = owner_.find(stream.slot, stream.generation)) run(*session);
+      }) {}
+
 void Pump::run(Session& session, const channel::OlderEvents::Page* older) {
   if (session.closed() || session.blocked()) return;
   if (session.extra() != nullptr && session.extra()->awaits_peers) return;
@@ -53,17 +70,39 @@ void Pump::run(Session& session, const channel::OlderEvents::Page* older) {
   texts_.clear();
   frames_.clear();
   gzip_ = owner_.own_lines_.stateOf(session);
-  end_ = false;
+  end_ = wrote_ = false;
   gaps_ = 0;
   answer_ = {};
   collect(session);
   if (session.closed()) return;
-  if (!iov_.empty() && !send(session)) return;
-  finish(session);
+  if (iov_.empty() || send(session)) finish(session);
+  if (!session.closed() && session.extra() != nullptr) chargeStall(session);
+}
+
+void Pump::wakeUntracked() {
+  // Another stream may have the slot by now. It finds nothing to send.
+  for (const std::uint32_t slot : std::exchange(untracked_, {})) {
+    if (Session* session = owner_.slots_[slot]) owner_.pumpSoon(*session);
+  }
+}
+
+void Pump::chargeStall(Session& session) {
+  auto& extra = session.extras();
+  if (!extra.tap && !extra.hasOwnFrames()) return;
+  if (!session.blocked() && !(extra.stall && isHalfWritten(session))) return extra.stall.reset();
+  if (!extra.stall) extra.stall = std::make_unique<StallBudget::Claim>(stalls_, session);
+  if (wrote_) extra.stall->noteProgress();
+  ValueReader* values = valuesOf(session);
+  extra.stall->set({extra.pending.capacity(), extra.partial, values != nullptr ? values->heldEntries() : nullptr});
+  while (Session* stalled = stalls_.nextToClose(owner_.settings_.stalled_budget)) {
+    owner_.metrics_.stalled_closed.add();
+    owner_.close(*stalled, CloseReason::Slow);
+  }
 }
 
 void Pump::collect(Session& session) {
-  if (session.extra() != nullptr && !session.extra()->pending.empty()) {
+  const std::size_t unsent = session.extra() != nullptr ? session.extra()->pending.size() : 0;
+  if (unsent > 0) {
     texts_.push_back(std::make_unique<std::string>(std::exchange(session.extras().pending, {})));
     add(*texts_.back(), {});
   }
@@ -71,20 +110,32 @@ void Pump::collect(Session& session) {
     entries_.emplace_back(entry);
     add(frameOf(session, *entry).substr(sent), {What::Partial, session.cursor(), entry});
   }
-  if (const Tap* tap = tapOf(session); tap != nullptr && tap->isWhole()) return;
+  if (const Tap* tap = tapOf(session); tap != nullptr) {
+    if (tap->isWhole()) return;
+    // Otherwise rendered bytes would pile up for a client that reads slowly.
+    answer_.more = unsent >= kMaxUnsent;
+    if (answer_.more) return;
+  }
   ValueReader* values = valuesOf(session);
   values != nullptr ? collectValues(session, *values) : collectEntries(session);
 }
 
 void Pump::collectValues(Session& session, ValueReader& values) {
-  // Else bytes would pile up for a client that takes them slowly.
-  answer_.more = !iov_.empty() && session.lastWrite() != 0;
+  answer_.more = mustWait(session, values);
   if (answer_.more) return;
   logs_ = session.logs(std::move(logs_));
-  const auto slice = values.read(logs_);
-  answer_.more = slice.more;
-  owner_.metrics_.delivered.add(slice.changes);
-  addRendered(session, slice.bytes);
+  const bool has_room = stalls_.privateBytes() < owner_.settings_.stalled_budget / kLargeChunkShare;
+  const auto chunk = values.read(logs_, has_room ? kLargeChunk : kSmallChunk);
+  answer_.more = chunk.more;
+  if (values.isUntracked()) untracked_.insert(session.slot());
+  owner_.metrics_.delivered.add(chunk.changes);
+  addRendered(session, chunk.bytes);
+}
+
+/// A stream's first round is run when it opens, outside of the queues that limit the time per turn.
+bool Pump::mustWait(Session& session, const ValueReader& values) const {
+  if (!std::exchange(session.extras().pumped, true)) return Clock::now() - owner_.loop_.now() >= kTimePerTurn;
+  return values.isSearching() && !searches_.isRunning();
 }
 
 void Pump::addRendered(const Session& session, std::string_view bytes) {
@@ -291,28 +342,53 @@ void Pump::addEvent(const Session& session, const channel::EntryRef& entry) {
   addPacked(session, *packed, part);
 }
 
-/// Comments and event are one frame. Else a write could end between them, and another event follow the comments.
+/// Comments and event are one frame, or a Prefix and a Body. Otherwise a write could end between them, and another
+/// event follow the comments.
 void Pump::addOwnFrame(const Session& session, const channel::EntryRef& entry, Part part) {
   const bool plain = takesPlainBlocks(session.kind());
   const auto block = plain ? entry->plainBlock() : entry->block();
   std::string bytes = block.ends_with("\n\n") ? namingLines(*session.extra(), *entry) : "";
+  // A poll expects an event and its comments in one piece.
+  const bool shares = block.size() >= kMinSharedEvent && tapOf(session) == nullptr;
   if (session.gzipped()) {
     Packer& packer = *owner_.settings_.packer;
     const auto packed = packer.pack(entry, plain, gzipReaders(session, *entry));
     bytes = packer.wrap(bytes, gzip_);
-    for (const Packed* each : {gzip_.takes(*packed) ? nullptr : &packer.dictionary(), packed.get()}) {
-      if (each == nullptr) continue;
-      bytes += each->frame->block();
-      gzip_.add(*each);
+    if (!gzip_.takes(*packed)) {
+      bytes += packer.dictionary().frame->block();
+      gzip_.add(packer.dictionary());
     }
+    gzip_.add(*packed);
+    if (shares) {
+      part.entry = frames_.emplace_back(packed->frame).get();
+      return addWithPrefix(session, bytes, part);
+    }
+    bytes += packed->frame->block();
   } else if (session.extra()->sdk_ending && entry->step() == channel::Step::End) {
     bytes += sdkEndOf(block);
   } else if (session.extra()->datastar) {
     appendWithIdLast(bytes, block);
+  } else if (shares) {
+    return addWithPrefix(session, bytes, part);
   } else {
     bytes += block;
   }
   part.entry = frames_.emplace_back(channel::Entry::makeFrame(bytes, entry->appendedAt())).get();
+  add(frameOf(session, *part.entry), part);
+}
+
+/// `prefix` is already packed if the stream uses gzip.
+void Pump::addWithPrefix(const Session& session, std::string_view prefix, Part part) {
+  if (!prefix.empty()) {
+    auto& text = *texts_.emplace_back(std::make_unique<std::string>());
+    if (session.framing() == Framing::Chunked) {
+      channel::appendChunk(text, prefix);
+    } else {
+      text = prefix;
+    }
+    add(text, {What::Prefix});
+    part.what = What::Body;
+  }
   add(frameOf(session, *part.entry), part);
 }
 
@@ -419,7 +495,8 @@ bool Pump::send(Session& session) {
   const auto done = static_cast<std::size_t>(std::max<ssize_t>(sent, 0));
   owner_.metrics_.bytes.add(done);
   const std::size_t delivered = sentUpTo(session, done);
-  if (done > 0) session.wrote(owner_.seconds_, delivered > 0);
+  wrote_ = done > 0;
+  if (wrote_) session.wrote(owner_.seconds_, delivered > 0);
   if (done == whole) return true;
   session.socketFull();
   return false;
@@ -437,13 +514,13 @@ std::size_t Pump::sentUpTo(Session& session, std::size_t sent) {
     const std::size_t size = iov_[i].iov_len;
     const std::size_t taken = std::min(sent, size);
     sent -= taken;
-    const bool due = part.what == What::Rest || part.what == What::Partial;
+    const bool due = part.what == What::Rest || part.what == What::Partial || part.what == What::Body;
     if (taken == 0 && !due) break;
     session.moveTo(part.position);
     owner_.own_lines_.stateOf(session) = part.gzip;
     gaps_out += part.what == What::Gap ? 1 : 0;
     if (part.what == What::Gap || part.what == What::Hole) owner_.metrics_.gaps.add();
-    if (part.what == What::Entry) {
+    if (part.what == What::Entry || part.what == What::Body) {
       ++delivered;
       if (oldest == nullptr) oldest = part.entry;
       if (part.move != nullptr) owner_.presence_repair_->noteSent(session, *part.move);
@@ -455,7 +532,7 @@ std::size_t Pump::sentUpTo(Session& session, std::size_t sent) {
     } else {
       keepRest(session.extras().pending, {static_cast<const char*>(iov_[i].iov_base), size}, taken, texts_);
     }
-    if (part.what != What::Rest) break;
+    if (part.what != What::Rest && part.what != What::Prefix) break;
   }
   if (gaps_out > 0) {
     auto& gaps = session.extras().gaps;
@@ -483,13 +560,19 @@ void Pump::finish(Session& session) {
   if (over) return owner_.close(session, CloseReason::Ended);
   session.reach(answer_.upto, answer_.more);
   const bool waits = session.extra() != nullptr && session.extra()->awaits_older;
-  if (answer_.more && !waits) owner_.pumpSoon(session);
+  if (answer_.more && !waits) runAgain(session);
   if (session.extra() == nullptr) return;
   if (session.extra()->owes_position && session.cursor() >= session.extra()->placedUntil()) {
     session.extras().owes_position = false;
     tellPosition(session, {});
   }
   if (!answer_.more) tellCurrent(session);
+}
+
+void Pump::runAgain(Session& session) {
+  const ValueReader* values = valuesOf(session);
+  if (values == nullptr || !values->isSearching()) return owner_.pumpSoon(session);
+  searches_.add({session.slot(), session.generation()});
 }
 
 /// With the position, as a client that changes its channels often would never be told one by a heartbeat.

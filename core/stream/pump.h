@@ -5,11 +5,14 @@
 #include <string>
 #include <sys/types.h>
 #include <sys/uio.h>
+#include <unordered_set>
 #include <vector>
 
 #include "channel/older_events.h"
 #include "stream/gzip.h"
+#include "stream/search_queue.h"
 #include "stream/session.h"
+#include "stream/stall_budget.h"
 
 namespace sse::stream {
 
@@ -20,18 +23,24 @@ class Streamer;
 /// the Streamer; its buffers serve all sessions of the loop in turn. [loop]
 class Pump {
  public:
-  explicit Pump(Streamer& owner) : owner_(owner) {}
+  /// How long a loop runs queued sessions before it serves its other connections.
+  static constexpr Duration kTimePerTurn{4};
+
+  explicit Pump(Streamer& owner);
 
   /// One round; queues the session again where there is more and the socket takes it. With `older`, the round sends
   /// that page, and forgets what the socket does not take: the session asks again.
   void run(Session& session, const channel::OlderEvents::Page* older = nullptr);
+  /// Queues the streams of values that have untracked patterns. Call it when any value has changed.
+  void wakeUntracked();
 
  private:
-  enum class What : std::uint8_t { Rest, Entry, Partial, Gap, Hole, Dictionary };
+  /// A Prefix is text that belongs to the Body after it: once the Prefix is begun, the Body has to follow.
+  enum class What : std::uint8_t { Rest, Entry, Prefix, Body, Partial, Gap, Hole, Dictionary };
   struct Part {
     What what = What::Rest;
     std::uint64_t position = 0;             ///< the cursor once its first byte is out; 0: where it is
-    const channel::Entry* entry = nullptr;  ///< of Entry, Partial and Dictionary
+    const channel::Entry* entry = nullptr;  ///< of Entry, Body, Partial and Dictionary
     GzipState gzip = {};                    ///< of a stream in gzip, behind it
     const channel::Entry* move = nullptr;   ///< of an Entry that is a join or leave, as it is in the journal
   };
@@ -39,6 +48,7 @@ class Pump {
   void collect(Session& session);
   void collectEntries(Session& session);
   void collectValues(Session& session, ValueReader& values);
+  [[nodiscard]] bool mustWait(Session& session, const ValueReader& values) const;
   void addRendered(const Session& session, std::string_view bytes);
   bool read(Session& session, channel::Query& query);
   void readPage(Session& session, const channel::Query& query);
@@ -49,6 +59,7 @@ class Pump {
   void addEntries(Session& session, std::size_t first);
   void addEvent(const Session& session, const channel::EntryRef& entry);
   void addOwnFrame(const Session& session, const channel::EntryRef& entry, Part part);
+  void addWithPrefix(const Session& session, std::string_view prefix, Part part);
   void addPacked(const Session& session, const Packed& packed, Part part);
   [[nodiscard]] static std::uint32_t gzipReaders(const Session& session, const channel::Entry& entry);
   void add(std::string_view bytes, Part part);
@@ -66,10 +77,15 @@ class Pump {
   std::size_t sentUpTo(Session& session, std::size_t sent);
   void account(const Session& session, std::size_t delivered, const channel::Entry* oldest);
   void finish(Session& session);
+  void runAgain(Session& session);
+  void chargeStall(Session& session);
   void tellCurrent(Session& session);
   void tellPosition(Session& session, const std::string& lines_behind);
 
   Streamer& owner_;
+  StallBudget stalls_;
+  SearchQueue searches_;
+  std::unordered_set<std::uint32_t> untracked_;  ///< slots of the streams for `wakeUntracked`
   std::vector<channel::EntryRef> entries_;
   std::vector<channel::Log*> logs_;
   std::vector<iovec> iov_;
@@ -82,6 +98,7 @@ class Pump {
   const channel::OlderEvents::Page* older_ = nullptr;  ///< of this round
   std::size_t gaps_ = 0;                               ///< of the session's, how many were collected
   bool skips_duplicates_ = false;                      ///< as Session::skipsDuplicates
+  bool wrote_ = false;                                 ///< the socket has accepted bytes in this round
   bool end_ = false;                                   ///< the stream ends behind what was collected
 };
 

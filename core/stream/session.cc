@@ -11,6 +11,7 @@
 #include "stream/gap.h"
 #include "stream/readers.h"
 #include "stream/streamer.h"
+#include "stream/value_reader.h"
 
 namespace sse::stream {
 namespace {
@@ -158,6 +159,15 @@ void Session::sayGoodbye(std::string bytes, bool breaks_off) {
   socket_.sayGoodbye();
 }
 
+void Session::close() {
+  progress_ = Progress::Closed;
+  if (!extra_ || !extra_->stall) return;
+  // The session lives until the end of the turn, in which other streams may use its part of the budget.
+  extra_->stall.reset();
+  extra_->partial.reset();
+  std::string().swap(extra_->pending);
+}
+
 SessionExtra& Session::extras() {
   if (!extra_) extra_ = std::make_unique<SessionExtra>();
   return *extra_;
@@ -178,6 +188,11 @@ void Session::slim() {
                       extra.awaits_older || cursor_ < extra.opened_at_head ||
                       std::ranges::any_of(extra.told, [this](std::uint64_t told) { return told > cursor_; });
   if (!needed) extra_.reset();
+}
+
+bool isHalfWritten(const Session& session) {
+  const ValueReader* values = valuesOf(session);
+  return partialOf(session).entry != nullptr || (values != nullptr && values->isInBatch());
 }
 
 }  // namespace sse::stream

@@ -20,6 +20,7 @@
 #include "sse/channel_set.h"
 #include "sse/presence.h"
 #include "stream/client_kind.h"
+#include "stream/stall_budget.h"
 #include "stream/stream_options.h"
 #include "stream/tap.h"
 
@@ -69,11 +70,13 @@ struct SessionExtra : Replay, StreamOptions {
   bool awaits_peers = false;           ///< nothing is sent before other nodes know `present`
   bool awaits_older = false;           ///< a page of channel::OlderEvents is on its way
   bool owes_position = false;          ///< the client's id stands before events that it has
+  bool pumped = false;                 ///< of a stream of values: the pump has run it before
   std::uint64_t told_older = 0;        ///< what is gone from the log up to here was told
   std::string current_line;            ///< with identities: told once, when the stream has caught up
   /// Position of the journal when the stream was opened. "Close client bob" at 7 closes bob's stream that was opened at
   /// 5, and not the one that he opened at 8 and that reads 7 as history.
   std::uint64_t opened_at_head = 0;
+  std::unique_ptr<StallBudget::Claim> stall;  ///< null unless a full socket has left it holding memory
 
   [[nodiscard]] Partial halfWritten() const { return {partial.get(), partial_sent}; }
 };
@@ -148,6 +151,7 @@ class alignas(64) Session final : public net::Pollable {
   [[nodiscard]] const SessionExtra* extra() const { return extra_.get(); }
   /// As asked for, or made from place and generation.
   [[nodiscard]] std::string client() const;
+  [[nodiscard]] std::size_t channelCount() const { return std::size_t{extra_places_} + 1; }
   /// The memory of `spare` is used again.
   [[nodiscard]] std::vector<channel::Log*> logs(std::vector<channel::Log*> spare = {}) const;
   /// Bytes that a subscriber may send before it is closed: it has nothing to say, and each costs the loop time.
@@ -198,7 +202,7 @@ class alignas(64) Session final : public net::Pollable {
   /// Writes the last bytes of a stream and its end, as far as the socket takes them. `breaks_off`: without the end, so
   /// that the client sees an error.
   void sayGoodbye(std::string bytes, bool breaks_off = false);
-  void close() { progress_ = Progress::Closed; }
+  void close();
 
   // What only some streams need.
 
@@ -263,6 +267,9 @@ class alignas(64) Session final : public net::Pollable {
 [[nodiscard]] inline ValueReader* valuesOf(const Session& session) {
   return tapOf(session) != nullptr ? tapOf(session)->values() : nullptr;
 }
+
+/// Returns true if the stream has sent only a part of an event, or of a batch of current values.
+[[nodiscard]] bool isHalfWritten(const Session& session);
 
 /// Whether the client chose its id.
 inline bool hasOwnClient(const Session& session) {

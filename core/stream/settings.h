@@ -21,6 +21,7 @@ struct StreamSettings {
   std::int64_t drain_window_ms = 5'000;
   std::int64_t drain_retry_ms = 1'000;
   std::size_t max_channels = 255;
+  std::size_t stalled_budget = 128UL << 20;  ///< bytes per loop; see StallBudget
   std::uint64_t clients_per_channel = 0;
   std::uint64_t streams_per_identity = 0;
   std::uint64_t streams_per_client = 16;
@@ -53,6 +54,9 @@ struct StreamMetrics {
   Counter& gaps = metrics.counter("sse_stream_gaps_total", "gap events sent");
   Counter& skipped = metrics.counter("sse_stream_skipped_total",
                                      "times that a slow stream missed events and went on (channels[].slow)");
+  Gauge& stalled_bytes = metrics.gauge("sse_stream_stalled_bytes", "memory held by streams whose sockets are full");
+  Counter& stalled_closed =
+      metrics.counter("sse_stream_stalled_closed_total", "streams closed because of stream.stalled_budget");
   Histogram& delivery =
       metrics.histogram("sse_stream_delivery_seconds", "from append to write, of streams that had caught up");
 };

@@ -118,6 +118,7 @@ std::string idAt(std::uint64_t position, const Session& session, const Streamer&
 constexpr Duration kTick{250};
 constexpr Duration kDrainTick{20};
 constexpr std::size_t kPumpsPerTurn = 256;
+constexpr std::size_t kManyChannels = 16;
 constexpr std::int64_t kLongestWaitMs = 60'000;  ///< for an event that a client has, and this node does not
 
 }  // namespace
@@ -291,11 +292,28 @@ void Streamer::appear(Session& session, std::vector<PresentClient> present) {
 
 Readers& Streamer::readersOf(channel::Log* log) { return readers_.try_emplace(log, log).first->second; }
 
-void Streamer::leave(Readers* readers, std::uint32_t place, bool gzipped) {
-  readers->remove(place);
-  readers->log()->subscribers.fetch_sub(1, std::memory_order_relaxed);
-  if (gzipped) readers->log()->gzipped.fetch_sub(1, std::memory_order_relaxed);
-  if (readers->live() == 0 && !fan_out_->walking(readers)) dropReaders(readers);
+/// Leaving the journal is expensive if many streams with many channels end together, so it may wait for later turns.
+void Streamer::leave(Session& session) {
+  const bool later = session.channelCount() >= kManyChannels && Clock::now() - loop_.now() >= Pump::kTimePerTurn;
+  session.leave([&](Readers* readers, std::uint32_t place) {
+    readers->remove(place);
+    readers->log()->subscribers.fetch_sub(1, std::memory_order_relaxed);
+    if (session.gzipped()) readers->log()->gzipped.fetch_sub(1, std::memory_order_relaxed);
+    if (readers->live() > 0) return;
+    if (later) return deserted_.push_back(readers->log());
+    if (!fan_out_->walking(readers)) dropReaders(readers);
+  });
+}
+
+bool Streamer::dropDeserted() {
+  if (deserted_.empty()) return false;
+  const auto until = Clock::now() + Pump::kTimePerTurn;
+  for (; !deserted_.empty() && Clock::now() < until; deserted_.pop_front()) {
+    const auto found = readers_.find(deserted_.front());
+    if (found == readers_.end() || found->second.live() > 0) continue;
+    if (!fan_out_->walking(&found->second)) dropReaders(&found->second);
+  }
+  return !deserted_.empty();
 }
 
 void Streamer::dropReaders(Readers* readers) {
@@ -330,7 +348,7 @@ void Streamer::end(Session& session, CloseReason reason) {
   }
   presence_repair_->remove(session);
   expiry_->drop(session);
-  session.leave([&](Readers* readers, std::uint32_t place) { leave(readers, place, session.gzipped()); });
+  leave(session);
   slots_[session.slot()] = nullptr;
   free_slots_.push_back(session.slot());
   --live_;
@@ -371,6 +389,8 @@ void Streamer::pumpSoon(Session& session) {
 }
 
 bool Streamer::pumpQueued() {
+  if (to_pump_.empty()) return false;
+  const auto until = Clock::now() + Pump::kTimePerTurn;
   for (std::size_t left = std::min(to_pump_.size(), kPumpsPerTurn); left > 0; --left) {
     const Due due = to_pump_.front();
     to_pump_.pop_front();
@@ -379,6 +399,7 @@ bool Streamer::pumpQueued() {
     session->dequeue();
     pump_->run(*session);
     if (session->live()) session->slim();
+    if (left > 1 && Clock::now() >= until) break;
   }
   return !to_pump_.empty();
 }
@@ -406,7 +427,8 @@ bool Streamer::turn() {
   seconds_ = static_cast<std::uint32_t>(nowUs() / 1'000'000);
   const bool walks_left = fan_out_->turn();
   const bool pumps_left = pumpQueued();
-  return walks_left || pumps_left;
+  const bool deserted_left = dropDeserted();
+  return walks_left || pumps_left || deserted_left;
 }
 
 /// Looks at a part of the sessions each time, all of them in a quarter of the heartbeat, so that heartbeats are spread.

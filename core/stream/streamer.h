@@ -177,7 +177,8 @@ class Streamer {
   void askOlder(Session& session, std::uint64_t until);
   void takeOlder(Session& session, const channel::OlderEvents::Page& page);
   Readers& readersOf(channel::Log* log);
-  void leave(Readers* readers, std::uint32_t place, bool gzipped);
+  void leave(Session& session);
+  bool dropDeserted();
   void dropReaders(Readers* readers);
   void tick();
   void heartbeat(Session& session);
@@ -211,6 +212,7 @@ class Streamer {
   std::uint32_t seconds_ = 0;  ///< of the loop's clock, at this turn
   std::vector<Due> opened_;    ///< sessions that wait for their first write
   std::deque<Due> to_pump_;
+  std::deque<const channel::Log*> deserted_;  ///< keys of `readers_` that lost their last session in a busy turn
   std::unique_ptr<FanOut> fan_out_;
   std::uint64_t settled_ = 0;  ///< every session in step has everything up to here
   std::uint32_t grew_at_ = 0;  ///< the second in which that last moved

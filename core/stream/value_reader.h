@@ -1,9 +1,13 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "channel/values/current_values.h"
 #include "stream/tap.h"
@@ -12,27 +16,71 @@ namespace sse::stream {
 
 /// The Tap of a stream that reads current values instead of the history. It keeps its own cursor. The pump reads from
 /// it only after the socket has accepted the previous data, so a slow client skips values that were replaced in the
-/// meantime and is never disconnected for lagging. Owned by its session, and used on the session's event loop.
+/// meantime. Owned by its session, and used on the session's event loop.
+///
+/// The reader fetches a *batch* of references from the table and renders it in chunks, which may end inside a value.
+/// A client that stops reading thus holds the rest of one chunk, and shares the values with everyone else.
 class ValueReader : public Tap {
  public:
-  struct Slice {
+  struct Chunk {
     std::string bytes;
-    std::size_t changes = 0;  ///< number of values and removals in `bytes`
+    std::size_t changes = 0;  ///< number of values and removals that end in `bytes`
     bool more = false;
   };
 
-  ValueReader(channel::CurrentValues& values, const channel::ValueCursor& cursor) : values_(values), cursor_(cursor) {}
-
   [[nodiscard]] ValueReader* values() final { return this; }
-  /// Returns the next bytes to send and advances the cursor as if they had been sent. `logs` are the session's
-  /// subscriptions.
-  virtual Slice read(std::span<channel::Log* const> logs) = 0;
-  /// Returns the client's position once it has received every slice returned so far.
+  /// Returns the next bytes to send, about `max_bytes` at most. `logs` are the session's subscriptions.
+  Chunk read(std::span<channel::Log* const> logs, std::size_t max_bytes);
+  /// Returns the client's position once it has received the whole batch.
   [[nodiscard]] const channel::ValueCursor& cursor() const { return cursor_; }
+  /// Returns true while a part of the batch has not been rendered. Nothing else may be sent in that time.
+  [[nodiscard]] bool isInBatch() const { return rest_ != nullptr; }
+  /// Returns true if the next `read` is likely to be a search; see SearchQueue.
+  [[nodiscard]] bool isSearching() const { return searched_ && !isInBatch(); }
+  /// See CurrentValues::Changes::untracked.
+  [[nodiscard]] bool isUntracked() const { return untracked_; }
+  /// Returns the entries that the reader keeps alive, or null. If the caller does not hold the result of an earlier
+  /// call, the rendered ones are released first.
+  [[nodiscard]] std::shared_ptr<const std::vector<channel::EntryRef>> heldEntries();
 
  protected:
-  channel::CurrentValues& values_;
+  using Changes = channel::CurrentValues::Changes;
+  struct Format {
+    std::size_t batch_bytes;
+    bool needs_places;  ///< if false, `beginValue` may receive 0 as the place
+  };
+
+  ValueReader(channel::CurrentValues& values, const channel::ValueCursor& cursor, Format format)
+      : cursor_(cursor), values_(values), format_(format) {}
+
+  /// Appends what precedes a batch. `changes` is null if the table is not serving. Returns false to drop the batch.
+  virtual bool beginBatch(std::string& out, const Changes* changes) = 0;
+  /// Appends what precedes the body of a value, or all of a removal. Returns the body, which is empty for a removal.
+  virtual std::string_view beginValue(std::string& out, const channel::Entry& entry, std::uint64_t place) = 0;
+  /// Appends the beginning of `body`, until `out` has about `max_bytes`. Returns how many bytes it has consumed.
+  virtual std::size_t addBody(std::string& out, std::string_view body, std::size_t max_bytes) = 0;
+  /// Appends what follows the body of a value.
+  virtual void endValue(std::string& out) = 0;
+  /// Appends what follows a batch after which the client has all values.
+  virtual void addCurrent(std::string& out) = 0;
+
   channel::ValueCursor cursor_;
+
+ private:
+  bool fetch(std::span<channel::Log* const> logs, Chunk& chunk, std::size_t max_bytes);
+  void resume(Chunk& chunk, std::size_t max_bytes);
+  /// Renders or continues one value. Returns false if the chunk is full before the value is complete.
+  bool render(const channel::Entry& entry, std::uint64_t place, Chunk& chunk, std::size_t max_bytes);
+
+  channel::CurrentValues& values_;
+  const Format format_;
+  std::shared_ptr<std::vector<channel::EntryRef>> rest_;  ///< the part of the batch that did not fit its first chunk
+  std::vector<std::uint64_t> places_;                     ///< of `rest_`, if the format needs them
+  std::size_t next_ = 0;                                  ///< index in `rest_`
+  std::optional<std::string_view> body_;                  ///< what is left of a value that has been begun
+  bool current_ = false;
+  bool searched_ = false;
+  bool untracked_ = false;
 };
 
 /// Creates a reader that sends SSE events: `reset` if needed, the values and `removed` events after `cursor`, then

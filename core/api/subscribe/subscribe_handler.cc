@@ -73,6 +73,14 @@ void SubscribeHandler::subscribe(const Request& request, const std::shared_ptr<c
 }
 
 void SubscribeHandler::subscribe(const Request& request) {
+  if (!parts_.views.mustWaitToParse(request.head.query)) return parse(request);
+  const auto ticket = parts_.waiting.keep(request);
+  parts_.views.add(ticket, {}, [this, ticket](bool /*ready*/) {
+    parts_.waiting.goOn(ticket, [this](const Request& asked) { parse(asked); });
+  });
+}
+
+void SubscribeHandler::parse(const Request& request) {
   auto channels = channelsOf(request);
   if (!channels) return request.connection.problem(httpStatus(channels.error().code), channels.error().text);
   const auto problem = queryProblem(request.head.query);

@@ -66,6 +66,7 @@ class SubscribeHandler {
   };
 
   // The steps, in their order. Each refuses the request or takes the next one, maybe in a later turn.
+  void parse(const Request& request);
   void authorize(const Request& request, Wanted&& wanted);
   void check(const Request& request, Wanted&& wanted, const Decision& decision);
   void open(const Request& request, Wanted&& wanted, const Decision& decision);

@@ -1,5 +1,6 @@
 #include "api/subscribe/view_queue.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/clock.h"
@@ -10,8 +11,13 @@ namespace {
 
 /// A thread that waits for the journal's lock would not get it from one that takes it again at once.
 constexpr Duration kBetweenSlices{1};
+constexpr std::ptrdiff_t kManyParameters = 16;
 
 }  // namespace
+
+bool ViewQueue::mustWaitToParse(std::string_view query) const {
+  return std::ranges::count(query, '&') >= kManyParameters && Clock::now() - loop_.now() >= kSlice;
+}
 
 bool ViewQueue::prepare(const std::vector<std::string>& channels, Clock::time_point began) {
   for (const auto& channel : channels) {

@@ -3,6 +3,7 @@
 #include <deque>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/waiting_requests.h"
@@ -12,7 +13,8 @@
 namespace sse::api {
 
 /// The requests whose patterns are new to the journal. Finding the events of a pattern may take long, so they take
-/// turns, in slices between which the loop serves everybody else. Owned by the loop's Api, lives on its loop.
+/// turns, in slices between which the loop serves everybody else. So do requests with long lists of channels, which are
+/// expensive even to parse. Owned by the loop's Api, lives on its loop.
 class ViewQueue {
  public:
   static constexpr Duration kSlice{4};
@@ -21,6 +23,9 @@ class ViewQueue {
   ViewQueue(channel::Journal& journal, const WaitingRequests& waiting, Loop& loop)
       : journal_(journal), waiting_(waiting), loop_(loop) {}
 
+  /// Returns true if `query` is expensive to parse and this turn's slice is over. The request should then wait in the
+  /// queue, with no channels. [loop]
+  [[nodiscard]] bool mustWaitToParse(std::string_view query) const;
   /// Works for the rest of this turn's slice. True if the channels can be joined without delay. [loop]
   [[nodiscard]] bool prepare(const std::vector<std::string>& channels) { return prepare(channels, loop_.now()); }
   /// Goes on in later turns for the request that waits with `ticket`. Calls `done` once; false: kPatience is over, or

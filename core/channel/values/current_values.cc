@@ -13,6 +13,9 @@ using State = ValueIntake::State;
 
 constexpr std::size_t kPageValues = 1000;
 constexpr std::size_t kPageBytes = 1 << 20;
+/// A read counts as a search if it takes kMinSearchSteps more than kStepsPerValue for each value that it finds.
+constexpr std::size_t kMinSearchSteps = 128;
+constexpr std::size_t kStepsPerValue = 8;
 
 struct Page {
   std::vector<Value> values;
@@ -49,6 +52,12 @@ Tag mixed(Tag epoch, std::uint64_t digest) {
 }
 
 }  // namespace
+
+CurrentValues::CurrentValues(Parts& parts, const std::function<void(unsigned loop)>& wake)
+    : parts_(parts), wake_(wake), epoch_(parts.own) {
+  const base::Lock lock(parts_.mutex);
+  any_change_ = parts_.values.views.anyChange();
+}
 
 bool CurrentValues::isServing() const {
   const base::Lock lock(parts_.mutex);
@@ -87,12 +96,12 @@ bool CurrentValues::isBehind(const ValueCursor& cursor) const {
   return parts_.names.followsLog() && cursor.epoch == epoch_ && cursor.head > head();
 }
 
-bool CurrentValues::needsReset(std::span<Log* const> logs, const ValueCursor& cursor) {
+bool CurrentValues::needsReset(std::span<ValueView* const> views, const ValueCursor& cursor) {
   if (cursor.epoch != epoch_ || cursor.head > head() || (cursor.load != 0 && cursor.load != load_)) return true;
   // The reader has applied changes that the event log then lost.
   if (parts_.skipped.contains({parts_.names.nameOf(parts_.store.head()).origin, cursor.head})) return true;
   std::uint64_t floor = 0;
-  for (const Log* log : logs) floor = std::max(floor, parts_.values.views.of(*log).floor);
+  for (const ValueView* view : views) floor = std::max(floor, view->untracked ? parts_.values.floor() : view->floor);
   return floor > std::max(numberAt(cursor.place), cursor.clean);
 }
 
@@ -101,13 +110,31 @@ std::optional<CurrentValues::Changes> CurrentValues::readChanges(std::span<Log* 
   const base::Lock lock(parts_.mutex);
   if (parts_.value_intake.state != State::Serving) return std::nullopt;
   Changes changes;
-  changes.reset = needsReset(logs, cursor);
+  std::vector<ValueView*> views;
+  views.reserve(logs.size());
+  for (const Log* log : logs) {
+    if (views.emplace_back(&parts_.values.views.of(*log))->untracked) changes.untracked = true;
+  }
+  changes.reset = needsReset(views, cursor);
   if (changes.reset) cursor = {.epoch = epoch_, .clean = head()};
   cursor.head = head();
   cursor.load = load_;
-  changes.current = parts_.values.read(logs, cursor, most_bytes, changes.values);
+  SearchTime time;
+  changes.current = parts_.values.read(views, cursor, most_bytes, time, changes.values);
   if (changes.current) cursor.place = placeOf(cursor.head);
+  if (time.steps() < kMinSearchSteps + kStepsPerValue * changes.values.size()) return changes;
+  countSearch(time.elapsed());
+  // A reader whose indexes are complete has nothing more to search for.
+  const auto is_indexed = [](const ValueView* view) { return view->search == ValueView::Search::ByIndex; };
+  changes.searched = !std::ranges::all_of(views, is_indexed);
   return changes;
+}
+
+void CurrentValues::countSearch(Clock::duration time) {
+  search_time_ += time;
+  if (search_time_ < kSearchSlice) return;
+  search_time_ = {};
+  search_paused_until_.store(Clock::now() + kSearchPause, std::memory_order_relaxed);
 }
 
 // The relay.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -18,8 +19,7 @@ namespace sse::channel {
 /// the journal's lock only for a bounded step.
 class CurrentValues final : public ValueSync {
  public:
-  CurrentValues(Parts& parts, const std::function<void(unsigned loop)>& wake)
-      : parts_(parts), wake_(wake), epoch_(parts.own) {}
+  CurrentValues(Parts& parts, const std::function<void(unsigned loop)>& wake);
 
   [[nodiscard]] const ValueGroups& groups() const { return parts_.value_groups; }
   [[nodiscard]] bool covers(std::string_view channel) const override { return groups().has(channel); }
@@ -51,11 +51,21 @@ class CurrentValues final : public ValueSync {
     bool reset = false;         ///< the reader must discard everything it has before it applies `values`
     std::vector<Value> values;  ///< values and removals, ordered by Value::place
     bool current = false;       ///< after applying `values`, the reader has exactly this node's values
+    bool searched = false;      ///< the read matched many patterns and found little; see `maySearch`
+    bool untracked = false;     ///< the next change may be announced only through `anyChange`
   };
   /// Returns the changes after `cursor`, up to about `most_bytes`, and advances the cursor. `logs` must come from
   /// `join`. Returns nullopt if the table is not serving.
   [[nodiscard]] std::optional<Changes> readChanges(std::span<Log* const> logs, ValueCursor& cursor,
                                                    std::size_t most_bytes);
+  /// Returns false during the short pause that follows each kSearchSlice of searching, on all loops together. Readers
+  /// whose last read has `searched` wait for its end: a thread that is waiting for the journal's lock would not get
+  /// it from threads that take it again at once.
+  [[nodiscard]] bool maySearch() const { return Clock::now() >= search_paused_until_.load(std::memory_order_relaxed); }
+  static constexpr Duration kSearchSlice{4};
+  static constexpr Duration kSearchPause{1};
+  /// See ValueViews::anyChange.
+  [[nodiscard]] const Log* anyChange() const { return any_change_; }
 
   // Functions for the relay. See ValueSync.
 
@@ -96,11 +106,16 @@ class CurrentValues final : public ValueSync {
  private:
   [[nodiscard]] std::uint64_t head() const SSE_REQUIRES(parts_.mutex);
   [[nodiscard]] std::vector<Identity> takenIn() const SSE_REQUIRES(parts_.mutex);
-  [[nodiscard]] bool needsReset(std::span<Log* const> logs, const ValueCursor& cursor) SSE_REQUIRES(parts_.mutex);
+  [[nodiscard]] bool needsReset(std::span<ValueView* const> views, const ValueCursor& cursor)
+      SSE_REQUIRES(parts_.mutex);
+  void countSearch(Clock::duration time) SSE_REQUIRES(parts_.mutex);
 
   Parts& parts_;
   const std::function<void(unsigned loop)>& wake_;
   const std::uint64_t started_ = stampOfNow();
+  const Log* any_change_ = nullptr;
+  std::atomic<Clock::time_point> search_paused_until_{};
+  Clock::duration search_time_ SSE_GUARDED_BY(parts_.mutex){};  ///< since the last pause
   Tag epoch_ SSE_GUARDED_BY(parts_.mutex);
   std::uint64_t load_ SSE_GUARDED_BY(parts_.mutex) = 1;
   VersionVector merged_ SSE_GUARDED_BY(parts_.mutex);  ///< events covered by the peers' tables that were merged in full

@@ -22,19 +22,20 @@ struct Reading {
     bytes += value.entry->channel().size() + value.entry->body().size();
   }
 
-  bool walk(const ValuesByPlace& all, const std::vector<ValueView*>& views) {
+  bool walk(const ValuesByPlace& all, std::span<ValueView* const> views, SearchTime& time) {
     auto next = all.upper_bound(cursor.place);
-    for (; next != all.end() && !isFull(); ++next) {
+    for (; next != all.end() && !isFull() && !time.isOver(); ++next) {
       const auto channel = next->second->entry->channel();
       const auto has = [channel](const ValueView* view) { return view->has(channel); };
       if (std::ranges::any_of(views, has)) add(*next->second);
       cursor.place = next->first;
       steps += views.size();
+      time.spend(views.size());
     }
     return next == all.end();
   }
 
-  bool mergeIndexes(const std::vector<ValueView*>& views) {
+  bool mergeIndexes(std::span<ValueView* const> views) {
     struct Rest {
       ValuesByPlace::const_iterator next;
       ValuesByPlace::const_iterator end;
@@ -112,19 +113,20 @@ void ValueTable::setFloor(std::uint64_t floor) {
   views.startAnew(floor);
 }
 
-bool ValueTable::read(std::span<Log* const> logs, ValueCursor& cursor, std::size_t most_bytes,
+bool ValueTable::read(std::span<ValueView* const> wanted, ValueCursor& cursor, std::size_t most_bytes, SearchTime& time,
                       std::vector<Value>& out) {
-  std::vector<ValueView*> wanted;
-  std::size_t looked = 0;
-  for (const Log* log : logs) {
-    ValueView& view = *wanted.emplace_back(&views.of(*log));
-    if (view.search != ValueView::Search::Undecided) continue;
-    if (looked >= kMostSteps) return false;
-    looked += views.decide(view, rows_.by_name);
-  }
-  const auto walks = [](const ValueView* view) { return view->search == ValueView::Search::ByWalk; };
   Reading reading{cursor, most_bytes, out};
-  return std::ranges::any_of(wanted, walks) ? reading.walk(rows_.by_place, wanted) : reading.mergeIndexes(wanted);
+  // If one view needs a scan, the indexes of the others are of no use and are not built.
+  const auto walks = [](const ValueView* view) { return view->search == ValueView::Search::ByWalk; };
+  if (std::ranges::any_of(wanted, walks)) return reading.walk(rows_.by_place, wanted, time);
+  for (ValueView* view : wanted) {
+    if (view->search == ValueView::Search::ByIndex) continue;
+    if (time.isOver()) return false;
+    views.decide(*view, rows_.by_name, time);
+    if (walks(view)) return reading.walk(rows_.by_place, wanted, time);
+    if (view->search == ValueView::Search::Indexing) return false;
+  }
+  return reading.mergeIndexes(wanted);
 }
 
 }  // namespace sse::channel

@@ -31,7 +31,8 @@ class ValueTable {
     std::size_t value_bytes = 0;
     std::size_t removal_bytes = 0;
   };
-  /// Maximum number of values or patterns that one read examines. This bounds how long the journal's lock is held.
+  /// Maximum number of values or patterns that one read examines. Together with SearchTime, this bounds how long the
+  /// journal's lock is held.
   static constexpr std::size_t kMostSteps = 4096;
 
   explicit ValueTable(WakeList& wakes) : views(wakes) {}
@@ -52,9 +53,10 @@ class ValueTable {
   [[nodiscard]] std::uint64_t floor() const { return floor_; }
   void setFloor(std::uint64_t floor);
 
-  /// Appends to `out` the changes after `cursor` in the views of `logs`, up to about `most_bytes`, and advances
-  /// `cursor.place`. Returns true if no changes remain.
-  bool read(std::span<Log* const> logs, ValueCursor& cursor, std::size_t most_bytes, std::vector<Value>& out);
+  /// Appends to `out` the changes after `cursor` in the `wanted` views, up to about `most_bytes`, and advances
+  /// `cursor.place`. Stops early if `time` runs out. Returns true if no changes remain.
+  bool read(std::span<ValueView* const> wanted, ValueCursor& cursor, std::size_t most_bytes, SearchTime& time,
+            std::vector<Value>& out);
 
   ValueViews views;
 

@@ -12,50 +12,88 @@ Log* ValueViews::join(std::string_view name, unsigned loop, std::uint64_t floor,
   if (found == all_.end()) {
     if (all_.size() >= most) return nullptr;
     auto view = std::make_unique<ValueView>(name, floor);
-    if (ChannelPattern::isName(name)) {
-      patterns_.add(view->log);
-      view->pattern = &patterns_.patternOf(view->log);
-    }
+    if (ChannelPattern::isName(name)) addPattern(*view);
+    by_log_.emplace(&view->log, view.get());
     const std::string_view kept_name = view->log.name();
     found = all_.emplace(kept_name, std::move(view)).first;
   }
-  found->second->log.loops.readers |= std::uint64_t{1} << loop;
-  return &found->second->log;
+  ValueView& view = *found->second;
+  view.log.loops.readers |= std::uint64_t{1} << loop;
+  if (view.untracked) any_change_.loops.readers |= std::uint64_t{1} << loop;
+  return &view.log;
+}
+
+void ValueViews::addPattern(ValueView& view) {
+  if (crowd() >= kMaxCrowd) {
+    auto pattern = std::make_unique<const match::Pattern>(match::Pattern::named(view.log.name()));
+    const auto tracked = tracked_by_prefix_.find(pattern->beginning());
+    if (tracked != tracked_by_prefix_.end() && tracked->second >= kAlwaysTracked) {
+      view.pattern = pattern.get();
+      view.untracked = std::move(pattern);
+      untracked_.insert(&view);
+      return dropIndex(view, ByWalk);
+    }
+  }
+  patterns_.add(view.log);
+  view.pattern = &patterns_.patternOf(view.log);
+  ++tracked_by_prefix_[view.pattern->beginning()];
+}
+
+void ValueViews::removePattern(ValueView& view) {
+  if (view.untracked) {
+    untracked_.erase(&view);
+    if (untracked_.empty()) any_change_.loops.readers = 0;
+    return;
+  }
+  const auto tracked = tracked_by_prefix_.find(view.pattern->beginning());
+  if (--tracked->second == 0) tracked_by_prefix_.erase(tracked);
+  patterns_.remove(view.log);
 }
 
 bool ValueViews::release(const Log& log) {
-  const auto found = all_.find(log.name());
-  if (found == all_.end() || &found->second->log != &log) return false;
-  ValueView& view = *found->second;
+  const auto found = by_log_.extract(&log);
+  if (found.empty()) return false;
+  ValueView& view = *found.mapped();
   dropIndex(view, Undecided);
-  if (view.pattern != nullptr) patterns_.remove(view.log);
-  all_.erase(found);
+  if (view.pattern != nullptr) removePattern(view);
+  all_.erase(all_.find(log.name()));
   return true;
 }
 
-std::size_t ValueViews::decide(ValueView& view, const ValuesByName& values) {
-  view.search = ByIndex;
+void ValueViews::decide(ValueView& view, const ValuesByName& values, SearchTime& time) {
   if (view.pattern == nullptr) {
+    view.search = ByIndex;
     if (const auto found = values.find(view.log.name()); found != values.end()) addToIndex(view, found->second);
-    return 1;
+    return time.spend(1);
   }
-  const auto& beginning = view.pattern->beginning();
-  const auto first = values.lower_bound(beginning);
-  auto end = first;
-  std::size_t count = 0;
-  for (; end != values.end() && end->first.starts_with(beginning) && count <= kMostInIndex; ++end) ++count;
-  if (count > kMostInIndex) dropIndex(view, ByWalk);
-  for (auto next = first; next != end && view.search == ByIndex; ++next) {
-    if (view.has(next->first)) addToIndex(view, next->second);
+  const auto& prefix = view.pattern->beginning();
+  const auto has_prefix = [&](auto row) { return row != values.end() && row->first.starts_with(prefix); };
+  if (view.search == Undecided) {
+    std::size_t count = 0;
+    for (auto row = values.lower_bound(prefix); has_prefix(row) && count <= kMostInIndex; ++row, ++count) time.spend(1);
+    if (count > kMostInIndex) return dropIndex(view, ByWalk);
+    view.search = Indexing;
+    view.next_name = prefix;
   }
-  return count;
+  for (auto row = values.lower_bound(view.next_name); has_prefix(row); ++row) {
+    if (time.isOver()) {
+      view.next_name = row->first;
+      return;
+    }
+    if (view.has(row->first)) addToIndex(view, row->second);
+    if (view.search == ByWalk) return;
+    time.spend(1);
+  }
+  view.search = ByIndex;
 }
 
 void ValueViews::addToIndex(ValueView& view, const Value& value) {
-  const bool is_full = view.index.size() >= kMostInIndex || indexed_ >= kMostInAll;
+  const std::size_t before = view.index.size();
+  const bool is_full = before >= kMostInIndex || indexed_ >= kMostInAll;
   if (is_full && view.pattern != nullptr) return dropIndex(view, ByWalk);
+  // A value that has changed while the view was Indexing is there already.
   view.index.emplace_hint(view.index.end(), value.place, &value);
-  ++indexed_;
+  indexed_ += view.index.size() - before;
 }
 
 void ValueViews::dropIndex(ValueView& view, ValueView::Search next) {
@@ -76,9 +114,10 @@ void ValueViews::forEachOf(std::string_view channel, const Each& each) {
 void ValueViews::noteChanged(const Value& value, std::uint64_t before) {
   forEachOf(value.entry->channel(), [&](ValueView& view) {
     indexed_ -= view.index.erase(before);
-    if (view.search == ByIndex) addToIndex(view, value);
+    if (view.search == ByIndex || view.search == Indexing) addToIndex(view, value);
     wakes_.mark(view.log, value.place);
   });
+  wakes_.mark(any_change_, value.place);
 }
 
 void ValueViews::noteForgotten(const Value& removal) {
@@ -90,8 +129,11 @@ void ValueViews::noteForgotten(const Value& removal) {
 
 std::size_t ValueViews::subscribers(std::string_view channel) {
   std::size_t count = 0;
-  forEachOf(channel,
-            [&count](const ValueView& view) { count += view.log.subscribers.load(std::memory_order_relaxed); });
+  const auto add = [&count](const ValueView& view) { count += view.log.subscribers.load(std::memory_order_relaxed); };
+  forEachOf(channel, add);
+  for (const ValueView* view : untracked_) {
+    if (view->has(channel)) add(*view);
+  }
   return count;
 }
 
@@ -102,7 +144,7 @@ std::uint32_t ValueViews::subscribersByName(std::string_view channel) const {
 
 void ValueViews::startAnew(std::uint64_t floor) {
   for (const auto& [name, view] : all_) {
-    dropIndex(*view, Undecided);
+    if (!view->untracked) dropIndex(*view, Undecided);
     view->floor = floor;
     wakes_.mark(view->log, placeOf(floor));
   }

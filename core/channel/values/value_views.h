@@ -4,10 +4,14 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <unordered_map>
+#include <unordered_set>
 
 #include "channel/patterns/views.h"
 #include "channel/stored_log.h"
+#include "channel/values/search_time.h"
 #include "channel/values/value.h"
 #include "channel/wake_list.h"
 
@@ -17,18 +21,22 @@ namespace sse::channel {
 struct ValueView {
   /// How the view finds its values. A view with few values keeps an index of them. A view with many scans the whole
   /// table instead.
-  enum class Search : std::uint8_t { Undecided, ByIndex, ByWalk };
+  enum class Search : std::uint8_t { Undecided, Indexing, ByIndex, ByWalk };
 
-  ValueView(std::string_view name, std::uint64_t table_floor)
-      : log(std::string(name), UINT64_MAX), floor(table_floor) {}
+  /// The floor of `log`, by which an event loop recognizes the log of a view.
+  static constexpr std::uint64_t kLogFloor = UINT64_MAX;
 
-  /// An always empty history that exists only to wake the readers' event loops. Its floor is set to the maximum, which
-  /// makes the loops leave each stream to read for itself.
+  ValueView(std::string_view name, std::uint64_t table_floor) : log(std::string(name), kLogFloor), floor(table_floor) {}
+
+  /// An always empty history that exists only to wake the readers' event loops.
   StoredLog log;
   const match::Pattern* pattern = nullptr;  ///< null if the view is for a single channel
   std::uint64_t floor;                      ///< the view's removals up to this change number may have been forgotten
   Search search = Search::Undecided;
   ValuesByPlace index;
+  std::string next_name;  ///< while Indexing: the channel at which indexing continues
+  /// Holds the pattern if the view is untracked; see ValueViews.
+  std::unique_ptr<const match::Pattern> untracked;
 
   [[nodiscard]] bool has(std::string_view channel) const {
     return pattern != nullptr ? pattern->matches(channel) : channel == log.name();
@@ -37,10 +45,18 @@ struct ValueView {
 
 /// The set of all ValueViews. A view exists for as long as it has readers. Owned by the ValueTable. Callers must hold
 /// the journal's lock.
+///
+/// Each change is matched against the patterns that share its channel's prefix, at the publisher's expense. To bound
+/// that cost, patterns beyond kMaxCrowd are *untracked*: changes are not matched against them. Their readers wake up
+/// on every change, through `anyChange`, and do the matching themselves. An untracked view always scans the table, and
+/// its `floor` is not maintained.
 class ValueViews {
  public:
   static constexpr std::size_t kMostInIndex = 16'384;
   static constexpr std::size_t kMostInAll = 524'288;  ///< total index entries of all views, about 32 MiB
+  static constexpr std::size_t kMaxCrowd = 2048;      ///< see `crowd`
+  /// This many patterns with one prefix are tracked regardless of kMaxCrowd, so that one reader cannot use it all up.
+  static constexpr std::size_t kAlwaysTracked = 16;
 
   explicit ValueViews(WakeList& wakes) : wakes_(wakes) {}
 
@@ -50,10 +66,12 @@ class ValueViews {
   /// Destroys the view of `log`. Call it when `log` has lost its last reader. Returns false if `log` does not belong to
   /// a view.
   bool release(const Log& log);
-  [[nodiscard]] ValueView& of(const Log& log) { return *all_.at(log.name()); }
-  /// Chooses the view's `search` method and builds its index if it gets one. Returns the number of channel names
-  /// examined.
-  std::size_t decide(ValueView& view, const ValuesByName& values);
+  [[nodiscard]] ValueView& of(const Log& log) { return *by_log_.at(&log); }
+  /// Chooses the view's `search` method and builds its index if it gets one. If `time` runs out, the view is left
+  /// Indexing, and the next call continues.
+  void decide(ValueView& view, const ValuesByName& values, SearchTime& time);
+  /// Returns the log that has news whenever a value changes, for the loops with untracked views. Needs no lock.
+  [[nodiscard]] const Log* anyChange() const { return &any_change_; }
 
   /// Updates the views that contain `value` and wakes their readers. `before` is the place of the channel's previous
   /// value, or 0 if it had none.
@@ -67,7 +85,7 @@ class ValueViews {
   [[nodiscard]] std::size_t subscribers(std::string_view channel);
   /// Returns the number of streams that read the channel's value by name.
   [[nodiscard]] std::uint32_t subscribersByName(std::string_view channel) const;
-  /// Returns the maximum number of patterns that one channel may have to be matched against. See Views::crowd.
+  /// Returns the maximum number of patterns that one change may have to be matched against. See Views::crowd.
   [[nodiscard]] std::size_t crowd() const { return patterns_.crowd(); }
   /// Returns how many times a view has had to fall back to scanning the table.
   [[nodiscard]] std::uint64_t walked() const { return walked_; }
@@ -75,12 +93,18 @@ class ValueViews {
  private:
   template <typename Each>
   void forEachOf(std::string_view channel, const Each& each);
+  void addPattern(ValueView& view);
+  void removePattern(ValueView& view);
   void addToIndex(ValueView& view, const Value& value);
   void dropIndex(ValueView& view, ValueView::Search next);
 
   WakeList& wakes_;
   std::map<std::string_view, std::unique_ptr<ValueView>> all_;
-  Views patterns_;
+  std::unordered_map<const Log*, ValueView*> by_log_;
+  Views patterns_;  ///< of the tracked views
+  std::unordered_map<std::string, std::size_t> tracked_by_prefix_;
+  std::unordered_set<const ValueView*> untracked_;
+  StoredLog any_change_{"", ValueView::kLogFloor};
   std::size_t indexed_ = 0;
   std::uint64_t walked_ = 0;
 };

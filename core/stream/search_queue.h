@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <unordered_set>
+#include <utility>
+
+#include "channel/values/current_values.h"
+#include "sse/loop.h"
+
+namespace sse::stream {
+
+/// The streams of current values that search: they match many patterns for each value that they find. They take turns,
+/// in time slices between which the loop serves everyone else and the journal's lock is free. Other streams therefore
+/// never queue behind them. Owned by the Pump. [loop]
+class SearchQueue {
+ public:
+  /// Identifies a stream, which may end while it waits.
+  struct Stream {
+    std::uint32_t slot;
+    std::uint32_t generation;
+  };
+
+  /// `run` lets the stream read once. `values` may be null if no stream is ever added.
+  SearchQueue(Loop& loop, const channel::CurrentValues* values, std::function<void(Stream)> run)
+      : loop_(loop), values_(values), run_(std::move(run)) {}
+
+  /// Queues the stream, unless it is queued already.
+  void add(Stream stream);
+  /// Returns true during a call of `run`.
+  [[nodiscard]] bool isRunning() const { return running_; }
+
+ private:
+  void work();
+
+  Loop& loop_;
+  const channel::CurrentValues* const values_;
+  const std::function<void(Stream)> run_;
+  std::deque<Stream> queue_;
+  std::unordered_set<std::uint32_t> queued_;  ///< generations, which are unique on a loop
+  Registration timer_;
+  bool running_ = false;
+};
+
+}  // namespace sse::stream

@@ -1,0 +1,50 @@
+#include "stream/stall_budget.h"
+
+#include <cstdint>
+#include <utility>
+
+namespace sse::stream {
+
+StallBudget::Claim::Claim(StallBudget& budget, Session& session)
+    : budget_(budget), place_(budget.order_.insert(budget.order_.end(), &session)) {}
+
+StallBudget::Claim::~Claim() {
+  set({});
+  budget_.order_.erase(place_);
+}
+
+void StallBudget::Claim::set(Usage usage) {
+  const auto before = static_cast<std::int64_t>(budget_.used());
+  budget_.private_bytes_ = budget_.private_bytes_ - usage_.private_bytes + usage.private_bytes;
+  if (usage.partial) budget_.add(usage.partial);
+  if (usage_.partial) budget_.remove(usage_.partial);
+  if (usage.values != usage_.values) {
+    if (usage.values) budget_.add(*usage.values);
+    if (usage_.values) budget_.remove(*usage_.values);
+  }
+  usage_ = std::move(usage);
+  budget_.gauge_.add(static_cast<std::int64_t>(budget_.used()) - before);
+}
+
+void StallBudget::add(const channel::EntryRef& entry) {
+  if (++holders_[entry.get()] == 1) entry_bytes_ += entry->footprint();
+}
+
+void StallBudget::remove(const channel::EntryRef& entry) {
+  const auto found = holders_.find(entry.get());
+  if (--found->second > 0) return;
+  holders_.erase(found);
+  entry_bytes_ -= entry->footprint();
+}
+
+void StallBudget::add(const Entries& entries) {
+  private_bytes_ += entries.capacity() * sizeof(channel::EntryRef);
+  for (const auto& entry : entries) add(entry);
+}
+
+void StallBudget::remove(const Entries& entries) {
+  private_bytes_ -= entries.capacity() * sizeof(channel::EntryRef);
+  for (const auto& entry : entries) remove(entry);
+}
+
+}  // namespace sse::stream

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstddef>
+#include <list>
+#include <memory>
+#include <unordered_map>
+#include <vector>
+
+#include "channel/entry.h"
+#include "sse/metrics.h"
+
+namespace sse::stream {
+
+class Session;
+
+/// Accounts for the memory that stalled streams keep alive, so that it can be limited by `stream.stalled_budget`. A
+/// stream is stalled while its socket is full. Only streams whose bytes are rendered for them alone take part. An entry
+/// counts once, however many streams hold it, and whether or not the journal still has it. Owned by the Pump, and must
+/// outlive its claims. [loop]
+class StallBudget {
+ public:
+  using Entries = std::vector<channel::EntryRef>;
+
+  /// What one stream keeps alive.
+  struct Usage {
+    std::size_t private_bytes = 0;
+    channel::EntryRef partial = {};              ///< the entry or frame that is half written
+    std::shared_ptr<const Entries> values = {};  ///< current values that were read and not yet rendered
+  };
+
+  /// One stream's part of the budget, which is returned on destruction. Owned by that stream's session.
+  class Claim {
+   public:
+    Claim(StallBudget& budget, Session& session);
+    ~Claim();
+    Claim(const Claim&) = delete;
+    Claim& operator=(const Claim&) = delete;
+
+    void set(Usage usage);
+    /// Records that the client has just accepted some bytes.
+    void noteProgress() { budget_.order_.splice(budget_.order_.end(), budget_.order_, place_); }
+
+   private:
+    StallBudget& budget_;
+    std::list<Session*>::iterator place_;
+    Usage usage_;
+  };
+
+  explicit StallBudget(Gauge& gauge) : gauge_(gauge) {}
+
+  /// Returns the bytes that no two streams share.
+  [[nodiscard]] std::size_t privateBytes() const { return private_bytes_; }
+  /// Returns the stream to close if more than `limit` bytes are in use: the one that has gone longest without
+  /// progress. Otherwise returns null. The last stream is never returned, so that an event of any size can be sent.
+  [[nodiscard]] Session* nextToClose(std::size_t limit) const {
+    return used() > limit && order_.size() > 1 ? order_.front() : nullptr;
+  }
+
+ private:
+  [[nodiscard]] std::size_t used() const { return private_bytes_ + entry_bytes_; }
+  void add(const channel::EntryRef& entry);
+  void remove(const channel::EntryRef& entry);
+  void add(const Entries& entries);
+  void remove(const Entries& entries);
+
+  Gauge& gauge_;
+  std::list<Session*> order_;  ///< by last progress, oldest first
+  std::unordered_map<const channel::Entry*, std::size_t> holders_;
+  std::size_t private_bytes_ = 0;
+  std::size_t entry_bytes_ = 0;
+};
+
+}  // namespace sse::stream
