@@ -44,13 +44,16 @@ struct Node {
                  .now_us = [this] { return nowUs(); },
                  .unix_ms = [this] { return nowUs() / 1000; },
                  .random = [&rng = parts.rng] { return rng.next(); }}),
-        appender(shared, loop, parts.appended) {
+        appender(shared, loop, parts.appended),
+        appended_(parts.appended) {
     shared.peers.follow(bus, true);
-    tick();
+    replica.tick();
+    scheduleTick();
   }
 
-  void followLog() {
-    replica.useLog({.log = true}, logger, [] {});
+  /// Calls `current` when the node may start serving.
+  void followLog(std::function<void()> current = [] {}) {
+    replica.useLog({.log = true}, logger, std::move(current));
     log = replica.log();
   }
   /// Delivers a message of the transport.
@@ -81,11 +84,16 @@ struct Node {
     return nowUs();
   }
 
-  void tick() {
-    ticker_ = loop.after(kTick, [this] { tick(); });
-    replica.tick();
+  void scheduleTick() {
+    ticker_ = loop.after(kTick, [this] {
+      scheduleTick();
+      replica.tick();
+      // The tick may have ended the run of a lost writer, using the replica's own Appender.
+      appended_();
+    });
   }
 
+  const std::function<void()> appended_;
   Registration ticker_;
 };
 
