@@ -68,7 +68,7 @@ void SavedValues::onState(const CopyState& state) {
     return rewriter_.rewrite(*known_);
   }
   // Saving from an earlier number would need removals that the table may have forgotten.
-  if (state.log != known_->log || state.rangeOf(groups) < known_->rangeOf(groups)) return reload();
+  if (state.log != known_->log || state.isOlderThan(*known_, groups)) return reload();
   has_new_epoch_ = has_new_epoch_ || state.epoch != known_->epoch;
   known_ = state;
   save(state);
@@ -91,9 +91,13 @@ void SavedValues::save(CopyState state) {
   const auto unsaved = range ? values_.unsavedAfter(range->first) : std::nullopt;
   if (!unsaved || !range) return reload();
   noteSaved(range->first);
-  // A node that lags would replace rows by older ones.
-  if (unsaved->head == range->first || unsaved->head < range->second) return rest();
-  state.raise(groups, unsaved->upto);
+  if (unsaved->head <= range->first) return rest();
+  // A node that lags would replace rows by older ones. It must not reload either, since its changes are unsaved.
+  if (unsaved->head < range->second) {
+    noteWorking();
+    return stepAfter(kEvery);
+  }
+  state.raise(groups, range->first, unsaved->upto);
   copy_.save(unsaved->entries, state, [this, upto = unsaved->upto, head = unsaved->head](const Result<void>& outcome) {
     if (outcome) {
       noteSaved(upto);

@@ -6,6 +6,7 @@
 #include "base/tag.h"
 #include "channel/position.h"
 #include "channel/values/value.h"
+#include "sse/channel_pattern.h"
 #include "sse/units.h"
 
 namespace sse::replica {
@@ -15,6 +16,8 @@ constexpr Duration kTimeout{10'000};
 constexpr std::string_view kFormat = "1";
 /// The mark is part of the token, so that a node of version 0.2.0 keeps it on each save and drops it on each loss.
 constexpr std::string_view kRewrittenPrefix = "full";
+/// A rewritten group is stored like a group that has this prefix and the number 0, which version 0.2.0 preserves.
+constexpr std::string_view kRewrittenGroup = "\t";
 
 /// Removes what stands before `sign` from `text`, and the sign.
 std::string_view cutAt(char sign, std::string_view& text) {
@@ -28,6 +31,7 @@ std::string textOf(const CopyState& state) {
   for (const Tag& tag : {state.log, state.epoch, state.intact}) lines.append(" ").append(text(tag));
   lines += '\n';
   for (const auto& [group, number] : state.saved) lines += std::to_string(number) + " " + group + "\n";
+  for (const auto& group : state.rewritten) lines.append("0 ").append(kRewrittenGroup).append(group).append("\n");
   return lines;
 }
 
@@ -49,7 +53,12 @@ Result<CopyState> parseState(const CopyAnswered& answer) {
   while (!rest.empty()) {
     const auto number = parseNumber<std::uint64_t>(cutAt(' ', rest));
     if (!number) return unknown;
-    state.saved.emplace(cutAt('\n', rest), *number);
+    const auto group = cutAt('\n', rest);
+    if (!group.starts_with(kRewrittenGroup)) {
+      state.saved.emplace(group, *number);
+    } else if (state.isRewritten()) {
+      state.rewritten.emplace(group.substr(kRewrittenGroup.size()));
+    }
   }
   return state;
 }
@@ -74,6 +83,13 @@ Result<ValueCopy::Rows> parseRows(const CopyAnswered& answer, const Tag& epoch) 
   return rows;
 }
 
+/// Returns true if every channel of the group `inner` is known to belong to `outer`. See ValueGroups::names.
+bool includesGroup(const std::string& outer, std::string_view inner) {
+  if (outer.find('\t') != std::string::npos) return false;
+  const auto pattern = ChannelPattern::wildcard(outer);
+  return pattern && pattern->matches(cutAt('\t', inner));
+}
+
 }  // namespace
 
 std::optional<std::pair<std::uint64_t, std::uint64_t>> CopyState::rangeOf(
@@ -88,15 +104,28 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> CopyState::rangeOf(
   return range;
 }
 
-void CopyState::raise(const std::vector<std::string>& groups, std::uint64_t number) {
-  for (const auto& group : groups) saved[group] = std::max(saved[group], number);
+bool CopyState::isOlderThan(const CopyState& other, const std::vector<std::string>& groups) const {
+  return std::ranges::any_of(
+      groups, [&](const auto& group) { return !saved.contains(group) || saved.at(group) < other.saved.at(group); });
+}
+
+void CopyState::raise(const std::vector<std::string>& groups, std::uint64_t from, std::uint64_t upto) {
+  for (auto& [name, number] : saved) {
+    const auto includes = [&inner = name](const auto& group) { return group == inner || includesGroup(group, inner); };
+    if (number >= from && std::ranges::any_of(groups, includes)) number = std::max(number, upto);
+  }
 }
 
 bool CopyState::isRewritten() const { return text(intact).starts_with(kRewrittenPrefix); }
 
-void CopyState::markRewritten(std::uint64_t random) {
-  intact = base::tagFromBits(random);
-  std::ranges::copy(kRewrittenPrefix, intact.begin());
+bool CopyState::isRewritten(const std::vector<std::string>& groups) const {
+  return isRewritten() && std::ranges::all_of(groups, [this](const auto& group) { return rewritten.contains(group); });
+}
+
+Tag rewrittenToken(const Tag& intact) {
+  auto token = base::tagFromBits(base::stableHash(text(intact), 0));
+  std::ranges::copy(kRewrittenPrefix, token.begin());
+  return token;
 }
 
 CopyRow rowOf(const channel::Entry& entry, const Tag& epoch) {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -23,22 +24,32 @@ struct CopyState {
   Tag intact{};  ///< changes whenever updates were lost, so that all running nodes log a warning
   std::map<std::string, std::uint64_t> saved;  ///< for each group, the event number up to which its rows are complete
   std::string version;                         ///< see CopyAnswered::version
+  /// The groups whose rows were rewritten from a complete table when `intact` got its value. See `rewrittenToken`.
+  std::set<std::string> rewritten;
 
   /// Returns the lowest saved number among `groups`, and the highest among all groups, since other groups may cover the
   /// same channels. Returns nullopt if one of `groups` has no saved number.
   [[nodiscard]] std::optional<std::pair<std::uint64_t, std::uint64_t>> rangeOf(
       const std::vector<std::string>& groups) const;
-  /// Raises the saved number of each of `groups` to at least `number`.
-  void raise(const std::vector<std::string>& groups, std::uint64_t number);
+  /// Returns true if one of `groups` has no saved number here, or a lower one than in `other`, which must have them
+  /// all.
+  [[nodiscard]] bool isOlderThan(const CopyState& other, const std::vector<std::string>& groups) const;
+  /// Records a save of all changes of `groups` after event `from` and up to event `upto`. This also applies to other
+  /// groups that were complete up to `from` and whose channels are all part of one of `groups`.
+  void raise(const std::vector<std::string>& groups, std::uint64_t from, std::uint64_t upto);
   /// Returns true if the copy was rewritten from a node's complete table, and no loss has been recorded since.
   [[nodiscard]] bool isRewritten() const;
-  /// Replaces `intact` with a token for which `isRewritten` is true. `random` makes the token unique.
-  void markRewritten(std::uint64_t random);
-  /// Ignores `intact` and `version`.
+  /// Returns true if that applies to each of `groups`.
+  [[nodiscard]] bool isRewritten(const std::vector<std::string>& groups) const;
+  /// Ignores `intact`, `version` and `rewritten`.
   bool operator==(const CopyState& other) const {
     return log == other.log && epoch == other.epoch && saved == other.saved;
   }
 };
+
+/// Returns the CopyState::intact of a copy that was rewritten from a table, given that of the copy that the table was
+/// loaded from. Other nodes can thus tell whether their own table has the same origin, and is therefore as complete.
+[[nodiscard]] Tag rewrittenToken(const Tag& intact);
 
 /// Encodes a value as a row of a copy with this epoch. For a removal, returns a row that deletes the channel's row.
 [[nodiscard]] CopyRow rowOf(const channel::Entry& entry, const Tag& epoch);

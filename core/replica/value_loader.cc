@@ -49,7 +49,7 @@ void ValueLoader::begin() {
     return write(next, is_other_log ? kLogLost : nullptr);
   }
   const auto before = std::exchange(intact_, state_.intact);
-  if (before != Tag() && before != intact_ && !state_.isRewritten()) {
+  if (before != Tag() && before != intact_ && !state_.isRewritten(groups_)) {
     parts_.incomplete("the saved copy is gone, or another node has found changes to be lost");
   }
   values_.beginLoad(state_.epoch);
@@ -141,16 +141,26 @@ void ValueLoader::readRows(std::string from) {
     if (!rows) return parts_.done(rows.error());
     values_.load(rows->entries);
     values_.unload(rows->deleted, leastOf(state_).value_or(0));
-    if (!rows->next.empty()) return readRows(rows->next);
-    catchUp([this] {
-      if (!values_.endLoad(floor_)) return load();
-      has_loaded_ = true;
-      margin_ = 0;
-      added_.clear();
-      written_.clear();
-      parts_.done(state_);
-    });
+    rows->next.empty() ? verifyState() : readRows(rows->next);
   });
+}
+
+/// If the copy was damaged or replaced while its rows were read, the table may be incomplete.
+void ValueLoader::verifyState() {
+  parts_.copy.readState([this](const Result<CopyState>& state) {
+    if (!state) return parts_.done(state);
+    if (state->epoch != state_.epoch || state->isOlderThan(state_, groups_)) return load();
+    catchUp([this] { finish(); });
+  });
+}
+
+void ValueLoader::finish() {
+  if (!values_.endLoad(floor_)) return load();
+  has_loaded_ = true;
+  margin_ = 0;
+  added_.clear();
+  written_.clear();
+  parts_.done(state_);
 }
 
 }  // namespace sse::replica

@@ -51,6 +51,8 @@ class ValueLoader {
   void replay(std::uint64_t after, std::uint64_t until);
   void onLost(std::uint64_t upto);
   void readRows(std::string from);
+  void verifyState();
+  void finish();
 
   const Parts parts_;
   channel::CurrentValues& values_;

@@ -14,22 +14,23 @@ constexpr Duration kMaxConflictDelay{100};
 
 bool needsRewrite(const CopyState& state, const CopyState& known, const std::vector<std::string>& groups) {
   if (state.log != Tag() && state.log != known.log) return false;
-  const auto range = state.rangeOf(groups);
-  if (!range) return true;
-  if (state.intact != known.intact) return !state.isRewritten();
-  return range < known.rangeOf(groups);
+  const bool is_older = state.isOlderThan(known, groups);
+  if (!state.isRewritten()) return is_older || state.intact != known.intact;
+  // The rewrite came from a table like this one, but that node may have other groups or may have saved less.
+  if (state.intact == rewrittenToken(known.intact)) return is_older || !state.isRewritten(groups);
+  // After any other rewrite, it is this table that may be incomplete.
+  return is_older && state.intact == known.intact && state.epoch == known.epoch;
 }
 
 ValueRewriter::ValueRewriter(Parts parts) : parts_(std::move(parts)), values_(*parts_.journal.values()) {}
 
 void ValueRewriter::rewrite(const CopyState& known) {
   known_ = known;
-  epoch_ = base::tagFromBits(parts_.random());
   catchUp([this] { scanRows({}); });
 }
 
 void ValueRewriter::scanRows(std::string from) {
-  parts_.copy.readRows(epoch_, std::move(from), [this](const Result<ValueCopy::Rows>& rows) {
+  parts_.copy.readRows(known_.epoch, std::move(from), [this](const Result<ValueCopy::Rows>& rows) {
     if (!rows) return parts_.done(rows.error());
     ++pages_done_;
     std::vector<std::string> obsolete;
@@ -59,7 +60,7 @@ void ValueRewriter::writeValues(std::uint64_t after_place) {
     const auto entries = std::ranges::any_of(groups(), was_saved) ? values_.valuesAfter(place) : std::nullopt;
     if (!entries) return catchUp([this] { switchState(); });
     std::vector<CopyRow> rows;
-    for (const auto& entry : *entries) rows.push_back(rowOf(*entry, epoch_));
+    for (const auto& entry : *entries) rows.push_back(rowOf(*entry, known_.epoch));
     write(
         std::move(rows), state, [this, place] { writeValues(place); },
         [this, after_place] { writeValues(after_place); });
@@ -69,9 +70,12 @@ void ValueRewriter::writeValues(std::uint64_t after_place) {
 void ValueRewriter::switchState() {
   withState([this](const CopyState& state) {
     auto next = state;
-    next.epoch = epoch_;
-    next.markRewritten(parts_.random());
-    for (const auto& group : groups()) next.saved[group] = known_.saved[group];
+    next.intact = rewrittenToken(known_.intact);
+    if (next.intact != state.intact) next.rewritten.clear();
+    for (const auto& group : groups()) {
+      const bool was_rewritten = !next.rewritten.insert(group).second;
+      next.saved[group] = std::max(known_.saved[group], was_rewritten ? next.saved[group] : 0);
+    }
     write({}, next, [this] { parts_.done(Outcome::Rewritten); }, [this] { switchState(); });
   });
 }
@@ -90,7 +94,9 @@ void ValueRewriter::withState(const WithState& next) {
     if (state.log == Tag()) {
       // Rows cannot be written without a state record. This one names no group, so it claims nothing.
       state.log = known_.log;
-      state.epoch = base::tagFromBits(parts_.random());
+      state.intact = base::tagFromBits(parts_.random());
+    } else if (state.intact == known_.intact && state.isRewritten()) {
+      // The copy was rolled back. If it kept the mark under a new epoch, it would pass for another node's rewrite.
       state.intact = base::tagFromBits(parts_.random());
     }
     const auto proceed = [this, state, next] { values_.isServing() ? next(state) : parts_.done(Outcome::Superseded); };
@@ -100,7 +106,9 @@ void ValueRewriter::withState(const WithState& next) {
   });
 }
 
-void ValueRewriter::write(std::vector<CopyRow> rows, const CopyState& state, Step next, Step retry) {
+void ValueRewriter::write(std::vector<CopyRow> rows, CopyState state, Step next, Step retry) {
+  // Nodes that load the copy before and after this write get different values, so they must not share an epoch.
+  state.epoch = base::tagFromBits(parts_.random());
   auto on_saved = [this, next = std::move(next), retry = std::move(retry)](const Result<void>& outcome) {
     if (outcome) {
       ++pages_done_;

@@ -19,9 +19,9 @@ namespace sse::replica {
 /// Replaces an incomplete saved copy with this node's complete table of current values. Owned by SavedValues. [control]
 ///
 /// A rewrite has three steps: it deletes the rows of channels that have no value, writes the values that had been saved
-/// before, and switches the state record to a new epoch that is marked as rewritten. Newer changes are then saved in
-/// the ordinary way. Other nodes keep using the old state until the switch, and reload their tables after it. An
-/// interrupted rewrite therefore leaves the copy no worse than it was.
+/// before, and marks this node's groups as rewritten in the state record. Newer changes are then saved in the ordinary
+/// way. Other nodes with a complete table rewrite any further groups that they have. Every write starts a new epoch, so
+/// all nodes end up with the same values even if the rewrite is interrupted.
 ///
 /// Each write is conditional on the state that was read just before it. It is sent only if the table has followed the
 /// same event log without a gap, up to every event that the copy contains. An older table can thus never replace newer
@@ -60,12 +60,11 @@ class ValueRewriter {
   /// Calls `next` with the current state, as soon as this node may write to the copy.
   void withState(const WithState& next);
   /// Calls `next` after a successful write, and `retry` if another node has written first.
-  void write(std::vector<CopyRow> rows, const CopyState& state, Step next, Step retry);
+  void write(std::vector<CopyRow> rows, CopyState state, Step next, Step retry);
 
   const Parts parts_;
   channel::CurrentValues& values_;
   CopyState known_;
-  Tag epoch_{};  ///< of the rewritten copy
   std::uint64_t pages_done_ = 0;
   Registration retry_;
 };
