@@ -1,5 +1,5 @@
-// Mutation test: the simulator of runs must fail when a rule is removed. Each row changes one place in a copy of the
-// product, builds the simulator with that copy, and expects a simulation that violates a guarantee.
+// Mutation test: the simulators must fail when a rule is removed. Each row changes one place in a copy of the
+// product, builds a simulator with that copy, and expects a simulation that violates a guarantee.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,9 +9,15 @@ import test from 'node:test';
 
 const core = join(import.meta.dirname, '../../core');
 const build = join(import.meta.dirname, '../../build/test');
-const simulatorFile = 'tests/simulator/test_runs_simulator';
 
-/** By rule: the transport whose simulations need it, its file, its code, and what stands there without it. */
+/** By kind of simulation: its program, its test cases, and how many simulations one round has. */
+const kinds = {
+  log: { program: 'test_runs_simulator', cases: '* log *', round: 1000 },
+  relay: { program: 'test_runs_simulator', cases: '* relay *', round: 1000 },
+  values: { program: 'test_values_simulator', cases: '*', round: 200 },
+};
+
+/** By rule: the kind of simulation that needs it, its file, its code, and what stands there without it. */
 const rules = {
   'a Begin names what it had read': ['log', 'channel/runs/log_rules.cc', '!overtaken && ', '(overtaken || true) && '],
   '`lost` names the last activity': [
@@ -69,48 +75,86 @@ const rules = {
     'log.extra().loss.of_run_at != INT64_MIN',
     'false',
   ],
+  'a reader of values at a skipped position is reset': [
+    'values',
+    'channel/values/current_values.cc',
+    'parts_.skipped.contains(',
+    'false && parts_.skipped.contains(',
+  ],
+  'a stream at a skipped position gets a gap': [
+    'values',
+    'resume/planner.cc',
+    'channels.isSkipped(name.deliverer)',
+    'false',
+  ],
+  'an incomplete copy is rewritten, not reloaded': [
+    'values',
+    'replica/saved_values.cc',
+    'needsRewrite(state, *known_, groups)',
+    'false',
+  ],
+  'a rewrite deletes obsolete rows': ['values', 'replica/value_rewriter.cc', 'if (channels.empty())', 'if (true)'],
+  'a rewrite counts only for the groups of its node': [
+    'values',
+    'replica/value_rewriter.cc',
+    ' || !state.isRewritten(groups)',
+    '',
+  ],
+  'a starting node moves past the events that it has missed': [
+    'values',
+    'channel/journal.cc',
+    'parts_.store.skipTo(*position + 1);',
+    '',
+  ],
+  'a load is repeated if the copy was damaged meanwhile': [
+    'values',
+    'replica/value_loader.cc',
+    'state->epoch != state_.epoch || state->isOlderThan(state_, groups_)',
+    'false',
+  ],
 };
 
 /** The words of the command that links the simulator, without those of the shell around it. */
-function linkCommand() {
+function linkCommand(kind) {
+  const simulatorFile = `tests/simulator/${kind.program}`;
   const line = execFileSync('ninja', ['-t', 'commands', '-s', simulatorFile], { cwd: build, encoding: 'utf8' });
   return line.split('&&')[1].trim().split(/\s+/);
 }
 
 /** Builds the simulator in `folder`, with `changed` as the text of `file`. Its whole module is compiled again. */
-function buildSimulator(folder, file, changed) {
+function buildSimulator(kind, folder, file, changed) {
   const [module] = file.split('/');
   const others = readdirSync(join(core, module), { recursive: true })
     .map((name) => join(module, name))
     .filter((path) => path.endsWith('.cc') && path !== file);
   const [source, object, program] = ['module.cc', 'module.o', 'simulator'].map((name) => join(folder, name));
   writeFileSync(source, others.map((path) => `#include "${join(core, path)}"\n`).join('') + changed);
-  const [compiler, ...words] = linkCommand();
+  const [compiler, ...words] = linkCommand(kind);
   execFileSync(compiler, ['-std=c++20', '-DNDEBUG', '-w', `-I${core}`, `-I${core}/sdk`, '-c', source, '-o', object]);
   const linked = words.map((word) => (word.endsWith(`libsse_${module}.a`) ? object : word));
   execFileSync(compiler, [...new Set(linked)].with(linked.indexOf('-o') + 1, program), { cwd: build });
   return program;
 }
 
-/** Runs up to 200,000 simulations, in rounds, because the simulator continues after a fault. */
-function firstFault(simulator, transport) {
-  for (let first = 1; first < 100_000; first += 500) {
-    const options = { encoding: 'utf8', env: { SSE_SIMULATIONS: '1000', SSE_FIRST_SEED: String(first) } };
-    const { stdout } = spawnSync(simulator, [`--test-case=* ${transport} *`], options);
+/** Runs up to 200 rounds of simulations. It uses rounds because the simulator continues after a fault. */
+function firstFault(simulator, { cases, round }) {
+  for (let first = 1; first < 100 * round; first += round / 2) {
+    const options = { encoding: 'utf8', env: { SSE_SIMULATIONS: String(round), SSE_FIRST_SEED: String(first) } };
+    const { stdout } = spawnSync(simulator, [`--test-case=${cases}`], options);
     const fault = stdout.match(/ERROR: (.*: with seed \d+)/);
     if (fault) return fault[1];
   }
   return undefined;
 }
 
-for (const [rule, [transport, file, code, without]] of Object.entries(rules)) {
+for (const [rule, [kind, file, code, without]] of Object.entries(rules)) {
   test(`the simulator fails without the rule: ${rule}`, (context) => {
     const text = readFileSync(join(core, file), 'utf8');
     assert.equal(text.split(code).length, 2, `${file}: expected this once: ${code}`);
     const folder = mkdtempSync(join(tmpdir(), 'sse-simulator-'));
     context.after(() => rmSync(folder, { recursive: true }));
-    const simulator = buildSimulator(folder, file, text.replace(code, without));
-    const fault = firstFault(simulator, transport);
+    const simulator = buildSimulator(kinds[kind], folder, file, text.replace(code, without));
+    const fault = firstFault(simulator, kinds[kind]);
     assert.ok(fault, 'no simulation has failed');
     context.diagnostic(fault);
   });

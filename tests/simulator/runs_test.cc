@@ -1,25 +1,18 @@
 // Runs simulations of each kind. SSE_SIMULATIONS sets their total number, and SSE_FIRST_SEED the first seed. SSE_SEED
 // runs one and prints its trace: SSE_SEED=4711 test_runs_simulator --test-case='*relay under faults'
-#include <cstdlib>
 #include <doctest/doctest.h>
 #include <map>
 
+#include "simulator/setting.h"
 #include "simulator/simulation.h"
-#include "sse/units.h"
 
 using namespace sse;
+using simulator::setting;
 using simulator::Simulation;
 
 namespace {
 
 constexpr std::uint64_t kMostNamed = 10;  ///< seeds that are printed for each fault
-
-/// Reads a number from the environment variable `name`, or from `alias`, which is its former name.
-std::uint64_t setting(const char* name, const char* alias, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  if (text == nullptr) text = std::getenv(alias);
-  return text == nullptr ? otherwise : parseNumber<std::uint64_t>(text).value();
-}
 
 void simulate(Simulation::Kind kind, std::uint64_t percent) {
   simulator::Checker::Tally tally;

@@ -104,6 +104,16 @@ TEST_CASE_FIXTURE(Replicated, "peers are told the position at which streams end"
   CHECK(endings->front().checkpoint.position == 1);
 }
 
+TEST_CASE_FIXTURE(Replicated, "with a log, the head passes a hole even while the node is starting") {
+  auto& journal = replica.journal();
+  journal.follow(tagOf("hamburg"), 0, 0);
+  host.bus().publish(PeerEvents{"hamburg", {}, Identity{tagOf("hamburg"), 8}});
+  loop.run();
+  CHECK(journal.names().nameOf(journal.head()).number == 8);
+  receive(9);
+  CHECK(journal.names().nameOf(journal.head()).number == 9);
+}
+
 TEST_CASE_FIXTURE(Replicated, "with a log, what the bus dropped takes no position of a later event") {
   state = publish::NodeState::Ready;
   auto& journal = replica.journal();
