@@ -76,6 +76,7 @@ void ValueRewriter::switchState() {
       const bool was_rewritten = !next.rewritten.insert(group).second;
       next.saved[group] = std::max(known_.saved[group], was_rewritten ? next.saved[group] : 0);
     }
+    next.raise(groups(), 0, known_.rangeOf(groups())->first);
     write({}, next, [this] { parts_.done(Outcome::Rewritten); }, [this] { switchState(); });
   });
 }
