@@ -42,6 +42,10 @@ class Checker {
   Table checkAgreement();
 
   void expect(bool holds, const std::string& fault);
+  /// Like `expect`, for values that different nodes have served. Nodes with different groups replay different parts of
+  /// the log, so they may keep different remains of a lost change. That is no fault, but it ends the simulation.
+  void expectSame(bool holds, const std::string& fault);
+  [[nodiscard]] bool hasEnded() const { return has_ended_; }
   /// Returns the first violated guarantee, or an empty string.
   [[nodiscard]] const std::string& fault() const { return fault_; }
 
@@ -71,6 +75,7 @@ class Checker {
   Table before_;  ///< the values at the beginning of the episode
   Episode episode_;
   std::string fault_;
+  bool has_ended_ = false;
 };
 
 /// The channels that a simulation publishes to.

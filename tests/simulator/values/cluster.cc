@@ -98,13 +98,16 @@ bool Cluster::settle() {
   constexpr int kMaxRounds = 8;
   // Longer than the timeout of a page, whose response may have been lost.
   constexpr Duration kQuiet = replica::LogPages::kTimeout + Duration(2000);
-  const auto serves = [](const Member& member) { return member.node->journal.values()->isServing(); };
   for (int round = 0; round < kMaxRounds; ++round) {
     const auto writes = storage.writes();
     if (!run(round == 0 ? Duration(4000) : kQuiet)) return false;
-    if (round > 0 && storage.writes() == writes && std::ranges::all_of(members, serves)) return true;
+    if (round > 0 && storage.writes() == writes && isServing()) return true;
   }
   return false;
+}
+
+bool Cluster::isServing() const {
+  return std::ranges::all_of(members, [](const Member& member) { return member.node->journal.values()->isServing(); });
 }
 
 std::size_t Cluster::logged(const std::string& id) const {

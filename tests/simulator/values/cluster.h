@@ -40,6 +40,8 @@ class Cluster {
   /// Runs until all nodes serve values and nobody has written to the copy for a while. Returns false if that does not
   /// happen.
   bool settle();
+  /// Returns true if all nodes serve values.
+  [[nodiscard]] bool isServing() const;
   /// Returns how often a line with this ID has been logged by any node, including those that were killed.
   [[nodiscard]] std::size_t logged(const std::string& id) const;
 

@@ -62,7 +62,7 @@ void ValueReader::onCurrent(Node& node) {
     cursor_.clean = 0;
     setId(cursor_.place);
   }
-  checker_.expect(values_ == tableOf(node, pattern_), "a reader differs from its node at `current`");
+  checker_.expectSame(values_ == tableOf(node, pattern_), "a reader differs from its node at `current`");
   auto cursor = cursor_;
   const auto again = node.journal.values()->readChanges({&log_, 1}, cursor, SIZE_MAX);
   checker_.expect(!again->reset, "a reader is reset although nothing has changed");

@@ -32,7 +32,7 @@ Simulation::Simulation(Layout layout, std::uint64_t seed, bool tracing, Checker:
 std::string Simulation::run() {
   settle();
   cluster_.after_step = [this] { checker_.observe(); };
-  for (int i = 0; i < kEpisodes && checker_.fault().empty(); ++i) runEpisode();
+  for (int i = 0; i < kEpisodes && !checker_.hasEnded(); ++i) runEpisode();
   return checker_.fault();
 }
 
@@ -54,8 +54,8 @@ void Simulation::runEpisode() {
   backup_ = cluster_.storage.data();
   rng_.trace("== an episode begins; protected node: ", protected_ + 1);
   checker_.beginEpisode();
-  for (auto steps = 50 + rng_.below(350); steps > 0 && checker_.fault().empty(); --steps) step();
-  if (checker_.fault().empty()) recover();
+  for (auto steps = 50 + rng_.below(350); steps > 0 && !checker_.hasEnded(); --steps) step();
+  if (!checker_.hasEnded()) recover();
 }
 
 void Simulation::step() {
@@ -92,6 +92,8 @@ void Simulation::publishChange(std::size_t index) {
 void Simulation::inject(Fault fault, std::size_t index) {
   auto& member = cluster_.members[index];
   auto& storage = cluster_.storage;
+  // A loading node cannot notice a rollback that another node's save conceals before the load has finished.
+  if (fault == Fault::RollBackCopy && !cluster_.isServing()) return;
   if (fault >= Fault::DeleteCopy) {
     if (damages_left_ == 0 || rng_.chance(50)) return;
     --damages_left_;
@@ -147,7 +149,7 @@ void Simulation::recover() {
   cluster_.storage.is_full = false;
   for (const auto& member : cluster_.members) member.node->cut = member.link->is_stalled = false;
   settle();
-  if (!checker_.fault().empty()) return;
+  if (checker_.hasEnded()) return;
   checker_.endEpisode();
   for (std::size_t i = 0; i < kNodes; ++i) {
     value_readers_[i].connect(cluster_.members[rng_.below(kNodes)].node);
@@ -172,7 +174,7 @@ void Simulation::checkWrites() {
   const auto index = rng_.below(kNodes);
   cluster_.start(index, Groups(cluster_.members[index].groups));
   cluster_.run(Duration(1000));
-  checker_.expect(checker_.checkAgreement() == values, "a node that starts from the copy has other values");
+  checker_.expectSame(checker_.checkAgreement() == values, "a node that starts from the copy has other values");
 }
 
 }  // namespace sse::simulator::values
