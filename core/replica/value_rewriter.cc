@@ -26,6 +26,7 @@ ValueRewriter::ValueRewriter(Parts parts) : parts_(std::move(parts)), values_(*p
 
 void ValueRewriter::rewrite(const CopyState& known) {
   known_ = known;
+  replaced_epochs_.clear();
   catchUp([this] { scanRows({}); });
 }
 
@@ -91,6 +92,9 @@ void ValueRewriter::withState(const WithState& next) {
   parts_.copy.readState([this, next](const Result<CopyState>& found) {
     if (!found) return parts_.done(found.error());
     if (!needsRewrite(*found, known_, groups())) return parts_.done(Outcome::Superseded);
+    // If the copy was damaged again, the rows that were written so far may be gone.
+    const bool is_replaced = found->intact != written_token_ || replaced_epochs_.contains(found->epoch);
+    if (!replaced_epochs_.empty() && is_replaced) return parts_.done(Outcome::Superseded);
     auto state = *found;
     if (state.log == Tag()) {
       // Rows cannot be written without a state record. This one names no group, so it claims nothing.
@@ -109,10 +113,13 @@ void ValueRewriter::withState(const WithState& next) {
 
 void ValueRewriter::write(std::vector<CopyRow> rows, CopyState state, Step next, Step retry) {
   // Nodes that load the copy before and after this write get different values, so they must not share an epoch.
-  state.epoch = base::tagFromBits(parts_.random());
-  auto on_saved = [this, next = std::move(next), retry = std::move(retry)](const Result<void>& outcome) {
+  const auto replaced = std::exchange(state.epoch, base::tagFromBits(parts_.random()));
+  auto on_saved = [this, replaced, token = state.intact, next = std::move(next),
+                   retry = std::move(retry)](const Result<void>& outcome) {
     if (outcome) {
       ++pages_done_;
+      replaced_epochs_.insert({known_.epoch, replaced});
+      written_token_ = token;
       return next();
     }
     if (outcome.error().code != Code::Conflict) return parts_.done(outcome.error());

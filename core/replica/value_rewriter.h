@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,7 +31,7 @@ class ValueRewriter {
  public:
   enum class Outcome : std::uint8_t {
     Rewritten,
-    Superseded,  ///< another node has finished first, the log has changed, or the table has missed events
+    Superseded,  ///< another node has finished first, the log or the copy was replaced, or the table missed events
   };
   struct Parts {
     channel::Journal& journal;
@@ -65,6 +66,8 @@ class ValueRewriter {
   const Parts parts_;
   channel::CurrentValues& values_;
   CopyState known_;
+  std::set<Tag> replaced_epochs_;  ///< by the writes of the current rewrite
+  Tag written_token_{};            ///< CopyState::intact of its last write
   std::uint64_t pages_done_ = 0;
   Registration retry_;
 };
