@@ -265,7 +265,11 @@ void Journal::appendHole(const Identity& lost, bool quiet, std::int64_t now_us) 
   parts_.value_intake.noteLoss();
   parts_.retention.noteLoss(parts_.store.broadcasts(), *entry, now_us);
   parts_.intake.marks.noteLossAnywhere(parts_.store.head());
-  if (!quiet) parts_.intake.addGap(lost, now_us);
+  if (!quiet) return parts_.intake.addGap(lost, now_us);
+  // The head must pass the lost events of an event log, or loading the values would overlook them.
+  if (const auto position = parts_.names.positionOf(lost); position && parts_.names.followsLog()) {
+    parts_.store.skipTo(*position + 1);
+  }
 }
 
 void Journal::appendLate(std::span<const EntryRef> entries, std::int64_t now_us) {
@@ -282,12 +286,12 @@ void Journal::reach(const std::vector<Identity>& reached) {
   }
 }
 
-/// The lost range gets the last position that is gone: it is the first entry that a stream from before finds.
 void Journal::setSkipped(const LogRangesSkipped& skipped) {
   const base::Lock lock(parts_.mutex);
   parts_.skipped.replace(skipped);
 }
 
+/// The lost range gets the last position that is gone: it is the first entry that a stream from before finds.
 void Journal::follow(const Tag& log, std::uint64_t after, std::int64_t now_us) {
   const ChangeLock change(parts_, callbacks_.wake);
   parts_.names.follow(log, parts_.store.head() + 1, after);
