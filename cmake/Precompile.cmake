@@ -59,8 +59,8 @@ endfunction()
 set(product "")
 compiled_targets(product ${CMAKE_SOURCE_DIR}/core)
 compiled_targets(product ${CMAKE_SOURCE_DIR}/plugins)
-if(TARGET test_runs_simulator) # it is optimized like the product
-  list(APPEND product test_runs_simulator)
+if(TARGET test_runs_simulator) # the simulators are optimized like the product
+  list(APPEND product test_runs_simulator test_values_simulator)
 endif()
 precompiled_header(product_headers ${common_headers})
 use_precompiled_header(product_headers ${product})
