@@ -23,8 +23,8 @@ OrderedLog::OrderedLog(Parts parts)
       catch_ups_(parts_.journal, pages_, parts_.bus, parts_.control),
       run_recovery_(parts_.journal, pages_, parts_.bus, parts_.control),
       on_changed_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { onLogChanged(message); })),
-      on_skipped_(parts_.bus.subscribe<LogRangesSkipped>(
-          [this](const LogRangesSkipped& message) { parts_.journal.setSkipped(message); })) {
+      on_skipped_(
+          parts_.bus.subscribe<LogRangesSkipped>([this](const LogRangesSkipped& message) { onSkipped(message); })) {
   if (parts_.journal.values() == nullptr) return;
   values_ =
       std::make_unique<SavedValues>(SavedValues::Parts{parts_.journal, pages_, catch_ups_, parts_.bus, parts_.control,
@@ -40,6 +40,32 @@ void OrderedLog::flush(Duration limit, std::function<void()> done) {
     const auto left = std::chrono::ceil<Duration>(until - parts_.control.now());
     values_->flush(std::max(left, Duration()), done);
   });
+}
+
+void OrderedLog::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {
+  pages_.reaches(position, [this, position, done = std::move(done)](bool reaches) {
+    auto& [lowest, highest] = resumed_ahead_;
+    if (reaches) {
+      lowest = highest > parts_.journal.head() ? std::min(lowest, position) : position;
+      highest = std::max(highest, position);
+    }
+    done(reaches);
+  });
+}
+
+/// During an outage, clients resume from positions that nobody can check. If one of those turns out to be lost, its
+/// stream is already open, and only a gap for all streams reaches it.
+void OrderedLog::onSkipped(const LogRangesSkipped& message) {
+  auto& journal = parts_.journal;
+  journal.setSkipped(message);
+  const auto [lowest, highest] = resumed_ahead_;
+  for (const auto& range : message.ranges) {
+    const auto after = journal.names().positionOf({message.log, range.after});
+    const auto before = journal.names().positionOf({message.log, range.before});
+    if (!after || !before || highest <= std::max(*after, journal.head()) || lowest >= *before) continue;
+    if (journal.head() >= *before) continue;
+    journal.appendHole({message.log, range.before}, false, base::microseconds(parts_.control.now()));
+  }
 }
 
 void OrderedLog::recover(std::vector<std::string> channels, std::function<void(bool known)> done) {

@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "channel/journal.h"
@@ -48,9 +49,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
                   std::function<void(std::uint64_t position)> done) override {
     pages_.beforeLast(std::move(channels), count, parts_.journal.head(), std::move(done));
   }
-  void reaches(std::uint64_t position, std::function<void(bool reaches)> done) override {
-    pages_.reaches(position, std::move(done));
-  }
+  void reaches(std::uint64_t position, std::function<void(bool reaches)> done) override;
   void recover(std::vector<std::string> channels, std::function<void(bool known)> done) override;
   void catchUp(std::function<void(bool current)> done) override;
   void read(Wanted wanted, std::function<void(Page)> done) override;
@@ -66,6 +65,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
 
  private:
   void onLogChanged(const LogChanged& message);
+  void onSkipped(const LogRangesSkipped& message);
 
   const Parts parts_;
   LogAvailability availability_;
@@ -76,6 +76,9 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   std::unique_ptr<SavedValues> values_;  ///< null unless a channel group has `latest` enabled
   bool filled_ = false;                  ///< the journal has been filled at startup
   bool current_ = false;
+  /// The lowest and highest position ahead of the journal from which a client was allowed to resume; 0 if there is
+  /// none.
+  std::pair<std::uint64_t, std::uint64_t> resumed_ahead_;
   const Registration on_changed_;
   const Registration on_skipped_;
 };

@@ -5,6 +5,7 @@ import { readdirSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { contentOf, durable, expect, forkOf, offsetOf } from '../../harness/durable.mjs';
 import { call } from '../../harness/http.mjs';
+import { Proxy } from '../../harness/proxy.mjs';
 import { redisServer } from '../../harness/redis.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { answerOf, current, latest, mapOf, remove, set, shown } from '../../harness/values.mjs';
@@ -25,7 +26,7 @@ async function startOnRedis(stage, config = {}) {
     await node.start();
     return result;
   };
-  return { node, losing };
+  return { node, server, losing };
 }
 
 scenario('a stream or poll that returns with the ID of a lost event gets a gap', async (stage) => {
@@ -41,6 +42,22 @@ scenario('a stream or poll that returns with the ID of a lost event gets a gap',
   }
   const { events } = (await call(node, 'GET', `/events?channel=news&last_event_id=${lost}`)).json();
   assert.deepEqual([events[0].event, events.at(-1).data], ['gap', 'new']);
+});
+
+scenario('a stream that resumed from a lost event during the outage gets a gap when Redis is back', async (stage) => {
+  const { node, server, losing } = await startOnRedis(stage);
+  await set(node, 'news', 'kept');
+  const proxy = await Proxy.to(server);
+  stage.defer(() => proxy.close());
+  const other = await stage.node({ transport: 'redis', redis: { servers: [`127.0.0.1:${proxy.port}`] } });
+  proxy.cut();
+  await until('the other node has lost Redis', async () => (await other.metric('sse_log_up')) === 0);
+  const { id: lost } = await losing(() => set(node, 'news', 'lost'));
+  const reader = await stage.subscribe(other, '/subscribe?channel=news', { lastEventId: lost });
+  proxy.restore();
+  await set(node, 'news', 'new');
+  await until('the new event', () => reader.events.at(-1)?.data === 'new');
+  assert.equal(reader.events[0].event, 'gap');
 });
 
 scenario('a restart of Redis that loses nothing causes neither a gap nor a reset', async (stage) => {
