@@ -107,13 +107,31 @@ test("a client whose clock is behind takes the node's time from a rejection", as
   assert.equal(requests.length, 3);
 });
 
-test("a client whose clock is ahead takes the node's time from the Date header", async () => {
+test("a client whose clock is ahead takes the node's time from the Node-Time header", async () => {
   const now = () => Date.now() - 3_600_000;
-  const fault = () => Response.json({ id: '1' }, { headers: { date: new Date(now()).toUTCString() } });
+  const fault = () => Response.json({ id: '1' }, { headers: { 'node-time': `${now()}` } });
   const { client, requests } = mockNode({ fault });
   await client.remove('a');
   await client.remove('a');
   assert.ok(requests[1].deadline < now() + 5000);
+});
+
+test("a proxy's Date header does not move the deadline", async () => {
+  const date = new Date(Date.now() + 180_000).toUTCString();
+  const { client, requests } = mockNode({ fault: () => Response.json({ id: '1' }, { headers: { date } }) });
+  await client.remove('a');
+  await client.remove('a');
+  assert.ok(requests[1].deadline < Date.now() + 5000);
+});
+
+test('the first request of a client whose clock is ahead cannot undo the next call', async () => {
+  const now = () => Date.now() - 3000;
+  const accepted = () => Response.json({ id: '1' }, { headers: { 'node-time': `${now()}` } });
+  const fault = ({ number }) => (number === 0 ? new Response('', { status: 504 }) : accepted());
+  const { client, requests } = mockNode({ fault });
+  await client.remove('a');
+  await client.remove('a');
+  assert.ok(now() > requests[0].deadline);
 });
 
 test('a call is rejected if the queue of its channel is full', async () => {

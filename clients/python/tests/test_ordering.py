@@ -4,6 +4,7 @@ import asyncio
 import json
 import threading
 import time
+from email.utils import formatdate
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
@@ -19,6 +20,8 @@ class Handler(BaseHTTPRequestHandler):
         node.deadlines.append(int(self.headers["publish-deadline"]) / 1000)
         status, response = node.fault(len(node.deadlines) - 1, body) or (200, self.apply(body))
         self.send_response_only(status)
+        for name, value in node.headers().items():
+            self.send_header(name, value)
         self.end_headers()
         self.wfile.write(json.dumps(response).encode())
 
@@ -42,6 +45,7 @@ def node():
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         server.url = f"http://127.0.0.1:{server.server_port}"
         server.stored, server.deadlines = [], []
+        server.headers = dict
         server.fault = server.line_fault = lambda *_: None
         threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
         yield server
@@ -139,3 +143,17 @@ def test_a_client_whose_clock_is_behind_takes_the_time_from_a_rejection(node):
         client.publish("a", 1)
         client.publish("a", 2)
     assert len(node.deadlines) == 3
+
+
+def test_the_date_header_of_a_proxy_does_not_move_the_deadline(node):
+    node.headers = lambda: {"date": formatdate(time.time() + 180, usegmt=True)}
+    together(node, lambda client: [client.remove("a"), client.remove("a")])
+    assert node.deadlines[1] < time.time() + 5
+
+
+def test_the_first_request_of_a_client_whose_clock_is_ahead_cannot_undo_the_next_call(node, short_deadline):
+    node.fault = lambda number, _: number == 0 and (504, {})
+    node.headers = lambda: {"node-time": str(int(1000 * (time.time() - 1)))} if node.stored else {}
+    together(node, lambda client: [client.remove("a"), client.remove("a")])
+    assert time.time() - 1 > node.deadlines[0]
+    assert node.deadlines[2] < time.time() - 0.4

@@ -12,7 +12,7 @@ void AdminHandler::authorize(const Request& request, EventKind kind) {
 }
 
 void AdminHandler::append(const Request& request, EventKind kind) const {
-  const auto deadline = parseDeadline(request.head);
+  const auto deadline = readDeadline(request.head, request.connection);
   if (!deadline) return parts_.errors.problem(request, 400, deadline.error().text);
   channel::Draft draft;
   draft.kind = kind;

@@ -13,7 +13,7 @@
 
 namespace sse::api {
 
-Result<std::int64_t> parseDeadline(const http::Head& head) {
+Result<std::int64_t> readDeadline(const http::Head& head, server::Exchange& connection) {
   constexpr std::string_view kName = "Publish-Deadline";
   constexpr std::size_t kMaxShown = 40;
   const auto count = head.count(kName);
@@ -22,7 +22,11 @@ Result<std::int64_t> parseDeadline(const http::Head& head) {
   const auto text = head.header(kName);
   std::int64_t deadline_ms = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), deadline_ms);
-  if (error == std::errc() && end == text.data() + text.size() && !text.starts_with('-')) return deadline_ms;
+  if (error == std::errc() && end == text.data() + text.size() && !text.starts_with('-')) {
+    connection.addHeaders("Node-Time: " + std::to_string(base::unixMilliseconds()) +
+                          "\r\nAccess-Control-Expose-Headers: Node-Time\r\n");
+    return deadline_ms;
+  }
   return invalid("Publish-Deadline: expected a Unix time in whole milliseconds, such as 1767225600000, got " +
                  jsonString(text.substr(0, kMaxShown)));
 }

@@ -9,8 +9,9 @@
 namespace sse::api {
 
 /// Parses a request's `Publish-Deadline` into Unix milliseconds. Returns channel::Expiry::kNoDeadline if the header is
-/// absent, and Code::InvalidArgument if it is malformed. [any]
-[[nodiscard]] Result<std::int64_t> parseDeadline(const http::Head& head);
+/// absent, and Code::InvalidArgument if it is malformed. If there is a deadline, the response will report this node's
+/// clock as `Node-Time`: proxies replace `Date` with their own time. [loop]
+[[nodiscard]] Result<std::int64_t> readDeadline(const http::Head& head, server::Exchange& connection);
 
 /// Responds with 503 to a request whose deadline has passed. The body includes the node's time as `now`, with which a
 /// client can correct for a wrong clock. [loop]

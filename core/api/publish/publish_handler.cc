@@ -138,7 +138,7 @@ void PublishHandler::publish(const Request& request) {
 }
 
 void PublishHandler::append(const Request& request, const Decision& publisher) {
-  const auto deadline = parseDeadline(request.head);
+  const auto deadline = readDeadline(request.head, request.connection);
   if (!deadline) return parts_.errors.problem(request, 400, deadline.error().text);
   std::optional<std::uint32_t> subscribers;
   if (!request.head.query.empty()) {
@@ -167,7 +167,7 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
 void PublishHandler::removeValue(const Request& request) {
   if (!mayBegin(request)) return;
   const auto remove = [this](const Request& asked, const Decision& publisher) {
-    const auto deadline = parseDeadline(asked.head);
+    const auto deadline = readDeadline(asked.head, asked.connection);
     if (!deadline) return parts_.errors.problem(asked, 400, deadline.error().text);
     const auto latest = parts_.appender.checkLatest(asked.channel);
     if (!latest) return parts_.errors.problem(asked, 400, latest.error().text);
@@ -272,7 +272,7 @@ std::optional<BatchReply::Line> PublishHandler::refusalOf(const Result<Batch::Li
 }
 
 void PublishHandler::appendBatch(const Request& request, const Batch& batch, const Decision& publisher) {
-  const auto deadline = parseDeadline(request.head);
+  const auto deadline = readDeadline(request.head, request.connection);
   if (!deadline) return parts_.errors.problem(request, 400, deadline.error().text);
   const auto& lines = batch.lines();
   if (!nodeAccepts(request) || !underRate(request, publisher, lines.size())) return;

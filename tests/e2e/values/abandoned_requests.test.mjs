@@ -92,6 +92,19 @@ for (const [transport, start] of Object.entries(nodeOf)) {
   });
 }
 
+scenario('only the response to a request with a deadline has Node-Time, and pages can read it', async (stage) => {
+  const node = await stage.node(latest);
+  for (const [method, path, type, body] of changes) {
+    const before = Date.now();
+    const { status, headers } = await call(node, method, path, { headers: { ...type, ...deadlineIn(60_000) }, body });
+    assert.ok(status < 300, `${method} ${path}: ${status}`);
+    const time = Number(headers['node-time']);
+    assert.ok(before <= time && time <= Date.now(), `${method} ${path}: ${time}`);
+    assert.match(headers['access-control-expose-headers'], /Node-Time/);
+    assert.equal((await call(node, method, path, { headers: type, body })).headers['node-time'], undefined);
+  }
+});
+
 scenario('a malformed Publish-Deadline gets 400', async (stage) => {
   const node = await stage.node(latest);
   for (const [method, path, type, body] of changes) {

@@ -9,6 +9,8 @@ import { Ordering } from './ordering.mjs';
 const kResponseMs = 1000;
 /** A large body extends the timeout, as if it were uploaded at this speed. */
 const kSlowBytesPerMs = 32;
+/** The longest that a channel is held in addition because a deadline was set by a clock that was ahead. */
+const kMaxExtraHoldMs = 60_000;
 /** The codes by which Node.js and Bun report that no connection was made. */
 const kNotConnected = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'ConnectionRefused'];
 
@@ -88,18 +90,32 @@ export class Changes {
     const timeoutMs = kAnswerMs + Math.floor(new Blob([call.body ?? '']).size / kSlowBytesPerMs);
     const validMs = timeoutMs - kResponseMs;
     const began = performance.now();
-    const abandon = () => (turn.holdUntil = Math.max(turn.holdUntil, began + validMs + kClockErrorMs));
+    const { offsetMs } = this.#clock;
+    const abandon = () => turn.abandoned.push({ until: began + validMs + kClockErrorMs, offsetMs });
     const headers = { ...call.headers, 'publish-deadline': `${this.#clock.now() + validMs}` };
     const signal = AbortSignal.timeout(timeoutMs);
     try {
       const reply = await replyOf(await this.#nodes.open(url, { ...call, headers, signal }));
       if (isPastDeadline(reply)) this.#clock.set(reply.body.now);
-      else this.#clock.checkDate(reply.headers.get('date'), performance.now() - began);
+      else this.#clock.check(reply.headers.get('node-time'), performance.now() - began);
       if (isFromProxy(reply)) abandon();
       return reply;
     } catch (error) {
       if (error instanceof Unavailable && mayHaveConnected(error)) abandon();
       throw error;
+    } finally {
+      this.#updateHold(turn);
+    }
+  }
+
+  /**
+   * If the clock has turned out to be ahead, the deadlines of the abandoned attempts pass that much later.
+   * @param {Turn} turn
+   */
+  #updateHold(turn) {
+    for (const { until, offsetMs } of turn.abandoned) {
+      const aheadMs = Math.min(Math.max(offsetMs - this.#clock.offsetMs, 0), kMaxExtraHoldMs);
+      turn.holdUntil = Math.max(turn.holdUntil, until + aheadMs);
     }
   }
 }

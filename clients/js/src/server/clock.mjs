@@ -1,9 +1,17 @@
-/** How far a `Date` header can be behind: it is rounded down, and a node reuses it for a second. */
+/** The margin for the error of the estimate, and for differences between the clocks of the nodes. */
 export const kClockErrorMs = 2000;
 
-/** Estimates the time on the nodes, for `Publish-Deadline`. It uses the local clock until a response contradicts it. */
+/**
+ * Estimates the time on the nodes, for `Publish-Deadline`. It uses the local clock until a node contradicts it. The
+ * `Date` header is of no use here, because proxies replace it with their own time.
+ */
 export class NodeClock {
   #offsetMs = 0;
+
+  /** How far the nodes are believed to be ahead of the local clock. */
+  get offsetMs() {
+    return this.#offsetMs;
+  }
 
   /** In Unix milliseconds. */
   now() {
@@ -16,12 +24,13 @@ export class NodeClock {
   }
 
   /**
-   * @param {string | null} header The `Date` of a response that has just arrived. Pages of other origins see none.
-   * @param {number} elapsedMs How long ago the request was sent.
+   * @param {string | null} header The `Node-Time` of a response that has just arrived. Older nodes send none.
+   * @param {number} elapsedMs How long ago the request was sent. The node read its clock at some point since then.
    */
-  checkDate(header, elapsedMs) {
-    const date = Date.parse(header ?? '');
+  check(header, elapsedMs) {
+    if (!/^\d{1,15}$/.test(header ?? '')) return;
+    const nodeMs = Number(header);
     const now = this.now();
-    if (now < date || now - elapsedMs > date + kClockErrorMs) this.set(date);
+    if (now < nodeMs || now - elapsedMs > nodeMs) this.set(nodeMs);
   }
 }

@@ -160,6 +160,8 @@ function mergeable(calls) {
 export class Turn {
   /** The next call for these channels must not start before this time. */
   holdUntil = 0;
+  /** @type {{ until: number, offsetMs: number }[]} Each abandoned attempt's hold, and the clock offset it assumed. */
+  abandoned = [];
   /** @type {number | undefined} When the retry timeout of the current request began, once it has had a slot. */
   since;
   #ordering;

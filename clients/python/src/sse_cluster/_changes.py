@@ -15,6 +15,7 @@ T = TypeVar("T")
 
 RESPONSE_SECONDS = 1  # an attempt's deadline comes this long before its timeout, which leaves time for the response
 SLOW_BYTES_PER_SECOND = 32_000  # a large body extends the timeout, as if it were uploaded at this speed
+MAX_EXTRA_HOLD_SECONDS = 60  # limits how much longer a channel is held because the local clock was ahead
 
 
 class Changes:
@@ -88,13 +89,18 @@ class Changes:
     ) -> httpx.Response:
         timeout = ANSWER_SECONDS + len(content) / SLOW_BYTES_PER_SECOND
         valid = timeout - RESPONSE_SECONDS
-        began = time.monotonic()
+        began, offset = time.monotonic(), self._clock.offset
         headers = {**headers, "publish-deadline": str(int(1000 * (self._clock.now() + valid)))}
         is_abandoned = True  # also if the caller is cancelled
         try:
             async with self._nodes.open(method, url, headers, httpx.Timeout(timeout), content) as response:
                 await response.aread()
             is_abandoned = _is_from_proxy(response)
+            if (node_time := _time_in_rejection(response)) is not None:
+                self._clock.set(node_time)
+            else:
+                self._clock.check(response.headers.get("node-time", ""), time.monotonic() - began)
+            return response
         except ClusterError as error:
             cause = error.__cause__
             is_abandoned = isinstance(cause, OSError | httpx.TransportError) and not isinstance(
@@ -103,12 +109,14 @@ class Changes:
             raise
         finally:
             if is_abandoned:
-                turn.hold_until = max(turn.hold_until, began + valid + CLOCK_ERROR_SECONDS)
-        if (node_time := _time_in_rejection(response)) is not None:
-            self._clock.set(node_time)
-        else:
-            self._clock.check_date(response.headers.get("date", ""), time.monotonic() - began)
-        return response
+                turn.abandoned.append((began + valid + CLOCK_ERROR_SECONDS, offset))
+            self._update_hold(turn)
+
+    def _update_hold(self, turn: Turn) -> None:
+        """If the clock has turned out to be ahead, the deadlines of the abandoned attempts pass that much later."""
+        for until, offset in turn.abandoned:
+            ahead = min(max(offset - self._clock.offset, 0), MAX_EXTRA_HOLD_SECONDS)
+            turn.hold_until = max(turn.hold_until, until + ahead)
 
 
 def _time_in_rejection(response: httpx.Response) -> float | None:

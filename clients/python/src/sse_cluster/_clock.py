@@ -1,30 +1,31 @@
+import re
 import time
-from email.utils import mktime_tz, parsedate_tz
 
-CLOCK_ERROR_SECONDS = 2  # how far a `Date` header can be behind: it is rounded down, and a node reuses it for a second
+CLOCK_ERROR_SECONDS = 2  # the margin for the error of the estimate, and for differences between the nodes' clocks
 
 
 class NodeClock:
-    """Estimates the nodes' time for `Publish-Deadline`. It uses the local clock until a response contradicts it."""
+    """Estimates the nodes' time for `Publish-Deadline`. It uses the local clock until a node contradicts it.
+
+    The `Date` header is of no use here, because proxies replace it with their own time.
+    """
 
     def __init__(self) -> None:
-        self._offset = 0.0
+        self.offset = 0.0  # how far the nodes are believed to be ahead of the local clock
 
     def now(self) -> float:
         """In Unix seconds."""
-        return time.time() + self._offset
+        return time.time() + self.offset
 
     def set(self, node_time: float) -> None:
         """`node_time` is what a node has just reported."""
-        self._offset = node_time - time.time()
+        self.offset = node_time - time.time()
 
-    def check_date(self, header: str, elapsed: float) -> None:
-        """`header` is the `Date` of a response that has just arrived, `elapsed` seconds after its request."""
-        try:
-            fields = parsedate_tz(header)
-            date = mktime_tz(fields) if fields else None
-        except (ValueError, OverflowError):
+    def check(self, header: str, elapsed: float) -> None:
+        """`header` is the `Node-Time` of a response that has just arrived, `elapsed` seconds after its request."""
+        if not re.fullmatch("[0-9]{1,15}", header):  # older nodes send none
             return
+        node_time = int(header) / 1000
         now = self.now()
-        if date is not None and (now < date or now - elapsed > date + CLOCK_ERROR_SECONDS):
-            self.set(date)
+        if now < node_time or now - elapsed > node_time:
+            self.set(node_time)

@@ -119,6 +119,7 @@ class Turn:
     def __init__(self, ordering: Ordering, calls: list[Call], queues: list[_ChannelQueue]) -> None:
         self.calls = calls
         self.hold_until = 0.0  # the next call for these channels must not start before this time
+        self.abandoned: list[tuple[float, float]] = []  # each abandoned attempt's hold, and the clock offset it assumed
         self._ordering = ordering
         self._queues = queues
 
