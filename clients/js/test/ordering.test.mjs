@@ -92,6 +92,25 @@ test('during an outage the waiting calls fail with the first one, and later call
   await client.remove('a');
 });
 
+for (const [name, failure] of [
+  ['a proxy', () => new Response('bad gateway', { status: 502 })],
+  ['the storage', () => problem(503)],
+]) {
+  test(`while ${name} fails, the calls for other channels do not each wait for their own timeout`, async () => {
+    const { client, requests } = mockNode({ fault: () => pause(200).then(failure), patience: 0.5 });
+    await Promise.all(numbers(480).map((n) => assert.rejects(client.publish(`c/${n}`, n), Unavailable)));
+    assert.ok(requests.length < 240, `${requests.length} requests`);
+  });
+}
+
+test('a channel that fails does not fail the queue of one that works', async () => {
+  const fault = ({ body }) => (body.includes('bad') ? problem(503) : pause(50));
+  const { client, stored } = mockNode({ fault, patience: 1 });
+  const calls = numbers(30).map((n) => client.publish('a', n, { key: `${n}` }));
+  await Promise.all([assert.rejects(client.publish('bad', 0), Unavailable), ...calls]);
+  assert.deepEqual(stored, numbers(30));
+});
+
 test('a refused connection does not delay the next call', async () => {
   const refused = new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
   const { client, requests } = mockNode({ fault: ({ number }) => number === 0 && Promise.reject(refused) });

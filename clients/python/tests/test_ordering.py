@@ -96,6 +96,15 @@ def test_during_an_outage_the_waiting_calls_fail_with_the_first_one(node):
     assert len(node.deadlines) == 1
 
 
+@pytest.mark.parametrize("failure", [(502, {}), (503, NO)])
+def test_while_the_cluster_fails_other_channels_do_not_each_wait_for_their_own_timeout(node, failure):
+    node.socket.listen(64)
+    node.fault = lambda *_: time.sleep(0.2) or failure
+    results = together(node, lambda client: [client.publish(f"c/{n}", n) for n in range(480)], patience=0.5)
+    assert results == [Unavailable] * 480
+    assert len(node.deadlines) < 240
+
+
 def test_a_call_is_rejected_if_the_queue_of_its_channel_is_full(node, monkeypatch):
     monkeypatch.setattr(_ordering, "MAX_CALLS_PER_CHANNEL", 2)
     assert together(node, lambda client: [client.remove("a") for _ in range(3)]) == ["1", "2", Unavailable]

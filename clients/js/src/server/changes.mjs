@@ -67,7 +67,7 @@ export class Changes {
         });
         if (reply.status >= 300) throw refusalOf(reply.status, reply.body);
         check(reply);
-        turn.completed();
+        turn.succeeded();
         return reply;
       } catch (error) {
         if (!node) throw error;

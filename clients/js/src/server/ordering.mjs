@@ -40,9 +40,13 @@ export class Ordering {
   #holds = new Map();
   /** @type {Set<() => void>} Attempts that wait for one of the `kMaxRequests` slots. */
   #slotWaiters = new Set();
+  /** @type {Set<() => void>} The same for retries, which go first so that a long queue cannot delay their timeout. */
+  #retryWaiters = new Set();
   #requests = 0;
-  /** @type {Outage | undefined} Set while no node responds at all, which concerns every channel. */
+  /** @type {Outage | undefined} Set while no request of any channel succeeds. */
   outage;
+  /** When a request last succeeded. */
+  succeededAt = 0;
 
   /** @param {number} retryMs How long a request is retried. */
   constructor(retryMs, maxCallsPerChannel = kMaxCallsPerChannel) {
@@ -79,15 +83,18 @@ export class Ordering {
    * Runs `attempt` as soon as fewer than `kMaxRequests` others are running.
    * @template T
    * @param {() => Promise<T>} attempt
+   * @param {boolean} isRetry
    */
-  async withSlot(attempt) {
+  async withSlot(attempt, isRetry) {
+    const waiters = isRetry ? this.#retryWaiters : this.#slotWaiters;
     if (this.#requests < kMaxRequests) this.#requests += 1;
-    else await new Promise((resolve) => this.#slotWaiters.add(() => resolve(undefined)));
+    else await new Promise((resolve) => waiters.add(() => resolve(undefined)));
     try {
       return await attempt();
     } finally {
-      const [next] = this.#slotWaiters;
-      if (this.#slotWaiters.delete(next)) next();
+      const first = this.#retryWaiters.size > 0 ? this.#retryWaiters : this.#slotWaiters;
+      const [next] = first;
+      if (first.delete(next)) next();
       else this.#requests -= 1;
     }
   }
@@ -180,39 +187,50 @@ export class Turn {
   }
 
   /**
-   * Runs one attempt in a slot. Throws instead if the retry timeout ran out while the call waited for its first one.
+   * Runs one attempt in a slot. Throws instead if the retry timeout ran out while the call waited.
    * @template T
    * @param {() => Promise<T>} attempt
    */
   attempt(attempt) {
     return this.#ordering.withSlot(() => {
-      this.since ??= this.#startOfTimeout();
+      const since = this.#startOfTimeout();
+      this.since ??= since;
       return attempt();
-    });
+    }, this.since !== undefined);
+  }
+
+  /** A request has succeeded, so the cluster works. */
+  succeeded() {
+    this.#ordering.outage = undefined;
+    this.#ordering.succeededAt = performance.now();
+    this.completed();
   }
 
   /** A request has received its final response. */
   completed() {
     this.since = undefined;
-    this.#ordering.outage = undefined;
     for (const queue of this.#queues) queue.outage = undefined;
   }
 
   /** @param {Unavailable} error A request has used up its retry timeout. */
   gaveUp(error) {
     const at = performance.now();
-    const outage = { error, since: this.since ?? at, at };
-    if (error.status === 0) this.#ordering.outage = outage;
-    for (const queue of this.#queues) queue.outage = outage;
+    const since = this.since ?? at;
+    for (const queue of this.#queues) queue.outage = { error, since, at };
+    // A node that limits a rate works, and may accept other channels.
+    if (error.status === 429) return;
+    const { outage, succeededAt } = this.#ordering;
+    this.#ordering.outage = { error, since: Math.max(Math.min(since, outage?.since ?? since), succeededAt), at };
   }
 
   #startOfTimeout() {
     const now = performance.now();
-    const outages = [...this.#queues, this.#ordering].map(({ outage }) => outage);
-    const outage = outages.find((each) => each && each.at >= this.#queuedAt);
-    if (!outage) return now;
-    const since = Math.max(this.#queuedAt, outage.since);
-    if (now - since >= this.#ordering.retryMs) throw outage.error;
+    let since = now;
+    for (const { outage } of [...this.#queues, this.#ordering]) {
+      if (!outage || outage.at < this.#queuedAt) continue;
+      since = Math.min(since, Math.max(this.#queuedAt, outage.since));
+      if (now - since >= this.#ordering.retryMs) throw outage.error;
+    }
     return since;
   }
 }

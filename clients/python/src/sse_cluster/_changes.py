@@ -56,12 +56,12 @@ class Changes:
             await asyncio.sleep(delay)
         retries = None
         while True:
-            response = None
+            node, response = "", None
             try:
-                async with self._nodes.connections.turn():
+                async with self._nodes.connections.slot(is_retry=retries is not None):
+                    start = turn.start_of_timeout()
                     if retries is None:
-                        since = turn.start_of_timeout()
-                        retries = Retries(self._nodes, since)
+                        since, retries = start, Retries(self._nodes, start)
                     node = self._nodes.current
                     response = await self._attempt(turn, method, node + path, headers, content())
                     if _time_in_rejection(response) is not None:  # the clocks may differ, which is corrected now
@@ -70,10 +70,10 @@ class Changes:
                     raise refusal_of(response.status_code, body_of(response))
                 if check:
                     check(response)
-                turn.completed()
+                turn.succeeded()
                 return response
             except Unavailable as error:
-                if retries is None:
+                if retries is None or not node:
                     raise
                 try:
                     await retries.after(node, error, response)

@@ -41,6 +41,20 @@ class Connections:
         """For short requests, so that ten thousand at once do not take as many sockets."""
         return self._of_loop().turns
 
+    @asynccontextmanager
+    async def slot(self, is_retry: bool) -> AsyncIterator[None]:
+        """As `turn`, but retries overtake first attempts, so that a long queue cannot delay their timeout."""
+        state = self._of_loop()
+        if is_retry:
+            await state.turns.acquire()
+        else:
+            async with state.first_attempts:
+                await state.turns.acquire()
+        try:
+            yield
+        finally:
+            state.turns.release()
+
     async def aclose(self) -> None:
         idle = self._of_loop().idle
         while idle:
@@ -60,3 +74,4 @@ class Connections:
 class _OfLoop:
     idle: list[httpx.AsyncHTTPTransport] = field(default_factory=list)
     turns: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(MOST_POSTS))
+    first_attempts: asyncio.Lock = field(default_factory=asyncio.Lock)  # only its holder waits for `turns`

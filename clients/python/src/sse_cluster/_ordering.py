@@ -50,7 +50,8 @@ class Ordering:
 
     def __init__(self, retry_seconds: float) -> None:
         self.retry_seconds = retry_seconds
-        self.outage: _Outage | None = None  # set while no node responds at all, which concerns every channel
+        self.outage: _Outage | None = None  # set while no request of any channel succeeds
+        self.succeeded_at = 0.0  # when a request last succeeded
         self._queues: dict[str, _ChannelQueue] = {}
         self._holds: OrderedDict[str, float] = OrderedDict()
 
@@ -124,27 +125,34 @@ class Turn:
         self._queues = queues
 
     def start_of_timeout(self) -> float:
-        """Call it before a request's first attempt. Raises if the retry timeout ran out while the calls waited."""
-        now = time.monotonic()
+        """Call it before each attempt. Raises if the retry timeout ran out while the calls waited."""
+        since = now = time.monotonic()
         queued_at = self.calls[-1].queued_at
         for outage in [*(queue.outage for queue in self._queues), self._ordering.outage]:
             if outage and outage.at >= queued_at:
-                since = max(queued_at, outage.since)
+                since = min(since, max(queued_at, outage.since))
                 if now - since >= self._ordering.retry_seconds:
                     raise Unavailable(outage.error.detail, outage.error.status)
-                return since
-        return now
+        return since
+
+    def succeeded(self) -> None:
+        """A request has succeeded, so the cluster works."""
+        self._ordering.outage = None
+        self._ordering.succeeded_at = time.monotonic()
+        self.completed()
 
     def completed(self) -> None:
         """A request has received its final response."""
-        self._ordering.outage = None
         for queue in self._queues:
             queue.outage = None
 
     def gave_up(self, error: Unavailable, since: float) -> None:
         """A request has used up its retry timeout, which began at `since`."""
-        outage = _Outage(error, since, time.monotonic())
-        if error.status == 0:
-            self._ordering.outage = outage
+        now = time.monotonic()
         for queue in self._queues:
-            queue.outage = outage
+            queue.outage = _Outage(error, since, now)
+        if error.status == 429:  # a node that limits a rate works, and may accept other channels
+            return
+        if self._ordering.outage:
+            since = min(since, self._ordering.outage.since)
+        self._ordering.outage = _Outage(error, max(since, self._ordering.succeeded_at), now)
