@@ -166,3 +166,22 @@ def test_the_first_request_of_a_client_whose_clock_is_ahead_cannot_undo_the_next
     together(node, lambda client: [client.remove("a"), client.remove("a")])
     assert time.time() - 1 > node.deadlines[0]
     assert node.deadlines[2] < time.time() - 0.4
+
+
+@pytest.mark.parametrize(("response", "stored"), [(None, [1, 2]), ((503, NO), [2])])
+def test_a_cancelled_call_finishes_its_attempt_and_is_not_retried(node, response, stored):
+    arrived, released = threading.Event(), threading.Event()
+    node.fault = lambda number, _: number == 0 and (arrived.set(), released.wait(), response)[-1]
+
+    async def main():
+        async with AsyncClient(node.url) as client:
+            sent = asyncio.create_task(client.publish("a", 1))
+            await asyncio.to_thread(arrived.wait)
+            sent.cancel()
+            await asyncio.wait([sent])
+            released.set()
+            await client.publish("a", 2)
+
+    asyncio.run(main())
+    assert node.stored == stored
+    assert time.time() < node.deadlines[0] + _changes.CLOCK_ERROR_SECONDS

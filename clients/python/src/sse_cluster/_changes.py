@@ -91,7 +91,8 @@ class Changes:
         valid = timeout - RESPONSE_SECONDS
         began, offset = time.monotonic(), self._clock.offset
         headers = {**headers, "publish-deadline": str(int(1000 * (self._clock.now() + valid)))}
-        is_abandoned = True  # also if the caller is cancelled
+        is_abandoned = True  # also if the task is cancelled
+        turn.is_attempting = True
         try:
             async with self._nodes.open(method, url, headers, httpx.Timeout(timeout), content) as response:
                 await response.aread()
@@ -111,6 +112,9 @@ class Changes:
             if is_abandoned:
                 turn.abandoned.append((began + valid + CLOCK_ERROR_SECONDS, offset))
             self._update_hold(turn)
+            turn.is_attempting = False
+            if turn.is_cancelled:
+                raise asyncio.CancelledError
 
     def _update_hold(self, turn: Turn) -> None:
         """If the clock has turned out to be ahead, the deadlines of the abandoned attempts pass that much later."""

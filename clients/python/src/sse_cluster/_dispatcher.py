@@ -86,7 +86,10 @@ class Dispatcher:
         if caller.sending:
             turn, task = caller.sending
             if all(self._callers[each].result.cancelled() for each in turn.calls):
-                task.cancel()
+                turn.is_cancelled = True
+                # An interrupted attempt would hold its channels until its deadline, so it is left to finish.
+                if not turn.is_attempting:
+                    task.cancel()
             return
         if caller.timer:
             caller.timer.cancel()

@@ -121,6 +121,8 @@ class Turn:
         self.calls = calls
         self.hold_until = 0.0  # the next call for these channels must not start before this time
         self.abandoned: list[tuple[float, float]] = []  # each abandoned attempt's hold, and the clock offset it assumed
+        self.is_attempting = False  # a request is in flight
+        self.is_cancelled = False  # all callers are cancelled, so no further attempt may start
         self._ordering = ordering
         self._queues = queues
 
