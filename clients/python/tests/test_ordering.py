@@ -185,3 +185,18 @@ def test_a_cancelled_call_finishes_its_attempt_and_is_not_retried(node, response
     asyncio.run(main())
     assert node.stored == stored
     assert time.time() < node.deadlines[0] + _changes.CLOCK_ERROR_SECONDS
+
+
+def test_removing_a_call_does_not_search_its_queue():
+    class Call(_ordering.Call):
+        __hash__ = object.__hash__
+
+        def __eq__(self, other):
+            raise AssertionError("the queue is searched")
+
+    ordering = _ordering.Ordering(1)
+    first, second, third = (Call(["a"]) for _ in range(3))
+    for call in (first, second, third):
+        ordering.add(call)
+    assert ordering.remove(second) == []
+    assert ordering.remove(first)[0] is third

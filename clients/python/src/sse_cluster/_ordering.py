@@ -4,7 +4,7 @@ All times are those of `time.monotonic()`.
 """
 
 import time
-from collections import OrderedDict, deque
+from collections import OrderedDict
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import islice
@@ -37,7 +37,7 @@ class _Outage:
 
 @dataclass
 class _ChannelQueue:
-    calls: deque[Call] = field(default_factory=deque)
+    calls: OrderedDict[Call, None] = field(default_factory=OrderedDict)  # removes any call in constant time
     outage: _Outage | None = None
 
 
@@ -63,7 +63,7 @@ class Ordering:
         for name in call.channels:
             calls = self._queues.setdefault(name, _ChannelQueue()).calls
             call.blockers += 1 if calls else 0
-            calls.append(call)
+            calls[call] = None
         return call.blockers == 0
 
     def held_until(self, call: Call) -> float:
@@ -99,14 +99,15 @@ class Ordering:
         ready = []
         for name in call.channels:
             calls = self._queues[name].calls
-            was_first = calls[0] is call
-            calls.remove(call)
+            was_first = next(iter(calls)) is call
+            del calls[call]
             if not calls:
                 del self._queues[name]
             elif was_first:
-                calls[0].blockers -= 1
-                if calls[0].blockers == 0:
-                    ready.append(calls[0])
+                first = next(iter(calls))
+                first.blockers -= 1
+                if first.blockers == 0:
+                    ready.append(first)
         return ready
 
 
