@@ -91,8 +91,10 @@ std::uint64_t Era::code() const {
 
 bool Era::has(const Offset& offset) const { return offset.number == 0 || isCode(offset.log % kLogs, code() % kLogs); }
 
+bool Era::issued(const Offset& offset) const { return isCode(offset.log, code()); }
+
 bool Era::follows(const Offset& offset) const {
-  return has(offset) && (offset.number == 0 || offset.number > loss || isCode(offset.log, code()));
+  return has(offset) && (offset.number == 0 || offset.number > loss || issued(offset));
 }
 
 std::string Offset::text() const {

@@ -35,7 +35,9 @@ struct Era {
   [[nodiscard]] std::uint64_t code() const;
   /// Whether the offset is of this log.
   [[nodiscard]] bool has(const Offset& offset) const;
-  /// The same, and nothing was lost since it was given.
+  /// Whether the offset is of this log, and names the same last loss.
+  [[nodiscard]] bool issued(const Offset& offset) const;
+  /// Whether the offset is of this log, and nothing was lost since it was given.
   [[nodiscard]] bool follows(const Offset& offset) const;
 };
 
@@ -77,6 +79,8 @@ struct Stream : Terms {
   /// of another log, or of an earlier stream of this name.
   [[nodiscard]] bool knows(const Offset& offset, const Tail& tail) const {
     if (tail.is_skipped(offset.number)) return false;
+    // It was issued after a failover that this log has not seen, so the master that stored it has been replaced.
+    if (offset.number > last(tail) && !era.issued(offset)) return false;
     return era.follows(offset) && (offset.number <= at || offset.number >= tail.first);
   }
   /// Where the events after the number `after` are. None: the log has dropped what says so.
