@@ -433,17 +433,19 @@ void Redis::poll() {
 
 void Redis::take(const LogStatus& found) {
   bytes_->set(found.bytes);
+  // The script reports a full server, but completes its own writes.
+  const bool has_written = found.problem.empty() || found.problem.starts_with("OOM");
+  writes_ = writes_ || has_written;
   if (!found.problem.empty()) {
     refused(errorOf(found.problem));
     if (!session_) return;
   }
-  writes_ = writes_ || found.problem.empty();
   // Otherwise each tick would start one more chain of polls, and publishes would wait for all of them.
   if (found.more && polls_in_flight_ == 0) poll();
   const bool same = found.tag == feed_->log();
   // Of a log that was away nobody knows what it lacks.
   returned_ = left_logs_.contains(found.tag) ? found.tag : Tag{};
-  if (returned_ != Tag{}) return found.problem.empty() ? poll() : void();
+  if (returned_ != Tag{}) return has_written ? poll() : void();
   if (!same || !following_) host_->bus().publish(LogRangesSkipped{found.tag, found.skipped});
   if (!same) enter(found);
   if (same && following_) {

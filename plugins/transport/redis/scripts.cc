@@ -211,7 +211,13 @@ local function change(...) redis.call('HSET', head, ...) end
 -- Without memory, disk or replicas Redis refuses the first of some writes, so a step is done whole or not at all.
 local function try(step)
   local done, why = pcall(step)
-  if not done then problem = type(why) == 'table' and why.err or tostring(why) end
+  if done then return end
+  problem = type(why) == 'table' and why.err or tostring(why)
+  if not string.find(problem, '^OOM') then return end
+  -- These writes are small, and a node needs them before it can delete anything. Redis checks the memory limit only
+  -- until a script's first write, and never for HDEL.
+  redis.call('HDEL', head, '')
+  step()
 end
 
 if not state.tag or (bytes > 0 and redis.call('EXISTS', log) == 0) then

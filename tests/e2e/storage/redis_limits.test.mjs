@@ -100,3 +100,19 @@ scenario('at maxmemory, only existing channels can be deleted and existing value
   await have(node, { 's/3': 'x' });
   await savedRows(1);
 });
+
+scenario('a node that connects to a full Redis rejects events at once, and can make room', async (stage) => {
+  const server = await redisServer(stage);
+  const [node] = await redisNodes(stage, 1, { ...latest, redis: { servers: [server.address] } });
+  for (const channel of ['s/1', 's/2']) await set(node, channel, 'x');
+  await node.stop();
+  await server.kill();
+  server.args = [...server.args, '--maxmemory', '1'];
+  await server.start();
+  await node.start();
+  await have(node, { 's/1': 'x', 's/2': 'x' });
+  await remove(node, 's/1');
+  assert.match(assertProblem(await post(node, 's/3', 'x'), 503).detail, /memory/);
+  await have(node, { 's/2': 'x' });
+  assert.equal(await node.metric('sse_log_up'), 0);
+});
