@@ -25,7 +25,10 @@ void Feed::enter(const Tag& log, std::uint64_t after) {
   time_ = checked_ = 0;
 }
 
-std::uint64_t Feed::restart() {
+std::uint64_t Feed::restart(std::uint64_t stream_end) {
+  trusted_upto_ = stream_end;
+  jump_ = 0;
+  is_jump_taken_ = false;
   waiting_.clear();
   wants_first_ = at_end_ = false;
   sent_ = 0;
@@ -57,6 +60,17 @@ Result<void> Feed::setFirst(std::uint64_t first) {
   return sort();
 }
 
+std::optional<std::uint64_t> Feed::takeJump() {
+  if (jump_ == 0 || std::exchange(is_jump_taken_, true)) return std::nullopt;
+  return jump_;
+}
+
+Result<void> Feed::confirmJump() {
+  trusted_upto_ = std::exchange(jump_, 0);
+  is_jump_taken_ = false;
+  return sort();
+}
+
 void Feed::passOver(std::uint64_t first) {
   if (!waiting_.empty() || first <= last_.number + 1) return;
   last_.number = first - 1;
@@ -83,6 +97,10 @@ Result<void> Feed::sort() {
     if (place.number > next && place.number > checked_) {
       wants_first_ = true;
       asked_ = waiting_.back().first.number;
+      break;
+    }
+    if (place.number > std::max(next, trusted_upto_) && isDeletion(message)) {
+      jump_ = place.number;
       break;
     }
     if (place.number > next && first_ > next) events_.addLost(std::min(first_, place.number) - 1);

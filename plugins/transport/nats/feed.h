@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,8 +26,8 @@ class Feed {
   /// Follows `log` from now on, from the event behind number `after`.
   void enter(const Tag& log, std::uint64_t after);
   /// A new consumer begins. Returns the number from which it is to send: the last event that is here has to come again,
-  /// which shows that the log still has it.
-  std::uint64_t restart();
+  /// which shows that the log still has it. `stream_end` is the stream's newest number before the consumer is created.
+  std::uint64_t restart(std::uint64_t stream_end = 0);
 
   /// Takes what a consumer sent. Code::Conflict: the log has lost events that are here, and gives their numbers to
   /// others. Code::Unavailable: something has not arrived, so begin with a new consumer.
@@ -35,6 +36,12 @@ class Feed {
   /// events come.
   [[nodiscard]] bool wantsFirst() const { return wants_first_; }
   Result<void> setFirst(std::uint64_t first);
+
+  /// When any channel is deleted, NATS 2.9 moves a consumer that is behind ahead to the deletion. If numbers are
+  /// missing just before a new deletion, this returns the deletion's number, once. No further events come until the
+  /// caller has checked that those messages no longer exist and has called `confirmJump`.
+  [[nodiscard]] std::optional<std::uint64_t> takeJump();
+  Result<void> confirmJump();
 
   /// The log begins with number `first` now, and its consumer has nothing to send: what is missing before is lost.
   void passOver(std::uint64_t first);
@@ -74,6 +81,9 @@ class Feed {
   std::uint64_t reached_ = 0;  ///< `last_` at that time
   std::deque<std::pair<Place, Message>> waiting_;
   bool wants_first_ = false;
+  std::uint64_t trusted_upto_ = 0;  ///< deletions up to this number cannot have moved the consumer
+  std::uint64_t jump_ = 0;          ///< the deletion that waits for `confirmJump`, or 0
+  bool is_jump_taken_ = false;
   std::uint64_t asked_ = 0;    ///< the newest number that was here when the first one was asked for
   std::uint64_t checked_ = 0;  ///< up to this number, what is missing is lost if it stands before `first_`
   std::uint64_t first_ = 0;

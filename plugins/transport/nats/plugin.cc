@@ -191,6 +191,7 @@ class Nats final : public Transport {
   void checkStream();
   void checked(const Result<StreamState>& stream);
   void findMissing();
+  void checkJump(std::uint64_t deletion);
   void becomeCurrent();
 
   /// The id of the last event of a message.
@@ -314,7 +315,7 @@ void Nats::ask(const std::string& what, const std::string& body, Connection::Ans
 void Nats::follow(const StreamState& stream) {
   head_ = stream.last;
   health_.follow(host_->loop().now(), stream.replicated);
-  ask("CONSUMER.CREATE", newConsumer(terms_.nameAtServer(), connection_->feedSubject(), feed_->restart()),
+  ask("CONSUMER.CREATE", newConsumer(terms_.nameAtServer(), connection_->feedSubject(), feed_->restart(head_)),
       [this](const Message& answer) {
         health_.followed(host_->loop().now());
         const auto pending = readPending(answer);
@@ -409,6 +410,7 @@ void Nats::deliver() {
   }
   outbox_->delivered(idOf(feed_->last().number).number);
   if (news.marked || feed_->wantsFirst()) checkStream();
+  if (const auto deletion = feed_->takeJump()) checkJump(*deletion);
 }
 
 /// While the stream is followed: is it still the same, and what has it dropped?
@@ -439,6 +441,17 @@ void Nats::findMissing() {
   ask("STREAM.MSG.GET", nextOf(terms_.name + ".>", feed_->last().number + 1), [this](const Message& answer) {
     const auto found = readFound(answer);
     if (found && found->number > feed_->last().number) fail("the server does not send the newest events");
+  });
+}
+
+/// A new consumer delivers what the old one has skipped.
+void Nats::checkJump(std::uint64_t deletion) {
+  const auto request = nextOf(terms_.name + ".>", feed_->last().number + 1);
+  ask("STREAM.MSG.GET", request, [this, deletion](const Message& response) {
+    const auto next = readFound(response);
+    if (!next || next->number < deletion) return reconnect(Duration(0));
+    fed(feed_->confirmJump());
+    answer();
   });
 }
 

@@ -236,3 +236,25 @@ for (const transport of ['relay', 'redis', 'nats']) {
   const skip = transport === 'nats' && noNats;
   scenario(`${transport}: a retry does not bring back a deleted event`, retryAfterDeletion, { skip });
 }
+
+// NATS 2.9 moves a consumer that is behind ahead to the deletion.
+scenario(
+  'nats: a node that is behind misses no other event when a channel is deleted',
+  async (stage) => {
+    const server = await NatsServer.start(stage);
+    const config = { history: { max_bytes: '64MiB' }, stream: { backlog_bytes: '64MiB' } };
+    const [node, behind] = await natsNodes(stage, server, 2, config);
+    await publishLines(node, [{ channel: 'u/7/a', text: 'gone' }]);
+    const reader = await stage.subscribe(behind, '/subscribe?channel=u/8/a');
+    await behind.program.freeze();
+    stage.defer(() => behind.program.signal('SIGCONT'));
+    // This is more than NATS sends before the node has to confirm it.
+    for (let i = 0; i < 20; i++) await publishLines(node, [{ channel: 'u/8/a', text: 'x'.repeat(400_000) }]);
+    await deleteChannels(node, 'u/7/a');
+    await publishLines(node, [{ channel: 'u/8/a', text: 'end' }]);
+    behind.program.signal('SIGCONT');
+    await until('the last event', () => reader.datas.includes('end'), 30_000);
+    assert.deepEqual(reader.events.map(({ data }) => data.length), [...Array(20).fill(400_000), 3]);
+  },
+  { skip: noNats, seconds: 60 },
+);

@@ -297,3 +297,14 @@ TEST_CASE("a page that cannot be read has failed, and one without a connection w
   REQUIRE(world.read.size() == 2);
   CHECK(world.read[1].failed);
 }
+
+TEST_CASE("a consumer that jumps ahead to a new message leaves nothing out") {
+  OldStream world;
+  world.pages.begin(kLog);
+  world.pages.read({.ticket = 1, .channels = {std::string(kEveryChannel)}, .after = 0, .until = 100}, 900);
+  REQUIRE(world.inboxes.size() == 1);
+  world.consumers.back()["opt_start_seq"] = 900;
+  for (int i = 0; i < 9 && !world.inboxes.empty(); ++i) world.send();
+  REQUIRE(world.read.size() == 1);
+  CHECK(numbersOf(world.read[0]).size() == 100);
+}
