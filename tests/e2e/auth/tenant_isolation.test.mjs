@@ -225,7 +225,7 @@ scenario(
 scenario('appends that wait for the log have a limit, of which one tenant gets half', async (stage) => {
   const server = await engines.redis.begin(stage);
   const config = { auth: ['jwt'], jwt: { secret }, protocol: ['durable'] };
-  const { nodes, proxies } = await sharing(stage, 'redis', server, 1, {}, config);
+  const { nodes, proxies } = await sharing(stage, 'redis', server, 1, { timeout: '25s' }, config);
   const [node] = nodes;
   await expect(201, node, 'PUT', 'ann/s', '', ann);
   await expect(201, node, 'PUT', 'bob/s', '', bob);
@@ -233,7 +233,9 @@ scenario('appends that wait for the log have a limit, of which one tenant gets h
   const session = await connect(stage, node, { maxSessionMemory: 1000 });
   const body = Buffer.alloc(1 << 20, 'x');
   const append = (name, who) => request(session, 'POST', `/v1/stream/${name}`, { body, headers: { ...text, ...who } });
-  const release = proxies[0].delay();
+  // Delaying Redis would not do: after five seconds, the node would reconnect and store the appends.
+  proxies[0].cut();
+  await until('the node has lost Redis', async () => (await node.metric('sse_log_up')) === 0);
   const statuses = [];
   for (let n = 0; n < 70; n += 1) {
     const sent = session.request({ ':method': 'POST', ':path': '/v1/stream/bob/s', ...text, ...bob });
@@ -242,7 +244,7 @@ scenario('appends that wait for the log have a limit, of which one tenant gets h
   }
   await until('seven are refused', async () => (await reached(node, 'batches that wait')) === 7);
   const other = append('ann/s', ann);
-  release();
+  proxies[0].restore();
   assert.equal((await other).status, 204);
   await until('all are answered', () => statuses.length === 70, 20000);
   assert.deepEqual(statuses, [...Array(7).fill(503), ...Array(63).fill(204)]);

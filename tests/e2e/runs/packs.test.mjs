@@ -81,7 +81,8 @@ for (const transport of ['redis', 'nats']) {
     writer.request.end(bodyOf(lines));
     assert.equal((await writer.answer(100_000)).events, lines.length);
     const second = await stage.node(config());
-    const reader = await stage.subscribe(second, '/subscribe/run');
+    // On a busy machine, reading the run's state can time out. The node then tells the client to retry.
+    const reader = await stage.admitted(second, '/subscribe/run');
     await reader.end(100_000);
     const got = shown(reader);
     for (const [i, line] of [...lines, '[done]'].entries()) assert.equal(got[i], line, `line ${i}`);
