@@ -34,6 +34,7 @@ struct NodeB final : Channels, Checkpoints {
   bool copies = false;
   std::set<Tag> linked_to;
   bool log = false;  ///< a transport's log numbers the events
+  std::optional<std::uint64_t> skipped;
   std::size_t in_memory = 9;
   std::set<Tag> strangers;
   std::set<Tag> behind_with;  ///< epochs whose newest events have not come
@@ -65,6 +66,7 @@ struct NodeB final : Channels, Checkpoints {
   [[nodiscard]] std::optional<std::uint64_t> positionOf(const Identity& name) const override {
     return name.origin == (log ? kLog : kEpochB) ? std::optional(name.number) : std::nullopt;
   }
+  [[nodiscard]] bool isSkipped(const Identity& name) const override { return name.number == skipped; }
   [[nodiscard]] bool followsLog() const override { return log; }
   [[nodiscard]] std::uint64_t first() const override { return log ? 1 : 0; }
   [[nodiscard]] std::uint64_t head() const override { return 9; }
@@ -273,6 +275,13 @@ const Case kCases[] = {
     {"a log, a number that never came",
      {{"12-l"}, {}, true, {}, false},
      followsLog,
+     "after 0, backfilled to 9, gap in news: unknown-id, gap in orders: unknown-id, gap in news at 4: history"},
+    {"a log, a skipped number",
+     {{"6-l"}},
+     [](NodeB& b) {
+       followsLog(b);
+       b.skipped = 6;
+     },
      "after 0, backfilled to 9, gap in news: unknown-id, gap in orders: unknown-id, gap in news at 4: history"},
     {"a log, a name that is new", {{"7-m"}}, followsLog, "ask peers about 7"},
     {"a log, an id from elsewhere",
