@@ -57,18 +57,29 @@ void finishPage(const std::shared_ptr<PendingPage>& page) {
 
 void DeletionFilter::beginAfter(std::uint64_t number) {
   known_after_ = number;
-  std::ranges::fill(newest_, 0);
+  std::ranges::fill(newest_, Deletion());
 }
 
-void DeletionFilter::add(std::string_view channel, std::uint64_t number) { newest_[slotOf(channel)] = number; }
+void DeletionFilter::add(std::string_view channel, std::uint64_t number) {
+  const auto hash = hashOf(channel);
+  newest_[hash % kSlots] = {hash, number};
+}
 
-std::size_t DeletionFilter::slotOf(std::string_view channel) { return std::hash<std::string_view>()(channel) % kSlots; }
+std::size_t DeletionFilter::hashOf(std::string_view channel) { return std::hash<std::string_view>()(channel); }
+
+bool DeletionFilter::isKnownDeleted(const EventView& event) const {
+  if (event.channel.empty() || !event.more_channels.empty()) return false;
+  const auto hash = hashOf(event.channel);
+  const Deletion& newest = newest_[hash % kSlots];
+  return newest.channel_hash == hash && event.id.number < newest.number;
+}
 
 bool DeletionFilter::mayBeDeleted(std::string_view channel, std::uint64_t number) const {
-  return number < known_after_ || number < newest_[slotOf(channel)];
+  return number < known_after_ || number < newest_[hashOf(channel) % kSlots].number;
 }
 
 void DeletionFilter::apply(EventBatch batch, const std::vector<std::string>& channels, Done done) {
+  std::erase_if(batch.events, [this](const EventView& event) { return isKnownDeleted(event); });
   std::map<std::string_view, std::uint64_t> suspects;  // the first event of each channel that may be deleted
   for (const auto& event : batch.events) {
     if (event.more_channels.empty()) continue;

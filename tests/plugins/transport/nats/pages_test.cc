@@ -308,3 +308,12 @@ TEST_CASE("a consumer that jumps ahead to a new message leaves nothing out") {
   REQUIRE(world.read.size() == 1);
   CHECK(numbersOf(world.read[0]).size() == 100);
 }
+
+TEST_CASE("the events of a deleted channel are dropped even if the server has failed to remove them") {
+  OldStream world;
+  world.pages.begin(kLog);
+  world.pages.forget("a", 7);
+  const std::vector<std::uint64_t> expected{1, 2, 4, 5, 7, 8, 9};
+  CHECK(world.readAll(0, 9, {std::string(kEveryChannel)}) == expected);
+  CHECK(world.readAll(0, 12, {"a"}) == std::vector<std::uint64_t>{9, 12});
+}
