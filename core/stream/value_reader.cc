@@ -31,7 +31,8 @@ bool ValueReader::fetch(std::span<channel::Log* const> logs, Chunk& chunk, std::
     constexpr std::size_t kUsualOverhead = 80;
     chunk.bytes.reserve(std::min(max_bytes, left.size() * (left.front().entry->body().size() + kUsualOverhead)));
   }
-  while (!left.empty() && render(*left.front().entry, left.front().place, chunk, max_bytes)) left = left.subspan(1);
+  while (!left.empty() && renderValue(*left.front().entry, left.front().place, chunk, max_bytes))
+    left = left.subspan(1);
   if (left.empty()) return true;
   rest_ = std::make_shared<std::vector<channel::EntryRef>>();
   rest_->reserve(left.size());
@@ -44,14 +45,14 @@ bool ValueReader::fetch(std::span<channel::Log* const> logs, Chunk& chunk, std::
 
 void ValueReader::resume(Chunk& chunk, std::size_t max_bytes) {
   for (; next_ < rest_->size(); ++next_) {
-    if (!render(*(*rest_)[next_], format_.needs_places ? places_[next_] : 0, chunk, max_bytes)) return;
+    if (!renderValue(*(*rest_)[next_], format_.needs_places ? places_[next_] : 0, chunk, max_bytes)) return;
   }
   rest_.reset();
   places_ = std::vector<std::uint64_t>();
   next_ = 0;
 }
 
-bool ValueReader::render(const channel::Entry& entry, std::uint64_t place, Chunk& chunk, std::size_t max_bytes) {
+bool ValueReader::renderValue(const channel::Entry& entry, std::uint64_t place, Chunk& chunk, std::size_t max_bytes) {
   if (chunk.bytes.size() >= max_bytes) return false;
   if (!body_) body_ = beginValue(chunk.bytes, entry, place);
   body_->remove_prefix(addBody(chunk.bytes, *body_, max_bytes));

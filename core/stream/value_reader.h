@@ -70,7 +70,7 @@ class ValueReader : public Tap {
   bool fetch(std::span<channel::Log* const> logs, Chunk& chunk, std::size_t max_bytes);
   void resume(Chunk& chunk, std::size_t max_bytes);
   /// Renders or continues one value. Returns false if the chunk is full before the value is complete.
-  bool render(const channel::Entry& entry, std::uint64_t place, Chunk& chunk, std::size_t max_bytes);
+  bool renderValue(const channel::Entry& entry, std::uint64_t place, Chunk& chunk, std::size_t max_bytes);
 
   channel::CurrentValues& values_;
   const Format format_;
