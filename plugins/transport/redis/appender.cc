@@ -10,9 +10,9 @@
 namespace sse::redis {
 namespace {
 
-constexpr std::size_t kMostEvents = 256;                     ///< of one call: Redis does nothing else meanwhile
-constexpr std::size_t kMostBytes = std::size_t{256} * 1024;  ///< likewise
-constexpr int kMostCalls = 2;         ///< under way; what comes meanwhile goes together, which costs Redis less
+constexpr std::size_t kMaxCallEvents = 256;  ///< Redis does nothing else during a call
+constexpr std::size_t kMaxCallBytes = std::size_t{256} * 1024;
+constexpr int kMaxCalls = 2;          ///< in flight; later publishes are batched, which costs Redis less
 constexpr std::size_t kKeyName = 16;  ///< bytes of a key that name it; those behind them tell the content
 constexpr Duration kExpiry{200};      ///< between checks for publishes that have waited too long
 
@@ -43,7 +43,7 @@ void Appender::close(const std::string& problem) {
 }
 
 void Appender::send() {
-  while (session_ && calls_ < kMostCalls) {
+  while (session_ && calls_ < kMaxCalls) {
     if (!sendGroup()) return;
   }
 }
@@ -72,7 +72,7 @@ bool Appender::sendGroup() {
     words[count] = keep(std::to_string(words.size() - count - 3));
     bytes += event.body.size() + event.idempotency.size();
     tickets.push_back(ticket);
-    if (tickets.size() >= kMostEvents || bytes >= kMostBytes) break;
+    if (tickets.size() >= kMaxCallEvents || bytes >= kMaxCallBytes) break;
   }
   ++calls_;
   session_->call(Script::Append, words, [this, tickets, alive = std::weak_ptr<bool>(alive_)](const auto& reply) {

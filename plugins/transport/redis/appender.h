@@ -26,7 +26,7 @@ class Appender {
   void offer(const EventsOffered& message);
   /// Sends by `session` from now on, into `log`.
   void open(std::shared_ptr<Session> session, const Tag& log);
-  /// Sends nothing until the next `open`. Publishers that wait for too long are told `problem`.
+  /// Sends nothing until the next `open`. Publishers that wait too long receive `problem`.
   void close(const std::string& problem);
   /// The feed has brought event `number`, which carries `by`.
   void arrived(std::string_view by, std::uint64_t number);

@@ -81,7 +81,7 @@ def _split(lines: list[bytes]) -> Iterator[list[bytes]]:
 
 
 async def _send(changes: Changes, turn: Turn, lines: list[bytes], key: str, keeps_order: bool = False) -> list[Result]:
-    """If a line is refused for now, it is sent again in its place: a line's key depends on its number.
+    """A temporarily rejected line is retried at the same position: a line's key depends on its number.
 
     keeps_order: a line fails instead of being retried once a later line is published.
     """
