@@ -2,7 +2,6 @@
 
 #include <charconv>
 #include <string>
-#include <string_view>
 
 #include <nlohmann/json.hpp>
 
@@ -13,13 +12,11 @@
 
 namespace sse::api {
 
-Result<std::int64_t> readDeadline(const http::Head& head, server::Exchange& connection) {
-  constexpr std::string_view kName = "Publish-Deadline";
+Result<std::int64_t> parseDeadline(const http::Head& head, server::Exchange& connection) {
   constexpr std::size_t kMaxShown = 40;
-  const auto count = head.count(kName);
-  if (count == 0) return channel::Expiry::kNoDeadline;
+  const auto count = head.count(kDeadlineHeader);
   if (count > 1) return invalid("Publish-Deadline: expected one such header, got " + std::to_string(count));
-  const auto text = head.header(kName);
+  const auto text = head.header(kDeadlineHeader);
   std::int64_t deadline_ms = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), deadline_ms);
   if (error == std::errc() && end == text.data() + text.size() && !text.starts_with('-')) {

@@ -68,25 +68,32 @@ void refuse(server::Exchange& connection, const channel::Submission& refused) {
 }  // namespace
 
 /// Only a change of a value expires in a pause. Any other event is still worth delivering, because it replaces nothing.
-channel::Submission Publisher::submissionOf(channel::EntryRef entry, Clock::time_point received,
-                                            std::int64_t deadline_ms) const {
-  channel::Expiry expiry{deadline_ms};
-  if (const auto* values = parts_.appender.shared().journal.values()) {
-    const bool may_change = entry->kind() == EventKind::Channel || entry->kind() == EventKind::DeleteChannel;
-    if (may_change && values->groups().has(entry->channel())) expiry.stale_at = parts_.pauses.staleAt(received);
-  }
-  return {.entry = std::move(entry), .expiry = expiry};
+inline void Publisher::enqueue(publish::Submissions& queue, channel::EntryRef&& entry, Clock::time_point received,
+                               std::int64_t deadline_ms) const {
+  auto& submission = queue.emplace_back();
+  submission.entry = std::move(entry);
+  submission.expiry.deadline_ms = deadline_ms;
+  const auto* values = parts_.appender.shared().journal.values();
+  if (values == nullptr) return;
+  const auto kind = submission.entry->kind();
+  const bool may_change = kind == EventKind::Channel || kind == EventKind::DeleteChannel;
+  if (may_change && values->groups().has(submission.entry->channel()))
+    submission.expiry.stale_at = parts_.pauses.staleAt(received);
 }
 
 void Publisher::add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks, std::int64_t deadline_ms) {
-  submissions_.push_back(submissionOf(std::move(entry), connection.receivedAt(), deadline_ms));
-  waiters_.push_back({connection.id(), connection.framing(), nullptr, 0, std::move(remarks)});
+  enqueue(submissions_, std::move(entry), connection.receivedAt(), deadline_ms);
+  // Every publish passes here, and building the waiter in place avoids moving and destroying a temporary.
+  auto& waiter = waiters_.emplace_back();
+  waiter.connection = connection.id();
+  waiter.framing = connection.framing();
+  if (!remarks.empty()) waiter.remarks = std::move(remarks);
   if (answersLater()) connection.hold();
 }
 
 void Publisher::add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch,
                     std::size_t line) {
-  submissions_.push_back(submissionOf(std::move(entry), connection.receivedAt(), batch->deadline_ms));
+  enqueue(submissions_, std::move(entry), connection.receivedAt(), batch->deadline_ms);
   waiters_.push_back({connection.id(), connection.framing(), std::move(batch), line, {}});
   if (answersLater()) connection.hold();
 }
@@ -139,7 +146,7 @@ void Publisher::appendPart(const std::shared_ptr<LargeBatch>& batch) {
     if (!batch->lines[line]) continue;
     channels += channelsOfLine(batch->lines[line]);
     waiting_bytes_ -= batch->lines[line]->footprint();
-    some.push_back(submissionOf(std::move(batch->lines[line]), batch->received, batch->next.batch->deadline_ms));
+    enqueue(some, std::move(batch->lines[line]), batch->received, batch->next.batch->deadline_ms);
     waiters.push_back(batch->next);
   }
   if (some.empty()) return;

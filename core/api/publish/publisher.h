@@ -96,8 +96,8 @@ class Publisher {
   };
   /// A deletion waits as a `POST` does.
   [[nodiscard]] bool answersLater() const { return !parts_.appender.isImmediate(publish::Source::Post); }
-  [[nodiscard]] channel::Submission submissionOf(channel::EntryRef entry, Clock::time_point received,
-                                                 std::int64_t deadline_ms) const;
+  void enqueue(publish::Submissions& queue, channel::EntryRef&& entry, Clock::time_point received,
+               std::int64_t deadline_ms) const;
   void append(publish::Source source);
   void enqueue(std::shared_ptr<LargeBatch> batch);
   void appendLarge();
