@@ -39,16 +39,36 @@ async function scene(stage, transport, cuts = 0) {
   const database = await server.database(schema + counters);
   const file = join(folder(stage), 'changes.sql');
   writeFileSync(file, script);
-  const load = (seconds) => database.tool('pgbench', ['-n', '-c', '6', '-R', '250', '-T', `${seconds}`, '-f', file]);
+  const pgbench = () => database.tool('pgbench', ['-n', '-c', '6', '-R', '250', '-T', '2', '-f', file]);
+  const load = () => repeat(stage, pgbench);
   const nodes = cuts ? await cuttable(stage, cuts, reading(database)) : await cluster(stage, transport, database);
-  return { server, database, load, ...nodes };
+  return { server, database, pgbench, load, ...nodes };
 }
 
-/** Waits until `node` has published some more rows. */
-async function busy(node) {
-  const rows = () => node.metric('sse_postgres_rows_total');
-  const before = await rows();
-  await until('rows are published', async () => (await rows()) >= before + 50, 20000);
+/**
+ * Repeats `round` until the returned function is called, which then waits for one more round. A load of a fixed
+ * duration could end on a busy machine before the test has injected its fault.
+ */
+function repeat(stage, round) {
+  let remaining = Infinity;
+  const running = (async () => {
+    while (remaining-- > 0) await round();
+  })();
+  running.catch(() => {}); // reported when the test waits for the end
+  stage.defer(() => (remaining = 0));
+  return () => {
+    remaining = 1;
+    return running;
+  };
+}
+
+/** Returns the node that reads the table, once it has published some rows. */
+function busyReader(nodes) {
+  const findReader = async () => {
+    const node = await readerOf(nodes);
+    return (await node.metric('sse_postgres_rows_total')) >= 50 && node;
+  };
+  return until('rows are published', findReader, 20000);
 }
 
 /** Each node has each committed change once, and those of a row in the order of their commits. */
@@ -107,14 +127,13 @@ describe('input/postgres', { concurrency: 5 }, () => {
       `${transport}: the reading node is killed between a page and its deletion`,
       async (stage) => {
         const all = await scene(stage, transport);
-        const loading = all.load(5);
-        const reader = await readerOf(all.nodes);
-        await busy(reader);
+        const finishLoad = all.load();
+        const reader = await busyReader(all.nodes);
         const unblock = await blockDeletion(stage, all.database);
         await reader.kill();
         await unblock();
         await reader.start();
-        await loading;
+        await finishLoad();
         await all.relinked?.();
         await assertWhole(stage, all);
       },
@@ -143,21 +162,21 @@ describe('input/postgres', { concurrency: 5 }, () => {
     'the database is killed: streams go on, /status says so, and nothing is missing',
     async (stage) => {
       const all = await scene(stage, 'relay');
-      const { server, database, nodes, load } = all;
-      const loading = load(30).catch(() => {});
-      await busy(await readerOf(nodes));
+      const { server, database, nodes, pgbench, load } = all;
+      const finishLoad = load();
+      await busyReader(nodes);
       // Transactions that have ended and are not on the disk: their xids are given out again.
       const session = await database.session(stage);
       for (let i = 0; i < 50; i += 1) await session.query('BEGIN; SELECT pg_current_xact_id(); ROLLBACK');
       await server.kill();
-      await loading;
+      await assert.rejects(finishLoad());
       const other = await stage.subscribe(nodes[1], '/subscribe/other');
       await publish(nodes[0], '/publish/other', { data: 1 });
       assert.deepEqual(await other.take(1), ['1']);
       for (const node of nodes) await warns(node, /postgres-away/);
       assert.equal((await call(nodes[0], 'GET', '/readyz')).status, 200);
       await server.start();
-      await load(2);
+      await pgbench();
       for (const node of nodes) await stopsWarning(node, /postgres-away/);
       await assertWhole(stage, all);
     },
@@ -169,18 +188,17 @@ describe('input/postgres', { concurrency: 5 }, () => {
     `${transport}: a node that stood still for longer than its lease publishes nothing twice`,
     async (stage) => {
       const all = await scene(stage, transport);
-      const loading = all.load(4);
-      const first = await readerOf(all.nodes);
-      await busy(first);
+      const finishLoad = all.load();
+      const first = await busyReader(all.nodes);
       await first.program.freeze();
       stage.defer(() => first.program.signal('SIGCONT'));
+      await finishLoad();
       await readerOf(
         all.nodes.filter((node) => node !== first),
         40000,
       );
       first.program.signal('SIGCONT');
       await until('it has let go', async () => (await first.metric('sse_postgres_reading')) === 0);
-      await loading;
       await assertWhole(stage, all);
     },
     { seconds: 120 },
@@ -192,11 +210,10 @@ describe('input/postgres', { concurrency: 5 }, () => {
       `relay of ${count}: the reading node loses its peers, and is then stopped`,
       async (stage) => {
         const all = await scene(stage, 'relay', count);
-        const loading = all.load(6);
-        const first = await readerOf(all.nodes);
-        await busy(first);
+        const finishLoad = all.load();
+        const first = await busyReader(all.nodes);
         all.cutOff(first);
-        await loading;
+        await finishLoad();
         await first.kill();
         await assertWhole(stage, { ...all, nodes: all.nodes.filter((node) => node !== first), keeps: count === 2 });
       },
@@ -207,12 +224,11 @@ describe('input/postgres', { concurrency: 5 }, () => {
       `relay of ${count}: the reading node loses its peers, and finds them again`,
       async (stage) => {
         const all = await scene(stage, 'relay', count);
-        const loading = all.load(6);
-        const first = await readerOf(all.nodes);
-        await busy(first);
+        const finishLoad = all.load();
+        const first = await busyReader(all.nodes);
         const mend = all.cutOff(first);
         if (count === 2) await warns(first, /postgres-keeps/);
-        await loading;
+        await finishLoad();
         mend();
         await linked(all.nodes);
         await assertWhole(stage, all);
@@ -248,12 +264,11 @@ describe('input/postgres', { concurrency: 5 }, () => {
       `${transport}: a reading node that has lost its log yields to one that has it`,
       async (stage) => {
         const all = await scene(stage, transport);
-        const loading = all.load(4);
-        const first = await readerOf(all.nodes);
-        await busy(first);
+        const finishLoad = all.load();
+        const first = await busyReader(all.nodes);
         const proxy = all.proxies[all.nodes.indexOf(first)];
         proxy.cut();
-        await loading;
+        await finishLoad();
         await all.database.emptied();
         proxy.restore();
         await assertWhole(stage, all);
