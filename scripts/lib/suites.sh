@@ -73,11 +73,12 @@ node_packages() {
 }
 
 # node_file FILE [COMMAND...]: a file that does not end in time has failed. COMMAND gives it its surroundings.
+# The limit only catches a hang, as each case has its own deadline. The longest files take 400 s beside nine others.
 node_file() {
   local name=${1#tests/}
   NODE_COMPILE_CACHE=$PWD/build/node-cache run_file "${name%.test.mjs}" "${@:2}" \
     node --import ./scripts/lib/no-early-exit.mjs --test --test-reporter=tap \
-    --test-timeout=$((600000 * ${SSE_PATIENCE:-1})) "$1"
+    --test-timeout=$((1200000 * ${SSE_PATIENCE:-1})) "$1"
 }
 export -f node_file
 

@@ -18,14 +18,18 @@ const page = (module, channels, options) => `<!doctype html><title>tab</title><s
 </script>`;
 
 export class Site {
-  /** A site on a port of its own. GET /token there answers with the next one of `tokens`, and the last one for good. */
+  /**
+   * A site on a port of its own. GET /token returns the next element of `tokens`, and repeats the last one. An element
+   * may be a function that signs a token.
+   */
   static async open(stage, { channels = 'news', options = '{}', head = '' } = {}) {
     const site = new Site();
     [site.stage, site.tokens, site.asked] = [stage, [], 0];
-    const server = http.createServer((request, response) => {
+    const server = http.createServer(async (request, response) => {
       if (request.url === '/token') {
         site.asked += 1;
-        return response.end(site.tokens.length > 1 ? site.tokens.shift() : site.tokens[0]);
+        const token = site.tokens.length > 1 ? site.tokens.shift() : site.tokens[0];
+        return response.end(typeof token === 'function' ? await token() : token);
       }
       response.writeHead(200, { 'content-type': 'text/html' });
       response.end(head + page(site.module, channels, options));

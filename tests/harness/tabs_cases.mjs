@@ -7,7 +7,7 @@ import { Proxy } from './proxy.mjs';
 import { scenario } from './stage.mjs';
 import { Site } from './tabs.mjs';
 import { bearer, newToken, TokenFile } from './tokens.mjs';
-import { pause, until } from './wait.mjs';
+import { pause, stretched, until } from './wait.mjs';
 
 const cors = { http: { cors: { enabled: true } }, stream: { retry: '200ms' } };
 const options = { seconds: 120 };
@@ -64,11 +64,14 @@ export function tabsCases(name, browser) {
     }
     await other.gets([3, 4, 5, 3, 4, 5]);
     await other.close();
+    // Let the last tab take over first. Otherwise its request starts while the browser is unloading the page.
+    await publish(node, '/publish/news', { data: 6 });
+    await reading.gets([3, 4, 5, 6]);
     await reading.page.goto('about:blank');
     await until('nobody reads', async () => (await subscribers(node)) === 0, 20000);
-    await publish(node, '/publish/news', { data: 6 });
+    await publish(node, '/publish/news', { data: 7 });
     await reading.page.goto(site.origin);
-    await reading.gets([6]);
+    await reading.gets([7]);
   });
 
   test('a tab with a client id that is loaded anew gets what was for it meanwhile', async (stage) => {
@@ -143,11 +146,17 @@ export function tabsCases(name, browser) {
       jwt: { secret, leeway: '0s' },
     });
     const long = await make(600);
-    site.from(node.port).tokens = [await make(6), long];
-    const end = Date.now() + 6000;
+    // The first token is signed when the page requests it, because opening a tab can take longer than it lives.
+    let end;
+    const short = () => {
+      const seconds = Math.ceil(stretched(6));
+      end = Date.now() + 1000 * seconds;
+      return make(seconds);
+    };
+    site.from(node.port).tokens = [short, long];
     const tab = await site.tab(browser, { opened: false });
     await until('it is told', async () => (await tab.got()).length === 1, 20000);
-    await until('the first token is over', () => Date.now() > end + 1000, 20000);
+    await until('the first token is over', () => Date.now() > end + 1000, 40000);
     await publish(node, '/publish/news', { data: 'still' }, bearer(long));
     await until('the event', async () => (await tab.got()).at(-1) === '"still"', 20000);
     const { opens, errors, events } = await tab.seen();

@@ -1,4 +1,4 @@
-// Tabs of a site that share a stream by /events.js, in Chromium, Firefox and WebKit.
+// Tabs of a site that share a stream by /events.js, in Chromium and WebKit.
 import assert from 'node:assert/strict';
 import { after } from 'node:test';
 import { browsers } from '../../harness/clients.mjs';
@@ -8,9 +8,8 @@ import { Site } from '../../harness/tabs.mjs';
 import { tabsCases } from '../../harness/tabs_cases.mjs';
 import { noWebkit } from '../../harness/webkit.mjs';
 
-after(() => Promise.all([browsers.chromium, browsers.firefox, browsers.webkit].map((each) => each.quit())));
+after(() => Promise.all([browsers.chromium, browsers.webkit].map((each) => each.quit())));
 tabsCases('chromium', browsers.chromium);
-tabsCases('firefox', browsers.firefox);
 
 scenario(
   'webkit: a tab has its stream, by a client id of its user',

@@ -1,4 +1,4 @@
-// Runs the examples of docs/streams.md. browsers_chat.test.mjs covers its chats, and clients/test the SDKs.
+// Runs the examples of docs/streams.md. harness/chat_cases.mjs covers its chats, and clients/test the SDKs.
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
