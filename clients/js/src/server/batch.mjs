@@ -1,12 +1,13 @@
 import { ClusterError, Unavailable } from './errors.mjs';
-import { errorOf, randomId } from './nodes.mjs';
+import { errorOf } from './failures.mjs';
+import { randomId } from './nodes.mjs';
 /** @import { Changes } from './changes.mjs' */
 /** @import { Publication } from './index.mjs' */
 /** @import { Reply } from './nodes.mjs' */
 /** @import { Turn } from './ordering.mjs' */
 
-const kMostLines = 500;
-const kMostBytes = 256 << 10;
+const kMaxLines = 500;
+const kMaxBytes = 256 << 10;
 const encoder = new TextEncoder();
 
 /** @typedef {string | ClusterError} Result An event's ID, or why it has none. */
@@ -15,23 +16,24 @@ const encoder = new TextEncoder();
  * Publishes one event. Without a `key` of its own, it may share a request with others that wait for the same channel.
  * @param {Changes} changes
  * @param {Publication & { channel: string }} event
- * @param {string} [key]
+ * @param {{ key?: string, retryMs?: number }} options
  * @returns {Promise<Result>}
  */
-export async function publishOne(changes, event, key) {
-  if (key) return (await publishBatch(changes, [event], key))[0];
+export async function publishOne(changes, event, { key, retryMs }) {
+  if (key) return (await publishBatch(changes, [event], { key, retryMs }))[0];
   const line = JSON.stringify(event);
-  return changes.inOrder({ channels: [event.channel], line, send: (turn, lines) => sendMerged(changes, turn, lines) });
+  const channels = [event.channel];
+  return changes.inOrder({ channels, line, retryMs, send: (turn, lines) => sendMerged(changes, turn, lines) });
 }
 
 /**
  * Publishes any number of events, and returns a result for each.
  * @param {Changes} changes
  * @param {Iterable<Publication>} events
- * @param {string} [key]
+ * @param {{ key?: string, retryMs?: number }} options
  * @returns {Promise<Result[]>}
  */
-export async function publishBatch(changes, events, key) {
+export async function publishBatch(changes, events, { key, retryMs }) {
   /** @type {Set<string>} */
   const channels = new Set();
   const lines = Array.from(events, (event) => {
@@ -39,7 +41,7 @@ export async function publishBatch(changes, events, key) {
     return JSON.stringify(event);
   });
   const send = async (/** @type {Turn} */ turn) => [await sendInParts(changes, turn, lines, key || randomId())];
-  return changes.inOrder({ channels: [...channels], send }).catch((error) => {
+  return changes.inOrder({ channels: [...channels], retryMs, send }).catch((error) => {
     if (!(error instanceof ClusterError)) throw error;
     return lines.map(() => error);
   });
@@ -89,7 +91,7 @@ function* split(lines) {
   let bytes = 0;
   for (const line of lines) {
     const size = encoder.encode(line).length + 1;
-    if (part.length === kMostLines || (part.length > 0 && bytes + size > kMostBytes)) {
+    if (part.length === kMaxLines || (part.length > 0 && bytes + size > kMaxBytes)) {
       yield part;
       part = [];
       bytes = 0;
@@ -101,7 +103,7 @@ function* split(lines) {
 }
 
 /**
- * If a line is refused for now, it is sent again in its place: a line's key depends on its number.
+ * Sends one request with retries. A line that is retried keeps its position, because its key depends on that.
  * @param {Changes} changes
  * @param {Turn} turn
  * @param {string[]} lines
@@ -120,13 +122,13 @@ async function send(changes, turn, lines, { key, keepsOrder = false }) {
   const check = ({ status, body }) => {
     if (body.results?.length !== lines.length) throw errorOf(status, {});
     for (const [i, line] of body.results.entries()) {
-      if (isOpen(i)) results[i] = line.status ? errorOf(line.status, { detail: line.detail }) : line.id;
+      if (isOpen(i)) results[i] = line.status ? errorOf(line.status, { detail: line.detail, code: line.code }) : line.id;
     }
     if (keepsOrder) firstOpen = results.map((result) => typeof result).lastIndexOf('string') + 1;
-    const passing = results.find((_, i) => isOpen(i));
-    if (!passing) return;
+    const temporary = results.find((_, i) => isOpen(i));
+    if (!temporary) return;
     call.body = lines.map((line, i) => (isOpen(i) ? line : '{}')).join('\n');
-    throw passing;
+    throw temporary;
   };
   try {
     await changes.request(turn, '/publish', call, { check });

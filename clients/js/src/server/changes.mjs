@@ -1,18 +1,16 @@
+import { sleep } from './abort.mjs';
 import { NodeClock, kClockErrorMs } from './clock.mjs';
 import { Unavailable } from './errors.mjs';
-import { Retries, errorOf, kAnswerMs, replyOf, sleep } from './nodes.mjs';
+import { kSilenceMs, uploadMs } from './exchange.mjs';
+import { isTimeout, mayHaveConnected } from './failures.mjs';
 import { Ordering } from './ordering.mjs';
-/** @import { Call, Nodes, Reply } from './nodes.mjs' */
+/** @import { Call, Checks, Nodes, Reply } from './nodes.mjs' */
 /** @import { Call as OrderedCall, Turn } from './ordering.mjs' */
 
 /** An attempt's deadline comes this long before its timeout, which leaves time for the response. */
 const kResponseMs = 1000;
-/** A large body extends the timeout, as if it were uploaded at this speed. */
-const kSlowBytesPerMs = 32;
 /** The longest that a channel is held in addition because a deadline was set by a clock that was ahead. */
 const kMaxExtraHoldMs = 60_000;
-/** The codes by which Node.js and Bun report that no connection was made. */
-const kNotConnected = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'ConnectionRefused'];
 
 /**
  * Sends the requests that publish or remove. Each attempt has a `Publish-Deadline`, after which nodes reject it. If an
@@ -36,9 +34,7 @@ export class Changes {
    * @param {OrderedCall<T>} call
    */
   inOrder(call) {
-    // A Worker cancels the I/O of a request when that ends, so a queue that several requests share could stall forever.
-    const isWorker = globalThis.navigator?.userAgent === 'Cloudflare-Workers';
-    return (isWorker ? new Ordering(this.#nodes.patienceMs) : this.#ordering).run(call);
+    return this.#ordering.run(call);
   }
 
   /**
@@ -46,56 +42,45 @@ export class Changes {
    * @param {Turn} turn
    * @param {string} path
    * @param {Call & { body?: string }} call
-   * @param {object} how
-   * @param {(reply: Reply) => void} [how.check]
-   * @param {typeof errorOf} [how.refusalOf]
+   * @param {Checks} checks
    */
-  async request(turn, path, call, { check = () => {}, refusalOf = errorOf } = {}) {
+  async request(turn, path, call, checks) {
     // A large batch takes several requests, and an abandoned part must not undo the next one either.
     if (turn.holdUntil > performance.now()) await sleep(turn.holdUntil - performance.now());
-    /** @type {Retries | undefined} */
-    let retries;
-    for (;;) {
-      let node = '';
-      let reply;
+    let isSlow = false;
+    const attempt = async (/** @type {string} */ node) => {
+      const { size } = new Blob([call.body ?? '']);
+      const sendingMs = uploadMs(size, isSlow);
       try {
-        reply = await turn.attempt(async () => {
-          node = this.#nodes.current;
-          const first = await this.#attempt(turn, node + path, call);
-          // The first rejection may only mean that the clocks differ, which is corrected now.
-          return isPastDeadline(first) ? this.#attempt(turn, node + path, call) : first;
-        });
-        if (reply.status >= 300) throw refusalOf(reply.status, reply.body);
-        check(reply);
-        turn.succeeded();
-        return reply;
+        const first = await this.#attempt(turn, node + path, call, sendingMs);
+        if (!isPastDeadline(first)) return first;
+        // Either the clocks differed, which is corrected now, or the upload took too long.
+        isSlow = true;
+        return await this.#attempt(turn, node + path, call, uploadMs(size, isSlow));
       } catch (error) {
-        if (!node) throw error;
-        retries ??= new Retries(this.#nodes, undefined, turn.since);
-        await retries.after(node, error, reply?.headers).catch((final) => {
-          if (final instanceof Unavailable) turn.gaveUp(final);
-          else turn.completed();
-          throw final;
-        });
+        // A slow upload must not use up the retry timeout before it was tried with more time.
+        if (isTimeout(error) && !isSlow && turn.since !== undefined) turn.since += sendingMs;
+        isSlow ||= isTimeout(error);
+        throw error;
       }
-    }
+    };
+    return this.#nodes.retry(turn, attempt, checks);
   }
 
   /**
    * @param {Turn} turn
    * @param {string} url
-   * @param {Call & { body?: string }} call
+   * @param {Call} call
+   * @param {number} sendingMs
    */
-  async #attempt(turn, url, call) {
-    const timeoutMs = kAnswerMs + Math.floor(new Blob([call.body ?? '']).size / kSlowBytesPerMs);
-    const validMs = timeoutMs - kResponseMs;
+  async #attempt(turn, url, call, sendingMs) {
+    const validMs = kSilenceMs + sendingMs - kResponseMs;
     const began = performance.now();
     const { offsetMs } = this.#clock;
     const abandon = () => turn.abandoned.push({ until: began + validMs + kClockErrorMs, offsetMs });
     const headers = { ...call.headers, 'publish-deadline': `${this.#clock.now() + validMs}` };
-    const signal = AbortSignal.timeout(timeoutMs);
     try {
-      const reply = await replyOf(await this.#nodes.open(url, { ...call, headers, signal }));
+      const reply = await this.#nodes.attempt(url, { ...call, headers }, kSilenceMs, sendingMs);
       if (isPastDeadline(reply)) this.#clock.set(reply.body.now);
       else this.#clock.check(reply.headers.get('node-time'), performance.now() - began);
       if (isFromProxy(reply)) abandon();
@@ -131,9 +116,4 @@ function isPastDeadline({ status, body }) {
  */
 function isFromProxy({ status, body }) {
   return (status >= 500 || status === 408 || status === 499) && body.detail === undefined;
-}
-
-/** @param {any} error Its `cause` is what `fetch` has thrown. */
-function mayHaveConnected({ cause }) {
-  return !kNotConnected.includes(cause?.cause?.code ?? cause?.code);
 }

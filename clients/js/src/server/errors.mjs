@@ -1,34 +1,36 @@
-/** Every error of this library. `detail` is the node's own text, where a node has answered. */
+/** The base class of the errors that report a failed request. */
 export class ClusterError extends Error {
   name = 'ClusterError';
 
   /**
-   * @param {string} detail
-   * @param {number} status 0 if there was no answer.
+   * @param {string} detail The node's error message, or what went wrong if no node responded.
+   * @param {number} status The HTTP status, or 0 if there was no response.
+   * @param {string} [code] The node's error code, such as `too-large`. Proxies and 0.2.0 nodes send none.
    */
-  constructor(detail, status = 0) {
+  constructor(detail, status = 0, code) {
     super(detail);
     this.detail = detail;
     this.status = status;
+    this.code = code;
   }
 }
 
-/** No node took the request in time. It may still have been carried out: repeat it with the same `key`. */
+/** No node accepted the request in time. It may still have taken effect, so use the same `key` if you retry it. */
 export class Unavailable extends ClusterError {
   name = 'Unavailable';
 }
 
-/** The same request would be refused again. */
+/** The node rejected the request, and would reject a retry too. */
 export class Refused extends ClusterError {
   name = 'Refused';
 }
 
-/** The credentials are bad (401), or lack the right (403). */
+/** The credentials are invalid (401), or lack a permission (403). */
 export class Denied extends Refused {
   name = 'Denied';
 }
 
-/** Somebody has stopped the run, or a new one has replaced it. */
+/** The run was stopped, or replaced by a new run. */
 export class Stopped extends ClusterError {
   name = 'Stopped';
 }
@@ -38,7 +40,7 @@ export class Lost extends ClusterError {
   name = 'Lost';
 }
 
-/** Some events of a batch have failed. `results` has an id or an error for each event. */
+/** Some events of a batch failed. `detail`, `status` and `code` are those of the first failure. */
 export class BatchFailed extends ClusterError {
   name = 'BatchFailed';
 
@@ -47,7 +49,12 @@ export class BatchFailed extends ClusterError {
    * @param {ClusterError} first
    */
   constructor(results, first) {
-    super(first.detail, first.status);
+    super(first.detail, first.status, first.code);
+    const failed = results.filter((result) => typeof result !== 'string').length;
+    this.message = `${first.detail} (${failed} of ${results.length} events failed; see the property results)`;
+    /** The ID or the error of each event. */
     this.results = results;
+    // Otherwise logging this error would print a stack trace for each event.
+    Object.defineProperty(this, 'results', { enumerable: false });
   }
 }

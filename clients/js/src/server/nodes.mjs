@@ -1,173 +1,181 @@
-import { parseJson } from '../refusal.mjs';
-import { ClusterError, Denied, Lost, Refused, Stopped, Unavailable } from './errors.mjs';
+import { unlessAborted } from './abort.mjs';
+import { ConnectionPool } from './connection_pool.mjs';
+import { Denied, Unavailable } from './errors.mjs';
+import { Exchange, kSilenceMs } from './exchange.mjs';
+import { errorOf, redact, unreachable } from './failures.mjs';
+import { Ordering } from './ordering.mjs';
+import { Retries } from './retries.mjs';
+/** @import { Retry } from './index.mjs' */
+/** @import { Turn } from './ordering.mjs' */
 
-export const kAnswerMs = 5000;
-const kFirstPauseMs = 100;
-const kLongestPauseMs = 2000;
+export { linkedController, sleep, unlessAborted } from './abort.mjs';
 
 /** @typedef {{ status: number, headers: Headers, body: any }} Reply `body` is parsed JSON, or `{}`. */
 /** @typedef {Omit<RequestInit, 'headers'> & { headers?: Record<string, string>, duplex?: 'half' }} Call */
 
-/** The nodes of a cluster. Requests go to one of them until it fails, so that they keep their order. */
+/**
+ * How a response is judged.
+ * @typedef {object} Checks
+ * @property {(reply: Reply) => void} [check] Throws `Unavailable` to have a successful request retried.
+ * @property {typeof errorOf} [refusalOf] Returns the error for a status of 300 or more.
+ */
+
+/** Sends requests to the nodes of a cluster. All requests go to one node until it fails, and then to the next. */
 export class Nodes {
-  #urls;
-  #at = 0;
+  #addresses;
+  #index = 0;
   #token;
   #fetch;
+  #pool = new ConnectionPool();
+  /** Limits the concurrency of `request`. Publishes have their own, so that a stop never waits behind them. */
+  #ordering;
 
   /**
    * @param {string[]} urls
-   * @param {{ token: () => Promise<string | undefined>, patienceMs: number, fetch?: typeof fetch }} options
+   * @param {object} options
+   * @param {() => Promise<string | undefined>} options.token
+   * @param {number} options.patienceMs The default retry timeout.
+   * @param {typeof fetch} [options.fetch]
+   * @param {(retry: Retry) => void} [options.onRetry] Must not throw.
    */
-  constructor(urls, { token, patienceMs, fetch }) {
-    if (urls.length === 0 || !urls.every((url) => /^https?:\/\/[^/]/i.test(url))) {
-      throw new TypeError(`nodes: expected URLs such as http://127.0.0.1:8080, got ${JSON.stringify(urls)}`);
-    }
-    this.#urls = urls.map((url) => url.replace(/\/+$/, ''));
+  constructor(urls, { token, patienceMs, fetch, onRetry }) {
+    if (urls.length === 0) throw new TypeError('nodes: expected URLs such as http://127.0.0.1:8080, got none');
+    this.#addresses = urls.map(parseAddress);
     this.#token = token;
     this.#fetch = fetch;
+    this.#ordering = new Ordering(patienceMs);
     this.patienceMs = patienceMs;
+    this.onRetry = onRetry;
   }
 
+  /** The URL of the node for the next request. It contains no password. */
   get current() {
-    return this.#urls[this.#at];
+    return this.#addresses[this.#index].url;
   }
 
   get count() {
-    return this.#urls.length;
+    return this.#addresses.length;
   }
 
   /** @param {string} node It has failed. Another request may have left it already. */
   leave(node) {
-    if (node === this.current) this.#at = (this.#at + 1) % this.count;
+    if (node === this.current) this.#index = (this.#index + 1) % this.count;
+  }
+
+  /** Makes the next requests use new connections, because an open one has gone silent. */
+  discardConnections() {
+    if (!this.#fetch) this.#pool.discard();
   }
 
   /**
-   * One try. Any failure of it is `Unavailable`.
+   * Calls `fetch` once with the client's credentials, and without a timeout. A network failure is `Unavailable`.
    * @param {string} url
    * @param {Call} call
    */
   async open(url, call) {
     try {
-      const token = (await unlessAborted(this.#token(), call.signal))?.trim();
-      if (/[^ -~]/.test(token ?? '')) throw new Denied('token: expected one line of ASCII');
-      const headers = token ? { ...call.headers, authorization: `Bearer ${token}` } : call.headers;
-      return await (this.#fetch ?? fetch)(url, { ...call, headers });
+      const bearer = bearerOf(await unlessAborted(this.#token(), call.signal));
+      const authorization = bearer ?? this.#addresses.find((node) => url.startsWith(`${node.url}/`))?.basic;
+      const headers = authorization ? { ...call.headers, authorization } : call.headers;
+      const send = this.#fetch;
+      if (send) return await send(url, { ...call, headers });
+      return await fetch(url, { ...call, headers, ...this.#pool.fetchOptions });
     } catch (error) {
       throw unreachable(url, error);
     }
   }
 
   /**
-   * Tries node after node. The request must be safe to repeat.
+   * Makes one attempt, and reads the whole response. The parameters are those of `Exchange`.
+   * @param {string} url
+   * @param {Call} call
+   */
+  async attempt(url, call, silenceMs = kSilenceMs, sendingMs = 0) {
+    const exchange = new Exchange(this, url, silenceMs, call.signal);
+    try {
+      await exchange.open(call, sendingMs);
+      return await exchange.readReply();
+    } finally {
+      exchange.close();
+    }
+  }
+
+  /**
+   * Sends a request that is safe to repeat, with retries. If `call.signal` is aborted, it throws the signal's reason.
    * @param {string} path
    * @param {Call} call
-   * @param {object} how
-   * @param {(reply: Reply) => void} [how.check] Throws `Unavailable` to have a successful request repeated.
-   * @param {typeof errorOf} [how.refusalOf]
+   * @param {Checks & { retryMs?: number, silenceMs?: number }} options
+   * @returns {Promise<Reply>}
    */
-  async request(path, call, { check = () => {}, refusalOf = errorOf } = {}) {
-    const retries = new Retries(this);
+  request(path, call, { retryMs, silenceMs, ...checks } = {}) {
+    const attempt = (/** @type {string} */ node) => this.attempt(node + path, call, silenceMs);
+    const send = async (/** @type {Turn} */ turn) => [await this.retry(turn, attempt, checks)];
+    return unlessAborted(this.#ordering.run({ channels: [], retryMs, send }), call.signal);
+  }
+
+  /**
+   * Calls `attempt` with one node after the other, until it succeeds or the retry timeout of `turn` has passed.
+   * @param {Turn} turn
+   * @param {(node: string) => Promise<Reply>} attempt
+   * @param {Checks} checks
+   */
+  async retry(turn, attempt, { check = () => {}, refusalOf = errorOf }) {
+    const retries = new Retries(this, turn.retryMs);
     for (;;) {
-      const node = this.current;
+      let node = '';
       let reply;
       try {
-        reply = await replyOf(await this.open(node + path, { ...call, signal: AbortSignal.timeout(kAnswerMs) }));
+        reply = await turn.attempt(() => attempt((node = this.current)));
         if (reply.status >= 300) throw refusalOf(reply.status, reply.body);
         check(reply);
+        turn.succeeded();
         return reply;
       } catch (error) {
-        await retries.after(node, error, reply?.headers);
+        if (!node) throw error;
+        if (error instanceof Unavailable) turn.failed(error);
+        retries.since = turn.since ?? retries.since;
+        await retries.after(node, error, reply?.headers).catch((final) => {
+          if (final instanceof Unavailable) turn.gaveUp(final);
+          else turn.completed();
+          throw final;
+        });
       }
     }
   }
 }
 
-/** When one request is tried again: at once at the next node, and after a pause when all have failed. */
-export class Retries {
-  #nodes;
-  #failures = 0;
-  #workedAt;
-  /** @type {Map<string, number>} By node, the time that its `Retry-After` names. */
-  #notBefore = new Map();
-
-  /**
-   * @param {Nodes} nodes
-   * @param {AbortSignal} [signal] Ends a pause.
-   * @param {number} [since] When the retry timeout began.
-   */
-  constructor(nodes, signal, since = performance.now()) {
-    this.#workedAt = since;
-    this.#nodes = nodes;
-    this.signal = signal;
-    this.patienceMs = nodes.patienceMs;
-  }
-
-  reset() {
-    this.#failures = 0;
-    this.#workedAt = performance.now();
-  }
-
-  /**
-   * Waits for the next try. Throws `error` if there is to be none.
-   * @param {string} node
-   * @param {unknown} error
-   * @param {Headers} [headers]
-   */
-  async after(node, error, headers) {
-    if (!(error instanceof Unavailable)) throw error;
-    const now = performance.now();
-    this.#notBefore.set(node, now + 1000 * (Number(headers?.get('retry-after')) || 0));
-    // A node that limits a rate is well.
-    const isLimited = error.status === 429;
-    if (!isLimited) this.#nodes.leave(node);
-    this.#failures += 1;
-    const rounds = this.#failures / this.#nodes.count;
-    const backoff = Math.min(kFirstPauseMs * 2 ** (rounds - 1), kLongestPauseMs) * (1 - Math.random() / 2);
-    const asked = (this.#notBefore.get(this.#nodes.current) ?? 0) - now;
-    const ms = Math.max(asked, isLimited || Number.isInteger(rounds) ? backoff : 0);
-    const hasUntriedNode = rounds < 1 && !isLimited;
-    if (now + ms - this.#workedAt > this.patienceMs && !hasUntriedNode) throw error;
-    await sleep(ms, this.signal);
-  }
-}
-
 /**
- * @param {Response} response
- * @returns {Promise<Reply>}
+ * Separates the credentials from a node's URL, so that no error or log can contain them.
+ * @param {string} text
+ * @returns {{ url: string, basic?: string }} `basic` is an `Authorization` header.
  */
-export async function replyOf(response) {
-  const text = await response.text().catch((error) => Promise.reject(unreachable(response.url, error)));
-  return { status: response.status, headers: response.headers, body: parseJson(text) ?? {} };
+function parseAddress(text) {
+  try {
+    const { origin, pathname, username, password } = new URL(text);
+    if (/^https?:\/\/[^/][^?#]*$/i.test(text)) {
+      const credentials = `${username}:${password}`.replace(/%([\da-f]{2})/gi, (_, hex) =>
+        String.fromCharCode(parseInt(hex, 16)),
+      );
+      const basic = username || password ? `Basic ${btoa(credentials)}` : undefined;
+      return { url: origin + pathname.replace(/\/+$/, ''), basic };
+    }
+  } catch {
+    // The error of `new URL` contains the password.
+  }
+  const shown = redact(text).replace(/\?.*/s, '?…');
+  throw new TypeError(`nodes: expected URLs such as http://127.0.0.1:8080, got "${shown}"`);
+}
+
+/** @param {unknown} token */
+function bearerOf(token) {
+  if (!token) return undefined;
+  if (typeof token !== 'string') throw new Denied(`token: expected a string, got a value of type ${typeof token}`);
+  if (/[^ -~]/.test(token.trim())) throw new Denied('token: expected one line of ASCII');
+  return token.trim() ? `Bearer ${token.trim()}` : undefined;
 }
 
 /**
- * @param {number} status
- * @param {{ detail?: string, ended?: string }} problem
- */
-export function errorOf(status, { detail = `the answer is ${status}, and not a node's`, ended }) {
-  // The values have filled `latest.budget`. Other nodes have the same ones, and none expires.
-  if (status === 507) return new Refused(detail, status);
-  if ([408, 429, 499].includes(status) || (status >= 500 && status !== 501)) return new Unavailable(detail, status);
-  if (status === 401 || status === 403) return new Denied(detail, status);
-  // A writer that is told to add `new` has never had the run.
-  const own = detail.includes('new=true') ? undefined : ended;
-  if (own === 'stopped') return new Stopped(detail, status);
-  return own === 'lost' ? new Lost(detail, status) : new Refused(detail, status);
-}
-
-/**
- * @param {string} url
- * @param {any} error
- */
-export function unreachable(url, error) {
-  if (error instanceof ClusterError) return error;
-  const why = error?.cause?.message || error?.cause?.code || error?.message;
-  return Object.assign(new Unavailable(`${url.split('?')[0]}: ${why}`), { cause: error });
-}
-
-/**
- * `/publish/chat%2F7?new=true`. Parameters without a value are left out.
+ * Returns a path such as `/publish/chat%2F7?new=true`. Parameters without a value are left out.
  * @param {string} channel
  * @param {Record<string, string | undefined>} query
  */
@@ -178,39 +186,7 @@ export function publishPath(channel, query = {}) {
   return `/publish/${encodeURIComponent(channel)}?${new URLSearchParams(given)}`;
 }
 
-/**
- * Ends early, and without an error, once `signal` is aborted.
- * @param {number} ms
- * @param {AbortSignal} [signal]
- * @returns {Promise<void>}
- */
-export function sleep(ms, signal) {
-  return new Promise((resolve) => {
-    const wake = () => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', wake);
-      resolve();
-    };
-    const timer = setTimeout(wake, signal?.aborted ? 0 : ms);
-    signal?.addEventListener('abort', wake);
-  });
-}
-
-/**
- * @template T
- * @param {Promise<T>} promise
- * @param {AbortSignal | null} [signal]
- * @returns {Promise<T>}
- */
-function unlessAborted(promise, signal) {
-  return new Promise((resolve, reject) => {
-    const abort = () => reject(signal?.reason);
-    signal?.addEventListener('abort', abort);
-    promise.then(resolve, reject).finally(() => signal?.removeEventListener('abort', abort));
-  });
-}
-
-/** Pages of plain `http` have no `randomUUID`. */
+/** Returns 20 random hexadecimal digits. Pages served over plain HTTP have no `crypto.randomUUID`. */
 export function randomId() {
   return Array.from(crypto.getRandomValues(new Uint8Array(10)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -1,15 +1,19 @@
 import { Unavailable } from './errors.mjs';
+import { Slots } from './slots.mjs';
 
 const kMaxRequests = 32;
 const kMaxCallsPerChannel = 100_000;
+/** More than one channel can hold, so that a single full channel does not block the others. */
+const kMaxCalls = 200_000;
 const kMaxMergedLines = 500;
 const kMaxMergedLength = 64 << 10;
 
 /**
- * A call that changes channels.
+ * A call of the client.
  * @template T
  * @typedef {object} Call
- * @property {readonly string[]} channels
+ * @property {readonly string[]} channels The channels that it changes. With none, it waits only for a slot.
+ * @property {number} [retryMs] Its own retry timeout.
  * @property {string} [line] Set for a publish that may share a request with its neighbors in the channel's queue.
  * @property {(turn: Turn, lines: string[]) => Promise<T[]>} send Makes the requests. It returns one result, or one for
  *   each of `lines` if the call has a `line`.
@@ -19,6 +23,8 @@ const kMaxMergedLength = 64 << 10;
  * @typedef {object} Queued
  * @property {Call<any>} call
  * @property {number} queuedAt
+ * @property {number} retryMs
+ * @property {boolean} [hasExpired] It was rejected while it waited, and must not be sent.
  * @property {number} blockers In how many of its channels an earlier call is not finished.
  * @property {() => void} start
  * @property {(result: any) => void} resolve
@@ -31,43 +37,57 @@ const kMaxMergedLength = 64 << 10;
 /**
  * Makes the calls for each channel take effect in the order in which they were made. A call starts when all earlier
  * calls for its channels are finished, including their retries, and none of their abandoned attempts can still be
- * applied. Each client has one. It does no I/O, and all times are those of `performance.now()`.
+ * applied. It does no I/O, and all times are those of `performance.now()`.
  */
 export class Ordering {
   /** @type {Map<string, ChannelQueue>} */
   #queues = new Map();
   /** @type {Map<string, number>} By channel, until when an abandoned attempt may still be applied. */
   #holds = new Map();
-  /** @type {Set<() => void>} Attempts that wait for one of the `kMaxRequests` slots. */
-  #slotWaiters = new Set();
-  /** @type {Set<() => void>} The same for retries, which go first so that a long queue cannot delay their timeout. */
-  #retryWaiters = new Set();
-  #requests = 0;
+  #calls = 0;
+  slots = new Slots(kMaxRequests);
   /** @type {Outage | undefined} Set while no request of any channel succeeds. */
   outage;
   /** When a request last succeeded. */
   succeededAt = 0;
 
-  /** @param {number} retryMs How long a request is retried. */
-  constructor(retryMs, maxCallsPerChannel = kMaxCallsPerChannel) {
+  /** @param {number} retryMs The default retry timeout. */
+  constructor(retryMs, maxCallsPerChannel = kMaxCallsPerChannel, maxCalls = kMaxCalls) {
     this.retryMs = retryMs;
     this.maxCallsPerChannel = maxCallsPerChannel;
+    this.maxCalls = maxCalls;
   }
 
   /**
-   * Queues the call, and returns its result. Throws `Unavailable` if the queue of one of its channels is full.
+   * Queues the call, and returns its result. Throws `Unavailable` if too many calls are waiting.
    * @template T
    * @param {Call<T>} call
    * @returns {Promise<T>}
    */
   run(call) {
+    // A Worker cancels the I/O of a request when that ends, so a queue that several requests share could stall forever.
+    const isWorker = globalThis.navigator?.userAgent === 'Cloudflare-Workers';
+    return (isWorker ? new Ordering(this.retryMs) : this).#enqueue(call);
+  }
+
+  /**
+   * @template T
+   * @param {Call<T>} call
+   * @returns {Promise<T>}
+   */
+  #enqueue(call) {
     return new Promise((resolve, reject) => {
       const full = call.channels.find((name) => this.#queues.get(name)?.calls.length === this.maxCallsPerChannel);
       if (full !== undefined) {
         throw new Unavailable(`channel: ${this.maxCallsPerChannel} calls already wait for "${full}"; await some first`);
       }
+      if (this.#calls === this.maxCalls) {
+        throw new Unavailable(`client: ${this.maxCalls} calls are already waiting; await some first`);
+      }
+      this.#calls += 1;
+      const { retryMs = this.retryMs } = call;
       /** @type {Queued} */
-      const queued = { call, queuedAt: performance.now(), blockers: 0, start: () => {}, resolve, reject };
+      const queued = { call, retryMs, queuedAt: performance.now(), blockers: 0, start: () => {}, resolve, reject };
       // Through a promise, so that the request runs in the caller's async context and not in that of the call before.
       new Promise((start) => (queued.start = () => start(undefined))).then(() => this.#send(queued));
       for (const name of call.channels) {
@@ -77,26 +97,6 @@ export class Ordering {
       }
       if (queued.blockers === 0) this.#startAfterHolds(queued);
     });
-  }
-
-  /**
-   * Runs `attempt` as soon as fewer than `kMaxRequests` others are running.
-   * @template T
-   * @param {() => Promise<T>} attempt
-   * @param {boolean} isRetry
-   */
-  async withSlot(attempt, isRetry) {
-    const waiters = isRetry ? this.#retryWaiters : this.#slotWaiters;
-    if (this.#requests < kMaxRequests) this.#requests += 1;
-    else await new Promise((resolve) => waiters.add(() => resolve(undefined)));
-    try {
-      return await attempt();
-    } finally {
-      const first = this.#retryWaiters.size > 0 ? this.#retryWaiters : this.#slotWaiters;
-      const [next] = first;
-      if (first.delete(next)) next();
-      else this.#requests -= 1;
-    }
   }
 
   /** @param {Queued} queued */
@@ -110,15 +110,16 @@ export class Ordering {
   /** @param {Queued} first */
   async #send(first) {
     const queues = first.call.channels.map((name) => /** @type {ChannelQueue} */ (this.#queues.get(name)));
-    const group = first.call.line === undefined ? [first] : mergeable(queues[0].calls);
-    const turn = new Turn(this, group[group.length - 1].queuedAt, queues);
+    const group = first.call.line === undefined || first.hasExpired ? [first] : mergeable(queues[0].calls);
+    const turn = new Turn(this, group[group.length - 1].queuedAt, queues, first.retryMs);
     try {
       const lines = group.flatMap(({ call }) => call.line ?? []);
-      const results = await first.call.send(turn, lines);
+      const results = first.hasExpired ? [] : await first.call.send(turn, lines);
       group.forEach(({ resolve }, i) => resolve(results[i]));
     } catch (error) {
       for (const { reject } of group) reject(error);
     }
+    this.#calls -= group.length;
     this.#hold(first.call.channels, turn.holdUntil);
     for (const [i, { calls }] of queues.entries()) {
       calls.splice(0, group.length);
@@ -146,14 +147,15 @@ export class Ordering {
 }
 
 /**
- * The publishes at the front of a channel's queue that fit into one request.
+ * The publishes at the front of a channel's queue that fit into one request, and have the same retry timeout.
  * @param {Queued[]} calls
  */
 function mergeable(calls) {
   let length = 0;
-  const end = calls.findIndex(({ call: { line } }, i) => {
+  const end = calls.findIndex(({ call: { line }, retryMs, hasExpired }, i) => {
     length += line?.length ?? Infinity;
-    return i > 0 && (i === kMaxMergedLines || length > kMaxMergedLength);
+    const isFull = i === kMaxMergedLines || length > kMaxMergedLength;
+    return i > 0 && (isFull || hasExpired || retryMs !== calls[0].retryMs);
   });
   return end < 0 ? [...calls] : calls.slice(0, end);
 }
@@ -179,8 +181,10 @@ export class Turn {
    * @param {Ordering} ordering
    * @param {number} queuedAt
    * @param {ChannelQueue[]} queues
+   * @param {number} retryMs
    */
-  constructor(ordering, queuedAt, queues) {
+  constructor(ordering, queuedAt, queues, retryMs) {
+    this.retryMs = retryMs;
     this.#ordering = ordering;
     this.#queuedAt = queuedAt;
     this.#queues = queues;
@@ -192,7 +196,7 @@ export class Turn {
    * @param {() => Promise<T>} attempt
    */
   attempt(attempt) {
-    return this.#ordering.withSlot(() => {
+    return this.#ordering.slots.run(() => {
       const since = this.#startOfTimeout();
       this.since ??= since;
       return attempt();
@@ -212,6 +216,22 @@ export class Turn {
     for (const queue of this.#queues) queue.outage = undefined;
   }
 
+  /**
+   * An attempt has failed. Waiting calls with a shorter retry timeout do not wait for all of this call's retries.
+   * @param {Unavailable} error
+   */
+  failed(error) {
+    const now = performance.now();
+    for (const { calls } of this.#queues) {
+      for (const queued of calls) {
+        if (queued.retryMs >= this.retryMs) continue;
+        if (now - Math.max(queued.queuedAt, this.since ?? now) < queued.retryMs) continue;
+        queued.hasExpired = true;
+        queued.reject(error);
+      }
+    }
+  }
+
   /** @param {Unavailable} error A request has used up its retry timeout. */
   gaveUp(error) {
     const at = performance.now();
@@ -229,7 +249,7 @@ export class Turn {
     for (const { outage } of [...this.#queues, this.#ordering]) {
       if (!outage || outage.at < this.#queuedAt) continue;
       since = Math.min(since, Math.max(this.#queuedAt, outage.since));
-      if (now - since >= this.#ordering.retryMs) throw outage.error;
+      if (now - since >= this.retryMs) throw outage.error;
     }
     return since;
   }

@@ -1,49 +1,101 @@
 import { EventParser } from '../parser.mjs';
-import { parseJson } from '../refusal.mjs';
+import { linkedController } from './abort.mjs';
 import { Unavailable } from './errors.mjs';
-import { Retries, errorOf, replyOf, unreachable } from './nodes.mjs';
+import { Exchange, kLongSilenceMs } from './exchange.mjs';
+import { errorOf } from './failures.mjs';
+import { Retries } from './retries.mjs';
 /** @import { Event, SubscribeOptions } from './index.mjs' */
 /** @import { Nodes } from './nodes.mjs' */
 
-const kOpeningMs = 15_000;
-/** By these a node knows an `EventSource`, and tells it its position in blocks that end. */
+/** These headers make a node treat the client as an `EventSource`, and send its position in complete blocks. */
 const kHeaders = { accept: 'text/event-stream', pragma: 'no-cache' };
 
+/** @typedef {Omit<SubscribeOptions, 'retryTimeout'> & { retryMs?: number }} ReadOptions */
+
 /**
- * The events of one stream after the other. Only the first connection can run out of patience.
+ * Yields the events of the channels, and reconnects when a stream breaks. The retry timeout applies only to the first
+ * connection. Unlike in a plain generator, `return` and `throw` take effect while a call of `next` is waiting.
  * @param {Nodes} nodes
  * @param {readonly string[]} channels
- * @param {SubscribeOptions} options
+ * @param {ReadOptions} options
  * @returns {AsyncGenerator<Event, void, void>}
  */
-export async function* readEvents(nodes, channels, { match, last, lastEventId, signal }) {
+export function readEvents(nodes, channels, options) {
+  const closed = new AbortController();
+  async function* readUntilClosed() {
+    const controller = linkedController(options.signal, closed.signal);
+    try {
+      yield* readStreams(nodes, channels, { ...options, signal: controller.signal });
+    } finally {
+      controller.abort();
+    }
+  }
+  const events = readUntilClosed();
+  for (const name of /** @type {const} */ (['return', 'throw'])) {
+    const finish = events[name].bind(events);
+    events[name] = (/** @type {any} */ value) => {
+      closed.abort();
+      return finish(value);
+    };
+  }
+  return events;
+}
+
+/**
+ * @param {Nodes} nodes
+ * @param {readonly string[]} channels
+ * @param {ReadOptions & { signal: AbortSignal }} options
+ * @returns {AsyncGenerator<Event, void, void>}
+ */
+async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs, signal }) {
   const query = queryOf(channels, match);
   const only = channels.length === 1 && !match ? channels[0] : undefined;
   if (only === undefined) query.set('names', 'true');
   if (last !== undefined) query.set('last', `${last}`);
   const parser = new EventParser({ lastId: lastEventId });
-  const retries = new Retries(nodes, signal);
-  while (!signal?.aborted) {
+  const retries = new Retries(nodes, retryMs, signal);
+  while (!signal.aborted) {
     const node = nodes.current;
     if (parser.lastId) query.set('last_event_id', parser.lastId);
-    const connection = new Connection(`${node}/subscribe?${query}`, signal);
+    const exchange = new Exchange(nodes, `${node}/subscribe?${query}`, kLongSilenceMs, signal);
     try {
-      if (!(await connection.open(nodes))) return;
+      if (!(await openStream(exchange))) return;
       retries.reset();
-      retries.patienceMs = Infinity;
-      for (;;) {
-        for (const event of parse(parser, await connection.read(), only)) {
+      retries.retryMs = Infinity;
+      for (let text; (text = await exchange.read()) !== undefined; ) {
+        for (const event of parse(parser, text, only)) {
           yield event;
-          if (signal?.aborted || (event.ended && only !== undefined)) return;
+          if (signal.aborted || (event.ended && only !== undefined)) return;
         }
       }
+      throw new Unavailable('the stream has ended');
     } catch (error) {
+      exchange.close();
       parser.broken();
-      if (!signal?.aborted) await retries.after(node, error, connection.headers);
+      if (!signal.aborted) await retries.after(node, error, exchange.response?.headers);
     } finally {
-      connection.close();
+      exchange.close();
     }
   }
+}
+
+/**
+ * Returns false if the runs of all channels have ended. The open stream times out after two missing heartbeats.
+ * @param {Exchange} exchange
+ */
+async function openStream(exchange) {
+  const { status, headers } = await exchange.open({ headers: kHeaders });
+  if (status === 204) return false;
+  if (status !== 200 || !headers.get('content-type')?.startsWith('text/event-stream')) {
+    throw errorOf(status, (await exchange.readReply()).body);
+  }
+  if (!headers.has('last-event-id')) {
+    // An `EventSource` would not retry after a 503, so the node sends a stream with the reason in a comment.
+    const comment = (await exchange.read()) ?? ': the stream has ended';
+    throw new Unavailable(comment.split('\n')[0].slice(2), 503);
+  }
+  exchange.silenceMs = 2 * Number(headers.get('heartbeat-interval') ?? 25_000) + 2000;
+  return true;
 }
 
 /**
@@ -69,88 +121,4 @@ function parse(parser, text, only) {
     events.push({ id, event: type, data, channel, ended: /** @type {Event['ended']} */ (reason) });
   });
   return events;
-}
-
-/** One stream, or one long answer. It fails if the node is silent for two heartbeats while somebody waits. */
-export class Connection {
-  /** @type {Headers | undefined} */
-  headers;
-  #url;
-  #signal;
-  #silenceMs = kOpeningMs;
-  #ended = new AbortController();
-  #decoder = new TextDecoder();
-  /** @type {ReadableStreamDefaultReader<Uint8Array> | undefined} */
-  #body;
-
-  /**
-   * @param {string} url
-   * @param {AbortSignal} [signal]
-   */
-  constructor(url, signal) {
-    this.#url = url;
-    this.#signal = signal;
-    signal?.addEventListener('abort', this.close);
-  }
-
-  /**
-   * False if all channels have ended.
-   * @param {Nodes} nodes
-   */
-  async open(nodes) {
-    const response = await this.#inTime(nodes.open(this.#url, { headers: kHeaders, signal: this.#ended.signal }));
-    const { status, headers } = response;
-    this.headers = headers;
-    if (status === 204) return false;
-    if (status !== 200 || !headers.get('content-type')?.startsWith('text/event-stream')) {
-      throw errorOf(status, (await this.#inTime(replyOf(response))).body);
-    }
-    this.#body = response.body?.getReader();
-    // It is refused for now, and a comment says why.
-    if (!headers.has('last-event-id')) throw new Unavailable((await this.read()).split('\n')[0].slice(2), 503);
-    this.#silenceMs = 2 * Number(headers.get('heartbeat-interval') ?? 25_000) + 2000;
-    return true;
-  }
-
-  async read() {
-    const chunk = await this.#inTime(this.#body?.read());
-    if (!chunk?.value) throw new Unavailable('the stream has ended');
-    return this.#decoder.decode(chunk.value, { stream: true });
-  }
-
-  /**
-   * In place of `open` and `read`, for an answer of JSON.
-   * @param {Nodes} nodes
-   */
-  async readWhole(nodes) {
-    const { status, headers, body } = await this.#inTime(nodes.open(this.#url, { signal: this.#ended.signal }));
-    this.headers = headers;
-    const reader = body?.getReader();
-    let text = '';
-    for (;;) {
-      const chunk = await this.#inTime(reader?.read());
-      if (!chunk?.value) return { status, body: parseJson(text) ?? {} };
-      text += this.#decoder.decode(chunk.value, { stream: true });
-    }
-  }
-
-  close = () => {
-    this.#signal?.removeEventListener('abort', this.close);
-    this.#ended.abort();
-  };
-
-  /**
-   * @template T
-   * @param {T} step
-   */
-  async #inTime(step) {
-    const timer = setTimeout(() => this.#ended.abort(new Error('the node is silent')), this.#silenceMs);
-    try {
-      return await step;
-    } catch (error) {
-      throw unreachable(this.#url, error);
-    } finally {
-      clearTimeout(timer);
-    }
-  }
 }

@@ -1,46 +1,41 @@
 import { Unavailable } from './errors.mjs';
-import { Retries, errorOf, publishPath, randomId } from './nodes.mjs';
-import { Connection, queryOf } from './reader.mjs';
+import { kLongSilenceMs } from './exchange.mjs';
+import { errorOf } from './failures.mjs';
+import { publishPath, randomId } from './nodes.mjs';
+import { queryOf } from './reader.mjs';
 /** @import { Changes } from './changes.mjs' */
-/** @import { Nodes } from './nodes.mjs' */
+/** @import { Nodes, Reply } from './nodes.mjs' */
 
 /**
- * The answer may be large, so only silence ends a try.
+ * Returns the current values by channel.
  * @param {Nodes} nodes
  * @param {readonly string[]} channels
- * @param {boolean} [match]
+ * @param {{ match?: boolean, retryMs?: number }} options
  * @returns {Promise<Map<string, string>>}
  */
-export async function readValues(nodes, channels, match) {
-  const retries = new Retries(nodes);
-  for (;;) {
-    const node = nodes.current;
-    const connection = new Connection(`${node}/values?${queryOf(channels, match)}`);
-    try {
-      const { status, body } = await connection.readWhole(nodes);
-      if (status !== 200) throw valuesErrorOf(status, body);
-      if (!body.values) throw new Unavailable("the answer has broken off, or is not a node's");
-      return new Map(Object.entries(body.values).filter(([, data]) => data !== null));
-    } catch (error) {
-      await retries.after(node, error, connection.headers);
-    } finally {
-      connection.close();
-    }
-  }
+export async function readValues(nodes, channels, { match, retryMs }) {
+  const check = (/** @type {Reply} */ { body }) => {
+    if (!body.values) throw new Unavailable("the response is incomplete, or is not a node's");
+  };
+  const options = { check, refusalOf: valuesErrorOf, retryMs, silenceMs: kLongSilenceMs };
+  const { body } = await nodes.request(`/values?${queryOf(channels, match)}`, {}, options);
+  return new Map(Object.entries(body.values).filter(([, data]) => data !== null));
 }
 
 /**
+ * Removes a current value, and returns the ID of the removal.
  * @param {Changes} changes
  * @param {string} channel
- * @param {string} [key]
+ * @param {{ key?: string, retryMs?: number }} options
  * @returns {Promise<string>}
  */
-export async function removeValue(changes, channel, key) {
+export async function removeValue(changes, channel, { key, retryMs }) {
   const headers = { 'idempotency-key': `${encodeURIComponent(key || randomId())}/remove` };
   const call = { method: 'DELETE', headers };
   const path = publishPath(channel);
   const { status, body } = await changes.inOrder({
     channels: [channel],
+    retryMs,
     send: async (turn) => [await changes.request(turn, path, call, { refusalOf: valuesErrorOf })],
   });
   if (typeof body.id !== 'string') throw errorOf(status, {});
@@ -52,6 +47,6 @@ export async function removeValue(changes, channel, key) {
  * @type {typeof errorOf}
  */
 function valuesErrorOf(status, problem) {
-  const isOld = (status === 404 || status === 405) && problem.detail;
+  const isOld = (status === 404 || status === 405) && problem.detail && !problem.code;
   return isOld ? new Unavailable('this node is too old to keep values', status) : errorOf(status, problem);
 }

@@ -1,6 +1,8 @@
 import { Backlog } from './backlog.mjs';
 import { Refused, Stopped, Unavailable } from './errors.mjs';
-import { Retries, errorOf, publishPath, randomId, replyOf, sleep } from './nodes.mjs';
+import { errorOf } from './failures.mjs';
+import { publishPath, randomId, sleep } from './nodes.mjs';
+import { Retries } from './retries.mjs';
 import { bytesOf, contentTypes } from './pieces.mjs';
 /** @import { Source, WriteOptions, Written } from './index.mjs' */
 /** @import { Nodes, Reply } from './nodes.mjs' */
@@ -114,7 +116,8 @@ export class Writer {
   #recover({ status, body }) {
     // The token has expired, or the source was silent for long.
     if ((status === 401 || status === 408) && this.#connected) return;
-    if (status !== 409 || !body.detail?.startsWith('Upload-Offset')) throw errorOf(status, body);
+    if (status !== 409 || !body.detail?.startsWith('Upload-Offset'))
+      throw errorOf(status, { code: body.detail?.includes('new=true') ? 'new-required' : undefined, ...body });
     if (body.bytes < this.#backlog.first) {
       throw new Unavailable(`the node has only ${body.bytes} bytes, and the next ones are not kept here`, status);
     }
@@ -154,7 +157,7 @@ export class Writer {
       writer_timeout: timeOf(writerTimeout),
     };
     const url = node + publishPath(this.#channel, query);
-    return replyOf(await this.#nodes.open(url, { method: 'PUT', headers, body, duplex: 'half', redirect, signal }));
+    return this.#nodes.attempt(url, { method: 'PUT', headers, body, duplex: 'half', redirect, signal }, 5000, 2e9);
   }
 
   /**
@@ -170,7 +173,7 @@ export class Writer {
       await sleep(this.#failure || this.#backlog.isFull ? kHurriedBeatMs : kBeatMs, signal);
       signal.throwIfAborted();
       const url = node + publishPath(this.#channel);
-      const { status, headers } = await this.#nodes.open(url, { ...call, signal: AbortSignal.timeout(silenceMs) });
+      const { status, headers } = await this.#nodes.attempt(url, call, silenceMs);
       signal.throwIfAborted();
       const state = status === 204 ? (headers.get('writer-state') ?? 'connected') : 'away';
       if (state === 'stopped') throw new Stopped('channel: it has ended', 409);

@@ -1,35 +1,38 @@
 // Made by clients/js/declare.mjs.
-/** Every error of this library. `detail` is the node's own text, where a node has answered. */
+/** The base class of the errors that report a failed request. */
 export class ClusterError extends Error {
     /**
-     * @param {string} detail
-     * @param {number} status 0 if there was no answer.
+     * @param {string} detail The node's error message, or what went wrong if no node responded.
+     * @param {number} status The HTTP status, or 0 if there was no response.
+     * @param {string} [code] The node's error code, such as `too-large`. Proxies and 0.2.0 nodes send none.
      */
-    constructor(detail: string, status?: number);
+    constructor(detail: string, status?: number, code?: string);
     detail: string;
     status: number;
+    code: string | undefined;
 }
-/** No node took the request in time. It may still have been carried out: repeat it with the same `key`. */
+/** No node accepted the request in time. It may still have taken effect, so use the same `key` if you retry it. */
 export class Unavailable extends ClusterError {
 }
-/** The same request would be refused again. */
+/** The node rejected the request, and would reject a retry too. */
 export class Refused extends ClusterError {
 }
-/** The credentials are bad (401), or lack the right (403). */
+/** The credentials are invalid (401), or lack a permission (403). */
 export class Denied extends Refused {
 }
-/** Somebody has stopped the run, or a new one has replaced it. */
+/** The run was stopped, or replaced by a new run. */
 export class Stopped extends ClusterError {
 }
 /** The run has ended as `lost`. */
 export class Lost extends ClusterError {
 }
-/** Some events of a batch have failed. `results` has an id or an error for each event. */
+/** Some events of a batch failed. `detail`, `status` and `code` are those of the first failure. */
 export class BatchFailed extends ClusterError {
     /**
      * @param {(string | ClusterError)[]} results
      * @param {ClusterError} first
      */
     constructor(results: (string | ClusterError)[], first: ClusterError);
+    /** The ID or the error of each event. */
     results: (string | ClusterError)[];
 }

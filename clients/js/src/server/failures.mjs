@@ -1,0 +1,59 @@
+// Converts error responses, and the exceptions of `fetch`, to the errors of errors.mjs.
+import { ClusterError, Denied, Lost, Refused, Stopped, Unavailable } from './errors.mjs';
+
+/** The codes by which Node.js and Bun report that no connection was made. */
+const kNotConnected = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'ConnectionRefused'];
+/** How Node.js, Bun and Deno report a rejected certificate, TLS to a plain port, and a port that `fetch` blocks. */
+const kMisconfigured = /CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER|invalid peer certificate|bad port|are blocked/;
+
+/**
+ * The error for a response, or for a failed line of a batch.
+ * @param {number} status
+ * @param {{ detail?: string, code?: string, ended?: string }} problem
+ */
+export function errorOf(status, { detail = `the response has status ${status}, and is not a node's`, code, ended }) {
+  // The values have filled `latest.budget`. Other nodes have the same ones, and none expires.
+  if (status === 507) return new Refused(detail, status, code);
+  const isTemporary = [408, 429, 499].includes(status) || (status >= 500 && status !== 501);
+  if (isTemporary) return new Unavailable(detail, status, code);
+  if (status === 401 || status === 403) return new Denied(detail, status, code);
+  // With `new-required`, `ended` describes somebody else's run.
+  const outcome = code === 'new-required' ? undefined : ended;
+  if (outcome === 'stopped') return new Stopped(detail, status, code);
+  return outcome === 'lost' ? new Lost(detail, status, code) : new Refused(detail, status, code);
+}
+
+/**
+ * The error for a request that received no complete response.
+ * @param {string} url
+ * @param {any} cause
+ */
+export function unreachable(url, cause) {
+  if (cause instanceof ClusterError) return cause;
+  const reason = cause?.cause?.message || cause?.cause?.code || cause?.message;
+  return Object.assign(new Unavailable(`${redact(url.split('?')[0])}: ${reason}`), { cause });
+}
+
+/**
+ * Hides the user name and password of a URL, even if the URL is invalid.
+ * @param {string} url
+ */
+export const redact = (url) => url.replace(/^(\w+:\/\/)?.*@/s, '$1***@');
+
+/** @param {any} error */
+export const isTimeout = (error) => error instanceof Unavailable && causeOf(error)?.name === 'TimeoutError';
+
+/**
+ * True if retrying at the same node cannot help, because the URL or the trusted certificates are wrong.
+ * @param {Unavailable} error
+ */
+export function isMisconfigured(error) {
+  const cause = causeOf(error);
+  return kMisconfigured.test(`${cause?.code} ${cause?.message}`.replace(/\w+:\/\/\S+/g, ''));
+}
+
+/** @param {Unavailable} error */
+export const mayHaveConnected = (error) => !kNotConnected.includes(causeOf(error)?.code) && !isMisconfigured(error);
+
+/** @param {any} error Its `cause` is what `fetch` has thrown, which may wrap the actual reason. */
+const causeOf = ({ cause }) => cause?.cause ?? cause;
