@@ -22,7 +22,7 @@ export async function run({ nodes, settings, method, args, options, source }) {
     const result = await client[method](...args, ...(source ? [piecesFrom(source)] : []), options);
     for await (const event of method === 'subscribe' ? result : []) say({ event });
     say({ result: result instanceof Map ? Object.fromEntries(result) : result });
-  } catch ({ name, message, status, results }) {
-    say({ error: { name, message, status, results: results?.map((each) => each.name ?? 'id') } });
+  } catch ({ name, message, status, code, results }) {
+    say({ error: { name, message, status, code, results: results?.map((each) => each.name ?? 'id') } });
   }
 }

@@ -16,13 +16,14 @@ import {
 import { call, publishAll } from '../../tests/harness/http.mjs';
 import { freePort } from '../../tests/harness/node.mjs';
 import { Proxy } from '../../tests/harness/proxy.mjs';
-import { lastBeforeValues, released } from '../../tests/harness/released.mjs';
+import { lastBeforeValues, released, releases } from '../../tests/harness/released.mjs';
 import { linked, scenario } from '../../tests/harness/stage.mjs';
 import { secret, tenantNode } from '../../tests/harness/tenants.mjs';
 import { bearer } from '../../tests/harness/tokens.mjs';
 import { pause, stretched, until } from '../../tests/harness/wait.mjs';
 import { Counting, libraryOf, serve } from './library.mjs';
 import { keeping, passOlderNode } from './value_scenes.mjs';
+import { assertWhole, requireUpgradedNode, uploading, writing } from './write_scenes.mjs';
 
 const numbers = (count) => Array.from({ length: count }, (_, n) => n);
 const nginx = async (stage, nodes) => (await documented(stage, 'nginx', nodes)).plain;
@@ -38,23 +39,6 @@ async function proxyTo(stage, node) {
   const proxy = await Proxy.to(node);
   stage.defer(() => proxy.close());
   return proxy;
-}
-
-/** A writer whose run has begun at `node`. */
-async function writing(stage, library, nodes, node, options) {
-  const source = new Counting();
-  stage.defer(() => (source.isOver = true));
-  const job = await library(nodes, 'write', ['c'], { source, ...options });
-  await source.more(1);
-  await has(node, 'c', 20);
-  return { source, job };
-}
-
-async function assertWhole(stage, { source, job }, node) {
-  await source.more(20);
-  source.isOver = true;
-  assert.equal((await job.result()).bytes, Buffer.byteLength(source.text));
-  assert.equal(shown(await runAt(stage, node)).join(''), `${source.text}[done]`);
 }
 
 async function assertLost(stage, node, before, detail) {
@@ -203,10 +187,14 @@ const resuming = {
   async 'the source waits while 32 MiB are not stored'(stage, library) {
     const node = await stage.node();
     const proxy = await proxyTo(stage, node);
-    proxy.cut();
     let count = 0;
-    const source = { next: () => ({ value: 'x'.repeat(1 << 20), done: ++count > 48 }) };
-    const job = await library([proxy], 'write', ['c'], { source, settings: { patience: 120 } });
+    const next = () => {
+      // The source is first read when the run is open.
+      if (count === 0) proxy.cut();
+      return { value: 'x'.repeat(1 << 20), done: ++count > 48 };
+    };
+    const options = { source: { next }, writerTimeout: 120, settings: { patience: 120 } };
+    const job = await library([proxy], 'write', ['c'], options);
     await until('it has read much', () => count >= 32, 20_000);
     await pause(500);
     assert.equal(count, 32);
@@ -268,7 +256,6 @@ const ending = {
     const node = await stage.node();
     const proxy = await proxyTo(stage, node);
     const { source, job } = await writing(stage, library, [proxy], node, { writerTimeout: 60 });
-    await until('it asks what is stored', () => proxy.accepted > 1);
     await source.more(40);
     proxy.cut();
     await call(node, 'DELETE', '/channel/c');
@@ -392,7 +379,7 @@ for (const [name, fault] of Object.entries(faults)) {
 }
 
 /** All scenarios by title. tests/e2e/compat/released_clients.test.mjs runs some of them with released clients. */
-export const scenes = { ...publishing, ...resuming, ...ending, ...reading, ...keeping };
+export const scenes = { ...publishing, ...resuming, ...uploading, ...ending, ...reading, ...keeping };
 
 /** Plays all scenes. `start` is as for `libraryOf`. */
 export function playScenes(name, start) {
@@ -403,5 +390,11 @@ export function playScenes(name, start) {
     `${name}: values and remove pass an older node by`,
     (stage, release) => passOlderNode(stage, libraryOf(stage, start), release),
     { only: lastBeforeValues, seconds: 60 },
+  );
+  // The first release with current values is 0.2.0, the last one without `end=pause`.
+  released(
+    `${name}: write uses an upgraded node, and says so if there is none`,
+    (stage, release) => requireUpgradedNode(stage, libraryOf(stage, start), release),
+    { only: (release) => release === releases.find((each) => each.supports('values')), seconds: 60 },
   );
 }

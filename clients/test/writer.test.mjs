@@ -1,0 +1,105 @@
+// The behavior of `write` that is specific to the JavaScript SDK. scenes.mjs has what all SDKs share.
+import assert from 'node:assert/strict';
+import { Proxy } from '../../tests/harness/proxy.mjs';
+import { has, isIn, put, readAll, shown, stop } from '../../tests/harness/runs.mjs';
+import { scenario } from '../../tests/harness/stage.mjs';
+import { until } from '../../tests/harness/wait.mjs';
+import { Client, Refused, Stopped, Unavailable } from '../js/src/server/index.mjs';
+import { urlOf } from './library.mjs';
+
+const options = { writerTimeout: 600 };
+const textAt = async (stage, node) => shown(await readAll(stage, node, '/subscribe/c')).join('');
+
+/** A source that the test feeds through `chunks`, a stream controller. */
+function manualSource() {
+  const source = { isCancelled: false };
+  source.stream = new ReadableStream({
+    start: (controller) => void (source.chunks = controller),
+    cancel: () => void (source.isCancelled = true),
+  });
+  return source;
+}
+
+/** A client whose requests pass through `intercept(url, call)`, which may return a response instead of the node's. */
+function clientOf(node, intercept) {
+  return new Client(urlOf(node), { fetch: async (url, call) => (await intercept(url, call)) ?? fetch(url, call) });
+}
+
+scenario('a rejected run does not call a function, and cancels a stream that has begun', async (stage) => {
+  const node = await stage.node();
+  await put(node, '/publish/c', 'earlier');
+  const client = new Client(urlOf(node));
+  await assert.rejects(client.write('c', () => assert.fail('the model was called')), Refused);
+  await assert.rejects(client.write('c', Promise.reject(new Error('the model has failed'))), Refused);
+  const source = manualSource();
+  await assert.rejects(client.write('c', source.stream), Refused);
+  await until('the stream is cancelled', () => source.isCancelled);
+});
+
+scenario('the chunks of one window share a request, and arrive before it ends', async (stage) => {
+  const node = await stage.node();
+  const ends = [];
+  const client = clientOf(node, (url) => void ends.push(new URL(url).searchParams.get('end')));
+  const source = manualSource();
+  const written = client.write('c', source.stream, { ...options, window: 200 });
+  for (const count of [1, 2, 3]) {
+    source.chunks.enqueue('x');
+    await has(node, 'c', count);
+  }
+  assert.deepEqual(ends, ['pause', 'pause']);
+  source.chunks.close();
+  assert.equal((await written).bytes, 3);
+  assert.equal(ends.at(-1), 'true');
+});
+
+scenario('with a window of 0, no request is streamed', async (stage) => {
+  const node = await stage.node();
+  const client = clientOf(node, (_, { body }) => (body.getReader ? new Response('', { status: 411 }) : undefined));
+  const source = manualSource();
+  const written = client.write('c', source.stream, { ...options, window: 0 });
+  source.chunks.enqueue('x');
+  await has(node, 'c', 1);
+  source.chunks.close();
+  await written;
+});
+
+scenario('a run whose source is silent notices a stop', async (stage) => {
+  const node = await stage.node();
+  const source = manualSource();
+  const stopped = assert.rejects(new Client(urlOf(node)).write('c', source.stream, options), Stopped);
+  await isIn(node, 'c', 'growing');
+  await stop(node, 'c');
+  await stopped;
+  await until('the stream is cancelled', () => source.isCancelled);
+});
+
+scenario('a last line without a line break is stored when the run is completed', async (stage) => {
+  const node = await stage.node();
+  await new Client(urlOf(node)).write('c', [Buffer.from('1\n2')], { ...options, format: 'json' });
+  assert.equal(await textAt(stage, node), '12[done]');
+});
+
+scenario('a token that expires during a request is replaced', async (stage) => {
+  const node = await stage.node();
+  let requests = 0;
+  const client = clientOf(node, () => (++requests === 2 ? Response.json({ code: 'x' }, { status: 401 }) : undefined));
+  await client.write('c', ['a'], options);
+  assert.equal(await textAt(stage, node), 'a[done]');
+});
+
+scenario('a run fails if only its empty requests succeed', async (stage) => {
+  const node = await stage.node();
+  const dropChunks = (_, { body }) => (body.length === 0 ? undefined : Promise.reject(new Error('reset')));
+  await assert.rejects(clientOf(node, dropChunks).write('c', ['a'], { retryTimeout: 0.5 }), Unavailable);
+});
+
+scenario('a run over a slow link is sent in smaller requests', async (stage) => {
+  const node = await stage.node();
+  const proxy = await Proxy.to(node);
+  stage.defer(() => proxy.close());
+  // 40 kB per second: a request of the full size takes longer than its timeout.
+  proxy.throttle((bytes) => bytes / 40);
+  const text = 'x'.repeat(300_000);
+  await new Client(urlOf(proxy)).write('c', [text], options);
+  assert.equal(await textAt(stage, node), `${text}[done]`);
+}, { seconds: 60 });
