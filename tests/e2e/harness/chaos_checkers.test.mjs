@@ -43,6 +43,9 @@ const run = (reader, more) => ({
 const unstopped = (status) =>
   run({ text: '0,', outcome: undefined }, { writer: { began: 10 }, stop: { status, node: 'n1', began: 10 } });
 
+const failedWrite = run({ text: '', outcome: undefined }, { kind: 'complete', writer: { began: 10, ended: 20 } });
+const failedWrites = { runs: [...failedWrite.runs, ...failedWrite.runs] };
+
 const presence = (listed, shown) => ({ connected: ['ann'], nodes: [{ name: 'n1', listed, shown }] });
 
 const deletion = (events, more) => ({
@@ -107,6 +110,8 @@ const table = {
     ['the end never arrives', run({ text: whole, outcome: undefined }), {}, 'no end'],
     ['it does not follow a gap', run({ text: '0,', gaps: 1, outcome: undefined }), relay, 'no end'],
     ['a restarted relay node sent the gap', run({ text: '0,', gaps: 1, outcome: undefined }), restartedRelay],
+    ['every write of an SDK fails', failedWrites, {}, 'cannot write'],
+    ['they fail during a fault', failedWrites, fault('kill', 5, 30)],
     ['a pending stop has no effect', unstopped(202), fault('fullStorage', 5, 3000), 'stop ignored'],
     ['its node has exited', unstopped(202), { exits: [{ node: 'n1', at: 500 }] }],
     ['another node has exited', unstopped(202), { exits: [{ node: 'n2', at: 500 }] }, 'stop ignored'],

@@ -33,6 +33,7 @@ function read(world, run, number) {
 function write(world, run, number, count) {
   const sdk = new (world.pick([JavaScriptSdk, PythonSdk]))(world, number + 1);
   const options = { run: 'chaos', count, intervalMs: count === endless ? 1000 : 250, writerTimeout: 6 };
+  run.writer.sdk = sdk.name;
   return recorded(run.writer, () => sdk.write(run.channel, options));
 }
 
@@ -131,6 +132,20 @@ function* checkRun(run, timeline) {
   yield ['no end', `the reader of ${channel} is still waiting`];
 }
 
+/** The other checks accept a write that fails, so they would all pass if an SDK could write nothing. */
+function* checkWriters(history, timeline) {
+  // `write` needs an upgraded node.
+  if (timeline.released) return;
+  const undisturbed = history.runs
+    .filter(({ kind, writer }) => kind === 'complete' && writer.ended && !duringFault(timeline, writer))
+    .map(({ writer }) => writer);
+  for (const sdk of new Set(undisturbed.map((writer) => writer.sdk))) {
+    const writers = undisturbed.filter((writer) => writer.sdk === sdk);
+    if (writers.length < 2 || writers.some(({ acknowledged }) => acknowledged)) continue;
+    yield ['cannot write', `all runs of the ${sdk} SDK failed without a fault: ${writers[0].error}`];
+  }
+}
+
 export const runs = {
   name: 'runs',
 
@@ -143,5 +158,6 @@ export const runs = {
 
   *check(history, timeline) {
     for (const run of history.runs) yield* checkRun(run, timeline);
+    yield* checkWriters(history, timeline);
   },
 };
