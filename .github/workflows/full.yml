@@ -52,7 +52,7 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - if: contains(fromJSON('["kubernetes", "packages", "arm64"]'), matrix.suite)
+      - if: contains(fromJSON('["clients", "long", "kubernetes", "packages", "arm64"]'), matrix.suite)
         uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -86,8 +86,12 @@ jobs:
       SSE_JITTER: 50
     steps:
       - name: Install git
-        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git
       - uses: actions/checkout@v7
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - name: Test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -34,7 +34,7 @@ jobs:
       CCACHE_MAXSIZE: 2G
     steps:
       - name: Install git
-        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git zstd
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git zstd
       - uses: actions/checkout@v7
         with:
           # scripts/lint compares with older commits.
@@ -44,6 +44,11 @@ jobs:
           path: /ccache
           key: ccache-${{ runner.arch }}-${{ matrix.debian }}-${{ github.sha }}-${{ github.run_attempt }}
           restore-keys: ccache-${{ runner.arch }}-${{ matrix.debian }}-
+      # The tests of the SDKs download Node.js 26 from conda-forge.
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - name: Test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -4,8 +4,9 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 
 process.chdir(`${import.meta.dirname}/../..`);
+const entryPoints = Object.values(JSON.parse(readFileSync('package.json', 'utf8')).exports);
 /** @type {string[]} */
-const declarations = Object.values(JSON.parse(readFileSync('package.json', 'utf8')).exports).map(({ types }) => types);
+const declarations = entryPoints.map((conditions) => conditions.default.types);
 declarations.push('./clients/js/types/server/errors.d.mts');
 
 /** @param {string[]} words */

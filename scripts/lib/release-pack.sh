@@ -83,7 +83,7 @@ pack_for_npm() {
 pack_libraries() {
   (cd clients/python && hatchling build --target wheel --directory "$packed")
   mkdir "$work/library"
-  cp -r --parents package.json README.md LICENSE clients/js/{README.md,src,types} "$work/library/"
+  cp -r --parents package.json README.md LICENSE clients/js/{README.md,commonjs,src,types} "$work/library/"
   npm_pack "$work/library"
   # The chart's archive has the name that npm gives.
   mv "$packed/sse-cluster-$version.tgz" "$packed/sse-cluster-npm-$version.tgz"
