@@ -1,4 +1,4 @@
-// One table of scenes for all libraries, against real nodes under faults.
+// One table of scenarios for all server SDKs, against real nodes under faults.
 import assert from 'node:assert/strict';
 import { documented } from '../../tests/harness/documented.mjs';
 import {
@@ -10,7 +10,6 @@ import {
   readAll,
   reasonOf,
   relayNodes,
-  shown,
   stop,
 } from '../../tests/harness/runs.mjs';
 import { call, publishAll } from '../../tests/harness/http.mjs';

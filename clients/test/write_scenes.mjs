@@ -111,7 +111,8 @@ export const uploading = {
 export async function requireUpgradedNode(stage, library, release) {
   const [old, upgraded] = [await stage.node({}, release.options), await stage.node()];
   const source = ['a', 'b'];
-  await (await library([old], 'write', ['c'], { source, retryTimeout: 0 })).failure('Unavailable', /upgrade the nodes/);
+  const job = await library([old], 'write', ['c'], { source, writerTimeout: 60, retryTimeout: 0 });
+  await job.failure('Unavailable', /upgrade the nodes/);
   await (await library([old, upgraded], 'write', ['c'], { source, writerTimeout: 60 })).result();
   assert.equal(await textAt(stage, upgraded), 'ab[done]');
 }

@@ -38,18 +38,18 @@ scenario('a rejected run does not call a function, and cancels a stream that has
 
 scenario('the chunks of one window share a request, and arrive before it ends', async (stage) => {
   const node = await stage.node();
-  const ends = [];
-  const client = clientOf(node, (url) => void ends.push(new URL(url).searchParams.get('end')));
+  const urlsWithChunks = [];
+  const client = clientOf(node, (url, { body }) => void (body.length !== 0 && urlsWithChunks.push(url)));
   const source = manualSource();
   const written = client.write('c', source.stream, { ...options, window: 200 });
   for (const count of [1, 2, 3]) {
     source.chunks.enqueue('x');
     await has(node, 'c', count);
   }
-  assert.deepEqual(ends, ['pause', 'pause']);
+  assert.equal(urlsWithChunks.length, 1);
   source.chunks.close();
   assert.equal((await written).bytes, 3);
-  assert.equal(ends.at(-1), 'true');
+  assert.ok(urlsWithChunks.every((url) => url.includes('end=pause')));
 });
 
 scenario('with a window of 0, no request is streamed', async (stage) => {
@@ -81,13 +81,13 @@ scenario('a last line without a line break is stored when the run is completed',
 
 scenario('a token that expires during a request is replaced', async (stage) => {
   const node = await stage.node();
-  let requests = 0;
-  const client = clientOf(node, () => (++requests === 2 ? Response.json({ code: 'x' }, { status: 401 }) : undefined));
+  const rejections = [new Response('{}', { status: 401 })];
+  const client = clientOf(node, (_, { body }) => (body.length === 0 ? undefined : rejections.pop()));
   await client.write('c', ['a'], options);
   assert.equal(await textAt(stage, node), 'a[done]');
 });
 
-scenario('a run fails if only its empty requests succeed', async (stage) => {
+scenario('a run fails after its retry timeout if it can be opened but not written', async (stage) => {
   const node = await stage.node();
   const dropChunks = (_, { body }) => (body.length === 0 ? undefined : Promise.reject(new Error('reset')));
   await assert.rejects(clientOf(node, dropChunks).write('c', ['a'], { retryTimeout: 0.5 }), Unavailable);

@@ -17,7 +17,8 @@ function warningsOf(t) {
 
 test('token rejects a user without an ID, and accepts every ID with a string form', async () => {
   const client = clientWith({ secret });
-  for (const user of [undefined, null, '', NaN, true, { id: 1 }, Object.create(null), ['a'], Promise.resolve(1), () => 1]) {
+  const objects = [{ id: 1 }, Object.create(null), ['a'], Promise.resolve(1), () => 1];
+  for (const user of [undefined, null, '', NaN, true, ...objects]) {
     await assert.rejects(client.token(user), /expected the user's ID/, inspect(user));
   }
   for (const [user, sub] of [['ann', 'ann'], [0, '0'], [7n, '7'], [{ toString: () => 'a1' }, 'a1']]) {
@@ -109,7 +110,8 @@ test('the password of a URL is sent as Basic credentials, and appears in no erro
     assert.doesNotMatch(inspect(reason), /hunter/);
   }
   assert.deepEqual(seen, Array(4).fill(`Basic ${Buffer.from('ann:hunterü').toString('base64')}`));
-  for (const url of ['ann:hunter@node', 'ftp://ann:hunter@node', 'http://ann:hunter/2@node', 'http://node?token=hunter']) {
+  const invalid = ['ann:hunter@node', 'ftp://ann:hunter@node', 'http://ann:hunter/2@node', 'http://node?token=hunter'];
+  for (const url of invalid) {
     assert.throws(() => new Client(url), (error) => error instanceof TypeError && !/hunter/.test(inspect(error)));
   }
 });

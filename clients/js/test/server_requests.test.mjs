@@ -99,7 +99,8 @@ test('a call with a short retryTimeout fails while the call ahead is still retri
   let isDown = true;
   const stored = [];
   const store = (line) => ({ id: `${stored.push(JSON.parse(line).data)}` });
-  const fetch = async (_, { body }) => (isDown ? unavailable() : Response.json({ results: body.split('\n').map(store) }));
+  const accept = (body) => Response.json({ results: body.split('\n').map(store) });
+  const fetch = async (_, { body }) => (isDown ? unavailable() : accept(body));
   const client = clientWith(fetch, { retryTimeout: 3600 });
   const [first, hurried, last] = [3600, 0.1, 3600].map((retryTimeout, n) => client.publish('a', n, { retryTimeout }));
   await assert.rejects(within('it fails', hurried), Unavailable);
