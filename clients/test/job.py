@@ -80,5 +80,5 @@ try:
     say(result=run_sync(job) if sys.argv[1] == "sync" else asyncio.new_event_loop().run_until_complete(run_async(job)))
 except Exception as error:
     results = ["id" if isinstance(each, str) else type(each).__name__ for each in getattr(error, "results", [])]
-    status = getattr(error, "status", None)
-    say(error={"name": type(error).__name__, "message": str(error), "status": status, "results": results})
+    fields = {name: getattr(error, name, None) for name in ("status", "code")}
+    say(error={"name": type(error).__name__, "message": str(error), **fields, "results": results})

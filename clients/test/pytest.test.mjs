@@ -15,6 +15,6 @@ for (const folder of ['clients/python', 'packaging/python']) {
       stage.defer(() => pytest.signal('SIGKILL'));
       assert.equal((await pytest.exited).code, 0, pytest.output);
     },
-    { seconds: 90 },
+    { seconds: 240 },
   );
 }

@@ -3,24 +3,12 @@
 import asyncio
 import multiprocessing
 import pickle
-import secrets
 from concurrent.futures import ThreadPoolExecutor
 
 import anyio
 import pytest
 from anthropic.types import RawMessageStopEvent
 from sse_cluster import AsyncClient, BatchFailed, Client, Stopped
-
-
-@pytest.fixture
-def client(sse_node):
-    with Client(sse_node) as made:
-        yield made
-
-
-@pytest.fixture
-def channel():
-    return secrets.token_hex(8)
 
 
 def run_of(client, channel):

@@ -1,20 +1,50 @@
 import asyncio
-import inspect
-from collections.abc import AsyncGenerator, AsyncIterable, Iterable, Mapping, Sequence
+from collections.abc import AsyncIterable, Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TypeVar
 
-from ._base import BaseClient, Names, listed
-from ._parser import Event
-from ._pieces import Format
-from ._reader import read_events
-from ._values import read_values
-from ._writer import Explain, Writer, Written, explain_by_type
+import httpcore
 
-CANCELLED_SECONDS = 5  # for a write that is cancelled, to tell its readers
+from ._arguments import Duration, Names, explain_misuse, to_channels
+from ._async_dispatcher import AsyncDispatcher
+from ._async_driver import AsyncDriver
+from ._async_subscription import AsyncSubscription
+from ._async_write import write_run
+from ._base import BaseClient
+from ._changes import Changes
+from ._credentials import TokenOption
+from ._encoding import Format
+from ._errors import ClusterError
+from ._http import Pool
+from ._publishing import Operation
+from ._queries import Queries
+from ._slots import Slots
+from ._steps import Steps
+from ._upload import Written
+from ._writer import Explain, WriteOptions, Writer, explain_by_type
+
+T = TypeVar("T")
+
+
+@dataclass
+class _Session:
+    """The connections and queues of a client on one event loop."""
+
+    pool: Pool[httpcore.AsyncHTTPConnection]
+    queries: Queries
+    dispatcher: AsyncDispatcher
 
 
 class AsyncClient(BaseClient):
-    """A backend's way to a cluster, for asyncio. Make one, and share it."""
+    """A client for asyncio. Create one and reuse it. Durations are seconds or `timedelta` objects.
 
+    Several event loops may share it. The order of calls holds among those of one loop.
+    """
+
+    def _initialize(self, token: TokenOption) -> None:
+        self._sessions: dict[asyncio.AbstractEventLoop, _Session] = {}
+
+    @explain_misuse
     async def publish(
         self,
         channel: str,
@@ -24,32 +54,64 @@ class AsyncClient(BaseClient):
         id: str | None = None,
         text: bool = False,
         key: str | None = None,
+        retry_timeout: Duration | None = None,
     ) -> str:
-        """Publishes `data` as JSON, once, and gives the event's id. Calls for one channel take effect in order.
+        """Publishes `data` as JSON and returns the event's ID. Calls for one channel take effect in call order.
 
-        text: `data` is a string, and goes out without the quotes of JSON.
-        key: another call with the same key and event publishes nothing more.
+        Args:
+            channel: The channel's name.
+            data: A JSON value. It may contain dates, times, decimals, UUIDs, enums, dataclasses and pydantic models.
+            event: The event's name.
+            id: An event ID of your own.
+            text: Publishes `data`, which must be a string, without JSON quotes.
+            key: An idempotency key. Repeating the call with the same key publishes the event only once.
+            retry_timeout: Overrides the client's option for this call.
+
+        Raises:
+            Unavailable: No node accepted the event in time. It may still have been published.
+            Refused: The node rejected the event.
         """
-        return await self._publish(channel, data, event, id, text, key)
+        return await self._dispatch(self._publish(channel, data, event, id, text, key, retry_timeout))
 
-    async def publish_many(self, events: Iterable[Mapping[str, object]], *, key: str | None = None) -> list[str]:
-        """Publishes events such as `{"channel": "a", "data": 1}`, each once. Raises `BatchFailed` if one fails."""
-        return await self._publish_many(events, key)
+    @explain_misuse
+    async def publish_many(
+        self, events: Iterable[Mapping[str, object]], *, key: str | None = None, retry_timeout: Duration | None = None
+    ) -> list[str]:
+        """Publishes events such as `{"channel": "news", "data": 1}`, and returns their IDs.
 
-    async def remove(self, channel: str, *, key: str | None = None) -> str:
-        """Removes the value of a channel in a group with `latest`, once, and gives the removal's id.
+        `key` and `retry_timeout` work as in `publish`.
 
-        key: another call with the same key and channel removes nothing more.
+        Raises:
+            BatchFailed: At least one event has failed. Its `results` has an ID or an error for each event.
         """
-        return await self._remove(channel, key)
+        return await self._dispatch(self._publish_many(events, key, retry_timeout))
 
-    async def values(self, channels: Names, *, match: bool = False) -> dict[str, str]:
-        """The data of each channel's newest event, by channel. The channels must lie in groups with `latest`.
+    @explain_misuse
+    async def remove(self, channel: str, *, key: str | None = None, retry_timeout: Duration | None = None) -> str:
+        """Removes a channel's current value, and returns the ID of the removal event.
 
-        match: the channels are patterns, such as `sensors/*`.
+        The channel must be in a group with `latest`. The options and errors are those of `publish`.
         """
-        return await read_values(self._nodes, listed(channels), match)
+        return await self._dispatch(self._remove(channel, key, retry_timeout))
 
+    @explain_misuse
+    async def values(
+        self, channels: Names, *, match: bool = False, retry_timeout: Duration | None = None
+    ) -> dict[str, str]:
+        """Returns the current value of each channel as text. The channels must be in groups with `latest`.
+
+        Args:
+            channels: A name or a list of names.
+            match: Treats the names as patterns, such as `sensors/*`.
+            retry_timeout: Overrides the client's option for this call.
+
+        Raises:
+            Unavailable, Refused: As for `publish`.
+        """
+        names, retry_seconds = to_channels(channels, match), self._retry_seconds_for(retry_timeout)
+        return await self._run(lambda session: session.queries.values(names, match, retry_seconds))
+
+    @explain_misuse
     async def write(
         self,
         channel: str,
@@ -58,69 +120,85 @@ class AsyncClient(BaseClient):
         format: Format = "text",
         new: bool = False,
         run: str | None = None,
-        ttl: float | None = None,
-        writer_timeout: float = 10,
+        ttl: Duration | None = None,
+        writer_timeout: Duration = 10,
+        window: Duration = 0.5,
         explain: Explain = explain_by_type,
+        retry_timeout: Duration | None = None,
     ) -> Written:
-        """Writes a run, such as a model's answer, and resumes it at any node. Raises `Stopped` if somebody stops it.
+        """Streams the chunks of `source` as a run, such as an LLM response, and returns when the run is complete.
 
-        If the source raises, the run ends as `lost` and that error is raised here. The source is closed in any case.
+        The source is read only after a node has accepted the run, and is always closed. If it raises, the run ends as
+        `lost` and its error is raised here.
 
-        format: `text` is joined by readers, of `json` each piece is an event, `events` is a model's event stream.
-        new: replaces the channel's run.
-        run: a name for `stop`.
-        ttl: how long nodes keep the run after its end.
-        writer_timeout: how long readers wait for a writer that is gone.
-        explain: gives what readers are told if the source raises.
+        Args:
+            channel: The channel's name.
+            source: An async iterable or a list of chunks.
+            format: With `text`, subscribers concatenate the events. With `json`, each chunk is one event. With
+                `events`, the source is a model's event stream.
+            new: Replaces the channel's previous run.
+            run: A name for the run, which `stop` can refer to.
+            ttl: How long nodes retain the run after it ends. By default, the nodes decide.
+            writer_timeout: How long nodes wait for a disconnected writer before the run ends as `lost`.
+            window: How long each request streams chunks, at most a third of `writer_timeout`.
+            explain: Converts an error of the source into a message for subscribers. By default they see its type.
+            retry_timeout: Overrides the client's option for this call. It restarts whenever the run makes progress.
+
+        Raises:
+            Stopped: The run was stopped or replaced.
+            Lost: The nodes have ended the run, because the writer was disconnected for too long.
+            Unavailable: No node accepted the chunks in time, or all nodes run version 0.2.0.
+            Refused: The node rejected the run or one of its chunks.
         """
-        if not isinstance(source, AsyncIterable | Sequence):
-            raise TypeError(
-                f"source: expected an async iterable or a list, got {type(source).__name__}; use Client for that"
-            )
-        writer = Writer(self._nodes, channel, format, new, run, ttl, writer_timeout)
-        sending = asyncio.create_task(writer.send())
-        reading = asyncio.create_task(_copy(source, writer))
-        try:
-            await asyncio.wait([sending, reading], return_when=asyncio.FIRST_COMPLETED)
-            if reading.done() and (failure := reading.exception()):
-                await writer.fail(failure, explain)
-                await asyncio.wait([sending])
-                raise failure
-            if reading.done():
-                await writer.finish()
-            return await asyncio.shield(sending)
-        except asyncio.CancelledError as error:
-            reading.cancel()
-            await writer.fail(error, explain)
-            await asyncio.wait([sending], timeout=CANCELLED_SECONDS)
-            raise
-        finally:
-            reading.cancel()
-            # Not at once: under anyio each further `await` is cancelled too, and the readers are still to be told.
-            _end_soon(sending)
-            await asyncio.gather(reading, return_exceptions=True)
+        options = WriteOptions(format, new, run, ttl, writer_timeout, window, explain)
+        retry_seconds, session = self._retry_seconds_for(retry_timeout), self._session()
+        writer = Writer(self._nodes, session.queries, self._json, channel, options, retry_seconds)
+        return await write_run(writer, source, session.pool)
 
-    async def stop(self, channel: str, *, run: str | None = None) -> bool:
-        """Stops the channel's run. False if there is nothing to stop.
+    @explain_misuse
+    async def stop(self, channel: str, *, run: str | None = None, retry_timeout: Duration | None = None) -> bool:
+        """Stops the channel's run. Returns False if there is nothing to stop.
 
-        run: stops only the one of this name, also if it begins within 30 seconds.
+        Args:
+            channel: The channel's name.
+            run: Stops only the run of this name, even if it begins up to 30 seconds later.
+            retry_timeout: Overrides the client's option for this call.
+
+        Raises:
+            Unavailable, Refused: As for `publish`.
         """
-        return await self._stop(channel, run)
+        retry_seconds = self._retry_seconds_for(retry_timeout)
+        return await self._run(lambda session: session.queries.end_run(channel, "stopped", run, retry_seconds))
 
+    @explain_misuse
     def subscribe(
-        self, channels: Names, *, match: bool = False, last_event_id: str | None = None, last: int | None = None
-    ) -> AsyncGenerator[Event, None]:
-        """Every event from the first step of the loop on, or one named `gap`. It ends when its channels have ended.
+        self,
+        channels: Names,
+        *,
+        match: bool = False,
+        last_event_id: str | None = None,
+        last: int | None = None,
+        retry_timeout: Duration | None = None,
+    ) -> AsyncSubscription:
+        """Returns an iterator of events, which contains one named `gap` wherever events were lost.
 
-        match: the channels are patterns, such as `orders/*`.
-        last_event_id: begins behind this event, or with `earliest` at the oldest.
-        last: begins so many events back.
+        The subscription starts when its first event is requested, and ends when the runs of all its channels have
+        ended. Iterating raises `Refused` if a node rejects it, and `Unavailable` if the first connection fails.
+
+        Args:
+            channels: A name or a list of names.
+            match: Treats the names as patterns, such as `orders/*`.
+            last_event_id: Starts after this event, or at the oldest one with `earliest`.
+            last: Starts this many events in the past.
+            retry_timeout: Overrides the client's option for the first connection. Reconnecting never gives up.
         """
-        return read_events(self._nodes, listed(channels), match, last_event_id or "", last)
+        reader = self._reader(channels, match, last_event_id, last, retry_timeout)
+        return AsyncSubscription(reader, lambda: AsyncDriver(Pool(httpcore.AsyncHTTPConnection, self._tls)))
 
     async def aclose(self) -> None:
-        """Closes the connections that are idle."""
-        await self._nodes.connections.aclose()
+        """Closes the idle connections of the running event loop. The client remains usable."""
+        for connection in self._session().pool.drain():
+            await connection.aclose()
 
     async def __aenter__(self) -> "AsyncClient":
         return self
@@ -128,24 +206,25 @@ class AsyncClient(BaseClient):
     async def __aexit__(self, *_: object) -> None:
         await self.aclose()
 
+    async def _dispatch(self, operation: Operation[T]) -> T:
+        try:
+            outcome = await self._session().dispatcher.run(operation)
+        except ClusterError as error:
+            outcome = error
+        return operation.finish(outcome)
 
-def _end_soon(task: asyncio.Task[Written]) -> None:
-    timer = task.get_loop().call_later(CANCELLED_SECONDS, task.cancel)
-    task.add_done_callback(lambda _: timer.cancel())
-    asyncio.gather(task, return_exceptions=True)  # so that its error is not logged as unnoticed
+    async def _run(self, steps_in: Callable[[_Session], Steps[T]]) -> T:
+        session = self._session()
+        return await AsyncDriver(session.pool).run(steps_in(session))
 
-
-async def _copy(source: AsyncIterable[object] | Sequence[object], writer: Writer) -> None:
-    if not isinstance(source, AsyncIterable):
-        for piece in [source] if isinstance(source, str | bytes) else source:
-            await writer.append(piece)
-        return
-    try:
-        async for piece in source:
-            if not await writer.append(piece):
-                break
-    finally:
-        # Generators have `aclose`, and the streams of models' SDKs `close`.
-        close = getattr(source, "aclose", None) or getattr(source, "close", None)
-        if close and inspect.isawaitable(closing := close()):
-            await closing
+    def _session(self) -> _Session:
+        loop = asyncio.get_running_loop()
+        if loop not in self._sessions:
+            for other in list(self._sessions):
+                if other.is_closed():
+                    self._sessions.pop(other, None)
+            pool, slots = Pool(httpcore.AsyncHTTPConnection, self._tls), Slots()
+            changes = Changes(self._nodes, slots)
+            dispatcher = AsyncDispatcher(changes, self._retry_seconds, lambda steps: AsyncDriver(pool).run(steps))
+            self._sessions[loop] = _Session(pool, Queries(self._nodes, slots), dispatcher)
+        return self._sessions[loop]

@@ -1,52 +1,65 @@
-import asyncio
-from collections.abc import Callable
+import threading
 
-MARGIN = 4 << 20  # kept below what is confirmed: with the relay, a node that dies may have had more than its peers
-MOST_UNCONFIRMED = 32 << 20  # the source waits then
-LONGEST_CHUNK = 64 << 10
+from ._encoding import Format
+from ._steps import Signal
+
+RETAINED_BYTES = 4 << 20  # of what is stored: with the relay, a node that dies may have had more than its peers
+MAX_UNSTORED_BYTES = 32 << 20  # the source is paused at this size
+
+_EVENT_ENDS = {"text": (), "json": (b"\n",), "events": (b"\n\n", b"\n\r\n", b"\r\r")}
 
 
 class Backlog:
-    """The newest part of a body that grows: what its writer may have to send again. Offsets count from its start."""
+    """The newest bytes of a run, which its writer may still have to send. One thread appends while another sends.
 
-    def __init__(self) -> None:
-        self.first = 0
-        self.confirmed = 0
-        self.finished = False
+    Offsets count from the beginning of the run, and `first <= stored <= offered <= end`. A node has stored the bytes
+    before `stored`. It has also received those before `offered`, but discarded them as an unfinished event.
+    """
+
+    def __init__(self, format: Format) -> None:
+        self.first = self.stored = self.offered = self.end = 0
+        self.is_closed = False  # nothing more is appended
+        self.grown = Signal()  # `end` or `is_closed` has changed
+        self._event_ends = _EVENT_ENDS[format]
         self._bytes = bytearray()
-        self._changed = asyncio.Event()
+        self._lock = threading.Lock()
 
     @property
-    def end(self) -> int:
-        return self.first + len(self._bytes)
+    def has_unsent(self) -> bool:
+        return self.offered < self.end
 
     @property
     def is_full(self) -> bool:
-        return self.end - self.confirmed >= MOST_UNCONFIRMED
+        return self.end - self.stored >= MAX_UNSTORED_BYTES and self.has_unsent
 
-    def append(self, piece: bytes) -> None:
-        self._bytes += piece
-        self.wake()
+    def append(self, data: bytes) -> None:
+        with self._lock:
+            self._bytes += data
+            self.end += len(data)
+        self.grown.notify()
 
-    def finish(self) -> None:
-        self.finished = True
-        self.wake()
+    def close(self) -> None:
+        self.is_closed = True
+        self.grown.notify()
 
-    def confirm(self, offset: int) -> None:
-        """A node has the body up to `offset`, which is `first` at least."""
-        self.confirmed = offset
-        dropped = max(0, offset - MARGIN - self.first)
-        del self._bytes[:dropped]
-        self.first += dropped
-        self.wake()
+    def acknowledge(self, stored: int, offered: int) -> None:
+        """Records a node's offset, which is at least `first`. After a failover, it may be lower than before."""
+        with self._lock:
+            self.stored, self.offered = stored, max(stored, offered)
+            dropped = max(0, stored - RETAINED_BYTES - self.first)
+            del self._bytes[:dropped]
+            self.first += dropped
 
-    def chunk_at(self, offset: int) -> bytes:
-        return bytes(self._bytes[offset - self.first : offset - self.first + LONGEST_CHUNK])
+    def read(self, start: int, stop: int) -> bytes:
+        with self._lock:
+            return bytes(self._bytes[start - self.first : stop - self.first])
 
-    async def until(self, holds: Callable[[], bool]) -> None:
-        while not holds():
-            self._changed.clear()
-            await self._changed.wait()
-
-    def wake(self) -> None:
-        self._changed.set()
+    def next_body(self, limit: int) -> bytes:
+        """The unstored bytes, up to `limit`. The result is longer if no further event ends within the limit."""
+        with self._lock:
+            start, offered = self.stored - self.first, self.offered - self.first
+            stop = max(start + limit, offered + 1)
+            if self._event_ends and not any(self._bytes.find(mark, offered, stop) >= 0 for mark in self._event_ends):
+                ends = (at + len(mark) for mark in self._event_ends if (at := self._bytes.find(mark, offered)) >= 0)
+                stop = min(ends, default=len(self._bytes))
+            return bytes(self._bytes[start:stop])

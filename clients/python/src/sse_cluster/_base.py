@@ -1,55 +1,76 @@
-import math
-import secrets
 import ssl
-import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
-import jwt
+import httpx
 
-from ._batch import publish_batch, publish_one
-from ._changes import Changes
-from ._errors import BatchFailed, ClusterError, Unavailable
-from ._nodes import Nodes, publish_path
-from ._values import remove_value
+from ._address import parse_address
+from ._arguments import Duration, Names, explain_misuse, to_channels, to_list, to_seconds
+from ._credentials import Credentials, TokenOption
+from ._encoding import EncoderOption, JsonEncoder
+from ._nodes import Nodes
+from ._publishing import Operation, publish_batch, publish_one, remove_value
+from ._reader import Reader
 
-OWN_TOKEN_SECONDS = 600
-
-Names = str | Iterable[str]
+DEFAULT_RETRY_SECONDS = 30
 
 
 class BaseClient:
-    """What Client and AsyncClient share. All times are seconds."""
+    """The part of `Client` and `AsyncClient` that does no I/O."""
 
+    @explain_misuse
     def __init__(
         self,
         nodes: Names,
         *,
         secret: str | bytes | None = None,
-        token: str | Callable[[], str] | None = None,
+        token: TokenOption = None,
         identity: str = "sse-cluster:backend",
         claims: Mapping[str, Any] | None = None,
-        patience: float = 30,
+        retry_timeout: Duration | None = None,
         tls: ssl.SSLContext | None = None,
+        json_encoder: EncoderOption = None,
+        patience: Duration = DEFAULT_RETRY_SECONDS,
     ) -> None:
-        """
-        nodes: their addresses, or that of a load balancer.
-        secret: the nodes' `jwt.secret`. It signs users' tokens, and the client's own.
-        token: the client's own, such as an API key.
-        identity: the name in the token that the client signs for itself.
-        claims: for every token, such as `aud` and `iss`.
-        patience: how long a request is repeated. Nodes know a repeat for 120.
-        tls: for authorities or a certificate of your own.
-        """
-        self._secret = secret
-        self._given_token = token
-        self._identity = identity
-        self._claims = claims or {}
-        self._signed_token = ""
-        self._signed_at = -math.inf
-        self._nodes = Nodes(listed(nodes), self._own_token, patience, tls)
-        self._changes = Changes(self._nodes)
+        """Creates a client. It does not connect until its first request.
 
+        Args:
+            nodes: The URL of a node or load balancer, or a list of node URLs.
+            secret: The nodes' `jwt.secret`. It signs the tokens of users, and the client's own.
+            token: A token or API key for the client's own requests, or a function that returns one. The function is
+                called for every request. `AsyncClient` also accepts an async function.
+            identity: The user name in the token that the client signs for itself.
+            claims: Claims to add to every token, such as `aud` and `iss`.
+            retry_timeout: How long to retry a failed request (default: 30 seconds). Nodes remember idempotency keys
+                for 120 seconds, so longer retries can create duplicates.
+            tls: A context with your own certificate authorities or client certificate.
+            json_encoder: A subclass of `json.JSONEncoder`, or a function like its `default` method, for data that JSON
+                cannot represent. If it raises `TypeError`, the built-in conversions apply.
+            patience: The former name of `retry_timeout`.
+
+        Raises:
+            TypeError, ValueError: An argument is invalid.
+        """
+        addresses = [parse_address(url) for url in to_list("nodes", nodes)]
+        if not addresses:
+            raise ValueError("nodes: expected at least one URL such as http://127.0.0.1:8080, got none")
+        uses_tls = any(address.scheme == b"https" for address in addresses)
+        if uses_tls and tls and not isinstance(tls, ssl.SSLContext):
+            tls = httpx.create_ssl_context(verify=tls)  # True, or the path of a CA file
+        self._tls = (tls or httpx.create_ssl_context()) if uses_tls else None
+        self._credentials = Credentials(secret, token, identity, claims)
+        self._nodes = Nodes(addresses, self._credentials)
+        self._retry_seconds = to_seconds("retry_timeout", patience if retry_timeout is None else retry_timeout)
+        self._json = JsonEncoder(json_encoder)
+        self._initialize(token)
+
+    def _initialize(self, token: TokenOption) -> None:
+        """Sets up the state of the subclass."""
+
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}({[address.url for address in self._nodes.addresses]})"
+
+    @explain_misuse
     def token(
         self,
         user: object,
@@ -58,59 +79,54 @@ class BaseClient:
         publish: Names = (),
         end: Names = (),
         admin: Names = (),
-        expires: float = 3600,
+        expires: Duration = 3600,
         claims: Mapping[str, Any] | None = None,
     ) -> str:
-        """A token for a user's pages. It needs `secret`, and asks no node."""
-        if not self._secret:
-            raise ValueError("token: expected the option secret, with the nodes' jwt.secret")
-        rights = {"subscribe": subscribe, "publish": publish, "end": end, "admin": admin}
-        sse = {right: listed(patterns) for right, patterns in rights.items() if patterns}
-        own = {"sub": str(user), "exp": math.ceil(time.time() + expires), "sse": sse}
-        return jwt.encode({**self._claims, **(claims or {}), **own}, self._secret, "HS256")
+        """Returns a signed token for a user. It requires the option `secret`, and does not contact a node.
 
-    def _own_token(self) -> str | None:
-        if callable(self._given_token):
-            try:
-                return self._given_token()
-            except Exception as error:
-                raise Unavailable(f"token: its function has raised {type(error).__name__}") from error
-        if self._given_token or not self._secret:
-            return self._given_token
-        if time.time() - self._signed_at > OWN_TOKEN_SECONDS:
-            self._signed_token = self.token(self._identity, publish="*", subscribe="*")
-            self._signed_at = time.time()
-        return self._signed_token
+        Args:
+            user: The user's ID: a string, an integer, a UUID, or another object that has a string form.
+            subscribe, publish, end, admin: The channel patterns for which the token grants that permission.
+            expires: How long the token is valid.
+            claims: Further claims.
 
-    async def _publish(
-        self, channel: str, data: object, event: str | None, id: str | None, text: bool, key: str | None
-    ) -> str:
+        Raises:
+            TypeError, ValueError: `user` is not an ID, `expires` is not a duration, or `secret` is unset.
+        """
+        permissions = {"subscribe": subscribe, "publish": publish, "end": end, "admin": admin}
+        return self._credentials.sign(user, permissions, expires, claims)
+
+    def _retry_seconds_for(self, retry_timeout: Duration | None) -> float:
+        return self._retry_seconds if retry_timeout is None else to_seconds("retry_timeout", retry_timeout)
+
+    def _publish(
+        self,
+        channel: str,
+        data: object,
+        event: str | None,
+        id: str | None,
+        text: bool,
+        key: str | None,
+        retry: Duration | None,
+    ) -> Operation[str]:
         given = {name: value for name, value in (("event", event), ("id", id)) if value is not None}
         line = {"channel": channel, **given, "text" if text else "data": data}
-        result = await publish_one(self._changes, line, key)
-        if isinstance(result, ClusterError):
-            raise result
-        return result
+        return publish_one(line, key, self._json, _override_of(retry))
 
-    async def _publish_many(self, events: Iterable[Mapping[str, object]], key: str | None) -> list[str]:
-        results = await publish_batch(self._changes, events, key or secrets.token_hex(10))
-        for result in results:
-            if isinstance(result, ClusterError):
-                raise BatchFailed(result.detail, result.status, results)
-        return [str(result) for result in results]
+    def _publish_many(
+        self, events: Iterable[Mapping[str, object]], key: str | None, retry: Duration | None
+    ) -> Operation[list[str]]:
+        return publish_batch(events, key, self._json, _override_of(retry))
 
-    async def _remove(self, channel: str, key: str | None) -> str:
-        return await remove_value(self._changes, channel, key or secrets.token_hex(10))
+    def _remove(self, channel: str, key: str | None, retry: Duration | None) -> Operation[str]:
+        return remove_value(channel, key, _override_of(retry))
 
-    async def _stop(self, channel: str, run: str | None) -> bool:
-        try:
-            await self._nodes.request("POST", publish_path(channel, end="stopped", run=run), {})
-        except ClusterError as error:
-            if error.status == 409:
-                return False
-            raise
-        return True
+    def _reader(
+        self, channels: Names, match: bool, last_event_id: str | None, last: int | None, retry: Duration | None
+    ) -> Reader:
+        names = to_channels(channels, match)
+        return Reader(self._nodes, names, match, last_event_id or "", last, self._retry_seconds_for(retry))
 
 
-def listed(names: Names) -> list[str]:
-    return [names] if isinstance(names, str) else list(names)
+def _override_of(retry_timeout: Duration | None) -> float | None:
+    return None if retry_timeout is None else to_seconds("retry_timeout", retry_timeout)

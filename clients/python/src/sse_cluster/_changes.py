@@ -1,21 +1,37 @@
-import asyncio
 import time
-from collections.abc import Callable, Mapping, Sequence
-from typing import Any, TypeVar
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
 
-import httpx
-
-from ._clock import CLOCK_ERROR_SECONDS, NodeClock
-from ._dispatcher import Dispatcher, Send
+from ._address import Address
+from ._clock import CLOCK_ERROR_SECONDS
 from ._errors import ClusterError, Unavailable, error_of
-from ._nodes import ANSWER_SECONDS, Nodes, Retries, body_of
-from ._ordering import Call, Turn
-
-T = TypeVar("T")
+from ._nodes import SILENCE_SECONDS, Nodes, exchange, is_timeout
+from ._ordering import Turn
+from ._retries import Retries
+from ._slots import Slots
+from ._steps import Response, Signal, Steps, TransportError, sleep
 
 RESPONSE_SECONDS = 1  # an attempt's deadline comes this long before its timeout, which leaves time for the response
-SLOW_BYTES_PER_SECOND = 32_000  # a large body extends the timeout, as if it were uploaded at this speed
 MAX_EXTRA_HOLD_SECONDS = 60  # limits how much longer a channel is held because the local clock was ahead
+
+
+@dataclass
+class ChangeRequest:
+    """A request that publishes or removes, with the state that its attempts share."""
+
+    operation: str
+    method: str
+    path: str
+    headers: Mapping[str, str]
+    body: Callable[[], bytes] = bytes  # called for each attempt
+    check: Callable[[Response], None] = lambda _: None  # may raise `Unavailable` to retry after a successful response
+    error_of: Callable[[int, Mapping[str, Any]], ClusterError] = error_of
+    timeouts: int = 0  # how many attempts have timed out
+
+
+class TurnCancelled(Exception):
+    """Ends a turn that nobody waits for any more."""
 
 
 class Changes:
@@ -25,96 +41,81 @@ class Changes:
     its channels waits until that deadline has passed, so the attempt can never undo that call.
     """
 
-    def __init__(self, nodes: Nodes) -> None:
+    def __init__(self, nodes: Nodes, slots: Slots) -> None:
         self._nodes = nodes
-        self._clock = NodeClock()
-        self._dispatchers: dict[asyncio.AbstractEventLoop, Dispatcher] = {}
+        self._clock = nodes.clock
+        self._slots = slots
 
-    async def in_order(self, channels: Sequence[str], send: Send[T], line: bytes | None = None) -> T:
-        """As `Dispatcher.run`. The order holds among the calls of one event loop."""
-        loop = asyncio.get_running_loop()
-        if loop not in self._dispatchers:
-            for other in list(self._dispatchers):
-                if other.is_closed():
-                    self._dispatchers.pop(other, None)
-            self._dispatchers[loop] = Dispatcher(self._nodes.patience)
-        return await self._dispatchers[loop].run(Call(channels, line), send)
-
-    async def request(
-        self,
-        turn: Turn,
-        method: str,
-        path: str,
-        headers: Mapping[str, str],
-        content: Callable[[], bytes] = bytes,
-        check: Callable[[httpx.Response], None] | None = None,
-        refusal_of: Callable[[int, Mapping[str, Any]], ClusterError] = error_of,
-    ) -> httpx.Response:
-        """As `Nodes.request`, for a call that has its turn."""
+    def send(self, turn: Turn, change: ChangeRequest) -> Steps[Response]:
+        """Retries the request until it succeeds, is rejected permanently, or the turn's retry timeout runs out."""
         # A large batch takes several requests, and an abandoned part must not undo the next one either.
-        if (delay := turn.hold_until - time.monotonic()) > 0:
-            await asyncio.sleep(delay)
+        yield from sleep(turn.hold_until - time.monotonic())
         retries = None
         while True:
-            node, response = "", None
+            node, response, ticket = None, None, Signal()
             try:
-                async with self._nodes.connections.slot(is_retry=retries is not None):
-                    start = turn.start_of_timeout()
-                    if retries is None:
-                        since, retries = start, Retries(self._nodes, start)
+                try:
+                    yield from self._slots.acquire(ticket, retries is not None, turn.check_waiting, turn.check_interval)
+                    since = turn.start_of_timeout()
+                    retries = retries or Retries(self._nodes, change.operation, turn.retry_seconds, since)
                     node = self._nodes.current
-                    response = await self._attempt(turn, method, node + path, headers, content())
-                    if _time_in_rejection(response) is not None:  # the clocks may differ, which is corrected now
-                        response = await self._attempt(turn, method, node + path, headers, content())
+                    response = yield from self._attempt(turn, change, node, retries)
+                    if _time_in_rejection(response) is not None:  # the clock and the upload speed are corrected now
+                        response = yield from self._attempt(turn, change, node, retries)
+                finally:
+                    self._slots.release(ticket)
                 if not response.is_success:
-                    raise refusal_of(response.status_code, body_of(response))
-                if check:
-                    check(response)
+                    raise change.error_of(response.status, response.json)
+                change.check(response)
                 turn.succeeded()
                 return response
             except Unavailable as error:
-                if retries is None or not node:
+                if retries is None or node is None:
                     raise
-                try:
-                    await retries.after(node, error, response)
-                except Unavailable:
-                    turn.gave_up(error, since)
-                    raise
+                yield from _await_retry(turn, retries, node, error, response)
             except ClusterError:
                 turn.completed()
                 raise
 
-    async def _attempt(
-        self, turn: Turn, method: str, url: str, headers: Mapping[str, str], content: bytes
-    ) -> httpx.Response:
-        timeout = ANSWER_SECONDS + len(content) / SLOW_BYTES_PER_SECOND
-        valid = timeout - RESPONSE_SECONDS
+    def _attempt(self, turn: Turn, change: ChangeRequest, node: Address, retries: Retries) -> Steps[Response]:
+        if turn.is_cancelled:
+            raise TurnCancelled
+        request = yield from self._nodes.prepare(node, change.method, change.path, change.headers)
+        request.needs_new_connection = retries.needs_new_connection
+        request.body = body = change.body()
+        upload_seconds = self._nodes.upload_speed.seconds_for(len(body), change.timeouts)
+        request.timeout = SILENCE_SECONDS + upload_seconds
+        valid = request.timeout - RESPONSE_SECONDS
         began, offset = time.monotonic(), self._clock.offset
-        headers = {**headers, "publish-deadline": str(int(1000 * (self._clock.now() + valid)))}
-        is_abandoned = True  # also if the task is cancelled
+        request.headers["publish-deadline"] = str(int(1000 * (self._clock.now() + valid)))
+        is_abandoned = True  # also if the caller is interrupted
         turn.is_attempting = True
         try:
-            async with self._nodes.open(method, url, headers, httpx.Timeout(timeout), content) as response:
-                await response.aread()
+            response = yield from exchange(request)
             is_abandoned = _is_from_proxy(response)
-            if (node_time := _time_in_rejection(response)) is not None:
-                self._clock.set(node_time)
-            else:
-                self._clock.check(response.headers.get("node-time", ""), time.monotonic() - began)
+            self._learn_from(response, len(body), time.monotonic() - began)
             return response
-        except ClusterError as error:
-            cause = error.__cause__
-            is_abandoned = isinstance(cause, OSError | httpx.TransportError) and not isinstance(
-                cause, httpx.ConnectError | httpx.ConnectTimeout
-            )
+        except Unavailable as error:
+            is_abandoned = isinstance(error.__cause__, TransportError) and error.__cause__.was_connected
+            if is_timeout(error):
+                change.timeouts += 1
+                if change.timeouts == 1:  # the link may only be slow, so leave time for a longer attempt
+                    retries.since += upload_seconds
             raise
         finally:
             if is_abandoned:
                 turn.abandoned.append((began + valid + CLOCK_ERROR_SECONDS, offset))
             self._update_hold(turn)
             turn.is_attempting = False
-            if turn.is_cancelled:
-                raise asyncio.CancelledError
+
+    def _learn_from(self, response: Response, size: int, elapsed: float) -> None:
+        node_time = _time_in_rejection(response)
+        if node_time is not None:
+            self._clock.set(node_time)
+        else:
+            self._clock.check(response.headers.get("node-time", ""), elapsed)
+        if node_time is not None or response.is_success:
+            self._nodes.upload_speed.record(size, elapsed)
 
     def _update_hold(self, turn: Turn) -> None:
         """If the clock has turned out to be ahead, the deadlines of the abandoned attempts pass that much later."""
@@ -123,13 +124,25 @@ class Changes:
             turn.hold_until = max(turn.hold_until, until + ahead)
 
 
-def _time_in_rejection(response: httpx.Response) -> float | None:
+def _await_retry(
+    turn: Turn, retries: Retries, node: Address, error: Unavailable, response: Response | None
+) -> Steps[None]:
+    if turn.is_cancelled:
+        raise TurnCancelled from error
+    turn.failed(error, retries.since)
+    try:
+        yield from retries.after(node, error, response)
+    except Unavailable:
+        turn.gave_up(error, retries.since)
+        raise
+
+
+def _time_in_rejection(response: Response) -> float | None:
     """The node's time in seconds, if it has rejected the request because of its deadline."""
-    now = body_of(response).get("now") if response.status_code == 503 else None
+    now = response.json.get("now") if response.status == 503 else None
     return now / 1000 if isinstance(now, int) else None
 
 
-def _is_from_proxy(response: httpx.Response) -> bool:
+def _is_from_proxy(response: Response) -> bool:
     """True if a proxy has given up on the request, which may still be on its way to a node."""
-    status = response.status_code
-    return (status >= 500 or status in (408, 499)) and "detail" not in body_of(response)
+    return (response.status >= 500 or response.status in (408, 499)) and "detail" not in response.json

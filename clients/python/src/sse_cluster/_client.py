@@ -1,21 +1,56 @@
-import concurrent.futures
-import sys
-from collections.abc import Generator, Iterable, Mapping
+import inspect
+import os
+import threading
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import TypeVar
 
-from . import _background as background
-from ._base import BaseClient, Names, listed
-from ._parser import Event
-from ._pieces import Format
-from ._reader import read_events
-from ._values import read_values
-from ._writer import Explain, Writer, Written, explain_by_type
+import httpcore
 
-INTERRUPTED_SECONDS = 2  # for a write that is interrupted, to tell its readers
+from ._arguments import Duration, Names, explain_misuse, to_channels
+from ._base import BaseClient
+from ._blocking_driver import ASYNC_TOKEN_MESSAGE, BlockingDriver
+from ._blocking_write import write_run
+from ._changes import Changes
+from ._credentials import TokenOption
+from ._encoding import Format
+from ._errors import ClusterError
+from ._http import Pool
+from ._publishing import Operation
+from ._queries import Queries
+from ._slots import Slots
+from ._steps import Steps
+from ._subscription import Subscription
+from ._thread_dispatcher import ThreadDispatcher
+from ._upload import Written
+from ._writer import Explain, WriteOptions, Writer, explain_by_type
+
+T = TypeVar("T")
+
+
+@dataclass
+class _Session:
+    """The connections, queues and locks of a client in one process."""
+
+    pool: Pool[httpcore.HTTPConnection]
+    queries: Queries
+    dispatcher: ThreadDispatcher
+    busy_threads: set[int] = field(default_factory=set)
 
 
 class Client(BaseClient):
-    """The same as AsyncClient, for code that blocks. Threads may share it, and it works on after a fork."""
+    """A client for blocking code. Create one and reuse it. Durations are seconds or `timedelta` objects.
 
+    Threads and greenlets may share it, and it keeps working after a fork. It does its I/O in the calling thread, except
+    that `write` sends from a second thread until it returns.
+    """
+
+    def _initialize(self, token: TokenOption) -> None:
+        if inspect.iscoroutinefunction(token):
+            raise TypeError(ASYNC_TOKEN_MESSAGE)
+        self._sessions: dict[int, _Session] = {}  # by process ID
+
+    @explain_misuse
     def publish(
         self,
         channel: str,
@@ -25,22 +60,62 @@ class Client(BaseClient):
         id: str | None = None,
         text: bool = False,
         key: str | None = None,
+        retry_timeout: Duration | None = None,
     ) -> str:
-        """As `AsyncClient.publish`."""
-        return background.run(self._publish(channel, data, event, id, text, key))
+        """Publishes `data` as JSON and returns the event's ID. Calls for one channel take effect in call order.
 
-    def publish_many(self, events: Iterable[Mapping[str, object]], *, key: str | None = None) -> list[str]:
-        """As `AsyncClient.publish_many`."""
-        return background.run(self._publish_many(list(events), key))
+        Args:
+            channel: The channel's name.
+            data: A JSON value. It may contain dates, times, decimals, UUIDs, enums, dataclasses and pydantic models.
+            event: The event's name.
+            id: An event ID of your own.
+            text: Publishes `data`, which must be a string, without JSON quotes.
+            key: An idempotency key. Repeating the call with the same key publishes the event only once.
+            retry_timeout: Overrides the client's option for this call.
 
-    def remove(self, channel: str, *, key: str | None = None) -> str:
-        """As `AsyncClient.remove`."""
-        return background.run(self._remove(channel, key))
+        Raises:
+            Unavailable: No node accepted the event in time. It may still have been published.
+            Refused: The node rejected the event.
+        """
+        return self._dispatch(self._publish(channel, data, event, id, text, key, retry_timeout))
 
-    def values(self, channels: Names, *, match: bool = False) -> dict[str, str]:
-        """As `AsyncClient.values`."""
-        return background.run(read_values(self._nodes, listed(channels), match))
+    @explain_misuse
+    def publish_many(
+        self, events: Iterable[Mapping[str, object]], *, key: str | None = None, retry_timeout: Duration | None = None
+    ) -> list[str]:
+        """Publishes events such as `{"channel": "news", "data": 1}`, and returns their IDs.
 
+        `key` and `retry_timeout` work as in `publish`.
+
+        Raises:
+            BatchFailed: At least one event has failed. Its `results` has an ID or an error for each event.
+        """
+        return self._dispatch(self._publish_many(events, key, retry_timeout))
+
+    @explain_misuse
+    def remove(self, channel: str, *, key: str | None = None, retry_timeout: Duration | None = None) -> str:
+        """Removes a channel's current value, and returns the ID of the removal event.
+
+        The channel must be in a group with `latest`. The options and errors are those of `publish`.
+        """
+        return self._dispatch(self._remove(channel, key, retry_timeout))
+
+    @explain_misuse
+    def values(self, channels: Names, *, match: bool = False, retry_timeout: Duration | None = None) -> dict[str, str]:
+        """Returns the current value of each channel as text. The channels must be in groups with `latest`.
+
+        Args:
+            channels: A name or a list of names.
+            match: Treats the names as patterns, such as `sensors/*`.
+            retry_timeout: Overrides the client's option for this call.
+
+        Raises:
+            Unavailable, Refused: As for `publish`.
+        """
+        names, retry_seconds = to_channels(channels, match), self._retry_seconds_for(retry_timeout)
+        return self._run(lambda session: session.queries.values(names, match, retry_seconds))
+
+    @explain_misuse
     def write(
         self,
         channel: str,
@@ -49,53 +124,125 @@ class Client(BaseClient):
         format: Format = "text",
         new: bool = False,
         run: str | None = None,
-        ttl: float | None = None,
-        writer_timeout: float = 10,
+        ttl: Duration | None = None,
+        writer_timeout: Duration = 10,
+        window: Duration = 0.5,
         explain: Explain = explain_by_type,
+        retry_timeout: Duration | None = None,
     ) -> Written:
-        """As `AsyncClient.write`. The source runs in the caller's thread, so a stop is raised with its next piece."""
-        pieces = iter([source] if isinstance(source, str | bytes) else source)
-        writer = Writer(self._nodes, channel, format, new, run, ttl, writer_timeout)
-        sending = background.start(writer.send())
-        try:
-            try:
-                for piece in pieces:
-                    if not background.run(writer.append(piece)):
-                        break
-            except BaseException as error:
-                background.run(writer.fail(error, explain))
-                concurrent.futures.wait([sending], None if isinstance(error, Exception) else INTERRUPTED_SECONDS)
-                raise
-            background.run(writer.finish())
-            return sending.result()
-        finally:
-            sending.cancel()
-            if close := getattr(source, "close", None):
-                close()
+        """Streams the chunks of `source` as a run, such as an LLM response, and returns when the run is complete.
 
-    def stop(self, channel: str, *, run: str | None = None) -> bool:
-        """As `AsyncClient.stop`."""
-        return background.run(self._stop(channel, run))
+        The source is read only after a node has accepted the run, and is always closed. If it raises, the run ends as
+        `lost` and its error is raised here. The source runs in the calling thread, so a stop is raised with its next
+        chunk.
 
+        Args:
+            channel: The channel's name.
+            source: An iterable of chunks.
+            format: With `text`, subscribers concatenate the events. With `json`, each chunk is one event. With
+                `events`, the source is a model's event stream.
+            new: Replaces the channel's previous run.
+            run: A name for the run, which `stop` can refer to.
+            ttl: How long nodes retain the run after it ends. By default, the nodes decide.
+            writer_timeout: How long nodes wait for a disconnected writer before the run ends as `lost`.
+            window: How long each request streams chunks, at most a third of `writer_timeout`.
+            explain: Converts an error of the source into a message for subscribers. By default they see its type.
+            retry_timeout: Overrides the client's option for this call. It restarts whenever the run makes progress.
+
+        Raises:
+            Stopped: The run was stopped or replaced.
+            Lost: The nodes have ended the run, because the writer was disconnected for too long.
+            Unavailable: No node accepted the chunks in time, or all nodes run version 0.2.0.
+            Refused: The node rejected the run or one of its chunks.
+        """
+        options = WriteOptions(format, new, run, ttl, writer_timeout, window, explain)
+        retry_seconds, session = self._retry_seconds_for(retry_timeout), self._session()
+        writer = Writer(self._nodes, session.queries, self._json, channel, options, retry_seconds)
+        return write_run(writer, source, session.pool)
+
+    @explain_misuse
+    def stop(self, channel: str, *, run: str | None = None, retry_timeout: Duration | None = None) -> bool:
+        """Stops the channel's run. Returns False if there is nothing to stop.
+
+        Args:
+            channel: The channel's name.
+            run: Stops only the run of this name, even if it begins up to 30 seconds later.
+            retry_timeout: Overrides the client's option for this call.
+
+        Raises:
+            Unavailable, Refused: As for `publish`.
+        """
+        retry_seconds = self._retry_seconds_for(retry_timeout)
+        return self._run(lambda session: session.queries.end_run(channel, "stopped", run, retry_seconds))
+
+    @explain_misuse
     def subscribe(
-        self, channels: Names, *, match: bool = False, last_event_id: str | None = None, last: int | None = None
-    ) -> Generator[Event, None, None]:
-        """As `AsyncClient.subscribe`."""
-        events = read_events(self._nodes, listed(channels), match, last_event_id or "", last)
-        while event := background.run(anext(events, None)):
-            try:
-                yield event
-            except GeneratorExit:
-                if not sys.is_finalizing():
-                    background.start(events.aclose())
-                raise
+        self,
+        channels: Names,
+        *,
+        match: bool = False,
+        last_event_id: str | None = None,
+        last: int | None = None,
+        retry_timeout: Duration | None = None,
+    ) -> Subscription:
+        """Returns an iterator of events, which contains one named `gap` wherever events were lost.
+
+        The subscription starts when its first event is requested, and ends when the runs of all its channels have
+        ended. Iterating raises `Refused` if a node rejects it, and `Unavailable` if the first connection fails.
+
+        Args:
+            channels: A name or a list of names.
+            match: Treats the names as patterns, such as `orders/*`.
+            last_event_id: Starts after this event, or at the oldest one with `earliest`.
+            last: Starts this many events in the past.
+            retry_timeout: Overrides the client's option for the first connection. Reconnecting never gives up.
+        """
+        reader = self._reader(channels, match, last_event_id, last, retry_timeout)
+        return Subscription(reader, Pool(httpcore.HTTPConnection, self._tls))
 
     def close(self) -> None:
-        """Closes the connections that are idle."""
-        background.run(self._nodes.connections.aclose())
+        """Closes the idle connections. The client remains usable."""
+        for session in list(self._sessions.values()):
+            for connection in session.pool.drain():
+                connection.close()
 
     def __enter__(self) -> "Client":
         return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _dispatch(self, operation: Operation[T]) -> T:
+        try:
+            outcome = self._run(lambda session: session.dispatcher.run(operation))
+        except ClusterError as error:
+            outcome = error
+        return operation.finish(outcome)
+
+    def _run(self, steps_in: Callable[[_Session], Steps[T]]) -> T:
+        session, thread = self._session(), threading.get_ident()
+        if thread in session.busy_threads:
+            # A signal handler, a log handler or `__del__` has interrupted a call of this thread. That call cannot go on
+            # until this one returns, so waiting for its locks or its turn would be a deadlock.
+            session = self._create_session(session.pool)
+        try:
+            session.busy_threads.add(thread)
+            return BlockingDriver(session.pool).run(steps_in(session))
+        finally:
+            session.busy_threads.discard(thread)
+
+    def _session(self) -> _Session:
+        process = os.getpid()
+        if process not in self._sessions:
+            # After a fork, the sockets are shared with the parent, and the threads that held locks or turns are gone.
+            for other in list(self._sessions):
+                if other != process and (inherited := self._sessions.pop(other, None)):
+                    for connection in inherited.pool.drain():
+                        connection.close()
+            self._sessions.setdefault(process, self._create_session(Pool(httpcore.HTTPConnection, self._tls)))
+        return self._sessions[process]
+
+    def _create_session(self, pool: Pool[httpcore.HTTPConnection]) -> _Session:
+        slots = Slots()
+        dispatcher = ThreadDispatcher(Changes(self._nodes, slots), self._retry_seconds)
+        return _Session(pool, Queries(self._nodes, slots), dispatcher)

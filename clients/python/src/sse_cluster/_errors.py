@@ -3,28 +3,36 @@ from typing import Any
 
 
 class ClusterError(Exception):
-    """Every error of this library. `detail` is the node's own text. `status` is 0 if there was no answer."""
+    """The base class of the errors that a request can fail with.
 
-    def __init__(self, detail: str, status: int = 0) -> None:
+    Attributes:
+        detail: The node's error message, or a description of the network failure.
+        status: The HTTP status, or 0 if no response arrived.
+        code: The node's stable error code, such as `too-large`. It is None if the error did not come from a node, or
+            came from a node of version 0.2.0.
+    """
+
+    def __init__(self, detail: str, status: int = 0, code: str | None = None) -> None:
         super().__init__(detail)
         self.detail = detail
         self.status = status
+        self.code = code
 
 
 class Unavailable(ClusterError):
-    """No node took the request in time. It may still have been carried out: repeat it with the same `key`."""
+    """No node accepted the request in time. It may still have taken effect, so retry it with the same `key`."""
 
 
 class Refused(ClusterError):
-    """The same request would be refused again."""
+    """The node rejected the request, and would reject a retry too."""
 
 
 class Denied(Refused):
-    """The credentials are bad (401), or lack the right (403)."""
+    """The credentials are invalid (401), or lack the permission (403)."""
 
 
 class Stopped(ClusterError):
-    """Somebody has stopped the run, or a new one has replaced it."""
+    """The run was stopped, or replaced by a new run."""
 
 
 class Lost(ClusterError):
@@ -32,21 +40,29 @@ class Lost(ClusterError):
 
 
 class BatchFailed(ClusterError):
-    """Some events of a batch have failed. `results` has an id or an error for each event."""
+    """Some events of a batch have failed. `results` has an ID or an error for each event.
 
-    def __init__(self, detail: str, status: int = 0, results: Sequence[str | ClusterError] = ()) -> None:
-        super().__init__(detail, status)
+    The other attributes are those of the first error.
+    """
+
+    def __init__(
+        self, detail: str, status: int = 0, results: Sequence[str | ClusterError] = (), code: str | None = None
+    ) -> None:
+        super().__init__(detail, status, code)
         self.results = results
 
 
 def error_of(status: int, problem: Mapping[str, Any]) -> ClusterError:
-    detail = str(problem.get("detail") or f"the answer is {status}, and not a node's")
+    """The error for a response, or for a failed line of a batch."""
+    detail = str(problem.get("detail") or f"got status {status} with a body that is not from a node; check the URL")
+    code = problem["code"] if isinstance(problem.get("code"), str) else None
     if status == 507:  # the values have filled `latest.budget`: other nodes have the same ones, and none expires
-        return Refused(detail, status)
+        return Refused(detail, status, code)
     if status in (408, 429, 499) or (status >= 500 and status != 501):
-        return Unavailable(detail, status)
+        return Unavailable(detail, status, code)
     if status in (401, 403):
-        return Denied(detail, status)
-    # A writer that is told to add `new` has never had the run.
-    ended = "" if "new=true" in detail else problem.get("ended", "")
-    return {"stopped": Stopped, "lost": Lost}.get(ended, Refused)(detail, status)
+        return Denied(detail, status, code)
+    # In this case `ended` describes an earlier run, not the caller's.
+    is_new_required = code == "new-required" if code else "new=true" in detail
+    ended = "" if is_new_required else str(problem.get("ended"))
+    return {"stopped": Stopped, "lost": Lost}.get(ended, Refused)(detail, status, code)

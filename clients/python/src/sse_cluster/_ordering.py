@@ -3,6 +3,8 @@
 All times are those of `time.monotonic()`.
 """
 
+import math
+import secrets
 import time
 from collections import OrderedDict
 from collections.abc import Sequence
@@ -11,6 +13,7 @@ from itertools import islice
 
 from ._errors import Unavailable
 
+MAX_CALLS = 200_000
 MAX_CALLS_PER_CHANNEL = 100_000
 MAX_MERGED_LINES = 500
 MAX_MERGED_BYTES = 64 << 10
@@ -22,23 +25,33 @@ class Call:
 
     channels: Sequence[str]
     line: bytes | None = None  # set for a publish that may share a request with its neighbors in the channel's queue
+    retry_seconds: float | None = None  # set if the call overrides the client's retry timeout
     queued_at: float = field(default_factory=time.monotonic)
     blockers: int = 0  # in how many of its channels an earlier call is not finished
+
+    @property
+    def check_interval(self) -> float:
+        """How often to call `Ordering.check_waiting` while the call waits."""
+        return math.inf if self.retry_seconds is None else max(self.retry_seconds / 4, 0.1)
 
 
 @dataclass
 class _Outage:
-    """A request was retried from `since` to `at`, and then gave up."""
+    """A request has been failing from `since` to `at`."""
 
     error: Unavailable
     since: float
     at: float
 
+    def copy_error(self) -> Unavailable:
+        return Unavailable(self.error.detail, self.error.status, self.error.code)
+
 
 @dataclass
 class _ChannelQueue:
     calls: OrderedDict[Call, None] = field(default_factory=OrderedDict)  # removes any call in constant time
-    outage: _Outage | None = None
+    outage: _Outage | None = None  # set when a request has given up
+    failure: _Outage | None = None  # set as soon as an attempt has failed
 
 
 class Ordering:
@@ -51,12 +64,16 @@ class Ordering:
     def __init__(self, retry_seconds: float) -> None:
         self.retry_seconds = retry_seconds
         self.outage: _Outage | None = None  # set while no request of any channel succeeds
+        self.failure: _Outage | None = None  # the same, but set as soon as an attempt has failed
         self.succeeded_at = 0.0  # when a request last succeeded
+        self._size = 0
         self._queues: dict[str, _ChannelQueue] = {}
         self._holds: OrderedDict[str, float] = OrderedDict()
 
     def add(self, call: Call) -> bool:
-        """Queues the call, and returns whether it is ready. Raises `Unavailable` if one of its queues is full."""
+        """Queues the call, and returns whether it is ready. Raises `Unavailable` if too many calls wait."""
+        if self._size >= MAX_CALLS:
+            raise Unavailable(f"{MAX_CALLS} calls of this client already wait; await some first")
         for name in call.channels:
             if name in self._queues and len(self._queues[name].calls) >= MAX_CALLS_PER_CHANNEL:
                 raise Unavailable(f'channel: {MAX_CALLS_PER_CHANNEL} calls already wait for "{name}"; await some first')
@@ -64,7 +81,19 @@ class Ordering:
             calls = self._queues.setdefault(name, _ChannelQueue()).calls
             call.blockers += 1 if calls else 0
             calls[call] = None
+        self._size += 1
         return call.blockers == 0
+
+    def check_waiting(self, call: Call) -> None:
+        """Raises `Unavailable` if requests have been failing for the whole of the waiting call's own retry timeout.
+
+        Without this, a call with a short timeout would wait for as long as the calls ahead of it are retried.
+        """
+        if call.retry_seconds is None:
+            return
+        for failure in [*(self._queues[name].failure for name in call.channels), self.failure]:
+            if failure and time.monotonic() - max(call.queued_at, failure.since) >= call.retry_seconds:
+                raise failure.copy_error()
 
     def held_until(self, call: Call) -> float:
         """Until when an abandoned attempt of an earlier call may still be applied."""
@@ -77,7 +106,9 @@ class Ordering:
         if call.line is not None:
             size = len(call.line)
             for other in islice(queues[0].calls, 1, MAX_MERGED_LINES):
-                if other.line is None or (size := size + len(other.line)) > MAX_MERGED_BYTES:
+                if other.line is None or other.retry_seconds != call.retry_seconds:
+                    break
+                if (size := size + len(other.line)) > MAX_MERGED_BYTES:
                     break
                 calls.append(other)
         return Turn(self, calls, queues)
@@ -96,6 +127,7 @@ class Ordering:
 
     def remove(self, call: Call) -> list[Call]:
         """Removes a call that is not being sent, and returns the calls that have become ready."""
+        self._size -= 1
         ready = []
         for name in call.channels:
             calls = self._queues[name].calls
@@ -116,16 +148,26 @@ class Turn:
 
     Waiting behind requests that succeed does not count toward a call's retry timeout, so a long queue does not fail by
     itself. Waiting behind one that gives up does count, so during an outage the whole queue fails in about that time.
+
+    Its methods only read and replace single attributes of the `Ordering`, so threads may call them without a lock.
     """
 
     def __init__(self, ordering: Ordering, calls: list[Call], queues: list[_ChannelQueue]) -> None:
         self.calls = calls
+        self.lines = [call.line for call in calls if call.line is not None]
+        self.key = secrets.token_hex(10)  # the idempotency key for calls that have none
+        self.retry_seconds = ordering.retry_seconds if calls[0].retry_seconds is None else calls[0].retry_seconds
+        self.check_interval = calls[0].check_interval
         self.hold_until = 0.0  # the next call for these channels must not start before this time
         self.abandoned: list[tuple[float, float]] = []  # each abandoned attempt's hold, and the clock offset it assumed
         self.is_attempting = False  # a request is in flight
         self.is_cancelled = False  # all callers are cancelled, so no further attempt may start
         self._ordering = ordering
         self._queues = queues
+
+    def check_waiting(self) -> None:
+        """As `Ordering.check_waiting`."""
+        self._ordering.check_waiting(self.calls[-1])
 
     def start_of_timeout(self) -> float:
         """Call it before each attempt. Raises if the retry timeout ran out while the calls waited."""
@@ -134,20 +176,28 @@ class Turn:
         for outage in [*(queue.outage for queue in self._queues), self._ordering.outage]:
             if outage and outage.at >= queued_at:
                 since = min(since, max(queued_at, outage.since))
-                if now - since >= self._ordering.retry_seconds:
-                    raise Unavailable(outage.error.detail, outage.error.status)
+                if now - since >= self.retry_seconds:
+                    raise outage.copy_error()
         return since
 
     def succeeded(self) -> None:
         """A request has succeeded, so the cluster works."""
-        self._ordering.outage = None
+        self._ordering.outage = self._ordering.failure = None
         self._ordering.succeeded_at = time.monotonic()
         self.completed()
 
     def completed(self) -> None:
         """A request has received its final response."""
         for queue in self._queues:
-            queue.outage = None
+            queue.outage = queue.failure = None
+
+    def failed(self, error: Unavailable, since: float) -> None:
+        """An attempt has failed. The retry timeout of its request began at `since`."""
+        now = time.monotonic()
+        for queue in self._queues:
+            queue.failure = _Outage(error, since, now)
+        if error.status != 429 and not self._ordering.failure:
+            self._ordering.failure = _Outage(error, max(since, self._ordering.succeeded_at), now)
 
     def gave_up(self, error: Unavailable, since: float) -> None:
         """A request has used up its retry timeout, which began at `since`."""
@@ -156,6 +206,6 @@ class Turn:
             queue.outage = _Outage(error, since, now)
         if error.status == 429:  # a node that limits a rate works, and may accept other channels
             return
-        if self._ordering.outage:
-            since = min(since, self._ordering.outage.since)
+        if earlier := self._ordering.outage:
+            since = min(since, earlier.since)
         self._ordering.outage = _Outage(error, max(since, self._ordering.succeeded_at), now)

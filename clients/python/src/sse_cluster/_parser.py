@@ -3,13 +3,17 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-# The node ends a stream with its token, and the next one gets a new token.
+# Not passed on. A node ends a stream when its token expires, and the next request gets a new token anyway.
 OWN_EVENTS = ("sse-cluster-position", "token-expiring")
 
 
 @dataclass(frozen=True)
 class Event:
-    """`event` is its name: `message` if it has none. Only the end of a run has `ended`: done, lost or stopped."""
+    """An event of a subscription.
+
+    `event` is its name, or `message` if it has none. The last event of a run has its outcome in `ended`: `done`, `lost`
+    or `stopped`.
+    """
 
     id: str
     event: str

@@ -1,47 +1,56 @@
 import asyncio
 import contextvars
+import math
 import time
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 
+from ._changes import Changes
+from ._errors import Unavailable
 from ._ordering import Call, Ordering, Turn
+from ._publishing import Operation
+from ._steps import Steps
 
-T = TypeVar("T")
-
-# Makes the requests of a turn. It returns one result, or one for each of the lines if the call has a line.
-Send = Callable[[Turn, list[bytes]], Awaitable[Sequence[T]]]
+Drive = Callable[[Steps[Sequence[Any]]], Coroutine[Any, Any, Sequence[Any]]]
 
 
 @dataclass
 class _Caller:
-    send: Send[Any]
-    result: asyncio.Future[Any]
+    operation: Operation[Any]
+    outcome: asyncio.Future[Any]
     context: contextvars.Context = field(default_factory=contextvars.copy_context)
     timer: asyncio.TimerHandle | None = None  # set while its channels are held
     sending: tuple[Turn, asyncio.Task[Any]] | None = None
 
 
-class Dispatcher:
+class AsyncDispatcher:
     """Drives an `Ordering` on one event loop.
 
     Each turn runs in a task of its own, so that cancelling one caller does not affect the others in its request.
     """
 
-    def __init__(self, retry_seconds: float) -> None:
+    def __init__(self, changes: Changes, retry_seconds: float, drive: Drive) -> None:
+        self._changes = changes
+        self._drive = drive
         self._ordering = Ordering(retry_seconds)
         self._callers: dict[Call, _Caller] = {}
 
-    async def run(self, call: Call, send: Send[T]) -> T:
-        """Queues the call, and returns its result. A call that is cancelled before its turn is never sent."""
+    async def run(self, operation: Operation[Any]) -> Any:
+        """Queues the call, and returns its outcome. A call that is cancelled before its turn is never sent."""
+        call = operation.call
         is_ready = self._ordering.add(call)
-        result: asyncio.Future[T] = asyncio.get_running_loop().create_future()
-        self._callers[call] = _Caller(send, result)
+        caller = self._callers[call] = _Caller(operation, asyncio.get_running_loop().create_future())
         if is_ready:
             self._start([call])
         try:
-            return await result
-        except asyncio.CancelledError:
+            while not (caller.sending or caller.outcome.done() or math.isinf(call.check_interval)):
+                await asyncio.wait([caller.outcome], timeout=call.check_interval)
+                if not (caller.sending or caller.outcome.done()):
+                    self._ordering.check_waiting(call)
+            return await caller.outcome
+        except (asyncio.CancelledError, Unavailable):
+            caller.outcome.cancel()
             self._cancel(call)
             raise
 
@@ -50,7 +59,7 @@ class Dispatcher:
         while ready:
             call = ready.pop()
             caller = self._callers[call]
-            if caller.result.cancelled():
+            if caller.outcome.cancelled():
                 del self._callers[call]
                 ready += self._ordering.remove(call)
             elif (delay := self._ordering.held_until(call) - time.monotonic()) > 0:
@@ -61,8 +70,7 @@ class Dispatcher:
 
     def _begin(self, turn: Turn) -> None:
         callers = [self._callers[call] for call in turn.calls]
-        lines = [call.line for call in turn.calls if call.line is not None]
-        task = asyncio.ensure_future(callers[0].send(turn, lines))
+        task = asyncio.create_task(self._drive(callers[0].operation.send(self._changes, turn)))
         task.add_done_callback(lambda _: self._finish(turn, task))
         for caller in callers:
             caller.sending = turn, task
@@ -70,13 +78,13 @@ class Dispatcher:
     def _finish(self, turn: Turn, task: asyncio.Task[Sequence[Any]]) -> None:
         error = None if task.cancelled() else task.exception()
         for i, call in enumerate(turn.calls):
-            result = self._callers.pop(call).result
-            if task.cancelled() or result.cancelled():
-                result.cancel()
+            outcome = self._callers.pop(call).outcome
+            if task.cancelled() or outcome.cancelled():
+                outcome.cancel()
             elif error:
-                result.set_exception(error)
+                outcome.set_exception(error)
             else:
-                result.set_result(task.result()[i])
+                outcome.set_result(task.result()[i])
         self._start(self._ordering.finish(turn))
 
     def _cancel(self, call: Call) -> None:
@@ -85,7 +93,7 @@ class Dispatcher:
             return
         if caller.sending:
             turn, task = caller.sending
-            if all(self._callers[each].result.cancelled() for each in turn.calls):
+            if all(self._callers[each].outcome.cancelled() for each in turn.calls):
                 turn.is_cancelled = True
                 # An interrupted attempt would hold its channels until its deadline, so it is left to finish.
                 if not turn.is_attempting:

@@ -1,0 +1,47 @@
+import re
+from dataclasses import dataclass
+
+import httpx
+
+from ._arguments import warn
+
+# Passwords often contain characters that should have been escaped, so this reaches to the last "@" of the whole URL,
+# unless that begins a segment of the path.
+_CREDENTIALS = re.compile(r"^(\w+://)?(?:[^/]*@(?!.*[^/]@)|.*[^/]@)", re.DOTALL)
+
+
+@dataclass(frozen=True)
+class Address:
+    """The parsed URL of a node or load balancer. It contains no credentials, so errors and logs may show it."""
+
+    url: str
+    scheme: bytes
+    host: bytes
+    port: int
+    authority: str
+    path_prefix: bytes
+
+    def __str__(self) -> str:
+        return self.url
+
+
+def parse_address(given: object) -> Address:
+    """Raises `ValueError` or `TypeError` unless `given` is an HTTP or HTTPS URL."""
+    expected = "nodes: expected a URL such as http://127.0.0.1:8080"
+    if not isinstance(given, str):
+        raise TypeError(f"{expected}, got {type(given).__name__}")
+    public, credentials = _CREDENTIALS.subn(r"\1", given)
+    if "?" in public or "#" in public:
+        raise ValueError(f"{expected}, got one with a query or fragment; pass credentials as token or secret")
+    try:
+        url = httpx.URL(public)
+    except (httpx.InvalidURL, ValueError):
+        url = httpx.URL()
+    if url.scheme not in ("http", "https") or not url.raw_host:
+        raise ValueError(f"{expected}, got {public!r}")
+    if credentials:
+        warn(f"nodes: the user name and password in the URL of {public} are not sent; use the option token or secret")
+    port = url.port or (443 if url.scheme == "https" else 80)
+    return Address(
+        public.rstrip("/"), url.raw_scheme, url.raw_host, port, url.netloc.decode(), url.raw_path.rstrip(b"/")
+    )

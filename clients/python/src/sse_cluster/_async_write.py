@@ -1,0 +1,72 @@
+"""Runs a `Writer` for `AsyncClient`: the source in one task, and the requests in another."""
+
+import asyncio
+import inspect
+from collections.abc import AsyncIterable, AsyncIterator, Sequence
+
+import httpcore
+
+from ._async_driver import AsyncDriver
+from ._http import Pool
+from ._upload import Written
+from ._writer import Writer
+
+CANCELLED_SECONDS = 5  # how long a cancelled write tries to notify its subscribers
+
+Source = AsyncIterable[object] | Sequence[object]
+
+
+async def write_run(writer: Writer, source: Source, pool: Pool[httpcore.AsyncHTTPConnection]) -> Written:
+    if not isinstance(source, AsyncIterable | Sequence):
+        advice = "call it, and pass its result" if callable(source) else "use Client for a blocking source"
+        advice = "await it, and pass its result" if inspect.isawaitable(source) else advice
+        raise TypeError(f"source: expected an async iterable or a list, got {type(source).__name__}; {advice}")
+    sending = asyncio.create_task(AsyncDriver(pool).run(writer.send()))
+    reading = asyncio.create_task(_copy(source, writer, AsyncDriver(pool)))
+    try:
+        await asyncio.wait([sending, reading], return_when=asyncio.FIRST_COMPLETED)
+        if reading.done() and (failure := reading.exception()):
+            writer.fail(failure)
+            await asyncio.wait([sending])
+            raise failure
+        return await asyncio.shield(sending)
+    except asyncio.CancelledError as error:
+        reading.cancel()
+        writer.fail(error)
+        await asyncio.wait([sending], timeout=CANCELLED_SECONDS)
+        raise
+    finally:
+        reading.cancel()
+        # Not at once: under anyio each further `await` is cancelled too, and the subscribers are not yet notified.
+        _cancel_later(sending)
+        await asyncio.gather(reading, return_exceptions=True)
+
+
+def _cancel_later(task: asyncio.Task[Written]) -> None:
+    timer = task.get_loop().call_later(CANCELLED_SECONDS, task.cancel)
+    task.add_done_callback(lambda _: timer.cancel())
+    asyncio.gather(task, return_exceptions=True)  # so that its error is not logged as never retrieved
+
+
+async def _copy(source: Source, writer: Writer, driver: AsyncDriver) -> None:
+    try:
+        await driver.run(writer.wait_until_open())
+        if writer.is_over:
+            return
+        async for chunk in source if isinstance(source, AsyncIterable) else _iterate(source):
+            writer.append(chunk)
+            await asyncio.sleep(0)  # a source that never waits would keep other tasks from running
+            await driver.run(writer.wait_for_room())
+            if writer.is_over:
+                return
+    finally:
+        # Generators have `aclose`, and the streams of models' SDKs have `close`.
+        close = getattr(source, "aclose", None) or getattr(source, "close", None)
+        if close and inspect.isawaitable(closing := close()):
+            await closing
+    writer.finish()
+
+
+async def _iterate(chunks: Sequence[object]) -> AsyncIterator[object]:
+    for chunk in [chunks] if isinstance(chunks, str | bytes) else chunks:
+        yield chunk
