@@ -1,301 +1,177 @@
-import { subscribe } from '../index.mjs';
-import { Stopped } from '../server/errors.mjs';
-import { Nodes, randomId, sleep } from '../server/nodes.mjs';
-import { stopRun } from '../server/stop.mjs';
-import { announcementsOf, findAnswer, readAnswer, write } from './answer.mjs';
-import { isAnswered, isOutdated, messagesUpTo } from './messages.mjs';
+// Connects `useChat` of AI SDK 6 and 7 to a cluster: `writeAnswer` in the backend, `ClusterTransport` in the browser.
+import { ChatChannel } from './channel.mjs';
+import { Follower } from './follower.mjs';
+import { ChatSession } from './session.mjs';
+import {
+  checkAnswerArguments,
+  checkAnswerOptions,
+  checkChat,
+  checkChatId,
+  checkTransportOptions,
+  warn,
+} from './validation.mjs';
+import { writeResponse } from './writer.mjs';
 /** @import { UIMessage, UIMessageChunk } from 'ai' */
 /** @import { Client, WriteOptions } from '../server/index.mjs' */
 
-const kPatienceMs = 30_000;
+const kDefaultStartTimeout = 600;
+const kMethods = /** @type {const} */ (['follow', 'stop', 'claimTools', 'sendMessages', 'reconnectToStream']);
 
 /**
- * In the backend: writes the answer to a request of `ClusterTransport`. Reply to that request without waiting for this.
+ * Writes the LLM response to a request from `ClusterTransport`. Respond to that request without waiting for this call.
  * @param {Client} client
- * @param {string} channel The chat's.
- * @param {ChatRequest} request Its parsed body.
- * @param {AnswerSource} source
+ * @param {string} channel The chat's channel.
+ * @param {ChatRequest} request The parsed JSON body of the request.
+ * @param {AnswerSource} source Calls the model. It is not called if another tab has already sent the same tool results.
  * @param {AnswerOptions} options
- * @returns {Promise<'done' | 'stopped'>}
+ * @returns {Promise<'done' | 'stopped'>} `stopped` if the user stopped the response or another response took its place.
+ *   Rejects with the source's error, with `Lost` after an `error` chunk, with a `TypeError` for a wrong argument, or
+ *   with an error of `Client.write`.
  */
-export function writeAnswer(client, channel, request, source, options = {}) {
-  return write(client, channel, request, source, options);
+export async function writeAnswer(client, channel, request, source, options = {}) {
+  checkAnswerArguments(client, channel, request);
+  return writeResponse(client, channel, request, source, checkAnswerOptions(options));
 }
 
-/** In the page: a transport for `useChat`. Questions go to the backend, and answers come from the cluster. */
+/** A transport for `useChat` that posts prompts to your backend and reads the responses from the cluster. */
 export class ClusterTransport {
   #options;
-  #nodes;
-  /** @type {Map<string, ChatState>} */
-  #chats = new Map();
+  /** @type {Map<string, ChatSession>} */
+  #sessions = new Map();
 
-  /** @param {TransportOptions} options */
+  /**
+   * Sends no request, so it can run during server rendering. Throws a `TypeError` for a wrong option.
+   * @param {TransportOptions} options
+   */
   constructor(options) {
-    const { node, token, withCredentials } = options;
+    checkTransportOptions(options);
     this.#options = options;
-    this.#nodes = () =>
-      new Nodes([new URL(node, globalThis.location?.href).href], {
-        token: async () => (typeof token === 'function' ? token() : token),
-        patienceMs: kPatienceMs,
-        fetch: (url, call) => fetch(url, { ...call, credentials: withCredentials ? 'include' : 'same-origin' }),
-      });
+    // Vue's `ref` calls methods on a proxy, which has no private fields.
+    for (const name of kMethods) {
+      const value = this[name].bind(this);
+      Object.defineProperty(this, name, { value, writable: true, configurable: true });
+    }
   }
 
   /**
-   * Shows the answers that this page has not asked for: after a reload, and from other tabs. It stands in place of
-   * `resume: true`. Gives the function that ends it.
-   * @param {FollowedChat} chat What `useChat` gives.
-   * @returns {() => void}
+   * Displays the responses that this page has not requested: after a reload, and from other tabs. Use it instead of
+   * `resume: true`. Failures appear in `chat.error`.
+   * @param {FollowedChat} chat The result of `useChat`, or a `Chat`.
+   * @returns {() => void} Stops following. Call it when the chat is unmounted.
    */
   follow(chat) {
-    const { node, token, withCredentials, channel } = this.#options;
-    const state = this.#stateOf(chat.id);
-    state.follower = chat;
-    let looks = Promise.resolve();
-    /** @param {string} [run] */
-    const look = (run, isBehindGap = false) => {
-      looks = looks
-        .then(() => this.#look(chat, run, isBehindGap))
-        .catch((error) => this.#show(chat, () => Promise.reject(error)));
-    };
-    state.lookAgain = look;
-    const announcements = subscribe(announcementsOf(channel(chat.id)), {
-      node,
-      token,
-      withCredentials,
-      resume: false,
-      last: 1,
-    });
-    announcements.onmessage = ({ data }) => look(data);
-    announcements.ongap = () => look(undefined, true);
-    announcements.finished.catch(() => look());
-    look();
+    checkChat(chat);
+    const { id } = chat;
+    const { load } = this.#options;
+    if (this.#sessions.get(id)?.follower) this.#closeSession(id);
+    const session = this.#sessionOf(id);
+    session.follower = new Follower(session, chat, load && (() => load(id)));
     return () => {
-      announcements.close();
-      state.follower = undefined;
-      state.run = undefined;
-      state.reading.abort();
+      if (this.#sessions.get(id) === session) this.#closeSession(id);
     };
   }
 
   /**
-   * Stops the model, for all tabs. The `stop` of `useChat` only ends this page's reading, as does leaving the page.
+   * Stops the model, for all tabs. `chat.stop()` only stops this page from reading.
    * @param {string} chatId
+   * @returns {Promise<void>} Rejects with `Denied` if the token lacks the `end` permission or the page's origin is not
+   *   in `http.cors.origins`, and with `Unavailable` if no node responds.
    */
   async stop(chatId) {
-    await sleep(0); // for a question that is being sent
-    const { run, reading } = this.#stateOf(chatId);
-    await stopRun(this.#nodes(), this.#options.channel(chatId), run);
-    // A run that is stopped before its first event could not be told from the one before it.
-    void sleep(1000).then(() => reading.abort());
+    checkChatId(chatId);
+    await this.#sessionOf(chatId).stop();
   }
 
   /**
-   * For `useChat`.
+   * Call it in `onToolCall`, which runs in every tab, before a tool that must run only once.
+   * @param {string} chatId
+   * @returns {Promise<boolean>} True in one tab of this browser for all tool calls of the current response, preferably
+   *   in the tab that requested it. Always true where Web Locks are unavailable, as on plain HTTP.
+   */
+  async claimTools(chatId) {
+    checkChatId(chatId);
+    return this.#sessionOf(chatId).claimTools();
+  }
+
+  /**
+   * Called by `useChat` to request a response.
    * @param {Sending} sending
    * @returns {Promise<Chunks>}
    */
-  async sendMessages({ chatId, messages, trigger, messageId, abortSignal, body, headers }) {
-    const { api = '/api/chat', fetch: send = fetch } = this.#options;
-    const state = this.#stateOf(chatId);
-    const prepared = state.takePrepared();
-    if (prepared) return prepared(abortSignal);
-    const run = randomId();
-    const read = this.#prepare(chatId, run, false);
-    const { reading } = state;
-    try {
-      const response = await send(api, {
-        method: 'POST',
-        headers: { 'content-type': 'application/json', ...Object.fromEntries(new Headers(headers)) },
-        body: JSON.stringify({ ...body, id: chatId, messages, trigger, messageId, run }),
-        signal: abortSignal,
-      });
-      if (!response.ok) throw new Error((await response.text()) || `${api} answered ${response.status}`);
-    } catch (error) {
-      reading.abort();
-      throw error;
-    }
-    return read(abortSignal);
+  async sendMessages(sending) {
+    return this.#sessionOf(sending.chatId).send(sending, (run) => this.#post(sending, run));
   }
 
   /**
-   * For `useChat`. Without `follow` it knows no messages, and so resumes no answer that has ended well.
-   * @param {{ chatId: string, abortSignal?: AbortSignal }} asking
+   * Called by `useChat` to resume. Without `follow` the messages are unknown, so a complete response is not replayed.
+   * @param {{ chatId: string, abortSignal?: AbortSignal }} options
    * @returns {Promise<Chunks | null>}
    */
   async reconnectToStream({ chatId, abortSignal }) {
-    const prepared = this.#stateOf(chatId).takePrepared();
-    if (prepared) return prepared(abortSignal);
-    const found = await findAnswer(this.#nodes(), this.#options.channel(chatId));
-    return found && (found.ended ?? 'lost') === 'lost' ? this.#prepare(chatId, found.run)(abortSignal) : null;
+    return this.#sessionOf(chatId).resume(abortSignal);
+  }
+
+  /**
+   * @param {Sending} sending
+   * @param {string} run
+   */
+  async #post({ chatId, messages, trigger, messageId, abortSignal, body, headers }, run) {
+    const { api = '/api/chat', fetch: send = fetch } = this.#options;
+    const response = await send(api, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', ...Object.fromEntries(new Headers(headers)) },
+      body: JSON.stringify({ ...body, id: chatId, messages, trigger, messageId, run }),
+      signal: abortSignal,
+    });
+    if (!response.ok) throw new Error((await response.text()) || `${api} returned ${response.status}`);
+    if (response.headers?.get('content-type')?.startsWith('text/event-stream')) {
+      warn(`${api} returned a stream, which ClusterTransport ignores. Pass the stream to writeAnswer, and return 202`);
+    }
   }
 
   /** @param {string} chatId */
-  #stateOf(chatId) {
-    const state = this.#chats.get(chatId) ?? new ChatState();
-    this.#chats.set(chatId, state);
-    return state;
+  #sessionOf(chatId) {
+    const { channel, startTimeout = kDefaultStartTimeout } = this.#options;
+    const name = channel(chatId);
+    // The channel of a chat changes if it depends on the user, and another user signs in.
+    if (this.#sessions.get(chatId)?.channel.name !== name) this.#closeSession(chatId);
+    const session =
+      this.#sessions.get(chatId) ?? new ChatSession(new ChatChannel(name, this.#options), 1000 * startTimeout);
+    this.#sessions.set(chatId, session);
+    return session;
   }
 
-  /**
-   * Makes `run` the one that the chat shows.
-   * @param {string} chatId
-   * @param {string} run
-   */
-  #prepare(chatId, run, hasBegun = true) {
-    const state = this.#stateOf(chatId);
-    const own = state.begin(run);
-    /** @param {AbortSignal} [signal] */
-    return (signal) => {
-      signal?.addEventListener('abort', () => own.abort());
-      const terms = { run, hasBegun, signal: own.signal };
-      return streamOf(readAnswer(this.#nodes(), this.#options.channel(chatId), terms), own, () => state.lookAgain());
-    };
+  /** @param {string} chatId */
+  #closeSession(chatId) {
+    this.#sessions.get(chatId)?.close();
+    this.#sessions.delete(chatId);
   }
-
-  /**
-   * @param {FollowedChat} chat
-   * @param {string} [announced]
-   */
-  async #look(chat, announced, isBehindGap = false) {
-    const state = this.#stateOf(chat.id);
-    const before = state.run;
-    if (state.follower !== chat || (announced && announced === before)) return;
-    const found = await findAnswer(this.#nodes(), this.#options.channel(chat.id), announced);
-    if (!found && (announced || isBehindGap)) return this.#reload(chat);
-    if (!found || state.follower !== chat || found.run === before) return;
-    const { run, question, ended } = found;
-    const known = messagesOf(chat);
-    // Such an answer may have been saved, or deleted since.
-    const isOld = before === undefined && (ended === 'lost' ? isOutdated(known, question) : ended !== undefined);
-    const isUnknown = isOld ? !known.some(({ id }) => id === question.id) : !messagesUpTo(known, question);
-    const loaded = isUnknown ? ((await this.#options.load?.(chat.id)) ?? known) : known;
-    if (state.follower !== chat || state.run !== before) return;
-    // A question of this page is on its way, and the channel still has the answer before.
-    if (state.isReading && ended && (run !== announced || isAnswered(known, question))) return;
-    if (isOld && (isUnknown || isAnswered(known, question))) {
-      state.run = run;
-      return chat.setMessages(() => loaded);
-    }
-    const read = this.#prepare(chat.id, run);
-    await chat.stop();
-    chat.setMessages(() => messagesUpTo(loaded, question) ?? loaded.concat(question.message ?? []));
-    this.#show(chat, async (signal) => read(signal), question.message?.role === 'assistant');
-  }
-
-  /**
-   * The page has missed an answer that no node has any more.
-   * @param {FollowedChat} chat
-   */
-  async #reload(chat) {
-    const state = this.#stateOf(chat.id);
-    const before = state.run;
-    const saved = await this.#options.load?.(chat.id);
-    if (saved && state.follower === chat && state.run === before && !state.isReading) chat.setMessages(() => saved);
-  }
-
-  /**
-   * @param {FollowedChat} chat
-   * @param {ChatState['prepared']} read
-   * @param {boolean} extendsLast The answer goes on in the last message, as after a tool. A resume would empty that.
-   */
-  #show(chat, read, extendsLast = false) {
-    const state = this.#stateOf(chat.id);
-    if (state.follower !== chat) return;
-    state.prepared = read;
-    void (extendsLast ? chat.sendMessage() : chat.resumeStream());
-  }
-}
-
-/** What the transport knows of one chat. */
-class ChatState {
-  /** @type {string | undefined} The newest that was shown or asked for. */
-  run;
-  /** Is aborted when the reading of `run` is over. */
-  reading = new AbortController();
-  /** @type {FollowedChat | undefined} */
-  follower;
-  /** @type {((signal?: AbortSignal) => Promise<Chunks>) | undefined} For the next request. */
-  prepared;
-  /** For a run that may have replaced this one. */
-  lookAgain = () => {};
-
-  constructor() {
-    this.reading.abort();
-  }
-
-  get isReading() {
-    return !this.reading.signal.aborted;
-  }
-
-  takePrepared() {
-    const { prepared } = this;
-    this.prepared = undefined;
-    return prepared;
-  }
-
-  /** @param {string} run */
-  begin(run) {
-    this.reading.abort();
-    this.reading = new AbortController();
-    this.run = run;
-    return this.reading;
-  }
-}
-
-/**
- * The `messages` of `useChat` are those of one rendering.
- * @param {FollowedChat} chat
- */
-function messagesOf(chat) {
-  /** @type {UIMessage[]} */
-  let current = [];
-  chat.setMessages((messages) => (current = messages));
-  return current;
-}
-
-/**
- * A stop ends it as the `stop` of `useChat` would. After a good end, that might send the results of tools.
- * @param {AsyncGenerator<UIMessageChunk, void, void>} chunks
- * @param {AbortController} reading
- * @param {() => void} onStopped
- * @returns {Chunks}
- */
-function streamOf(chunks, reading, onStopped) {
-  /** @param {ReadableStreamDefaultController<UIMessageChunk>} stream */
-  const pull = async (stream) => {
-    try {
-      const next = await chunks.next();
-      if (!next.done) return stream.enqueue(next.value);
-      stream.close();
-    } catch (error) {
-      await sleep(0); // a stream that fails drops the chunks that are still on their way
-      stream.error(error instanceof Stopped ? new DOMException(error.message, 'AbortError') : error);
-      if (error instanceof Stopped && !reading.signal.aborted) onStopped();
-    }
-    reading.abort();
-  };
-  return new ReadableStream({ pull, cancel: () => reading.abort() }, { highWaterMark: 0 });
 }
 
 /**
  * @typedef {object} TransportOptions
- * @property {string | URL} node The address of the cluster.
- * @property {(chatId: string) => string} channel The same as the backend's.
- * @property {string | (() => string | Promise<string>)} [token] With `subscribe` and `end` on the channel and below it.
- * @property {boolean} [withCredentials] Sends cookies to a node of another origin.
- * @property {string} [api] Where questions go: `/api/chat`.
- * @property {typeof fetch} [fetch] For the questions.
- * @property {(chatId: string) => Promise<UIMessage[]>} [load] The saved messages, for a tab that has missed some.
+ * @property {string | URL} node The URL of a node or of the load balancer.
+ * @property {(chatId: string) => string} channel Returns a chat's channel. The backend must use the same name.
+ * @property {string | (() => string | Promise<string>)} [token] Needs `subscribe` and `end` on the channel, and
+ *   `subscribe` on `CHANNEL/answers`. A function is called for each request.
+ * @property {boolean} [withCredentials] Whether to send cookies to a node on another origin. Default: false.
+ * @property {string} [api] The URL to which prompts are posted. Default: `/api/chat`.
+ * @property {typeof fetch} [fetch] Posts the prompts. Default: the global `fetch`.
+ * @property {(chatId: string) => Promise<UIMessage[]>} [load] Fetches the saved messages. `follow` calls it at the
+ *   start, and whenever the page may have missed messages.
+ * @property {number} [startTimeout] Seconds to wait for a requested response to begin before `chat.error` is set.
+ *   `follow` still displays a response that begins later. Default: 600.
  */
 
 /**
  * @typedef {object} FollowedChat
  * @property {string} id
- * @property {(change: (messages: any[]) => any[]) => void} setMessages
+ * @property {(change: (messages: any[]) => any[]) => void} [setMessages]
+ * @property {any[]} [messages] Used if there is no `setMessages`.
  * @property {() => Promise<void>} resumeStream
  * @property {() => Promise<void>} sendMessage
  * @property {() => Promise<void>} stop
+ * @property {() => void} [clearError]
  */
 
 /**
@@ -309,11 +185,20 @@ function streamOf(chunks, reading, onStopped) {
  * @property {Record<string, string> | Headers} [headers]
  */
 
-/** @typedef {{ messages: UIMessage[], run?: string }} ChatRequest */
-/** @typedef {Pick<WriteOptions, 'ttl' | 'writerTimeout' | 'explain'>} AnswerOptions */
+/**
+ * @typedef {object} ChatRequest
+ * @property {UIMessage[]} messages
+ * @property {string} [run] The name under which the page waits for the response. Pass it on unchanged.
+ */
 
 /**
- * Calls the model. Give it the signal, which is aborted by a stop.
+ * Options of `Client.write`, and `maxEventBytes`: a chunk above this size is split into several events. Set it if the
+ * nodes' `limits.body` is below its default. Default: 4 KiB less than 1 MiB.
+ * @typedef {Omit<WriteOptions, 'format' | 'new' | 'run'> & { maxEventBytes?: number }} AnswerOptions
+ */
+
+/**
+ * Calls the model. Pass the signal on to it: the signal is aborted when the response is stopped.
  * @typedef {(signal: AbortSignal) => Chunks | PromiseLike<Chunks>} AnswerSource
  */
 

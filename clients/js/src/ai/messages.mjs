@@ -1,36 +1,96 @@
+// Compares a list of messages with the prompt of a response, and with the saved list.
+import { stateOf } from './protocol.mjs';
 /** @import { UIMessage } from 'ai' */
-/** @import { Question } from './answer.mjs' */
+/** @import { Prompt } from './protocol.mjs' */
 
 /**
- * The messages up to a question, which is added if it is new. Undefined if something is missing.
  * @param {UIMessage[]} messages
- * @param {Question} question
+ * @param {string | undefined} id
  */
-export function messagesUpTo(messages, { id, after, message }) {
-  const at = messages.findIndex((each) => each.id === id);
-  if (at >= 0) return [...messages.slice(0, at), message ?? messages[at]];
-  const before = messages.findIndex((each) => each.id === after);
+export const indexOf = (messages, id) => messages.findIndex((message) => message.id === id);
+
+/**
+ * The messages as they were when the response began: up to the prompt, which is added if it is new.
+ * @param {UIMessage[]} messages
+ * @param {Prompt} prompt
+ * @returns {UIMessage[] | undefined} Undefined if the prompt's message or the one before it is missing.
+ */
+export function messagesUpTo(messages, { id, after, message, states }) {
+  const at = indexOf(messages, id);
+  if (at >= 0) {
+    // The copy in the list may already contain parts of the response.
+    const original = message ?? { ...messages[at], parts: messages[at].parts.slice(0, states?.length) };
+    return [...messages.slice(0, at), original];
+  }
+  const before = indexOf(messages, after);
   if (!message || (after !== undefined && before < 0)) return undefined;
   // Some pages send only their newest message.
   return [...(before < 0 ? messages : messages.slice(0, before + 1)), message];
 }
 
 /**
- * Whether the messages go on behind a question. After a call of a tool, the question is a message that grows.
+ * Whether the messages contain the prompt with its tool results and approvals, or a response to it.
  * @param {UIMessage[]} messages
- * @param {Question} question
+ * @param {Prompt} prompt
  */
-export function isAnswered(messages, { id, message }) {
-  const at = messages.findIndex((each) => each.id === id);
-  return at >= 0 && (at < messages.length - 1 || messages[at].parts.length > (message?.parts.length ?? Infinity));
+export function hasPrompt(messages, prompt) {
+  const parts = messages[indexOf(messages, prompt.id)]?.parts;
+  if (!parts) return false;
+  const isSame = (prompt.states ?? []).every((state, at) => parts[at] && stateOf(parts[at]) === state);
+  return isSame || hasResponse(messages, prompt);
 }
 
 /**
- * Whether the messages have a later question.
+ * Whether the messages continue after the prompt. After a tool call, the prompt itself grows instead.
  * @param {UIMessage[]} messages
- * @param {Question} question
+ * @param {Prompt} prompt
  */
-export function isOutdated(messages, { id }) {
-  const at = messages.findIndex((each) => each.id === id);
-  return at >= 0 && messages.slice(at + 1).some(({ role }) => role === 'user');
+export function hasResponse(messages, { id, message, states }) {
+  const at = indexOf(messages, id);
+  const partCount = (message?.parts ?? states)?.length ?? Infinity;
+  return at >= 0 && (at < messages.length - 1 || messages[at].parts.length > partCount);
+}
+
+/**
+ * Whether the messages still wait for a response that has ended. A failure is displayed until the user moves on.
+ * @param {UIMessage[]} messages
+ * @param {Prompt} prompt
+ * @param {string} [outcome]
+ */
+export function isAwaited(messages, prompt, outcome) {
+  const at = indexOf(messages, prompt.id);
+  if (outcome === 'lost') return at < 0 || !messages.slice(at + 1).some(({ role }) => role === 'user');
+  return at >= 0 && !hasResponse(messages, prompt);
+}
+
+/**
+ * Whether `message` is a response that `displayed` lacks, or of which it has only the first parts.
+ * @param {UIMessage | undefined} message
+ * @param {UIMessage[]} displayed
+ */
+export function isNewResponse(message, displayed) {
+  if (message?.role !== 'assistant') return false;
+  return message.parts.length > (displayed[indexOf(displayed, message.id)]?.parts.length ?? -1);
+}
+
+/**
+ * The saved messages, unless they only lack the end of the displayed ones, which may not have been saved yet.
+ * @param {UIMessage[]} displayed
+ * @param {UIMessage[]} [saved]
+ */
+export function newerOf(displayed, saved = displayed) {
+  const isBehind = saved.length < displayed.length && saved.every(({ id }, at) => id === displayed[at].id);
+  return isBehind ? displayed : saved;
+}
+
+/**
+ * Replaces everything before the user's last message with the saved history, and keeps the turn in progress.
+ * @param {UIMessage[]} displayed
+ * @param {UIMessage[]} saved
+ * @returns {UIMessage[] | undefined} Undefined if that message has not been saved.
+ */
+export function withSavedHistory(displayed, saved) {
+  const turn = displayed.map(({ role }) => role).lastIndexOf('user');
+  const at = indexOf(saved, displayed[turn]?.id);
+  return at < 0 ? undefined : [...saved.slice(0, at), ...displayed.slice(turn)];
 }

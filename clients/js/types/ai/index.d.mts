@@ -1,39 +1,53 @@
 // Made by clients/js/declare.mjs.
 /**
- * In the backend: writes the answer to a request of `ClusterTransport`. Reply to that request without waiting for this.
+ * Writes the LLM response to a request from `ClusterTransport`. Respond to that request without waiting for this call.
  * @param {Client} client
- * @param {string} channel The chat's.
- * @param {ChatRequest} request Its parsed body.
- * @param {AnswerSource} source
+ * @param {string} channel The chat's channel.
+ * @param {ChatRequest} request The parsed JSON body of the request.
+ * @param {AnswerSource} source Calls the model. It is not called if another tab has already sent the same tool results.
  * @param {AnswerOptions} options
- * @returns {Promise<'done' | 'stopped'>}
+ * @returns {Promise<'done' | 'stopped'>} `stopped` if the user stopped the response or another response took its place.
+ *   Rejects with the source's error, with `Lost` after an `error` chunk, with a `TypeError` for a wrong argument, or
+ *   with an error of `Client.write`.
  */
 export function writeAnswer(client: Client, channel: string, request: ChatRequest, source: AnswerSource, options?: AnswerOptions): Promise<"done" | "stopped">;
-/** In the page: a transport for `useChat`. Questions go to the backend, and answers come from the cluster. */
+/** A transport for `useChat` that posts prompts to your backend and reads the responses from the cluster. */
 export class ClusterTransport {
-    /** @param {TransportOptions} options */
+    /**
+     * Sends no request, so it can run during server rendering. Throws a `TypeError` for a wrong option.
+     * @param {TransportOptions} options
+     */
     constructor(options: TransportOptions);
     /**
-     * Shows the answers that this page has not asked for: after a reload, and from other tabs. It stands in place of
-     * `resume: true`. Gives the function that ends it.
-     * @param {FollowedChat} chat What `useChat` gives.
-     * @returns {() => void}
+     * Displays the responses that this page has not requested: after a reload, and from other tabs. Use it instead of
+     * `resume: true`. Failures appear in `chat.error`.
+     * @param {FollowedChat} chat The result of `useChat`, or a `Chat`.
+     * @returns {() => void} Stops following. Call it when the chat is unmounted.
      */
     follow(chat: FollowedChat): () => void;
     /**
-     * Stops the model, for all tabs. The `stop` of `useChat` only ends this page's reading, as does leaving the page.
+     * Stops the model, for all tabs. `chat.stop()` only stops this page from reading.
      * @param {string} chatId
+     * @returns {Promise<void>} Rejects with `Denied` if the token lacks the `end` permission or the page's origin is not
+     *   in `http.cors.origins`, and with `Unavailable` if no node responds.
      */
     stop(chatId: string): Promise<void>;
     /**
-     * For `useChat`.
+     * Call it in `onToolCall`, which runs in every tab, before a tool that must run only once.
+     * @param {string} chatId
+     * @returns {Promise<boolean>} True in one tab of this browser for all tool calls of the current response, preferably
+     *   in the tab that requested it. Always true where Web Locks are unavailable, as on plain HTTP.
+     */
+    claimTools(chatId: string): Promise<boolean>;
+    /**
+     * Called by `useChat` to request a response.
      * @param {Sending} sending
      * @returns {Promise<Chunks>}
      */
-    sendMessages({ chatId, messages, trigger, messageId, abortSignal, body, headers }: Sending): Promise<Chunks>;
+    sendMessages(sending: Sending): Promise<Chunks>;
     /**
-     * For `useChat`. Without `follow` it knows no messages, and so resumes no answer that has ended well.
-     * @param {{ chatId: string, abortSignal?: AbortSignal }} asking
+     * Called by `useChat` to resume. Without `follow` the messages are unknown, so a complete response is not replayed.
+     * @param {{ chatId: string, abortSignal?: AbortSignal }} options
      * @returns {Promise<Chunks | null>}
      */
     reconnectToStream({ chatId, abortSignal }: {
@@ -44,40 +58,52 @@ export class ClusterTransport {
 }
 export interface TransportOptions {
     /**
-     * The address of the cluster.
+     * The URL of a node or of the load balancer.
      */
     node: string | URL;
     /**
-     * The same as the backend's.
+     * Returns a chat's channel. The backend must use the same name.
      */
     channel: (chatId: string) => string;
     /**
-     * With `subscribe` and `end` on the channel and below it.
+     * Needs `subscribe` and `end` on the channel, and
+     * `subscribe` on `CHANNEL/answers`. A function is called for each request.
      */
     token?: string | (() => string | Promise<string>) | undefined;
     /**
-     * Sends cookies to a node of another origin.
+     * Whether to send cookies to a node on another origin. Default: false.
      */
     withCredentials?: boolean | undefined;
     /**
-     * Where questions go: `/api/chat`.
+     * The URL to which prompts are posted. Default: `/api/chat`.
      */
     api?: string | undefined;
     /**
-     * For the questions.
+     * Posts the prompts. Default: the global `fetch`.
      */
     fetch?: typeof fetch | undefined;
     /**
-     * The saved messages, for a tab that has missed some.
+     * Fetches the saved messages. `follow` calls it at the
+     * start, and whenever the page may have missed messages.
      */
     load?: ((chatId: string) => Promise<UIMessage[]>) | undefined;
+    /**
+     * Seconds to wait for a requested response to begin before `chat.error` is set.
+     * `follow` still displays a response that begins later. Default: 600.
+     */
+    startTimeout?: number | undefined;
 }
 export interface FollowedChat {
     id: string;
-    setMessages: (change: (messages: any[]) => any[]) => void;
+    setMessages?: ((change: (messages: any[]) => any[]) => void) | undefined;
+    /**
+     * Used if there is no `setMessages`.
+     */
+    messages?: any[] | undefined;
     resumeStream: () => Promise<void>;
     sendMessage: () => Promise<void>;
     stop: () => Promise<void>;
+    clearError?: (() => void) | undefined;
 }
 export interface Sending {
     chatId: string;
@@ -90,11 +116,20 @@ export interface Sending {
 }
 export interface ChatRequest {
     messages: UIMessage[];
-    run?: string;
+    /**
+     * The name under which the page waits for the response. Pass it on unchanged.
+     */
+    run?: string | undefined;
 }
-export type AnswerOptions = Pick<WriteOptions, "ttl" | "writerTimeout" | "explain">;
 /**
- * Calls the model. Give it the signal, which is aborted by a stop.
+ * Options of `Client.write`, and `maxEventBytes`: a chunk above this size is split into several events. Set it if the
+ * nodes' `limits.body` is below its default. Default: 4 KiB less than 1 MiB.
+ */
+export type AnswerOptions = Omit<WriteOptions, "format" | "new" | "run"> & {
+    maxEventBytes?: number;
+};
+/**
+ * Calls the model. Pass the signal on to it: the signal is aborted when the response is stopped.
  */
 export type AnswerSource = (signal: AbortSignal) => Chunks | PromiseLike<Chunks>;
 export type Chunks = ReadableStream<UIMessageChunk>;
