@@ -21,7 +21,8 @@ function withSdk6(stage, env) {
   const own = join(examples, 'chat-hono');
   symlinkSync(join(root, 'tests/node_modules'), join(cwd, 'node_modules'));
   mkdirSync(join(cwd, 'app/node_modules'), { recursive: true });
-  for (const name of ['server.mjs', 'model.mjs', 'page.jsx']) cpSync(join(own, name), join(cwd, 'app', name));
+  for (const name of ['server.mjs', 'model.mjs', 'store.mjs', 'page.jsx'])
+    cpSync(join(own, name), join(cwd, 'app', name));
   for (const name of ['hono', '@hono', 'sse-cluster'])
     symlinkSync(join(own, 'node_modules', name), join(cwd, 'app/node_modules', name));
   return new Program(['--preserve-symlinks', 'server.mjs'], { program: process.execPath, cwd: join(cwd, 'app'), env });

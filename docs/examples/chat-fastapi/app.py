@@ -1,4 +1,4 @@
-"""A chat whose answers outlive reloads and restarts of nodes. Run it by: scripts/example chat-fastapi"""
+"""A chat whose responses survive reloads and restarts of nodes. To run it: scripts/example chat-fastapi"""
 
 import os
 import secrets
@@ -27,7 +27,7 @@ class Turn:
     ended: str | None = None
 
 
-chats: defaultdict[str, list[Turn]] = defaultdict(list)  # stands in for your database
+chats: defaultdict[str, list[Turn]] = defaultdict(list)  # replace with your database
 
 
 def signed_in(request: Request) -> str:
@@ -46,7 +46,7 @@ async def page() -> FileResponse:
 
 @app.post("/login")
 async def login(request: Request, text: Annotated[str, Body(embed=True, pattern="^[a-zA-Z]{1,32}$")]) -> None:
-    request.session["user"] = text  # stands in for your login: it believes any name
+    request.session["user"] = text  # a mock login that accepts any name
 
 
 @app.get("/chat")

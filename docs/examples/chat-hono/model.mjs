@@ -1,4 +1,4 @@
-// Stands in for a language model: it counts to the number in the question, or to 100.
+// A mock model that counts to the number in the prompt, or to 100.
 import { scheduler } from 'node:timers/promises';
 import { MockLanguageModelV3 } from 'ai/test';
 

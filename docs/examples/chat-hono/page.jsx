@@ -4,7 +4,7 @@ import { createRoot } from 'react-dom/client';
 import { ClusterTransport } from 'sse-cluster/ai';
 
 const id = 'first';
-const fetchChat = () => fetch(`/api/chat/${id}`).then((reply) => reply.json());
+const fetchChat = () => fetch(`/api/chat/${id}`).then((response) => response.json());
 const { node, user, messages } = await fetchChat();
 
 const token = async () => (await fetchChat()).token;

@@ -1,4 +1,4 @@
-// A chat whose answers outlive reloads and restarts of nodes. Run it by: scripts/example chat-hono
+// A chat whose responses survive reloads and restarts of nodes. To run it: scripts/example chat-hono
 import { serve } from '@hono/node-server';
 import { convertToModelMessages, generateId, streamText } from 'ai';
 import { build } from 'esbuild';
@@ -7,12 +7,13 @@ import { getSignedCookie, setSignedCookie } from 'hono/cookie';
 import { writeAnswer } from 'sse-cluster/ai';
 import { Client } from 'sse-cluster/server';
 import { model } from './model.mjs';
+import { loadMessages, savePrompt, saveResponse } from './store.mjs';
 
 const { SSE_NODE, JWT_SECRET, SESSION_SECRET, PORT } = process.env;
 const events = new Client(SSE_NODE, { secret: JWT_SECRET });
-const chats = new Map(); // stands in for your database
 const app = new Hono();
 
+// Bundle and serve the React page.
 const bundle = await build({
   entryPoints: ['page.jsx'],
   bundle: true,
@@ -28,7 +29,7 @@ app.get('/', (c) =>
     <main style="font: 1rem/1.5 system-ui; max-width: 40rem; margin: 2rem auto"></main>`),
 );
 
-// Stands in for your login: it believes any name.
+// Mock login that accepts any name. `c` is Hono's request context.
 app.post('/login', async (c) => {
   const { text } = await c.req.parseBody();
   if (/^[a-z]{1,32}$/i.test(text))
@@ -41,27 +42,29 @@ app.use('/api/*', async (c, next) => {
   return c.var.user ? next() : c.json({}, 401);
 });
 
+// Returns the saved messages, and a token that lets this user read and stop their own chats.
 app.get('/api/chat/:id', async (c) => {
   const { user } = c.var;
   const token = await events.token(user, { subscribe: `chat/${user}/*`, end: `chat/${user}/*` });
-  return c.json({
-    node: SSE_NODE,
-    user,
-    token,
-    messages: chats.get(`chat/${user}/${c.req.param('id')}`)?.messages ?? [],
-  });
+  return c.json({ node: SSE_NODE, user, token, messages: loadMessages(`chat/${user}/${c.req.param('id')}`) });
 });
 
+// Starts the LLM response in the background and returns 202 without waiting for it.
 app.post('/api/chat', async (c) => {
   const request = await c.req.json();
   const channel = `chat/${c.var.user}/${request.id}`;
-  const saved = { messages: request.messages };
-  chats.set(channel, saved);
-  const save = ({ messages }) => void (saved.messages = messages); // never over those of a later question
-  const messages = await convertToModelMessages(request.messages);
-  const options = { originalMessages: request.messages, generateMessageId: generateId, onFinish: save };
-  const answer = (abortSignal) => streamText({ model, messages, abortSignal }).toUIMessageStream(options);
-  writeAnswer(events, channel, request, answer).catch(console.error);
+  const prompt = request.messages.at(-1);
+  if (prompt.role === 'user') savePrompt(channel, prompt);
+  const callModel = async (abortSignal) => {
+    if (prompt.role === 'assistant') savePrompt(channel, prompt); // tool results, which several tabs may have sent
+    const history = loadMessages(channel);
+    return streamText({ model, messages: await convertToModelMessages(history), abortSignal }).toUIMessageStream({
+      originalMessages: history,
+      generateMessageId: generateId,
+      onFinish: ({ responseMessage }) => saveResponse(channel, prompt, responseMessage),
+    });
+  };
+  writeAnswer(events, channel, request, callModel).catch(console.error);
   return c.body(null, 202);
 });
 

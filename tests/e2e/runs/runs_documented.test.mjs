@@ -73,7 +73,12 @@ scenario('a POST for each piece makes a run', async (stage) => {
 
 scenario('the AI SDK chat in the guide is the complete example, apart from comments', () => {
   const withoutComments = (text) => text.replace(/^\/\/ .*\n| \/\/ .*/gm, '');
-  for (const [words, file] of [['writeAnswer(events', 'server.mjs'], ['new ClusterTransport', 'page.jsx']]) {
+  const files = [
+    ['writeAnswer(events', 'server.mjs'],
+    ['function savePrompt', 'store.mjs'],
+    ['new ClusterTransport', 'page.jsx'],
+  ];
+  for (const [words, file] of files) {
     const example = readFileSync(join(root, 'docs/examples/chat-hono', file), 'utf8');
     assert.equal(withoutComments(code(words)), withoutComments(example));
   }

@@ -1,0 +1,22 @@
+const chats = new Map(); // replace with your database
+
+export function loadMessages(channel) {
+  return [...(chats.get(channel) ?? [])];
+}
+
+// Appends the prompt. If it was saved before, the user has edited it or regenerates, so later messages are removed.
+export function savePrompt(channel, prompt) {
+  const messages = loadMessages(channel);
+  const index = messages.findIndex(({ id }) => id === prompt.id);
+  chats.set(channel, [...(index < 0 ? messages : messages.slice(0, index)), prompt]);
+}
+
+// Saves the response next to its prompt, because the user may have sent another prompt in the meantime.
+export function saveResponse(channel, prompt, response) {
+  const messages = loadMessages(channel);
+  const promptIndex = messages.findIndex(({ id }) => id === prompt.id);
+  if (promptIndex < 0 || response.parts.length === 0) return;
+  const index = prompt.role === 'user' ? promptIndex + 1 : promptIndex; // after a tool call, it extends the prompt
+  messages.splice(index, messages[index]?.role === 'assistant' ? 1 : 0, response);
+  chats.set(channel, messages);
+}
