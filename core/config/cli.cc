@@ -13,6 +13,8 @@
 namespace sse::config {
 namespace {
 
+const std::vector<CommandFlag> kNoFlags;
+
 /// How the clients among the commands reach a server.
 const std::vector<CommandFlag> kAccess{
     {"token", "TOKEN",
@@ -84,38 +86,16 @@ constexpr std::size_t kLeastBeginning = 3;
 
 const std::vector<Command>& commands() {
   static const std::vector<Command> known_commands{
-      {"start",
-       "[FILE] [--OPTION VALUE ...]",
-       "run a node, with an optional configuration file",
-       0,
-       1,
-       Takes::Options,
-       {},
-       true},
-      {"dev",
-       "[FILE] [--OPTION VALUE ...]",
-       "run a local development node with the console and CORS enabled, and print example commands",
-       0,
-       1,
-       Takes::Options,
-       {},
-       true,
-       kDefaultsOfDev},
-      {"check",
-       "[FILE] [--OPTION VALUE ...]",
-       "validate the configuration and plugins without starting a node; exit with 0 if valid, 78 if not",
-       0,
-       1,
-       Takes::Options,
-       {},
-       true},
-      {"plugins",
-       "[NAME]",
-       "list the available plugins and their locations, or show the options of one plugin",
-       0,
-       1,
-       Takes::Options,
-       {}},
+      {"start", "[FILE] [--OPTION VALUE ...]", "run a node, with an optional configuration file", 0, 1, Takes::Options,
+       kNoFlags, true},
+      {"dev", "[FILE] [--OPTION VALUE ...]",
+       "run a local development node with the console and CORS enabled, and print example commands", 0, 1,
+       Takes::Options, kNoFlags, true, kDefaultsOfDev},
+      {"check", "[FILE] [--OPTION VALUE ...]",
+       "validate the configuration and plugins without starting a node; exit with 0 if valid, 78 if not", 0, 1,
+       Takes::Options, kNoFlags, true},
+      {"plugins", "[NAME]", "list the available plugins and their locations, or show the options of one plugin", 0, 1,
+       Takes::Options, kNoFlags},
       {"options",
        "[SECTION] [--format text|json|markdown|schema|man]",
        "list all options, or one section such as http, with environment variables, defaults and descriptions",
@@ -137,14 +117,11 @@ const std::vector<Command>& commands() {
        "check that a URL (default: the local node's /livez) returns 200, or test a round trip; exit with 0 on success",
        0, 1, Takes::Options,
        withAccess({{"round-trip", "CHANNEL", "publish, subscribe and resume on this channel, using the node at URL"}})},
-      {"help",
-       "[COMMAND]",
-       "list the commands, or show the flags of one command (also -h and --help)",
-       0,
-       1,
-       Takes::Nothing,
-       {}},
-      {"version", "", "print the version (also --version)", 0, 0, Takes::Nothing, {}},
+      {"sql", "", "print the SQL that creates or upgrades the tables and functions of the postgres input", 0, 0,
+       Takes::Nothing, kNoFlags},
+      {"help", "[COMMAND]", "list the commands, or show the flags of one command (also -h and --help)", 0, 1,
+       Takes::Nothing, kNoFlags},
+      {"version", "", "print the version (also --version)", 0, 0, Takes::Nothing, kNoFlags},
   };
   return known_commands;
 }

@@ -112,6 +112,19 @@ void adviseOnSecret(const config::Values& values, std::vector<Advice>& advice) {
                         "; whoever guesses it takes part as a node. Make one by: openssl rand -hex 32"});
 }
 
+/// A secret of several lines, such as a PEM key, normally ends with a line break.
+void adviseOnWhiteSpace(const config::Values& values, std::vector<Advice>& advice) {
+  for (const auto& row : values.registry().rows()) {
+    if (!row.secret || row.type != OptionType::String) continue;
+    const auto secret = values.string(row.key);
+    const auto length = secret.find_last_not_of(" \t\r\n") + 1;
+    if (length == secret.size() || secret.find('\n') < length) continue;
+    advice.push_back({Level::Warning, "secret-white-space",
+                      row.key + ": ends with white space, which counts as part of the secret; remove it (" +
+                          std::string(values.source(row.key)) + ") unless the secret's other users include it too"});
+  }
+}
+
 void adviseOnPeers(const config::Values& values, std::vector<Advice>& advice) {
   if (!isChosen(values, "transport", "relay") || namingPeers(values) == nullptr) return;
   const bool proven = values.has("cluster.secret") || isSet(values, "relay.client_names");
@@ -139,6 +152,7 @@ std::vector<Advice> adviceOn(const config::Values& values, bool open_auth) {
   adviseOnUnused(values, advice);
   adviseOnNeverAsked(values, advice);
   adviseOnSecret(values, advice);
+  adviseOnWhiteSpace(values, advice);
   adviseOnPeers(values, advice);
   return advice;
 }

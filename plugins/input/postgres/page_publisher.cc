@@ -119,13 +119,23 @@ void PagePublisher::end() {
     return;
   }
   if (reopenOvertakenValues()) return offer();
-  refused_.add(page_.refused.size());
-  if (!page_.refused.empty()) {
-    const auto text = "a row cannot be published, and moves to sse_refused: " + page_.refused.begin()->second;
-    host_.bus().publish(Warned{"postgres-refused", text, ""});
-  }
+  if (!page_.refused.empty()) reportRejected();
   cancel();
   done_(page_);
+}
+
+void PagePublisher::reportRejected() {
+  constexpr const char* kRejected = "postgres-refused";
+  constexpr std::chrono::minutes kLogInterval{1};
+  refused_.add(page_.refused.size());
+  const auto text = "a row cannot be published, and moves to sse_refused: " + page_.refused.begin()->second;
+  host_.bus().publish(Warned{kRejected, text, ""});
+  unlogged_rejections_ += page_.refused.size();
+  const auto now = host_.loop().now();
+  if (now < next_rejection_log_) return;
+  next_rejection_log_ = now + kLogInterval;
+  host_.log().write(Level::Warning, kRejected, text,
+                    {{"rows", std::to_string(std::exchange(unlogged_rejections_, 0))}});
 }
 
 void PagePublisher::cancel() {

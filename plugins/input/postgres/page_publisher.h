@@ -51,6 +51,8 @@ class PagePublisher {
   /// True if rows have to be offered again.
   bool reopenOvertakenValues();
   void end();
+  /// Reports the rejected rows of the page in the metric and in /status, and at most once a minute in the log.
+  void reportRejected();
 
   Host& host_;
   const std::function<void(const Settled&)> done_;
@@ -66,6 +68,8 @@ class PagePublisher {
   std::unordered_map<std::string, std::string> older_;
   StandingWarnings warnings_;
   bool warned_ = false;
+  std::size_t unlogged_rejections_ = 0;
+  Clock::time_point next_rejection_log_ = Clock::time_point::min();
   Registration timer_;
 };
 

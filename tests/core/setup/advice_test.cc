@@ -69,6 +69,14 @@ TEST_CASE("a secret that can be guessed is told") {
   CHECK(advised({}).empty());
 }
 
+TEST_CASE("a secret that ends with white space causes a warning, unless it has several lines") {
+  for (const char* secret : {"12345678 ", "12345678\n", "12345678\t\r\n"}) {
+    CHECK(advised({{"cluster.secret", secret}}) == Ids{"secret-white-space"});
+  }
+  CHECK(advised({{"cluster.secret", "1234 5678"}}).empty());
+  CHECK(advised({{"cluster.secret", "1234\n5678\n"}}).empty());
+}
+
 TEST_CASE("a list of origins without CORS is told") {
   CHECK(advised({{"http.cors.origins", "https://a.example"}}) == Ids{"cors-off"});
   CHECK(advised({{"http.cors.origins", "https://a.example"}, {"http.cors.enabled", "true"}}).empty());

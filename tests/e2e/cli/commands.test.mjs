@@ -1,13 +1,13 @@
 // The commands: what they print and how they exit.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { call, publish } from '../../harness/http.mjs';
 import { freePort } from '../../harness/node.mjs';
-import { Program, run } from '../../harness/process.mjs';
+import { Program, root, run } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -21,6 +21,21 @@ function file(stage, content, name = 'node.json') {
   writeFileSync(path, typeof content === 'string' ? content : JSON.stringify(content, null, 2));
   return path;
 }
+
+scenario('the sql command prints postgres.sql', async () => {
+  const { code, stdout } = await run(['sql']);
+  assert.equal(code, 0);
+  assert.equal(stdout, readFileSync(join(root, 'plugins/input/postgres/postgres.sql'), 'utf8'));
+});
+
+scenario('check warns about white space at the end of a secret, without showing the secret', async (stage) => {
+  const check = (secret) => run(['check', file(stage, { ...good, cluster: { secret_file: file(stage, secret) } })]);
+  const { code, stderr } = await check('correct-horse \n');
+  assert.equal(code, 0);
+  assert.match(stderr, /cluster\.secret: ends with white space/);
+  assert.doesNotMatch(stderr, /horse/);
+  assert.doesNotMatch((await check('correct-horse\n')).stderr, /white space/);
+});
 
 scenario('--version and --help print and exit 0', async () => {
   const version = await run(['--version']);

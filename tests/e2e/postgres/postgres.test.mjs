@@ -82,6 +82,10 @@ describe('input/postgres', { concurrency: 3 }, () => {
     rows.forEach(({ reason }, i) => assert.match(reason, reasons[i]));
     await warns(node, /postgres-refused/);
     assert.equal(await node.metric('sse_postgres_rows_total{outcome="refused"}'), reasons.length);
+    await database.query("SELECT sse_publish('c', 'again', 'gap')");
+    await database.emptied();
+    await node.logged(/postgres-refused.*moves to sse_refused: channel/);
+    assert.equal(node.log.match(/postgres-refused/g).length, 1, 'the line is rate-limited');
   });
 
   scenario('a row waits while the node has no room for it', async (stage) => {
