@@ -34,10 +34,10 @@ std::string reasonIn(int status, std::string_view type, std::string_view body) {
 
 std::string retryAfter() { return std::to_string(1 + base::randomNumber() % 3); }
 
-void ErrorResponder::problem(const Request& request, int status, std::string_view detail,
+void ErrorResponder::problem(const Request& request, const http::ProblemCode& code, std::string_view detail,
                              std::span<const http::Header> headers) const {
   parts_.publisher.flush();
-  request.connection.problem(status, detail, headers);
+  request.connection.problem(code, detail, headers);
 }
 
 void ErrorResponder::retryLater(const Request& request, int status, std::string_view detail,

@@ -52,7 +52,7 @@ class ErrorResponder {
   };
 
   /// A problem document. [loop]
-  void problem(const Request& request, int status, std::string_view detail,
+  void problem(const Request& request, const http::ProblemCode& code, std::string_view detail,
                std::span<const http::Header> headers = {}) const;
   /// The same by 429 or 503, for a client that may try again after `seconds`. [loop]
   void retryLater(const Request& request, int status, std::string_view detail,

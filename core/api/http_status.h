@@ -1,5 +1,6 @@
 #pragma once
 
+#include "http/problem.h"
 #include "sse/result.h"
 
 namespace sse::api {
@@ -22,6 +23,14 @@ inline int httpStatus(Code code) {
     case Code::Internal: return 500;
   }
   return 500;
+}
+
+/// Returns the status and code for an error. `if_invalid` applies to Code::InvalidArgument, and says which part of the
+/// request is at fault. [any]
+inline http::ProblemCode problemCodeOf(const Error& error, const http::ProblemCode& if_invalid = http::kBadRequest) {
+  if (error.code == Code::InvalidArgument) return if_invalid;
+  if (error.code == Code::Conflict) return http::kKeyReused;
+  return httpStatus(error.code);
 }
 
 }  // namespace sse::api

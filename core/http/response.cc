@@ -5,8 +5,6 @@
 #include <charconv>
 #include <cstdint>
 
-#include "base/json_text.h"
-
 namespace sse::http {
 namespace {
 
@@ -99,17 +97,6 @@ void appendHead(std::string& out, int status, int minor, bool keep_alive, std::s
   if (keep_alive && minor == 0) out += "Connection: keep-alive\r\n";
   for (const auto& [name, value] : extra) appendLine(out, name, value);
   out += "\r\n";
-}
-
-std::string problemJson(int status, std::string_view detail) {
-  std::string out = "{\"title\":";
-  base::appendJsonString(out, reasonPhrase(status));
-  out += ",\"status\":";
-  appendNumber(out, static_cast<std::uint64_t>(status));
-  out += ",\"detail\":";
-  base::appendJsonString(out, detail);
-  out += '}';
-  return out;
 }
 
 std::string httpDate(std::time_t when) {

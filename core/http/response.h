@@ -20,11 +20,6 @@ namespace sse::http {
 void appendHead(std::string& out, int status, int minor, bool keep_alive, std::string_view date,
                 std::string_view content_type, std::optional<std::size_t> length, std::span<const Header> extra = {});
 
-inline constexpr std::string_view kProblemType = "application/problem+json";
-
-/// The body for an error: {"title", "status", "detail"}, of kProblemType.
-[[nodiscard]] std::string problemJson(int status, std::string_view detail);
-
 /// As in "Sun, 06 Nov 1994 08:49:37 GMT"; `when` in seconds since 1970, years 0 to 9999.
 [[nodiscard]] std::string httpDate(std::time_t when);
 

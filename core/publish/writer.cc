@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/clock.h"
+
 namespace sse::publish {
 namespace {
 
@@ -12,8 +14,8 @@ using channel::Step;
 constexpr int kMostTries = 4;  ///< to open a channel that others change at the same time
 /// A body that is sent again slowly takes over before it is compared, or its channel would take it for lost.
 constexpr Duration kLongestCheck{500};
-/// A `POST` into a run may come from one peer before the run's Begin comes from another, and look like an ordinary one.
-constexpr Duration kLateBegin{500};
+/// How long a request waits for marks that are in transit between peers.
+constexpr Duration kLateMarks{500};
 constexpr std::size_t kKeptBuffer = 4 << 10;
 constexpr const char* kNoRoomForLine =
     "body: no room for another long line or block now (limits.unfinished_lines); go on with the same Idempotency-Key";
@@ -30,6 +32,14 @@ channel::Basis::Found foundOf(const channel::Run& run) {
   using Found = channel::Basis::Found;
   if (!run.begun()) return Found::NoRun;
   return run.growing() ? Found::GrowingRun : Found::EndedRun;
+}
+
+/// How often an idle writer restarts its timeout.
+std::uint32_t refreshIntervalMs(const Writer::Terms& terms) { return terms.timeout_ms / 3; }
+
+/// The newest mark may precede a pause by one refresh interval, and the client is due its whole timeout after a pause.
+std::uint32_t storedTimeoutMs(const Writer::Terms& terms) {
+  return terms.timeout_ms + (terms.pauses() ? refreshIntervalMs(terms) : 0);
 }
 
 std::size_t slotsOf(const Submissions& pieces) {
@@ -68,6 +78,11 @@ void Writer::appendMark(const channel::WriterMark& mark, Source source,
       });
 }
 
+Source Writer::lastSource() const {
+  if (terms_.pauses()) return Source::Writer;
+  return terms_.ends() ? Source::BodyEnd : Source::BodyClose;
+}
+
 // The way in.
 
 void Writer::begin() {
@@ -89,27 +104,38 @@ void Writer::decide() {
   const auto* body = run.find(terms_.key);
   stored_ = body != nullptr ? *body : channel::Body();
   last_id_ = run.last_id;
-  auto refusal = refusalBy(found);
+  auto rejection = rejectionBy(found);
   // A refusal and the answer to a repeat are final, and this node may not have read the last marks or a deletion yet.
-  if ((refusal || stored_.complete) && appender_.shared().hasLog() && !std::exchange(caught_up_, true)) {
+  if ((rejection || stored_.complete) && appender_.shared().hasLog() && !std::exchange(caught_up_, true)) {
     state_ = State::Opening;
     setReading(false);
     return appender_.catchUp([self = shared_from_this()](bool current) { self->decideIfKnown(current); });
   }
-  if (!run.begun() && found.plain && appender_.hasPeers() && appender_.loop().now() - marked_at_ < kLateBegin) {
+  if (mayLackMarks(found) && appender_.loop().now() - marked_at_ < kLateMarks) {
     state_ = State::Postponed;
     return setReading(false);
   }
-  if (refusal) return abort(std::move(refusal));
+  if (rejection) {
+    conflict_ = rejection->conflict;
+    return abort(std::move(rejection->error));
+  }
   if (body != nullptr) return resume(found, *body);
   if (run.growing() && !terms_.renews) return open(found, Step::Open);
   beginRun(found);
 }
 
+bool Writer::mayLackMarks(const channel::ChannelState& found) const {
+  if (!appender_.hasPeers()) return false;
+  // A `POST` into a run can arrive from one peer before the run's Begin arrives from another.
+  if (!found.run.begun() && found.plain) return true;
+  // A pause is acknowledged without waiting for peers, so the client's next request can overtake its marks.
+  return terms_.from > stored_.bytes;
+}
+
 void Writer::beginRun(const channel::ChannelState& found) {
   using channel::Headroom;
   const bool has_headroom = found.headroom == Headroom::Plenty || found.run.growing() ||
-                            (found.headroom == Headroom::Reserve && (terms_.ends || client_->mayUseReserve()));
+                            (found.headroom == Headroom::Reserve && (terms_.ends() || client_->mayUseReserve()));
   if (!has_headroom) {
     appender_.shared().counters.limited_state.add();
     return abort(tryAgain(kNoHeadroom));
@@ -118,30 +144,39 @@ void Writer::beginRun(const channel::ChannelState& found) {
   if (tries_ > 0 || client_->mayBegin()) open(found, Step::Begin);
 }
 
-std::optional<Error> Writer::refusalBy(const channel::ChannelState& found) const {
+std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState& found) const {
   const auto& run = found.run;
   const auto* body = run.find(terms_.key);
-  if (run.edited) return takenNoMore("channel: a protocol plugin keeps it; write by that protocol");
-  if (body != nullptr && !body->complete && (run.ended() || body != &run.body)) return whyClosed(run);
+  if (run.edited) return Rejection{takenNoMore("channel: a protocol plugin keeps it; write by that protocol")};
+  if (body != nullptr && !body->complete && (run.ended() || body != &run.body)) return Rejection{whyClosed(run)};
   if (body == nullptr && run.ended() && !terms_.renews) {
-    return takenNoMore("channel: it has ended; to begin it again, add ?new=true");
+    return Rejection{takenNoMore("channel: it has ended; to begin it again, add ?new=true"), Conflict::NewRequired};
   }
-  if (terms_.from > 0 && run.deleted) return whyClosed(run);
-  if (terms_.from > stored_.bytes)
-    return takenNoMore("Upload-Offset: expected at most " + std::to_string(stored_.bytes));
-  if (at_ > stored_.bytes) return tryAgain("channel: it has changed while the body was compared; send the body again");
+  if (terms_.from > 0 && run.deleted) return Rejection{whyClosed(run)};
+  if (terms_.from > stored_.bytes) {
+    return Rejection{takenNoMore("Upload-Offset: expected at most " + std::to_string(stored_.bytes)),
+                     Conflict::OffsetMismatch};
+  }
+  if (at_ > stored_.bytes) {
+    return Rejection{tryAgain("channel: it has changed while the body was compared; send the body again")};
+  }
   if (!run.begun() && found.plain) {
-    return takenNoMore("channel: it has ordinary events, and a PUT would end it for its readers; choose another name");
+    return Rejection{
+        takenNoMore("channel: it has ordinary events, and a PUT would end it for its readers; choose another name")};
   }
-  if (body != nullptr || !run.growing() || terms_.renews || run.state == channel::Run::Writer::None)
+  if (body != nullptr || !run.growing() || terms_.renews || run.state == channel::Run::Writer::None) {
     return std::nullopt;
-  return takenNoMore(
-      "channel: it has another writer; send its Idempotency-Key to go on with its body, or ?new=true to begin again");
+  }
+  return Rejection{takenNoMore("channel: it has another writer; send its Idempotency-Key to go on with its body, or "
+                               "?new=true to begin again"),
+                   Conflict::NewRequired};
 }
 
 void Writer::resume(const channel::ChannelState& found, const channel::Body& body) {
+  if (!digest_ && at_ == body.bytes) digest_ = body.digest;
   if (!digest_ && &body == &found.run.body) digest_ = appender_.shared().journal.runs().digestAt(terms_.channel, at_);
-  if (!body.complete && (found.run.state != channel::Run::Writer::Here || tries_ > 0)) return open(found, Step::Open);
+  const bool checks_first = tries_ == 0 && (terms_.pauses() || found.run.state == channel::Run::Writer::Here);
+  if (!body.complete && !checks_first) return open(found, Step::Open);
   state_ = body.complete ? State::Repeating : State::Checking;
   work();
 }
@@ -162,7 +197,7 @@ void Writer::open(const channel::ChannelState& found, Step step) {
   mark_ = {.run = step == Step::Begin ? run.nextRun(shared.unix_ms(), shared.random()) : run.id,
            .writer = run.nextWriter(shared.random()),
            .key = terms_.key,
-           .timeout_ms = terms_.timeout_ms,
+           .timeout_ms = storedTimeoutMs(terms_),
            .ttl_ms = terms_.ttl_ms};
   auto mark = nextMark(step);
   mark.about = terms_.about;
@@ -210,8 +245,12 @@ void Writer::onBodyEnd() {
 void Writer::work() {
   if (state_ != State::Checking && state_ != State::Repeating && state_ != State::Writing) return;
   if (!skipStored()) return abort(Error{Code::Conflict, "Idempotency-Key: used for another body in this channel"});
-  const bool level = at_ >= stored_.bytes;
-  if (level && state_ == State::Checking) return takeOver();
+  // A pause may end before the stored offset, for example if it is a late duplicate.
+  const bool level = at_ >= stored_.bytes || body_ended_;
+  if (level && state_ == State::Checking) {
+    if (!terms_.pauses() || !unread().empty()) return takeOver();
+    if (body_ended_) return finishIdlePause();
+  }
   if (level && state_ == State::Repeating && body_ended_) {
     state_ = State::Closing;
     return appender_.confirm(stored_.last_id, lastSource(),
@@ -226,6 +265,18 @@ void Writer::work() {
   if (state_ != State::Closing && !isOver()) setReading(!held_back_ && !(waits && buffer_.size() >= kFullBuffer));
 }
 
+void Writer::finishIdlePause() {
+  const auto found = snapshot();
+  const auto& run = found.run;
+  const bool is_current = run.growing() && run.body.key == terms_.key && !run.body.complete;
+  const bool has_same_terms = run.timeout_ms == storedTimeoutMs(terms_) && run.ttl_ms == terms_.ttl_ms;
+  const auto silent_ms = (base::microseconds(appender_.loop().now()) - found.active_us) / 1000;
+  if (!is_current || !has_same_terms || silent_ms >= refreshIntervalMs(terms_)) return takeOver();
+  stored_ = run.body;
+  last_id_ = run.last_id;
+  finishPause();
+}
+
 void Writer::consume(std::size_t size) {
   if (digest_) digest_ = channel::digestOn(*digest_, unread().substr(0, size));
   used_ += size;
@@ -236,7 +287,7 @@ void Writer::consume(std::size_t size) {
 bool Writer::skipStored() {
   if (at_ < stored_.bytes) {
     consume(std::min<std::size_t>(unread().size(), stored_.bytes - at_));
-    if (at_ < stored_.bytes) return !body_ended_;
+    if (at_ < stored_.bytes) return !body_ended_ || terms_.pauses();
     if (digest_.value_or(stored_.digest) != stored_.digest) return false;
   }
   if (!digest_) digest_ = stored_.digest;
@@ -255,10 +306,12 @@ bool Writer::write() {
     if (cuts_ >= slice_) {
       yield();
     } else if (!cut) {
+      // The rest is an unfinished line, block or character, which the client's next request sends again.
+      if (terms_.pauses() && body_ended_ && !held_back_) buffer_.resize(used_);
       break;
     }
   }
-  if (state_ == State::Writing && body_ended_ && unread().empty() && on_way_ == 0) close();
+  if (state_ == State::Writing && body_ended_ && unread().empty() && on_way_ == 0) terms_.pauses() ? pause() : close();
   return !held_back_;
 }
 
@@ -306,7 +359,7 @@ void Writer::appendLot(Submissions pieces) {
 Result<Submissions> Writer::cutPieces() {
   Submissions pieces;
   while (on_way_ + pieces.size() < InflightLimiter::kLot && !unread().empty() && cuts_ < slice_) {
-    const auto cut = cutter_.cut(unread(), at_ == 0, body_ended_);
+    const auto cut = cutter_.cut(unread(), at_ == 0, body_ended_ && !terms_.pauses());
     if (!cut && pieces.empty()) return cut.error();
     if (!cut || cut->size == 0) break;
     held_back_ = cut->data && !client_->mayPublish();
@@ -346,9 +399,10 @@ void Writer::tick() {
     return decide();
   }
   if (state_ == State::Checking && silent >= kLongestCheck) return takeOver();
+  if (state_ == State::Announcing && silent >= kLateMarks) return finish({});
   if (state_ != State::Writing) return;
   if (turn_->load(std::memory_order_relaxed) != mark_.writer) return failSuperseded();
-  if (on_way_ == 0 && silent >= Duration(terms_.timeout_ms / 3))
+  if (on_way_ == 0 && silent >= Duration(refreshIntervalMs(terms_)))
     appendMark(nextMark(Step::Alive), Source::Writer, nullptr);
   if (held_back_) work();
 }
@@ -361,11 +415,11 @@ void Writer::close() {
     return abort(invalid("body: expected text/event-stream, got no block with data"));
   }
   state_ = State::Closing;
-  auto mark = nextMark(terms_.ends ? Step::End : Step::Close);
-  mark.ending = terms_.ends ? Ending::Done : Ending::None;
+  auto mark = nextMark(terms_.ends() ? Step::End : Step::Close);
+  mark.ending = terms_.ends() ? Ending::Done : Ending::None;
   mark.to = at_;
   mark.digest = digest_.value_or(0);
-  if (terms_.ends) mark.after = snapshot().newest;
+  if (terms_.ends()) mark.after = snapshot().newest;
   appendMark(mark, lastSource(), [this](const channel::Submission& outcome) {
     const bool stored = outcome.accepted() || outcome.outcome == channel::Submission::Outcome::Unconfirmed;
     if (!stored) return failAppend(outcome);
@@ -373,6 +427,26 @@ void Writer::close() {
     stored_.bytes = at_;
     last_id_ = outcome.identity;
     finish(outcome.accepted() ? Result<void>() : refusalOf(outcome));
+  });
+}
+
+/// The reply waits for the Away. Otherwise the next request's Open could overtake it in the event log.
+void Writer::pause() {
+  state_ = State::Closing;
+  appendMark(nextMark(Step::Away), Source::Writer, [this](const channel::Submission& outcome) {
+    if (!outcome.accepted()) return failAppend(outcome);
+    turn_.reset();
+    finishPause();
+  });
+}
+
+/// A node can tell from an offset that it lacks marks, unless the offset is 0. It would then take the client's next
+/// request for the start of another body, so peers get a moment to learn of this one. A slow peer causes no error.
+void Writer::finishPause() {
+  if (stored_.bytes > 0 || !appender_.hasPeers()) return finish({});
+  state_ = State::Announcing;
+  appender_.confirm(stored_.last_id, Source::BodyClose, [self = shared_from_this()](const Result<void>& /*confirmed*/) {
+    if (!self->isOver()) self->finish({});
   });
 }
 
@@ -427,8 +501,8 @@ void Writer::reply(std::optional<Error> refusal) {
   const bool replaced = run.begun() && opened_run_ != 0 && run.id != opened_run_;
   auto ending = run.endingFor(terms_.key);
   if (refusal && replaced) ending = Ending::Stopped;
-  if (!refusal && opened_run_ != 0) ending = terms_.ends ? Ending::Done : Ending::None;
-  client_->reply({std::move(refusal), stored_.bytes, stored_.events, last_id_, ending});
+  if (!refusal && opened_run_ != 0) ending = terms_.ends() ? Ending::Done : Ending::None;
+  client_->reply({std::move(refusal), stored_.bytes, stored_.events, last_id_, ending, conflict_});
 }
 
 channel::EntryRef endOf(const Shared& shared, std::string_view channel, const channel::ChannelState& found,

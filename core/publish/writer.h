@@ -18,6 +18,10 @@ namespace sse::publish {
 /// part and appends the rest. HTTP is handled by the writer's Client. A Writer is kept alive by the object that calls
 /// `tick` and by its own pending appends, and is used on the thread of its Appender.
 ///
+/// A client may also send a body as a series of short requests, which each end with AtBodyEnd::Pause. Such a request
+/// takes over the run only if it has new bytes or the writer timeout needs restarting. Polls and late duplicates
+/// therefore append nothing and displace nobody.
+///
 /// Invariants: each chunk begins where the previous one ended, and the client receives at most one reply. The reply may
 /// be sent during any call to the writer, or even after `isOver` has become true. An error does not roll back anything
 /// that was stored.
@@ -27,6 +31,14 @@ namespace sse::publish {
 /// writers share one InflightLimiter.
 class Writer final : public std::enable_shared_from_this<Writer> {
  public:
+  /// What the end of the request's body means.
+  enum class AtBodyEnd : std::uint8_t {
+    EndRun,       ///< `?end=true`: the body is complete, and the run is done
+    KeepRunOpen,  ///< `?end=false`: the body is complete, and other bodies may follow
+    Pause,        ///< `?end=pause`: a later request with the same key continues the body
+  };
+  /// The conflicts that a client can resolve by changing its request.
+  enum class Conflict : std::uint8_t { None, OffsetMismatch, NewRequired };
   /// The parameters of the request.
   struct Terms {
     std::string channel;
@@ -35,10 +47,13 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     std::uint64_t key = 0;             ///< see WriterMark::key
     std::uint64_t from = 0;            ///< offset in the body of the first byte that this request sends
     bool renews = false;               ///< true for `?new=true`
-    bool ends = true;                  ///< false for `?end=false`
+    AtBodyEnd at_body_end = AtBodyEnd::EndRun;
     std::uint32_t timeout_ms = 10'000;
     std::uint32_t ttl_ms = 0;
     std::string about = {};  ///< see WriterMark::about
+
+    [[nodiscard]] bool ends() const { return at_body_end == AtBodyEnd::EndRun; }
+    [[nodiscard]] bool pauses() const { return at_body_end == AtBodyEnd::Pause; }
   };
   /// The result of the request.
   struct Reply {
@@ -49,6 +64,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     std::uint64_t events = 0;
     Identity last_id = {};                           ///< number 0 if there is no event
     channel::Ending ending = channel::Ending::None;  ///< how the run that the body was sent to has ended
+    Conflict conflict = Conflict::None;
   };
   /// The source of the body, and the recipient of the reply.
   class Client {
@@ -92,19 +108,26 @@ class Writer final : public std::enable_shared_from_this<Writer> {
  private:
   enum class State : std::uint8_t {
     Opening,    ///< waiting for the channel's state, or for the Begin or Open to be stored
-    Postponed,  ///< waiting for a rate limit or a peer's Begin; decides again on the next tick
-    Checking,   ///< comparing the input with the stored part of the body, before replacing a connected writer
+    Postponed,  ///< waiting for a rate limit or a peer's marks; decides again on the next tick
+    Checking,   ///< comparing the input with the stored part of the body, before taking over
     Repeating,  ///< comparing the input with a body that is already complete
     Writing,
-    Closing,  ///< waiting for the last mark to be stored or confirmed
+    Closing,     ///< waiting for the last mark to be stored or confirmed
+    Announcing,  ///< waiting briefly for peers to learn of a paused body that is still empty
     Over,
   };
   enum class Reservation : std::uint8_t { None, Awaited, Reserved };
+  struct Rejection {
+    Error error;
+    Conflict conflict = Conflict::None;
+  };
 
   // Opening the run.
   void decideIfKnown(bool known);
   void decide();
-  [[nodiscard]] std::optional<Error> refusalBy(const channel::ChannelState& found) const;
+  [[nodiscard]] std::optional<Rejection> rejectionBy(const channel::ChannelState& found) const;
+  /// Returns true if marks that a peer has not delivered yet could change the decision.
+  [[nodiscard]] bool mayLackMarks(const channel::ChannelState& found) const;
   void resume(const channel::ChannelState& found, const channel::Body& body);
   void takeOver();
   void beginRun(const channel::ChannelState& found);
@@ -113,6 +136,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   // Writing the body.
   void work();
   [[nodiscard]] bool skipStored();
+  /// Handles a pause that has brought no new bytes.
+  void finishIdlePause();
   void consume(std::size_t size);
   /// Appends as much of the buffered input as possible. Returns false if it has to wait for the event log, for slots,
   /// for a rate limit or for the next loop iteration.
@@ -125,6 +150,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   void setReading(bool reading);
   // Finishing the request.
   void close();
+  void pause();
+  void finishPause();
   void finish(const Result<void>& confirmed);
   void failAppend(const channel::Submission& outcome);
   void failSuperseded();
@@ -133,7 +160,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
 
   [[nodiscard]] channel::WriterMark nextMark(channel::Step step);
   void appendMark(const channel::WriterMark& mark, Source source, std::function<void(const channel::Submission&)> done);
-  [[nodiscard]] Source lastSource() const { return terms_.ends ? Source::BodyEnd : Source::BodyClose; }
+  [[nodiscard]] Source lastSource() const;
   [[nodiscard]] channel::ChannelState snapshot() const {
     return appender_.shared().journal.runs().state(terms_.channel);
   }
@@ -158,6 +185,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   std::size_t slice_ = kSlice;
   std::size_t cuts_ = 0;  ///< cuts since the writer last yielded
   Reservation reservation_ = Reservation::None;
+  Conflict conflict_ = Conflict::None;
   int tries_ = 0;
   bool caught_up_ = false;
   bool reading_ = false;

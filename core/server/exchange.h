@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "http/head.h"
+#include "http/problem.h"
 #include "http/response.h"
 #include "net/connected.h"
 #include "net/outlet.h"
@@ -100,8 +101,8 @@ class Exchange {
   virtual void respond(int status, std::string_view content_type, std::string_view body,
                        std::span<const http::Header> extra = {}) = 0;
   /// The same as a problem document; 4xx that lose framing are the connection's own business. [loop]
-  void problem(int status, std::string_view detail, std::span<const http::Header> extra = {}) {
-    respond(status, http::kProblemType, http::problemJson(status, detail), extra);
+  void problem(const http::ProblemCode& code, std::string_view detail, std::span<const http::Header> extra = {}) {
+    respond(code.status, http::kProblemType, http::problemJson(code, detail), extra);
   }
   /// A problem that may pass, by 429 or 503: it may be tried again in so many seconds. [loop]
   void retryLater(int status, std::string_view detail, std::string_view seconds = "1") {

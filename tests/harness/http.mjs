@@ -2,6 +2,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import assert from 'node:assert/strict';
+import { documentedCodes } from './error_codes.mjs';
 import { alarm } from './wait.mjs';
 
 /** A request to `node`: from the address `node.from`, by TLS where `node.tls` says how ({ca, servername, …}). */
@@ -66,6 +67,7 @@ export function assertProblem(answer, status) {
   const problem = JSON.parse(answer.body);
   assert.equal(problem.status, status);
   assert.equal(typeof problem.title, 'string');
+  assert.ok(documentedCodes.has(problem.code), `the code is documented: ${answer.body}`);
   assert.ok(problem.detail.length > 0, 'detail says what is wrong');
   return problem;
 }

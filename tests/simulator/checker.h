@@ -31,6 +31,7 @@ struct Body {
   bool keyed = false;
   bool ends = false;
   bool renews = false;
+  bool pauses = false;  ///< it is sent in parts with `?end=pause`, and then completed
 
   std::uint64_t accepted = 0;          ///< when it got 200, in the order of the checker; 0: it did not
   std::set<Tag> witnesses = {};        ///< processes that were linked with its node until then

@@ -17,6 +17,9 @@ class Rng {
     mixed = (mixed ^ mixed >> 27U) * 0x94d049bb133111eb;
     return mixed ^ mixed >> 31U;
   }
+  /// Returns the seed of the simulation with this index. Consecutive numbers would not do as seeds: the stream of one
+  /// would be that of the other, shifted by one value.
+  static std::uint64_t seedAt(std::uint64_t index) { return Rng(index, false).next(); }
   /// From 0 to `count` - 1.
   std::size_t below(std::size_t count) { return next() % count; }
   bool chance(std::size_t percent) { return below(100) < percent; }

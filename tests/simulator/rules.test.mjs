@@ -60,6 +60,13 @@ const rules = {
     'appendMark(mark, lastSource(),',
     'appendMark(mark, Source::BodyEnd,',
   ],
+  'a pause that opens a body waits for the peers': [
+    'relay',
+    'publish/writer.cc',
+    'stored_.bytes > 0 || !appender_.hasPeers()',
+    'true',
+  ],
+  'a pause publishes no unfinished line': ['relay', 'publish/writer.cc', ' && !terms_.pauses());', ');'],
   'a reader is not placed by events that have not come': ['relay', 'channel/runs/runs.cc', '!client.all_here || ', ''],
   'nor in a channel that has forked': ['relay', 'channel/runs/runs.cc', ' || forked ||', ' ||'],
   'nor in one that is broken': ['relay', 'channel/runs/relay_rules.cc', 'broken_us_ = now_us;', '{}'],

@@ -1,5 +1,5 @@
-// Runs simulations of each kind. SSE_SIMULATIONS sets their total number, and SSE_FIRST_SEED the first seed. SSE_SEED
-// runs one and prints its trace: SSE_SEED=4711 test_runs_simulator --test-case='*relay under faults'
+// Runs simulations of each kind. SSE_SIMULATIONS sets their number, and SSE_FIRST_SEED the index of the first seed.
+// SSE_SEED runs one and prints its trace: SSE_SEED=4711 test_runs_simulator --test-case='*relay under faults'
 #include <doctest/doctest.h>
 #include <map>
 
@@ -23,7 +23,8 @@ void simulate(Simulation::Kind kind, std::uint64_t percent) {
   const auto simulations = setting("SSE_SIMULATIONS", "SSE_COURSES", 5000) * percent / 100;
   const auto first = setting("SSE_FIRST_SEED", "SSE_FIRST_COURSE", 1);
   std::map<std::string, std::uint64_t> faults;
-  for (auto seed = first; seed < first + simulations; ++seed) {
+  for (auto index = first; index < first + simulations; ++index) {
+    const auto seed = simulator::Rng::seedAt(index);
     const auto fault = Simulation(kind, seed, false, tally).run();
     if (!fault.empty() && ++faults[fault] <= kMostNamed) FAIL_CHECK(fault, ": with seed ", seed);
   }
@@ -31,7 +32,8 @@ void simulate(Simulation::Kind kind, std::uint64_t percent) {
   MESSAGE(simulations, " simulations: ", tally.accepted, " bodies got 200, readers got ", tally.letters, " letters, ",
           tally.gaps, " gaps, and ", tally.whole, " times `done` without a gap");
   // Else a product that refuses all, or tells nothing but gaps, would pass.
-  CHECK(tally.accepted > simulations / 2);
+  // A body that is sent with pauses takes more steps, so fewer are complete when a simulation ends.
+  CHECK(tally.accepted > simulations / (kind.pauses ? 3 : 2));
   CHECK(tally.whole > simulations / 2);
 }
 
@@ -41,6 +43,13 @@ TEST_CASE("runs lose nothing with a log under faults") { simulate({.has_log = tr
 TEST_CASE("runs lose nothing with the relay under faults") { simulate({.has_log = false}, 50); }
 TEST_CASE("runs are whole with a log that is only slow") { simulate({.has_log = true, .fault_free = true}, 10); }
 TEST_CASE("runs are whole with a relay that is only slow") { simulate({.has_log = false, .fault_free = true}, 10); }
+
+TEST_CASE("paused runs lose nothing with a log under faults") { simulate({.has_log = true, .pauses = true}, 10); }
+TEST_CASE("paused runs lose nothing with the relay under faults") { simulate({.pauses = true}, 15); }
+TEST_CASE("paused runs are whole with a log that is only slow") {
+  simulate({.has_log = true, .fault_free = true, .pauses = true}, 5);
+}
+TEST_CASE("paused runs are whole with a relay that is only slow") { simulate({.fault_free = true, .pauses = true}, 5); }
 
 // Each is one in some hundred thousand. A change to how simulations are made gives these seeds other simulations.
 TEST_CASE("seeds that found rare faults pass") {

@@ -185,9 +185,10 @@ void Simulation::addClient() {
             .keyed = rng_.chance(taste_.keyed),
             .ends = !rng_.chance(taste_.open_ended),
             .renews = rng_.chance(taste_.renewing)};
+  body.pauses = kind_.pauses && body.keyed && rng_.chance(80);
   if (kind_.fault_free && !bodies.empty() && bodies.back().ends && !body.renews) return;
   rng_.trace("client ", bodies.size(), ": ", body.length, " letters", body.keyed ? ", a key" : "",
-             body.ends ? "" : ", end=false", body.renews ? ", new=true" : "");
+             body.ends ? "" : ", end=false", body.renews ? ", new=true" : "", body.pauses ? ", with pauses" : "");
   bodies.push_back(body);
   clients_.emplace_back();
 }
@@ -203,13 +204,25 @@ void Simulation::actAsClients() {
     }
     if (!client.alive) continue;
     if (client.request == nullptr && requests_.size() < kMostRequests) {
-      client.request = &requests_.emplace_back(Request{.client = i, .node = rng_.below(nodes_.size())});
+      client.request = &requests_.emplace_back(nextRequestOf(i));
       client.request->witnesses = linkedWith(client.request->node);
-      rng_.trace("client ", i, " goes to node ", client.request->node);
+      rng_.trace("client ", i, " goes to node ", client.request->node, " from ", client.request->from,
+                 client.request->pauses ? ", to pause" : "");
     }
     client.produced = std::min(body.length, client.produced + rng_.below(3));
     if (client.request != nullptr) client.request->sent = client.produced;
   }
+}
+
+Simulation::Request Simulation::nextRequestOf(std::size_t index) {
+  const Client& client = clients_[index];
+  const Body& body = checker_.bodies[index];
+  return {.client = index,
+          .node = rng_.below(nodes_.size()),
+          .from = client.acknowledged,
+          .read = client.acknowledged,
+          .pauses = body.pauses && (client.produced < body.length || !client.has_opened),
+          .renews = body.renews && !client.has_opened};
 }
 
 void Simulation::actOnRequest() {
@@ -227,6 +240,7 @@ void Simulation::actOnRequest() {
     return writer->abort(std::nullopt);
   }
   if (!request.reading || request.body_ended || rng_.chance(20)) return writer->tick();
+  if (request.pauses && rng_.chance(40)) return endPause(request);
   std::string bytes;
   for (auto count = 1 + rng_.below(3); count > 0 && request.read < request.sent; --count) {
     bytes.append(1, letterOf(request.client, request.read++)).append(taste_.text ? "" : "\n");
@@ -237,21 +251,41 @@ void Simulation::actOnRequest() {
   writer->tick();
 }
 
+/// A pause can end anywhere: before the stored offset, in the middle of a line, or after its client has given up.
+void Simulation::endPause(Request& request) {
+  const auto writer = request.writer;
+  request.body_ended = true;
+  if (!taste_.text && request.read < request.sent && rng_.chance(50)) {
+    writer->onBody(std::string(1, letterOf(request.client, request.read)));
+  }
+  writer->onBodyEnd();
+}
+
 void Simulation::begin(Request& request) {
   using Cut = publish::BodyCutter::Kind;
+  using enum publish::Writer::AtBodyEnd;
   const Body& body = checker_.bodies[request.client];
+  const auto completion = body.ends ? EndRun : KeepRunOpen;
   const auto timeout = static_cast<std::uint32_t>(kind_.fault_free ? 600'000 : kWriterTimeout.count());
   publish::Writer::Terms terms{.channel = kRun,
                                .kind = taste_.text ? Cut::Text : Cut::Lines,
                                .key = body.keyed ? 2 * request.client + 1 : 0,
-                               .renews = body.renews,
-                               .ends = body.ends,
+                               .from = request.from * bytesPerLetter(),
+                               .renews = request.renews,
+                               .at_body_end = request.pauses ? Pause : completion,
                                .timeout_ms = timeout,
                                .ttl_ms = 2 * timeout,
                                .about = std::to_string(request.client)};
   request.writer = std::make_shared<publish::Writer>(nodes_[request.node]->appender, std::move(terms),
                                                      std::make_unique<Connection>(*this, request));
+  if (body.pauses && !kind_.has_log && lacksNewestWriter(request.node)) checker_.expects_no_gap = false;
   request.writer->begin();
+}
+
+/// With the relay, a request that overtakes the marks of the one before it can cause an unnecessary gap.
+bool Simulation::lacksNewestWriter(std::size_t index) const {
+  const auto own = runAt(*nodes_[index]);
+  return std::ranges::any_of(nodes_, [&own](const auto& node) { return runAt(*node).writer > own.writer; });
 }
 
 void Simulation::onReply(Request& request, const publish::Writer::Reply& reply) {
@@ -262,6 +296,9 @@ void Simulation::onReply(Request& request, const publish::Writer::Reply& reply) 
   Client& client = clients_[request.client];
   const Body& body = checker_.bodies[request.client];
   client.request = nullptr;
+  if (reply.refusal ? reply.conflict == publish::Writer::Conflict::OffsetMismatch : request.pauses) {
+    return onOffset(request, reply);
+  }
   const bool may_repeat = reply.refusal && reply.refusal->code == Code::Unavailable;
   client.alive = may_repeat && body.keyed;
   // The 200 of a body that ends its run does not wait for peers.
@@ -274,6 +311,18 @@ void Simulation::onReply(Request& request, const publish::Writer::Reply& reply) 
   if (kind_.fault_free && (taste_.renewing == 0 || taste_.giving_up == 0)) {
     checker_.fail("a body is refused, though nothing is wrong");
   }
+}
+
+void Simulation::onOffset(const Request& request, const publish::Writer::Reply& reply) {
+  Client& client = clients_[request.client];
+  client.acknowledged = reply.bytes / bytesPerLetter();
+  client.has_opened = client.has_opened || !reply.refusal;
+  if (reply.bytes % bytesPerLetter() != 0 || client.acknowledged > client.produced) {
+    checker_.fail("a pause acknowledges bytes that are not whole events of its body");
+  }
+  if (!reply.refusal && client.acknowledged < request.read) checker_.fail("a pause drops a complete event");
+  if (reply.refusal && kind_.has_log && kind_.fault_free) checker_.fail("the log has lost acknowledged bytes");
+  if (reply.refusal) checker_.expects_no_gap = false;
 }
 
 // Readers.

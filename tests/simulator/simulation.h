@@ -23,6 +23,7 @@ class Simulation {
   struct Kind {
     bool has_log = false;
     bool fault_free = false;  ///< messages are only late, and bodies follow each other
+    bool pauses = false;      ///< most clients send their body in parts with `?end=pause`
   };
   Simulation(Kind kind, std::uint64_t seed, bool tracing, Checker::Tally& tally);
 
@@ -44,16 +45,21 @@ class Simulation {
   /// It sends the body with its index.
   struct Client {
     bool alive = true;
-    std::size_t produced = 0;  ///< letters
+    std::size_t produced = 0;      ///< letters
+    std::size_t acknowledged = 0;  ///< letters, according to the newest response to a pause
+    bool has_opened = false;       ///< a pause has got 200
     Request* request = nullptr;
   };
   struct Request {
     std::size_t client = 0;
     std::size_t node = 0;
+    std::size_t from = 0;  ///< the first letter that it sends
     std::size_t sent = 0;  ///< letters
     std::size_t read = 0;  ///< by its node
     std::set<Tag> witnesses = {};
     std::shared_ptr<publish::Writer> writer = {};  ///< null: it has not begun, or is over
+    bool pauses = false;
+    bool renews = false;
     bool over = false;
     bool given_up = false;  ///< its node does not know yet
     bool reading = false;
@@ -69,11 +75,16 @@ class Simulation {
   void post(std::size_t index);
   void addClient();
   void actAsClients();
+  [[nodiscard]] Request nextRequestOf(std::size_t index);
   void actOnRequest();
+  void endPause(Request& request);
   void begin(Request& request);
   void onReply(Request& request, const publish::Writer::Reply& reply);
+  void onOffset(const Request& request, const publish::Writer::Reply& reply);
   void actAsReader(Reader& reader);
   void settle();
+  [[nodiscard]] std::size_t bytesPerLetter() const { return taste_.text ? 1 : 2; }
+  [[nodiscard]] bool lacksNewestWriter(std::size_t index) const;
   [[nodiscard]] bool isKeptAnywhere(std::size_t body) const;
   [[nodiscard]] std::set<Tag> linkedWith(std::size_t index) const;
 

@@ -37,7 +37,8 @@ nlohmann::json runJson(const channel::Run& run) {
     for (const char* name : {"node", "address", "identity"}) {
       writer[name] = about.is_object() && about.contains(name) ? about[name] : "";
     }
-    writer["connected"] = run.state == channel::Run::Writer::Here;
+    // A writer that uses `end=pause` has no connection between its requests. Only its timeout shows that it is gone.
+    writer["connected"] = run.state == channel::Run::Writer::Here || about.contains("pauses");
   }
   return {
       {"state", nameOf(run.shownEnding())}, {"bytes", run.body.bytes}, {"events", run.body.events}, {"writer", writer}};
@@ -174,17 +175,17 @@ void PagesHandler::channelsPage(const Request& request) {
 void PagesHandler::listChannels(const Request& request) {
   const auto after = http::param(request.head.query, "after");
   const auto limit = http::param(request.head.query, "limit");
-  if (!after || !limit) return request.connection.problem(400, "query: bad percent escape");
+  if (!after || !limit) return request.connection.problem(http::kInvalidParameter, "query: bad percent escape");
   const auto count = *limit ? countOf(**limit) : kPage;
-  if (count == 0) return request.connection.problem(400, "limit: expected 1 to 1000");
+  if (count == 0) return request.connection.problem(http::kInvalidParameter, "limit: expected 1 to 1000");
   const auto with_peers = http::flag(request.head.query, "cluster");
-  if (!with_peers) return request.connection.problem(400, with_peers.error().text);
+  if (!with_peers) return request.connection.problem(http::kInvalidParameter, with_peers.error().text);
   const auto list = [this, from = after->value_or(""), count, ranked = rankingIn(request.head.query)] {
     return ranked ? channel::busiest(parts_.channels, *ranked, count) : parts_.channels.page(from, count + 1);
   };
   if (*with_peers) {
     if (count > PeerCountsWanted::kMostChannels)
-      return request.connection.problem(400, "limit: expected 1 to 100 with cluster=true");
+      return request.connection.problem(http::kInvalidParameter, "limit: expected 1 to 100 with cluster=true");
     const auto finish = parts_.pages.begin(request, "application/json");
     if (!finish) return;
     return parts_.pages.offload([this, list, count, finish] { listWithPeers(list(), count, finish); });
@@ -204,15 +205,15 @@ void PagesHandler::listWithPeers(const std::vector<channel::Listed>& listed, std
 
 void PagesHandler::channelPage(const Request& request) {
   const auto match = http::flag(request.head.query, "match");
-  if (!match) return request.connection.problem(400, match.error().text);
+  if (!match) return request.connection.problem(http::kInvalidParameter, match.error().text);
   const auto last = http::param(request.head.query, "last");
-  if (!last) return request.connection.problem(400, "query: bad percent escape");
+  if (!last) return request.connection.problem(http::kInvalidParameter, "query: bad percent escape");
   const auto count = *last ? countOf(**last) : 0;
-  if (*last && count == 0) return request.connection.problem(400, "last: expected 1 to 1000");
+  if (*last && count == 0) return request.connection.problem(http::kInvalidParameter, "last: expected 1 to 1000");
   std::string name(request.channel);
   if (*match) {
     const auto pattern = ChannelPattern::wildcard(name);
-    if (!pattern) return request.connection.problem(400, "match: " + pattern.error().text);
+    if (!pattern) return request.connection.problem(http::kInvalidParameter, "match: " + pattern.error().text);
     name = pattern->name();
   }
   // A pattern needs a right on all channels, as the list of them does.
@@ -237,9 +238,10 @@ void PagesHandler::statusPage(const Request& request) {
 void PagesHandler::beginStatus(const Request& request) {
   const auto channels = http::param(request.head.query, "channels");
   if (!channels || (*channels && **channels != "none"))
-    return request.connection.problem(400, "channels: expected none, or no such parameter for all of them");
+    return request.connection.problem(http::kInvalidParameter,
+                                      "channels: expected none, or no such parameter for all of them");
   const auto with_peers = http::flag(request.head.query, "cluster");
-  if (!with_peers) return request.connection.problem(400, with_peers.error().text);
+  if (!with_peers) return request.connection.problem(http::kInvalidParameter, with_peers.error().text);
   const auto finish = parts_.pages.begin(request, "application/json");
   if (!finish) return;
   const auto streams = std::make_shared<Streams>();

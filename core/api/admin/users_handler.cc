@@ -57,10 +57,10 @@ void UsersHandler::tryToken(const Request& request) const {
 
 void UsersHandler::checkToken(const Request& request) const {
   const auto action = triedAction(request.head.query);
-  if (!action) return request.connection.problem(400, action.error().text);
+  if (!action) return request.connection.problem(http::kInvalidParameter, action.error().text);
   match::Allowance allowance;
   const auto channels = channelsIn(request.head.query);
-  if (!channels) return request.connection.problem(400, channels.error().text);
+  if (!channels) return request.connection.problem(http::kInvalidParameter, channels.error().text);
   const auto asked_for = askedFor(*channels);
   const std::vector<std::string_view> names(asked_for.begin(), asked_for.end());
   parts_.authorizer.tryToken(request, {*action, names}, request.head.header("Try-Token"), answerTrial);

@@ -5,6 +5,9 @@
 #include <stdexcept>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
+#include "api/json_text.h"
 #include "api/protocol/readings.h"
 #include "base/clock.h"
 #include "base/name.h"
@@ -28,6 +31,15 @@ void forbidEmbedding(HeaderLines& headers) {
   std::erase_if(headers, [](const auto& line) { return sameWithoutCase(line.first, kPolicy); });
   headers.emplace_back(kPolicy, "same-origin");
   headers.emplace_back("X-Frame-Options", "SAMEORIGIN");
+}
+
+/// Returns the body of a plugin's problem document, with the general code for its status if the plugin has set none.
+std::string withProblemCode(const Reply& reply) {
+  auto problem = nlohmann::json::parse(reply.body, nullptr, false);
+  if (!problem.is_object()) return http::problemJson(reply.status, reply.body);
+  if (problem.contains("code")) return reply.body;
+  problem["code"] = http::ProblemCode(reply.status).name;
+  return jsonText(problem);
 }
 
 bool reads(const Request& request) {
@@ -66,6 +78,9 @@ void respond(server::Exchange& connection, const Reply& reply) {
   std::vector<http::Header> headers;
   headers.reserve(reply.headers.size());
   for (const auto& [name, value] : reply.headers) headers.push_back({name, value});
+  if (reply.status >= 400 && reply.type.starts_with(http::kProblemType)) {
+    return connection.respond(reply.status, reply.type, withProblemCode(reply), headers);
+  }
   connection.respond(reply.status, reply.type, reply.body, headers);
 }
 

@@ -29,7 +29,7 @@ Result<std::int64_t> parseDeadline(const http::Head& head, server::Exchange& con
 }
 
 void rejectPastDeadline(server::Exchange& connection) {
-  auto problem = nlohmann::json::parse(http::problemJson(503, channel::deadlineError()->text));
+  auto problem = nlohmann::json::parse(http::problemJson(http::kDeadlinePassed, channel::deadlineError()->text));
   problem["now"] = base::unixMilliseconds();
   const http::Header retry_after{"Retry-After", "1"};
   connection.respond(503, http::kProblemType, jsonText(problem), {&retry_after, 1});

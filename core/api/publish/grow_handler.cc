@@ -48,31 +48,35 @@ Result<void> readTime(std::string_view query, const std::string& name, const cha
   return {};
 }
 
-/// What the request says by itself.
-Result<publish::Writer::Terms> termsOf(const Request& request, const Decision& publisher) {
-  publish::Writer::Terms terms;
-  terms.channel = request.channel;
-  terms.key = keyOf(request, publisher);
-  const auto kind = bodyKindOf(request.head.header("Content-Type"));
-  if (!kind) return kind.error();
-  terms.kind = *kind;
-  const auto query = request.head.query;
+Result<void> readWriterQuery(std::string_view query, publish::Writer::Terms& terms) {
+  using enum publish::Writer::AtBodyEnd;
   const auto renews = http::flag(query, "new");
   if (!renews) return renews.error();
   terms.renews = *renews;
   const auto ends = http::param(query, "end");
   const auto end = ends ? ends->value_or("true") : "";
-  if (end != "true" && end != "false") return invalid("end: expected true or false");
-  terms.ends = end == "true";
+  if (end != "true" && end != "false" && end != "pause") return invalid("end: expected true or false, or pause");
+  if (end != "true") terms.at_body_end = end == "pause" ? Pause : KeepRunOpen;
   if (auto good = readTime(query, "writer_timeout", "1h", terms.timeout_ms); !good) return good.error();
-  if (auto good = readTime(query, "ttl", "1d", terms.ttl_ms); !good) return good.error();
+  return readTime(query, "ttl", "1d", terms.ttl_ms);
+}
+
+/// Call it after `readWriterQuery`.
+Result<void> readWriterHeaders(const Request& request, const Decision& publisher, publish::Writer::Terms& terms) {
+  const auto kind = bodyKindOf(request.head.header("Content-Type"));
+  if (!kind) return kind.error();
+  terms.kind = *kind;
+  terms.key = keyOf(request, publisher);
+  if (terms.pauses() && terms.key == 0) {
+    return invalid("Idempotency-Key: expected one with end=pause; send the same key in each request of the run");
+  }
   const auto offset = request.head.header("Upload-Offset");
   const auto from = offset.empty() ? 0 : parseNumber<std::uint64_t>(offset);
   if (!from || (*from > 0 && terms.key == 0)) {
     return invalid("Upload-Offset: expected a number of bytes, and an Idempotency-Key beside it");
   }
   terms.from = *from;
-  return terms;
+  return {};
 }
 
 channel::Ending endingNamed(std::string_view name) {
@@ -94,12 +98,13 @@ publish::EndRequest endRequestOf(const Request& request, const Decision& publish
 
 /// As channel::WriterMark::about.
 std::string aboutWriter(std::string_view node, std::string_view address, std::string_view identity,
-                        const Result<std::string>& run) {
+                        const Result<std::string>& run, bool pauses) {
   nlohmann::json about{{"node", node.substr(0, kLongestShownName)},
                        {"address", address.substr(0, kLongestShownName / 2)},
                        {"identity", identity.substr(0, kLongestShownName)}};
   if (jsonText(about).size() > 4 * kLongestShownName) about.clear();
   if (run && !run->empty()) about["run"] = *run;
+  if (pauses) about["pauses"] = true;
   return jsonText(about);
 }
 
@@ -134,7 +139,7 @@ void answerEnd(server::Exchange& connection, const BatchReply& batch) {
     return connection.respond(200, "application/json", jsonText({{"id", id}, {"ignored", batch.ignored}}));
   }
   if (refused->status == 503) return connection.retryLater(503, refused->detail);
-  connection.problem(refused->status, refused->detail);
+  connection.problem({refused->status, refused->code}, refused->detail);
 }
 
 }  // namespace
@@ -156,18 +161,24 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
   if (node.journal->values() != nullptr && parts_.appender.checkLatest(request.channel)) {
     return parts_.errors.problem(request, 400, "latest: a channel of such a group cannot grow; POST its value");
   }
-  auto terms = termsOf(request, publisher);
-  if (!terms) return parts_.errors.problem(request, httpStatus(terms.error().code), terms.error().text);
+  publish::Writer::Terms terms{.channel = std::string(request.channel)};
+  if (const auto read = readWriterQuery(request.head.query, terms); !read) {
+    return parts_.errors.problem(request, http::kInvalidParameter, read.error().text);
+  }
+  if (const auto read = readWriterHeaders(request, publisher, terms); !read) {
+    return parts_.errors.problem(request, problemCodeOf(read.error()), read.error().text);
+  }
   const auto address = access::clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
-  terms->most_bytes = server_->settings().body;
+  terms.most_bytes = server_->settings().body;
   auto rate_name = parts_.publishes.nameOf(request, publisher);
   auto place = enterQuota(request, rate_name);
   if (place == nullptr) return;
-  terms->about = aboutWriter(node.info->name, address, publisher.identity, runNameIn(request.head.query));
+  terms.about =
+      aboutWriter(node.info->name, address, publisher.identity, runNameIn(request.head.query), terms.pauses());
   auto upload = std::make_unique<Upload>(Upload::Parts{node, *server_, parts_.loop}, request.connection.hold(),
-                                         terms->channel, std::move(rate_name), std::move(place));
+                                         terms.channel, std::move(rate_name), std::move(place));
   Upload& client = *upload;
-  const auto writer = std::make_shared<publish::Writer>(parts_.appender, *std::move(terms), std::move(upload));
+  const auto writer = std::make_shared<publish::Writer>(parts_.appender, std::move(terms), std::move(upload));
   client.attach(*writer, ignoredByWriter(request.head.query));
   writers_.push_back({writer, publisher.expires, publisher.credential});
   node.counters->writers.add(1);
@@ -303,17 +314,17 @@ void GrowHandler::appendEnd(const Request& request, const Decision& publisher, c
   const auto name = runNameIn(request.head.query);
   const bool may_wait = name && !name->empty() && request.body.empty();
   if (!run.begun() && hasEvent(request) && !may_wait) return parts_.publishes.publish(request);
-  if (!name) return parts_.errors.problem(request, 400, name.error().text);
+  if (!name) return parts_.errors.problem(request, http::kInvalidParameter, name.error().text);
   if (!name->empty() && !isNamed(run, *name)) return endEarly(request, publisher, *name, end_request);
   if (!run.begun()) return parts_.errors.problem(request, 409, kNotBegun);
   if (run.edited)
     return parts_.errors.problem(request, 409, "channel: a protocol plugin keeps it; end it by that protocol");
   if (ending == channel::Ending::None)
-    return parts_.errors.problem(request, 400, "end: expected true or stopped, or lost");
+    return parts_.errors.problem(request, http::kInvalidParameter, "end: expected true or stopped, or lost");
   if (run.ended()) {
     const bool same = request.body.empty() || (end_request.key != 0 && keyOfEnd(*run.end) == end_request.key);
     if (same && ending == run.shownEnding()) return request.connection.respondId(channel::identityText(run.last_id));
-    auto problem = nlohmann::json::parse(http::problemJson(409, "channel: it has ended"));
+    auto problem = nlohmann::json::parse(http::problemJson(http::kRunEnded, "channel: it has ended"));
     problem["ended"] = nameOf(run.shownEnding());
     return request.connection.respond(409, http::kProblemType, jsonText(problem));
   }
@@ -321,7 +332,8 @@ void GrowHandler::appendEnd(const Request& request, const Decision& publisher, c
   if (!request.body.empty()) {
     const auto type = request.head.header("Content-Type");
     auto event = parsePublish(http::mediaType(type), request.body, Sender::Client, http::charsetOf(type));
-    if (!event) return parts_.errors.problem(request, httpStatus(event.error().code), event.error().text);
+    if (!event)
+      return parts_.errors.problem(request, problemCodeOf(event.error(), http::kInvalidBody), event.error().text);
     if (!parts_.publishes.underRate(request, publisher, 1)) return;
     const auto idempotency = idempotencyOf(request, publisher, request.channel, {}, request.body);
     event->more_channels.clear();

@@ -143,14 +143,14 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
   std::optional<std::uint32_t> subscribers;
   if (!request.head.query.empty()) {
     const auto wanted = wantsSubscribers(request);
-    if (!wanted) return parts_.errors.problem(request, 400, wanted.error().text);
+    if (!wanted) return parts_.errors.problem(request, http::kInvalidParameter, wanted.error().text);
     if (*wanted) subscribers = 0;
   }
   const auto type = request.head.header("Content-Type");
   auto event = parsePublish(http::mediaType(type), request.body, senderOf(request), http::charsetOf(type));
   if (!event) {
     parts_.counters.refused.add();
-    return parts_.errors.problem(request, httpStatus(event.error().code), event.error().text);
+    return parts_.errors.problem(request, problemCodeOf(event.error(), http::kInvalidBody), event.error().text);
   }
   if (event->names_nodes && event->been_to.empty()) parts_.counters.been_to_ignored.add();
   if (hasReturned(request, *event)) return;
@@ -211,12 +211,12 @@ void PublishHandler::publish(const Request& request, const Publication& event, c
   reply->lines.resize(1);
   reply->open = 1;
   reply->respond = [answer = std::move(answer)](server::Exchange& connection, const BatchReply& batch) {
-    const auto& [id, status, detail, ignored] = batch.lines.front();
+    const auto& line = batch.lines.front();
     auto code = Code::Unavailable;
     for (const auto lasting : {Code::TooLarge, Code::InvalidArgument}) {
-      if (status == httpStatus(lasting)) code = lasting;
+      if (line.status == httpStatus(lasting)) code = lasting;
     }
-    answer(connection, status == 0 ? Result<std::string>(id) : Error{code, detail});
+    answer(connection, line.status == 0 ? Result<std::string>(line.id) : Error{code, line.detail});
   };
   parts_.publisher.add(publish::makeEntry(event), request.connection, reply, 0);
 }
@@ -225,7 +225,7 @@ void PublishHandler::publishBatch(const Request& request) {
   if (!mayBegin(request)) return;
   const auto batch = std::make_shared<Batch>();
   if (const auto read = batch->read(request); !read) {
-    return request.connection.problem(httpStatus(read.error().code), read.error().text);
+    return request.connection.problem(problemCodeOf(read.error(), http::kInvalidBody), read.error().text);
   }
   auto channels = batch->channels();
   if (channels.empty()) channels.emplace_back("*");
@@ -261,14 +261,14 @@ Result<void> PublishHandler::mayCarry(const Result<Batch::Line>& line) const {
 std::optional<BatchReply::Line> PublishHandler::refusalOf(const Result<Batch::Line>& line) const {
   if (const auto may = mayCarry(line); !may) {
     parts_.counters.refused.add();
-    return BatchReply::Line{"", httpStatus(may.error().code), may.error().text, {}};
+    return BatchReply::Line::failed(problemCodeOf(may.error(), http::kInvalidBody), may.error().text);
   }
   auto refusal = overRate(line->event.channel);
   for (const auto& channel : line->event.more_channels) {
     if (!refusal) refusal = overRate(channel);
   }
   if (!refusal) return std::nullopt;
-  return BatchReply::Line{"", 429, refusal->text, {}};
+  return BatchReply::Line::failed(http::kLimitReached, refusal->text);
 }
 
 void PublishHandler::appendBatch(const Request& request, const Batch& batch, const Decision& publisher) {

@@ -44,8 +44,10 @@ std::string pathOf(const channel::Entry& entry) {
   return path;
 }
 
-int statusOf(const channel::Submission& refused) {
-  return refused.problem == channel::overValueBudget() ? 507 : httpStatus(publish::refusalOf(refused).code);
+http::ProblemCode codeOfRejected(const channel::Submission& rejected) {
+  if (rejected.problem == channel::overValueBudget()) return http::kStorageFull;
+  if (rejected.problem == channel::deadlineError()) return http::kDeadlinePassed;
+  return problemCodeOf(publish::refusalOf(rejected));
 }
 
 /// The request is gone by now, so its event says which one it was.
@@ -60,9 +62,9 @@ void refuse(server::Exchange& connection, const channel::Submission& refused) {
   asked.path = path;
   const server::Exchange::Answering earlier(connection, &asked);
   if (refused.problem == channel::deadlineError()) return rejectPastDeadline(connection);
-  const int status = statusOf(refused);
-  if (status == 503) return connection.retryLater(status, refusal.text);
-  connection.problem(status, refusal.text);
+  const auto code = codeOfRejected(refused);
+  if (code.status == 503) return connection.retryLater(code.status, refusal.text);
+  connection.problem(code, refusal.text);
 }
 
 }  // namespace
@@ -227,7 +229,7 @@ void Publisher::noteLine(const channel::Submission& outcome, const Waiter& waite
     batch.unconfirmed = refusal.text;
     return;
   }
-  line = {"", statusOf(outcome), refusal.text, {}};
+  line = BatchReply::Line::failed(codeOfRejected(outcome), refusal.text);
   if (outcome.hasExpired()) batch.expired = outcome.problem;
   if (batch.respond) return;
   const auto* connection = server_->find(waiter.connection);
@@ -250,7 +252,8 @@ void Publisher::answerBatch(server::Exchange& connection, const BatchReply& batc
     failed = failed || line.status != 0;
     if (&line != batch.lines.data()) text += ',';
     if (line.status != 0) {
-      text += R"({"detail":)" + jsonString(line.detail) + R"(,"status":)" + std::to_string(line.status) + '}';
+      text.append(R"({"code":")").append(line.code);
+      text += R"(","detail":)" + jsonString(line.detail) + R"(,"status":)" + std::to_string(line.status) + '}';
     } else if (line.ignored.empty()) {
       text.append(R"({"id":")").append(line.id).append(R"("})");
     } else {

@@ -34,6 +34,11 @@ struct BatchReply {
     int status = 0;  ///< else
     std::string detail;
     std::vector<std::string> ignored;  ///< accepted: names of members that meant nothing
+    std::string_view code = {};        ///< see http::ProblemCode::name
+
+    [[nodiscard]] static Line failed(const http::ProblemCode& code, std::string detail) {
+      return {"", code.status, std::move(detail), {}, code.name};
+    }
   };
   std::vector<Line> lines;
   std::vector<std::string> ignored;  ///< parameters of the query that meant nothing

@@ -68,9 +68,21 @@ void Upload::reply(const publish::Writer::Reply& reply) {
   connection->answered();
 }
 
+http::ProblemCode Upload::problemCodeFor(const publish::Writer::Reply& reply) const {
+  using Conflict = publish::Writer::Conflict;
+  const Error& error = *reply.refusal;
+  if (reply.conflict == Conflict::OffsetMismatch) return http::kOffsetMismatch;
+  if (reply.conflict == Conflict::NewRequired) return http::kNewRequired;
+  if (error.code == Code::AlreadyExists && reply.ending != channel::Ending::None) return http::kRunEnded;
+  if (error.code == Code::Timeout) return http::kRequestTimeout;
+  // Broken HTTP framing says nothing about the content, so the client may send the same content again.
+  return problemCodeOf(error, body_lost_ ? http::kBadRequest : http::kInvalidBody);
+}
+
 void Upload::refuse(server::Exchange& connection, const publish::Writer::Reply& reply) const {
-  const int status = reply.refusal->code == Code::Timeout ? 408 : httpStatus(reply.refusal->code);
-  auto problem = nlohmann::json::parse(http::problemJson(status, reply.refusal->text));
+  const auto code = problemCodeFor(reply);
+  const int status = code.status;
+  auto problem = nlohmann::json::parse(http::problemJson(code, reply.refusal->text));
   problem["bytes"] = reply.bytes;
   problem["events"] = reply.events;
   if (reply.last_id.number != 0) problem["id"] = channel::identityText(reply.last_id);

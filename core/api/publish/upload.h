@@ -55,6 +55,7 @@ class Upload final : public server::BodyReader, public publish::Writer::Client {
   /// Charges one event to the publisher's rate limit and, unless `channel` is empty, to that channel's. Returns false
   /// if a limit is reached.
   bool takeFromRates(std::string_view channel);
+  [[nodiscard]] http::ProblemCode problemCodeFor(const publish::Writer::Reply& reply) const;
   void refuse(server::Exchange& connection, const publish::Writer::Reply& reply) const;
 
   const Parts parts_;

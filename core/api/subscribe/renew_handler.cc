@@ -37,7 +37,7 @@ void endStreamsOf(std::uint64_t credential, const LoopHandle& owner) {
 void RenewHandler::renew(const Request& request) {
   if (parts_.errors.forbidForeign(request)) return;
   const auto place = placeIn(request);
-  if (!place) return request.connection.problem(httpStatus(place.error().code), place.error().text);
+  if (!place) return request.connection.problem(problemCodeOf(place.error(), http::kInvalidBody), place.error().text);
   if (place->tag != parts_.info.tag || place->loop >= parts_.loops.size()) return refuseGone(request);
   const auto ticket = parts_.waiting.keep(request);
   const auto& owner = parts_.loops[place->loop];

@@ -82,9 +82,11 @@ void SubscribeHandler::subscribe(const Request& request) {
 
 void SubscribeHandler::parse(const Request& request) {
   auto channels = channelsOf(request);
-  if (!channels) return request.connection.problem(httpStatus(channels.error().code), channels.error().text);
+  if (!channels) {
+    return request.connection.problem(problemCodeOf(channels.error(), http::kInvalidParameter), channels.error().text);
+  }
   const auto problem = queryProblem(request.head.query);
-  if (!problem.empty()) return request.connection.problem(400, problem);
+  if (!problem.empty()) return request.connection.problem(http::kInvalidParameter, problem);
   // A node without such a group ignores `latest`, as all nodes once did.
   const bool knows_latest = request.verb != Verb::Poll && parts_.appender.shared().journal.values() != nullptr;
   if (request.verb == Verb::Values || (knows_latest && wantsLatest(request.head.query))) {
@@ -94,7 +96,7 @@ void SubscribeHandler::parse(const Request& request) {
   }
   const auto presence = http::param(request.head.query, "presence");
   if (!presence || (*presence && **presence != "true")) {
-    return request.connection.problem(400, "presence: expected true, or no such parameter");
+    return request.connection.problem(http::kInvalidParameter, "presence: expected true, or no such parameter");
   }
   if (*presence) {
     const auto told = [this](const std::string& channel) { return parts_.presence.isTold(channel); };
@@ -107,14 +109,14 @@ void SubscribeHandler::parse(const Request& request) {
        {std::pair{"growing", &wanted.start.growing}, std::pair{"names", &names},
         std::pair{"identities", &wanted.options.identities}, std::pair{"restrictions", &wanted.options.restrictions}}) {
     const auto set = request.head.query.empty() ? Result<bool>(false) : http::flag(request.head.query, name);
-    if (!set) return request.connection.problem(400, set.error().text);
+    if (!set) return request.connection.problem(http::kInvalidParameter, set.error().text);
     *flag = *set;
   }
   wanted.options.growing = wanted.start.growing;
   wanted.options.sdk_ending = request.verb != Verb::Poll && wantsSdkEnding(request.head.query);
   if (names) wanted.options.named = std::make_shared<const channel::Selection>(wanted.channels);
   if (const auto made = request.verb == Verb::Poll ? makePoll(request, wanted) : Result<void>(); !made) {
-    return request.connection.problem(400, made.error().text);
+    return request.connection.problem(http::kInvalidParameter, made.error().text);
   }
   authorize(request, std::move(wanted));
 }

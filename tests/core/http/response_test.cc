@@ -4,7 +4,6 @@
 #include <string>
 
 #include "http/media_type.h"
-
 using namespace sse::http;
 
 TEST_CASE("a head is written line by line") {
@@ -33,10 +32,6 @@ TEST_CASE("a value cannot end its line") {
   const Header extra[] = {{"X", std::string_view("a\r\nSet-Cookie: b\0c", 18)}};
   appendHead(out, 200, 1, true, "", "", std::nullopt, extra);
   CHECK(out == "HTTP/1.1 200 OK\r\nX: a  Set-Cookie: b c\r\n\r\n");
-}
-
-TEST_CASE("a problem is JSON with title, status and detail") {
-  CHECK(problemJson(404, "path: \"x\"") == R"({"title":"Not Found","status":404,"detail":"path: \"x\""})");
 }
 
 TEST_CASE("dates are written as HTTP wants them") {

@@ -19,9 +19,12 @@ const operations = Object.entries(JSON.parse(source).paths).flatMap(([path, item
 );
 const urlOf = (node) => `http://${node.address}:${node.port}`;
 
-/** Clients have to allow for new fields. With this copy, a field that the document does not name is a failure. */
+/** Clients have to allow for new fields and error codes. With this copy, one that the document lacks is a failure. */
 const strictDocument = () =>
-  JSON.parse(source, (key, value) => (value?.properties ? { ...value, additionalProperties: false } : value));
+  JSON.parse(source, (key, value) => {
+    if (value?.['x-extensible-enum']) return { ...value, enum: value['x-extensible-enum'] };
+    return value?.properties ? { ...value, additionalProperties: false } : value;
+  });
 
 /** Runs Python in a new folder that has the document and the settings of schemathesis; returns that folder. */
 async function python(stage, args, env = {}) {
@@ -41,6 +44,20 @@ test('the document has each route of the router, and no other', () => {
   assert.equal(rows.length, table.match(/Verb::/g).length, 'each row of the table is read');
   const routed = rows.map(([, method, path]) => `${method.toUpperCase()} ${path}`);
   assert.deepEqual(operations.map(({ route }) => route).sort(), routed.sort());
+});
+
+// oapi-codegen declares a Go type for each component and a constant for each enum value, all in one package.
+// tests/openapi runs the real generator.
+test('no two components, and no component and enum value, get the same name in generated code', () => {
+  const goName = (text) => String(text).replace(/(?:^|[^a-z\d])+([a-z\d])/gi, (_, first) => first.toUpperCase());
+  const constants = new Set();
+  const { components } = JSON.parse(source, (key, value) => {
+    if (key === 'enum') value.forEach((each) => constants.add(goName(each)));
+    return value;
+  });
+  const { schemas, parameters, responses, requestBodies } = components;
+  const types = [schemas, parameters, responses, requestBodies].flatMap(Object.keys).map(goName);
+  assert.deepEqual(types.filter((name, index) => constants.has(name) || types.indexOf(name) !== index), []);
 });
 
 scenario('a node serves the document', async (stage) => {
