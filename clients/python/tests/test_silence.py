@@ -125,3 +125,17 @@ def test_a_line_that_is_split_over_several_requests_is_one_event(client):
 
     assert client.write("a", source(), format="json", window=0, writer_timeout=100).events == 2
     assert [event.ended or event.json() for event in client.subscribe("a")] == [{"a": 1}, {"b": 2}, "done"]
+
+
+def test_a_run_is_written_if_no_thread_can_start(client, monkeypatch):
+    def start(_):
+        raise RuntimeError("can't create new thread at interpreter shutdown")  # as in Python 3.12
+
+    def source():
+        yield "a"
+        raise KeyError
+
+    monkeypatch.setattr(threading.Thread, "start", start)
+    with pytest.raises(KeyError):
+        client.write("a", source(), writer_timeout=3600)
+    assert [event.ended or event.data for event in client.subscribe("a")] == ["a", "lost"]

@@ -193,7 +193,7 @@ class AsyncClient(BaseClient):
             retry_timeout: Overrides the client's option for the first connection. Reconnecting never gives up.
         """
         reader = self._reader(channels, match, last_event_id, last, retry_timeout)
-        return AsyncSubscription(reader, lambda: AsyncDriver(Pool(httpcore.AsyncHTTPConnection, self._tls)))
+        return AsyncSubscription(reader, AsyncDriver(Pool(httpcore.AsyncHTTPConnection, self._tls, max_idle=0)))
 
     async def aclose(self) -> None:
         """Closes the idle connections of the running event loop. The client remains usable."""

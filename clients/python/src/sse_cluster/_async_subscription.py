@@ -1,5 +1,5 @@
 import asyncio
-from collections.abc import AsyncGenerator, Callable
+from collections.abc import AsyncGenerator
 from contextlib import suppress
 from typing import Any
 
@@ -15,9 +15,9 @@ class AsyncSubscription(AsyncGenerator[Event, None]):
     neither the connection nor the position. Any task of the same event loop may call `aclose`.
     """
 
-    def __init__(self, reader: Reader, create_driver: Callable[[], AsyncDriver]) -> None:
+    def __init__(self, reader: Reader, driver: AsyncDriver) -> None:
         self._reader = reader
-        self._create_driver = create_driver
+        self._driver = driver
         self._stream: AsyncGenerator[None, None] | None = None
         self._reading: asyncio.Task[None] | None = None
 
@@ -71,7 +71,7 @@ class AsyncSubscription(AsyncGenerator[Event, None]):
     def _start_reading(self) -> asyncio.Task[None]:
         # The stream has no frame if its event loop has shut down, or if its task was cancelled.
         if getattr(self._stream, "ag_frame", None) is None:
-            self._stream = _stream(self._reader, self._create_driver())
+            self._stream = _stream(self._reader, self._driver)
         assert self._stream
         task = asyncio.create_task(_advance(self._stream))
         task.add_done_callback(lambda done: done.cancelled() or done.exception())  # nobody may come back for an error

@@ -12,8 +12,6 @@ from ._nodes import Nodes
 from ._publishing import Operation, publish_batch, publish_one, remove_value
 from ._reader import Reader
 
-DEFAULT_RETRY_SECONDS = 30
-
 
 class BaseClient:
     """The part of `Client` and `AsyncClient` that does no I/O."""
@@ -27,10 +25,10 @@ class BaseClient:
         token: TokenOption = None,
         identity: str = "sse-cluster:backend",
         claims: Mapping[str, Any] | None = None,
-        retry_timeout: Duration | None = None,
+        retry_timeout: Duration = 30,
         tls: ssl.SSLContext | None = None,
         json_encoder: EncoderOption = None,
-        patience: Duration = DEFAULT_RETRY_SECONDS,
+        patience: Duration | None = None,
     ) -> None:
         """Creates a client. It does not connect until its first request.
 
@@ -41,8 +39,8 @@ class BaseClient:
                 called for every request. `AsyncClient` also accepts an async function.
             identity: The user name in the token that the client signs for itself.
             claims: Claims to add to every token, such as `aud` and `iss`.
-            retry_timeout: How long to retry a failed request (default: 30 seconds). Nodes remember idempotency keys
-                for 120 seconds, so longer retries can create duplicates.
+            retry_timeout: How long to retry a failed request. Nodes remember idempotency keys for 120 seconds, so
+                longer retries can create duplicates.
             tls: A context with your own certificate authorities or client certificate.
             json_encoder: A subclass of `json.JSONEncoder`, or a function like its `default` method, for data that JSON
                 cannot represent. If it raises `TypeError`, the built-in conversions apply.
@@ -60,7 +58,7 @@ class BaseClient:
         self._tls = (tls or httpx.create_ssl_context()) if uses_tls else None
         self._credentials = Credentials(secret, token, identity, claims)
         self._nodes = Nodes(addresses, self._credentials)
-        self._retry_seconds = to_seconds("retry_timeout", patience if retry_timeout is None else retry_timeout)
+        self._retry_seconds = to_seconds("retry_timeout", retry_timeout if patience is None else patience)
         self._json = JsonEncoder(json_encoder)
         self._initialize(token)
 

@@ -198,7 +198,7 @@ class Client(BaseClient):
             retry_timeout: Overrides the client's option for the first connection. Reconnecting never gives up.
         """
         reader = self._reader(channels, match, last_event_id, last, retry_timeout)
-        return Subscription(reader, Pool(httpcore.HTTPConnection, self._tls))
+        return Subscription(reader, Pool(httpcore.HTTPConnection, self._tls, max_idle=0))
 
     def close(self) -> None:
         """Closes the idle connections. The client remains usable."""

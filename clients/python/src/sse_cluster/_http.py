@@ -29,9 +29,15 @@ codecs.lookup("idna")  # resolving a host name needs this codec, which cannot be
 class Pool(Generic[Connection]):
     """Keeps idle connections. It needs no lock, so threads, signal handlers and `__del__` may all use it."""
 
-    def __init__(self, connection_class: Callable[..., Connection], tls: ssl.SSLContext | None) -> None:
+    def __init__(
+        self,
+        connection_class: Callable[..., Connection],
+        tls: ssl.SSLContext | None,
+        max_idle: int = MAX_IDLE_CONNECTIONS,
+    ) -> None:
         self._connection_class: Callable[..., Connection] = connection_class
         self._tls = tls
+        self._max_idle = max_idle
         self._idle: defaultdict[Address, list[Connection]] = defaultdict(list)
 
     def create(self, node: Address) -> Connection:
@@ -48,7 +54,7 @@ class Pool(Generic[Connection]):
 
     def keep(self, node: Address, connection: Connection) -> bool:
         """Returns False if the caller has to close the connection."""
-        if not connection.is_available() or len(self._idle[node]) >= MAX_IDLE_CONNECTIONS:
+        if not connection.is_available() or len(self._idle[node]) >= self._max_idle:
             return False
         self._idle[node].append(connection)
         return True

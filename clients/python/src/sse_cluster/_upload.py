@@ -56,6 +56,7 @@ class Upload:
         self._limit = FIRST_REQUEST_BYTES
         self._retries: Retries | None = None  # set while requests fail without progress
         self._timeouts = 0  # since the last progress
+        self._lost_responses = 0  # of requests with a body, since the last progress
         self._highest_stored = 0
         self._old_node_error: Unavailable | None = None
 
@@ -73,9 +74,7 @@ class Upload:
             elif self._accept(response, is_empty):
                 self._adapt_limit(self._sent - start, time.monotonic() - began)
         except Unavailable as error:
-            self.needs_offset = True
-            if is_timeout(error) and not is_empty:
-                self._limit = max(self._limit // 4, MIN_REQUEST_BYTES)
+            self._adapt_to_failure(error, is_empty, response)
             yield from self._await_retry(node, error, response)
 
     def complete(self) -> Steps[Written | None]:
@@ -144,7 +143,7 @@ class Upload:
         backlog.acknowledge(stored, max(self._sent, backlog.offered))
         # If only empty requests succeed, the retry timeout has to run out.
         if not is_empty or stored > self._highest_stored or not backlog.has_unsent:
-            self._retries, self._timeouts = None, 0
+            self._retries, self._timeouts, self._lost_responses = None, 0, 0
         self._highest_stored = max(stored, self._highest_stored)
         self.is_open, self.needs_offset, self.written = True, False, backlog.offered
         self.advanced.notify()
@@ -155,6 +154,18 @@ class Upload:
             self._limit = min(2 * self._limit, MAX_REQUEST_BYTES)
         elif size > self._limit:
             self._nodes.upload_speed.record(size, elapsed)
+
+    def _adapt_to_failure(self, error: Unavailable, is_empty: bool, response: Response | None) -> None:
+        if is_empty:
+            self.needs_offset = not self.is_open or not self._backlog.has_unsent
+            return
+        if is_timeout(error):
+            self._limit = max(self._limit // 4, MIN_REQUEST_BYTES)
+        if response is None:
+            # An empty request shows how far the last one got, and whether the run has ended. Sending one every time
+            # could direct all chunks to the dead one of two nodes behind a round-robin load balancer.
+            self._lost_responses += 1
+            self.needs_offset = self._lost_responses % 2 == 1
 
     def _recover(self, response: Response) -> None:
         """Raises the error of a response, unless the next request can follow at once."""
