@@ -1,0 +1,3 @@
+import { testPython } from './python_suite.mjs';
+
+testPython('oldest');
