@@ -46,9 +46,9 @@ test('the document has each route of the router, and no other', () => {
   assert.deepEqual(operations.map(({ route }) => route).sort(), routed.sort());
 });
 
-// oapi-codegen declares a Go type for each component and a constant for each enum value, all in one package.
-// tests/openapi runs the real generator.
-test('no two components, and no component and enum value, get the same name in generated code', () => {
+// oapi-codegen declares a Go type for each component and a constant for each enum value, all in one package. It renames
+// a constant that collides with a type, unless that type is an enum too. tests/openapi runs the real generator.
+test('the names of components do not collide in generated Go code', () => {
   const goName = (text) => String(text).replace(/(?:^|[^a-z\d])+([a-z\d])/gi, (_, first) => first.toUpperCase());
   const constants = new Set();
   const { components } = JSON.parse(source, (key, value) => {
@@ -56,8 +56,11 @@ test('no two components, and no component and enum value, get the same name in g
     return value;
   });
   const { schemas, parameters, responses, requestBodies } = components;
-  const types = [schemas, parameters, responses, requestBodies].flatMap(Object.keys).map(goName);
-  assert.deepEqual(types.filter((name, index) => constants.has(name) || types.indexOf(name) !== index), []);
+  const types = [schemas, parameters, responses, requestBodies].flatMap(Object.entries);
+  const names = types.map(([name]) => goName(name));
+  assert.deepEqual(names.filter((name, index) => names.indexOf(name) !== index), []);
+  const enums = types.filter(([, type]) => (type.schema ?? type).enum).map(([name]) => goName(name));
+  assert.deepEqual(enums.filter((name) => constants.has(name)), []);
 });
 
 scenario('a node serves the document', async (stage) => {
