@@ -61,6 +61,9 @@ const chromium = (more = {}) =>
       '--disable-domain-reliability',
       '--no-first-run',
       '--disable-gpu',
+      // A page on such a name is not a secure context, unlike one on 127.0.0.1.
+      '--host-resolver-rules=MAP *.test 127.0.0.1',
+      '--no-proxy-server',
       // Nobody sees the address bar, and its popups cost two thirds of the CPU time of a launch.
       '--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup',
     ],

@@ -1,11 +1,13 @@
 // The only file that touches the browser and the network. The simulation puts a platform of its own in its place.
+import { meetWithoutLocks } from './election.mjs';
 /** @import { Route } from './endpoint.mjs' */
 /** @import { Group } from './group.mjs' */
 /** @import { NumberedPost, Wish } from './leader.mjs' */
+/** @import { ValueHub } from './value_hub.mjs' */
 
 /**
  * @typedef {typeof browser} Platform
- * @typedef {'frozen' | 'resumed' | 'online'} PageChange
+ * @typedef {'frozen' | 'resumed' | 'online' | 'visibility'} PageChange
  * @typedef {{ status: number, headers: Pick<Headers, 'get'> }} Head
  * @typedef {object} Receiver Gets an answer. It hears nothing after the request is aborted.
  * @property {(head: Head) => void} [onHead]
@@ -20,12 +22,16 @@ export const browser = {
   groups: new Map(),
   /** @type {Map<string, Route>} */
   routes: new Map(),
+  /** @type {Map<string, ValueHub>} */
+  valueHubs: new Map(),
   storage: { get: getStored, set: setStored },
   now: () => Date.now(),
+  isHidden: () => globalThis.document?.visibilityState === 'hidden',
   uniqueName,
   baseUrl,
   after,
   request,
+  openChannel,
   meetTabs,
   watchPage,
 };
@@ -104,25 +110,53 @@ async function readResponse(response, signal, { onHead, onText, onEnd }) {
   }
 }
 
+/** Browsers offer Web Locks only in secure contexts: HTTPS, and plain HTTP on localhost. */
+function isInsecurePage() {
+  return globalThis.isSecureContext === false;
+}
+
 /**
- * Messages go by a BroadcastChannel, and the turn is a Web Lock. Plain HTTP has locks only on localhost, and a sandbox
- * refuses them. There each tab is alone, and always gets the turn.
+ * Opens a broadcast channel to the other tabs of the site. Where there is none, messages reach nobody.
+ * @param {string} name
+ * @param {(message: any) => void} onMessage
+ * @returns {{ post: (message: object) => void, close: () => void }}
+ */
+function openChannel(name, onMessage) {
+  /** @type {BroadcastChannel | null} */
+  let channel = null;
+  try {
+    if (globalThis.navigator?.locks || isInsecurePage()) channel = new BroadcastChannel(name);
+  } catch {
+    // Firefox throws if the site may not use storage.
+  }
+  channel?.addEventListener('message', ({ data }) => onMessage(data));
+  return {
+    post: (message) => channel?.postMessage(message),
+    close: () => {
+      channel?.close();
+      channel = null;
+    },
+  };
+}
+
+/**
+ * @typedef {object} Tabs How the tabs that share a stream reach each other.
+ * @property {(message: Wish | NumberedPost) => void} post
+ * @property {() => void} close
+ * @property {(steal: boolean, onOutcome: (outcome: 'granted' | 'ousted') => void) => () => void} requestTurn
+ */
+
+/**
+ * The turn to read the stream is a Web Lock, or the result of an election on plain HTTP. A sandbox rejects locks. There
+ * each tab is alone, and always gets the turn.
  * @param {string} name
  * @param {(message: Wish | NumberedPost) => void} onMessage
+ * @returns {Tabs}
  */
 function meetTabs(name, onMessage) {
-  let channel = globalThis.navigator?.locks ? new BroadcastChannel(name) : null;
-  channel?.addEventListener('message', ({ data }) => onMessage(data));
-
-  /** @param {Wish | NumberedPost} message */
-  function post(message) {
-    channel?.postMessage(message);
-  }
-
-  function close() {
-    channel?.close();
-    channel = null;
-  }
+  if (isInsecurePage()) return meetWithoutLocks(browser, name, onMessage);
+  const { post, close } = openChannel(name, onMessage);
+  let hasLocks = Boolean(globalThis.navigator?.locks);
 
   /**
    * @param {boolean} steal
@@ -141,10 +175,11 @@ function meetTabs(name, onMessage) {
     const onRejected = (error) => {
       if (signal.aborted) return;
       if (error?.name === 'AbortError') return onOutcome('ousted');
+      hasLocks = false;
       close();
       hold();
     };
-    if (channel) navigator.locks.request(name, steal ? { steal } : { signal }, hold).catch(onRejected);
+    if (hasLocks) navigator.locks.request(name, steal ? { steal } : { signal }, hold).catch(onRejected);
     else queueMicrotask(hold);
     return () => controller.abort();
   }
@@ -165,6 +200,7 @@ function watchPage(onChange) {
     [globalThis.document, 'freeze', 'frozen'],
     [globalThis.document, 'resume', 'resumed'],
     [globalThis, 'online', 'online'],
+    [globalThis.document, 'visibilitychange', 'visibility'],
   ];
   for (const [target, type, change] of changes) {
     target?.addEventListener?.(type, () => onChange(change), { signal: controller.signal });

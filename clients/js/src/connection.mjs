@@ -1,9 +1,9 @@
 import { EventParser } from './parser.mjs';
-import { isValueId } from './position.mjs';
 import { parseJson, Refusal } from './refusal.mjs';
 import { Timer } from './timer.mjs';
+import { isValueId } from './value_id.mjs';
 import { parseVector } from './vector.mjs';
-/** @import { Head } from './browser.mjs' */
+/** @import { Head, Receiver } from './browser.mjs' */
 /** @import { Endpoint } from './endpoint.mjs' */
 /** @import { StreamEvent } from './parser.mjs' */
 /** @import { Vector } from './vector.mjs' */
@@ -17,6 +17,8 @@ const HEAD_START_MS = 2000; // that the stream still gets when this poll has ans
 const POLL_WAIT_MS = 20_000;
 const POLLING_MS = 300_000; // then a stream is tried again
 const VALUES_POLL_MS = 1000; // between polls for values, which do not wait
+const CONNECTION_LIMIT_HINT =
+  '. Over HTTP/1.1, a browser opens at most six connections to a host; if they are all in use, switch to HTTP/2';
 
 /** @typedef {{ reset: boolean, values: Record<string, string | null>, last_event_id: string }} ValuePoll */
 
@@ -34,7 +36,7 @@ const VALUES_POLL_MS = 1000; // between polls for values, which do not wait
  *   | { type: 'values', poll: ValuePoll }
  *   | { type: 'moved' }
  *   | { type: 'broken', message: string }
- *   | { type: 'failed', message: string, status: number, final: boolean }} News
+ *   | { type: 'failed', message: string, status: number, code?: string, final: boolean }} News
  * @typedef {News & { id: string }} Report
  */
 
@@ -43,7 +45,9 @@ const VALUES_POLL_MS = 1000; // between polls for values, which do not wait
  * @property {string[]} keys
  * @property {string} id Empty: it starts now, and a run at its beginning.
  * @property {number} [last] Without an id, it starts so many events back.
- * @property {'read' | 'replay' | 'verify' | 'values'} purpose To `verify`, it only reports `open` or `failed`.
+ * @property {'read' | 'replay' | 'verify' | 'values' | 'verifyValues'} purpose A verification only reports `open` or
+ *   `failed`.
+ * @property {number} [pollMs] Unless it is 0, values are polled at this interval instead of streamed.
  */
 
 /**
@@ -51,7 +55,12 @@ const VALUES_POLL_MS = 1000; // between polls for values, which do not wait
  * the stream back. Silence is a fault: every request has a deadline.
  */
 export class Connection {
-  token = '';
+  /** True until the token function has returned, and also if it has failed. */
+  awaitsToken = true;
+  #token = '';
+  /** A poll has succeeded with this token. */
+  #hasTokenWorked = false;
+  #requestedAt = 0;
   #endpoint;
   #query;
   #listener;
@@ -84,6 +93,11 @@ export class Connection {
     return this.#deadline.isOverdue;
   }
 
+  /** After the report `open`: until when the credentials count as accepted. */
+  get acceptedUntil() {
+    return this.#endpoint.acceptedUntil(this.#token, this.#requestedAt);
+  }
+
   close() {
     this.#isClosed = true;
     this.#deadline.clear();
@@ -92,16 +106,19 @@ export class Connection {
   }
 
   get #readsValues() {
-    return this.#query.purpose === 'values';
+    return this.#query.purpose === 'values' || this.#query.purpose === 'verifyValues';
   }
 
   async #start() {
+    this.awaitsToken = true;
+    this.#hasTokenWorked = false;
     this.#expect(ANSWER_MS, 'no token');
     try {
-      this.token = await this.#endpoint.token();
+      this.#token = await this.#endpoint.token();
     } catch (error) {
       return this.#fail(new Refusal(0, messageOf(error)));
     }
+    this.awaitsToken = false;
     this.#request(0);
   }
 
@@ -109,11 +126,14 @@ export class Connection {
   #request(wait) {
     if (this.#isClosed) return;
     const { platform, route, options } = this.#endpoint;
-    this.#expect(ANSWER_MS + wait, 'no answer');
+    this.#requestedAt = platform.now();
+    this.#expect(ANSWER_MS + wait, 'no answer', CONNECTION_LIMIT_HINT);
     if (this.#query.purpose === 'verify') return this.#verify();
+    if (this.#query.purpose === 'verifyValues') return this.#verifyValues();
     // A poll cannot have a client id.
     if (options.client) return this.#stream();
-    if (platform.now() < route.pollUntil) return this.#poll(wait, (head, body) => this.#readPoll(head, body));
+    const mustPoll = this.#query.pollMs || platform.now() < route.pollUntil;
+    if (mustPoll) return this.#poll(wait, (head, body) => this.#readPoll(head, body));
     this.#stream();
     this.#fallback.set(FIRST_BYTE_MS, () => this.#tryPolling());
   }
@@ -123,13 +143,25 @@ export class Connection {
     const onHead = (head) => (isStream(head) ? this.#open() : this.#refused(head, ''));
     const url = this.#endpoint.streamUrl(this.#query.keys);
     const receiver = { onHead, onEnd: () => this.#refused(undefined, '') };
-    this.#abortStream = this.#endpoint.request(url, { token: this.token, method: 'HEAD' }, receiver);
+    this.#abortStream = this.#endpoint.request(url, { token: this.#token, method: 'HEAD' }, receiver);
+  }
+
+  #verifyValues() {
+    /** @type {Receiver['onEnd']} */
+    const onEnd = (head, error) => {
+      if (head?.status === 200) return this.#open();
+      if (!head || !isFinal(head)) return this.#refused(head, '', error);
+      // The response to HEAD has no body, which would say why.
+      this.#poll(0, (next, body) => (this.#parsePoll(next, body) ? this.#open() : this.#refused(next, body)));
+    };
+    const url = this.#endpoint.pollUrl('values', this.#query.keys);
+    this.#abortStream = this.#endpoint.request(url, { token: this.#token, method: 'HEAD' }, { onEnd });
   }
 
   #stream() {
     const parser = new EventParser({ lastId: this.#id });
     const url = this.#completed(this.#endpoint.streamUrl(this.#query.keys));
-    const init = { token: this.token, headers: { Accept: 'text/event-stream' } };
+    const init = { token: this.#token, headers: { Accept: 'text/event-stream' } };
     if (this.#readsValues) url.searchParams.set('latest', 'true');
     this.#awaitsCurrent = this.#readsValues;
     let refusal = '';
@@ -223,7 +255,7 @@ export class Connection {
     const url = this.#completed(this.#endpoint.pollUrl(this.#readsValues ? 'values' : 'events', this.#query.keys));
     if (wait > 0) url.searchParams.set('wait', `${wait}ms`);
     let body = '';
-    const init = { token: this.token };
+    const init = { token: this.#token };
     this.#abortPoll = this.#endpoint.request(url, init, {
       onText: (text) => {
         body += text;
@@ -240,6 +272,8 @@ export class Connection {
    */
   #readPoll(head, body) {
     const poll = this.#parsePoll(head, body);
+    // Only a stream is warned before its token expires.
+    if (this.#hasTokenWorked && head?.status === 401) return void this.#start();
     if (!poll) return this.#refused(head, body);
     this.#open();
     if (this.#readsValues) return this.#readValuePoll(poll);
@@ -256,7 +290,8 @@ export class Connection {
   /** @param {ValuePoll} poll */
   #readValuePoll(poll) {
     this.#id = poll.last_event_id;
-    this.#deadline.set(VALUES_POLL_MS, () => this.#request(0));
+    this.#hasTokenWorked = true;
+    this.#deadline.set(this.#query.pollMs || VALUES_POLL_MS, () => this.#request(0));
     this.#report({ type: 'values', poll });
   }
 
@@ -284,8 +319,8 @@ export class Connection {
    * @param {number} ms
    * @param {string} lack
    */
-  #expect(ms, lack) {
-    this.#deadline.set(ms, () => this.#fail(new Refusal(0, `${lack} for ${ms / 1000} s`)));
+  #expect(ms, lack, hint = '') {
+    this.#deadline.set(ms, () => this.#fail(new Refusal(0, `${lack} for ${ms / 1000} s${hint}`)));
   }
 
   #open() {
@@ -320,7 +355,7 @@ export class Connection {
    * @param {Error} [error]
    */
   #refused(head, body, error) {
-    if (!head) return this.#fail(new Refusal(0, error?.message ?? 'no answer'));
+    if (!head) return this.#fail(new Refusal(0, withoutToken(error?.message ?? 'no answer', this.#token)));
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
     if (head.status !== 200) return this.#fail(Refusal.of(head.status, body), isFinal(head));
     if (this.#isOpen) return this.#fail(new Refusal(200, 'ended'));
@@ -329,11 +364,11 @@ export class Connection {
   }
 
   /** @param {Refusal} refusal */
-  #fail({ status, message }, final = false) {
+  #fail({ status, message, code }, final = false) {
     if (this.#isClosed) return;
     this.close();
     if (this.#isOpen && status !== 204) this.#listener({ type: 'broken', message, id: this.#id });
-    else this.#listener({ type: 'failed', message, status, final, id: this.#id });
+    else this.#listener({ type: 'failed', message, status, code, final, id: this.#id });
   }
 }
 
@@ -348,6 +383,15 @@ export function blamesRequest(status) {
 /** @param {any} error What a function of the page has thrown. */
 export function messageOf(error) {
   return String(error?.message ?? error);
+}
+
+/**
+ * `fetch` quotes a header value that it rejects, such as a token that contains a line break.
+ * @param {string} message
+ * @param {string} token
+ */
+function withoutToken(message, token) {
+  return token ? message.replaceAll(`Bearer ${token}`.trim(), 'Bearer ***') : message;
 }
 
 /**

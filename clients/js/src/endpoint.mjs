@@ -13,6 +13,7 @@ const SHORTEST_TRUST_MS = 2000;
  * @typedef {object} Route
  * @property {number} retry The node's pause before a reconnect, in milliseconds.
  * @property {number} pollUntil A proxy has held a stream back, so none is tried before this time.
+ * @property {string} newestValueId The ID of the newest state of the values that the page has received.
  * @property {object} [scout] The connection that is finding out whether a proxy does so.
  */
 
@@ -29,8 +30,8 @@ export class Endpoint {
     this.#names = names;
     this.platform = platform;
     this.options = options;
-    this.node = new URL(options.node ?? '.', platform.baseUrl());
-    this.route = platform.routes.get(this.node.href) ?? { retry: 2000, pollUntil: 0 };
+    this.node = parseNodeUrl(String(options.node ?? '.'), platform.baseUrl());
+    this.route = platform.routes.get(this.node.href) ?? { retry: 2000, pollUntil: 0, newestValueId: '' };
     platform.routes.set(this.node.href, this.route);
   }
 
@@ -87,14 +88,31 @@ export class Endpoint {
   }
 
   /**
-   * The node has just accepted `token`: until when does that count? At most until a JSON Web Token expires. If it has
-   * expired already, this device's clock is ahead, and the pauses grow by that much.
+   * Returns until when the node's acceptance of `token` is trusted: at most until a JSON Web Token expires. If it had
+   * expired already, this device's clock is ahead, and the intervals grow by that much.
    * @param {string} token
+   * @param {number} sentAt When the request was sent. A page that hangs may read the response much later.
    */
-  acceptedUntil(token) {
-    const now = this.platform.now();
-    const distance = Math.abs(expiryOf(token) - now);
-    return now + Math.min(LONGEST_TRUST_MS, Math.max(SHORTEST_TRUST_MS, distance));
+  acceptedUntil(token, sentAt) {
+    const distance = Math.abs(expiryOf(token) - sentAt);
+    return sentAt + Math.min(LONGEST_TRUST_MS, Math.max(SHORTEST_TRUST_MS, distance));
+  }
+}
+
+/**
+ * `fetch` rejects every URL with a password, and quotes it in its error. The errors thrown here do not quote the URL.
+ * @param {string} text
+ * @param {string} base
+ */
+function parseNodeUrl(text, base) {
+  if (/^(\s*([a-z]+:)?\/\/)?[^/]*@/i.test(text)) {
+    throw new TypeError('the option node: expected a URL without a user name or password; use the option token');
+  }
+  try {
+    // A relative URL inherits the user name and password of the page's own URL.
+    return Object.assign(new URL(text, base), { username: '', password: '' });
+  } catch {
+    throw new TypeError("the option node: expected a URL such as 'https://events.example.org'");
   }
 }
 

@@ -8,7 +8,7 @@
 //
 // The manual is docs/pages.md, and the sources are in clients/js.
 import { browser } from './browser.mjs';
-import { splitQuery } from './options.mjs';
+import { optionsAmong, splitQuery } from './options.mjs';
 import { PageSubscription } from './subscription.mjs';
 import { PageValues } from './values.mjs';
 /** @import { Channel, Options, ValuesOptions, ValuesQuery } from './index.mjs' */
@@ -17,8 +17,8 @@ import { PageValues } from './values.mjs';
  * @param {Channel | readonly Channel[]} channels
  * @param {Partial<Options>} [options] Without `node`, it reads from the node that has served the module.
  */
-export function subscribe(channels, options = {}) {
-  return new PageSubscription(browser, channels, options);
+export function subscribe(channels, options) {
+  return new PageSubscription(browser, channels, optionsAmong('subscribe', options, arguments[2]));
 }
 
 /**
@@ -27,5 +27,5 @@ export function subscribe(channels, options = {}) {
  * @param {Partial<ValuesOptions>} [options]
  */
 export function values(query, options) {
-  return new PageValues(browser, ...splitQuery(query, options));
+  return new PageValues(browser, ...splitQuery(query, optionsAmong('values', options, arguments[2])));
 }

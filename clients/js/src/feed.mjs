@@ -19,6 +19,7 @@ import { covers, raise } from './vector.mjs';
 const OFFER_MS = 5000;
 const LONGEST_BACKLOG = 10_000;
 const REFUSALS_TO_LEAVE = 2;
+const PRESENCE_CHANGES = ['client-joined', 'client-left'];
 
 /**
  * @typedef {StreamEvent & { channel?: string }} FeedEvent
@@ -27,7 +28,7 @@ const REFUSALS_TO_LEAVE = 2;
  * @property {(event: FeedEvent) => void} onEvent
  * @property {() => void} onMove The position is worth saving.
  * @property {() => void} onCurrent It has caught up.
- * @property {(message: string) => void} onTrouble It will try again.
+ * @property {(message: string, code?: string) => void} onTrouble It will try again.
  * @property {(end?: FeedEvent) => void} onFinish All its channels have ended.
  * @property {(refusal: Refusal) => void} onRefusal The node refuses for good.
  */
@@ -54,6 +55,13 @@ export class Feed {
   /** Whether the node has opened the shared stream for this feed's own credentials. */
   #isOwner = false;
   #acceptedUntil = 0;
+  /**
+   * The channels whose presence list came from the stream that it reads now. If that stream is on another relay
+   * node, nothing shows whether its list is older than the feed's position. The joins and leaves that follow the list
+   * are therefore delivered even if they are duplicates.
+   * @type {Set<string | undefined>}
+   */
+  #listedChannels = new Set();
   /** Counted since it last joined the shared stream. */
   #setbacks = { failures: 0, refusals: 0, lags: 0 };
 
@@ -101,10 +109,10 @@ export class Feed {
     this.#group.leave(this);
   }
 
-  /** @param {PageChange} change */
+  /** @param {Exclude<PageChange, 'visibility'>} change */
   onPageChange(change) {
     if (change === 'frozen') this.listener.onMove();
-    else this.#machine.send(change);
+    this.#machine.send(change);
   }
 
   /** @param {keyof typeof STATES.feed} state */
@@ -113,6 +121,7 @@ export class Feed {
     this.#timer.clear();
     if (state === 'sharing') return;
     if (state === 'verifying') return this.#verify();
+    this.#listedChannels.clear();
     if (state === 'catchingUp') return this.#catchUp();
     this.#backlog = null;
     this.#group.wishSoon();
@@ -221,6 +230,8 @@ export class Feed {
     const hasOtherChannel = event.channels?.some((name) => !this.selection.includes(name));
     const mayBeRestricted = !this.#isOwner && hasOtherChannel && event.restricted !== false;
     if (isSelected && mayBeRestricted) return this.#loseTrack();
+    // This presence list may be older than the one that the page has. A request of its own gets a new one.
+    if (isSelected && isPresenceList(event) && this.position.isAheadOf(event.id)) return this.#loseTrack();
     // The node's own events only repeat the id before them, which may be a publisher's id in another channel.
     const hasOwnId = isSelected && event.type !== 'gap' && event.type !== 'clients';
     if (isUnknownId(event) && isNodeId(event.id)) this.position.id = event.id;
@@ -259,7 +270,7 @@ export class Feed {
    */
   #connect(query, read) {
     const connection = new Connection(this.endpoint, { ...query, keys: this.selection.keys }, (report) => {
-      if (report.type === 'open') this.#acceptedUntil = this.endpoint.acceptedUntil(connection.token);
+      if (report.type === 'open') this.#acceptedUntil = connection.acceptedUntil;
       read(report);
     });
     this.#connection = connection;
@@ -300,6 +311,7 @@ export class Feed {
     raise(reached, this.position.seen);
     const isInStep = offer?.type === 'offer' && covers(reached, offer.vector);
     if (!isInStep && this.#setbacks.refusals >= REFUSALS_TO_LEAVE) this.#moveToNextGroup();
+    this.#listedChannels.clear();
     this.#machine.send(isInStep ? 'inStep' : 'caughtUp');
     // Its own stream may have replaced the shared one, which has the same client id.
     if (this.endpoint.options.client) this.#group.wishSoon({ reopen: true });
@@ -329,7 +341,7 @@ export class Feed {
     if (failure.status === 204) return this.#finish();
     if (!failure.final) return this.#onTrouble(failure);
     this.#machine.send('stop');
-    this.listener.onRefusal(new Refusal(failure.status, failure.message));
+    this.listener.onRefusal(Refusal.from(failure));
   }
 
   // Both ways.
@@ -337,9 +349,12 @@ export class Feed {
   /** @param {StreamEvent} event */
   #deliver(event) {
     if (isUnknownId(event)) this.position.forgetSeen();
-    if (event.type === 'token-expiring' || !this.position.add(event.identity)) return;
+    if (event.type === 'token-expiring') return;
     const { names, patterns } = this.selection;
     const named = { ...event, channel: this.selection.channelOf(event) };
+    if (isPresenceList(event)) this.#listedChannels.add(named.channel);
+    const followsList = PRESENCE_CHANGES.includes(event.type) && this.#listedChannels.has(named.channel);
+    if (!this.position.add(event.identity) && !followsList) return;
     const mayBeLast = event.reason && patterns.length === 0;
     this.listener.onMove();
     if (mayBeLast && names.length === 1) return this.#finish(named);
@@ -353,10 +368,10 @@ export class Feed {
     this.listener.onFinish(end);
   }
 
-  /** @param {{ message: string, status: number }} trouble */
-  #onTrouble({ message, status }) {
+  /** @param {{ message: string, status: number, code?: string }} trouble */
+  #onTrouble({ message, status, code }) {
     this.#rest(this.endpoint.pauseAfter(status, this.#setbacks.failures));
-    this.listener.onTrouble(message);
+    this.listener.onTrouble(message, code);
   }
 
   /** @param {number} ms */
@@ -370,6 +385,11 @@ export class Feed {
   #timeoutAfter(ms) {
     this.#timer.set(Math.min(ms, LONGEST_PAUSE_MS), () => this.#machine.send('timeout'));
   }
+}
+
+/** @param {StreamEvent} event */
+function isPresenceList({ type, identity }) {
+  return type === 'clients' && !identity;
 }
 
 /**

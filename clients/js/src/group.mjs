@@ -1,4 +1,5 @@
 import { Leader } from './leader.mjs';
+import { fitsOneRequest } from './selection.mjs';
 import { Machine, STATES } from './states.mjs';
 import { Timer } from './timer.mjs';
 /** @import { PageChange, Platform } from './browser.mjs' */
@@ -9,8 +10,6 @@ const GATHER_MS = 20; // changes within this time become one wish
 const WATCH_MS = 1500;
 const UNANSWERED_WISHES = 2;
 const REPEAT_WISH_MS = 30_000;
-const MOST_KEYS = 250; // below the default of stream.max_channels
-const LONGEST_QUERY = 7000; // proxies take about 8 KB
 
 /**
  * The feeds of this tab that share one stream, and the tab's part in it: see `STATES.tab`. Groups of the same name in
@@ -91,7 +90,7 @@ export class Group {
     const before = new Set([...this.#feeds].flatMap(({ selection }) => selection.keys));
     const after = [...new Set([...before, ...feed.selection.keys])];
     if (before.size === 0 || after.length === before.size) return true;
-    return after.length <= MOST_KEYS && after.join('&').length <= LONGEST_QUERY;
+    return fitsOneRequest(after);
   }
 
   #meetTabs() {
@@ -162,6 +161,7 @@ export class Group {
 
   /** @param {PageChange} change */
   #onPageChange(change) {
+    if (change === 'visibility') return;
     if (change === 'resumed' && !this.#machine.is('frozen')) return;
     if (change === 'resumed') this.#tabs = this.#meetTabs();
     if (change !== 'online') this.#machine.send(change);

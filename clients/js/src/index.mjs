@@ -1,6 +1,6 @@
 // The entry of the package, and its public types. Importing it does nothing, so a server may render the page.
 import { browser } from './browser.mjs';
-import { splitQuery, withNode } from './options.mjs';
+import { optionsAmong, splitQuery, withNode } from './options.mjs';
 import { PageSubscription } from './subscription.mjs';
 import { PageValues } from './values.mjs';
 
@@ -11,17 +11,19 @@ import { PageValues } from './values.mjs';
  * @returns {Subscription}
  */
 export function subscribe(channels, options) {
-  return /** @type {Subscription} */ (new PageSubscription(browser, channels, withNode(options)));
+  const all = withNode(optionsAmong('subscribe', options, arguments[2]));
+  return /** @type {Subscription} */ (new PageSubscription(browser, channels, all));
 }
 
 /**
- * The current value of each channel, on a stream of its own. The channels must lie in groups with `latest`.
+ * Returns a map with the current value of each channel, and keeps it up to date. The channels must be in groups with
+ * `latest`. All calls of a page share one connection.
  * @param {ValuesQuery} query
  * @param {Partial<ValuesOptions>} [options] `node` is needed, here or in `query`.
  * @returns {Values}
  */
 export function values(query, options) {
-  const [channels, all] = splitQuery(query, options);
+  const [channels, all] = splitQuery(query, optionsAmong('values', options, arguments[2]));
   return new PageValues(browser, channels, withNode(all, 'values'));
 }
 
@@ -57,7 +59,15 @@ export function values(query, options) {
  * @typedef {MessageEvent<string> & { readonly channel?: string, readonly reason?: Ending }} ChannelEvent
  */
 
-/** @typedef {Event & { readonly message: string }} ProblemEvent */
+/**
+ * `code` is the node's error code. It is undefined for network errors, proxies and 0.2.0 nodes.
+ * @typedef {Event & { readonly message: string, readonly code?: string }} ProblemEvent
+ */
+
+/**
+ * A failed request. `status` is 0 if there was no response, and `code` is as in `ProblemEvent`.
+ * @typedef {Error & { readonly status: number, readonly code?: string }} RequestError
+ */
 
 /**
  * `readyState` is 0 while it connects, 1 when it is open, and 2 when it is closed. `finished` settles when all channels
@@ -100,6 +110,6 @@ export function values(query, options) {
  * @property {boolean} closed By `close`, or as the node refuses for good.
  * @property {((channels: string[]) => void) | null} onchange Gets the channels that are new, different or removed.
  * @property {(() => void) | null} onstatus `current`, `error` or `closed` has changed.
- * @property {((error: Error) => void) | null} onerror Unless it is `closed`, it tries again.
+ * @property {((error: RequestError) => void) | null} onerror Unless it is `closed`, it tries again.
  * @property {() => void} close No callback is called after it.
  */

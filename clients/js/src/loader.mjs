@@ -3,6 +3,7 @@ import { isUnknownId } from './position.mjs';
 import { Timer } from './timer.mjs';
 /** @import { Platform } from './browser.mjs' */
 /** @import { FeedEvent } from './feed.mjs' */
+/** @import { Position } from './position.mjs' */
 
 const FIRST_RELOAD_MS = 500;
 const LONGEST_RELOAD_MS = 30_000;
@@ -11,7 +12,7 @@ const LONGEST_RELOAD_MS = 30_000;
  * @typedef {{ event?: FeedEvent, isLast: boolean }} Delivery
  * @typedef {object} LoaderListener
  * @property {(delivery: Delivery) => void} deliver
- * @property {(id: string) => void} startAt Lets the feed begin anew after this id; without one, now.
+ * @property {(id: string) => Position} startAt Lets the feed begin anew after this id; without one, now.
  * @property {(message: string) => void} onError
  */
 
@@ -29,6 +30,10 @@ export class Loader {
   #held = [];
   #loadsSinceEvent = 0;
   #loadedId = '';
+  /** @type {Position | null} The position that started at `#loadedId`. */
+  #loadedPosition = null;
+  /** How many of the held events came before the feed had its position. They are the earlier events of runs. */
+  #replayed = 0;
 
   /**
    * @param {Platform} platform
@@ -57,6 +62,7 @@ export class Loader {
   onCurrent() {
     if (this.#step !== 'placing') return;
     this.#step = 'loading';
+    this.#replayed = this.#held.length;
     new Promise((resolve) => resolve(this.#load())).then(
       (state) => this.#onLoaded(state?.lastEventId),
       (error) => this.#onFailure(error),
@@ -70,6 +76,7 @@ export class Loader {
 
   /** @param {string} id The event log may have lost the event with this ID. */
   #onUnknownId(id) {
+    this.#loadedPosition = null;
     // The node now sends these again, and the page does not get the gap that would announce duplicates.
     if (this.#step === 'placing') this.#held = [];
     // The state may return to the loaded ID, which is not to blame for this gap.
@@ -81,10 +88,19 @@ export class Loader {
     if (this.#step === 'closed') return;
     this.#step = 'loaded';
     const held = this.#held.splice(0);
-    // The same id again has just brought a gap. The state has not changed since, so it has none of the held events.
-    if (!id || id === this.#loadedId) return held.forEach((delivery) => this.receive(delivery));
-    this.#loadedId = id;
-    this.#listener.startAt(id);
+    if (id && id !== this.#loadedId) {
+      this.#loadedId = id;
+      this.#loadedPosition = this.#listener.startAt(id);
+      return;
+    }
+    // The same ID again has just brought a gap. The state has not changed since, so of the held events it can have only
+    // the beginning of a run.
+    const start = id ? this.#loadedPosition : null;
+    for (const [index, { event, isLast }] of held.entries()) {
+      const isInState = index < this.#replayed && start?.startedAfter(event?.identity);
+      if (!isInState) this.receive({ event, isLast });
+      else if (isLast) this.receive({ isLast });
+    }
   }
 
   /** @param {unknown} error */

@@ -5,7 +5,7 @@ const OPTION_NAMES = ['node', 'load', 'last', 'resume', 'token', 'user', 'client
 export const VALUES_OPTION_NAMES = ['node', 'token', 'user', 'withCredentials'];
 
 /**
- * The package does not come from a node, so it has to be told of one.
+ * The package does not come from a node, so the caller must name one.
  * @param {Partial<Options>} options
  */
 export function withNode(options, caller = 'subscribe') {
@@ -33,15 +33,52 @@ export function hasLast({ last }) {
 }
 
 /**
- * Names the mistakes that would otherwise leave a subscription open and silent.
- * @param {string[]} names Channels that are no patterns.
- * @param {Partial<Options>} options
+ * Returns the options, and warns if the arguments after the channels are something else.
+ * @template {object} T
+ * @param {'subscribe' | 'values'} caller
+ * @param {T | undefined} options
+ * @param {unknown} third
+ * @returns {Partial<T>}
  */
-export function warnOfMistakes(names, options, known = OPTION_NAMES) {
-  for (const name of names.filter((each) => each.includes('*'))) {
-    const quoted = JSON.stringify(name);
+export function optionsAmong(caller, options, third) {
+  const isMisplaced = options !== undefined && (typeof options !== 'object' || Array.isArray(options));
+  if (isMisplaced || third !== undefined) {
+    const callback = caller === 'values' ? 'onchange' : 'onmessage';
+    warn(
+      `${caller}(channels, options) ignores other arguments. ` +
+        `Pass several channels as an array, and assign a callback to ${callback} of the result`,
+    );
+  }
+  return (!isMisplaced && options) || {};
+}
+
+/** @param {Channel} channel */
+function warnOfChannel(channel) {
+  if (channel === undefined) return warn('a channel is undefined, so the channel named "undefined" is read');
+  if (typeof channel === 'object') {
+    const misplaced = Object.keys(channel).filter((key) => key !== 'match');
+    if (misplaced.length > 0) {
+      warn(`{ ${misplaced.join(', ')} } is ignored: expected a name or { match }, and then the options`);
+    } else if (typeof channel.match !== 'string') {
+      warn('match: expected one pattern as a string. For several, pass an array of { match }');
+    }
+    return;
+  }
+  const quoted = JSON.stringify(String(channel));
+  if (quoted.includes('*')) {
     warn(`${quoted} is one channel with a * in its name. For a pattern, write { match: ${quoted} }`);
   }
+}
+
+/**
+ * Warns about mistakes that would otherwise leave a subscription open and silent. It quotes no secrets.
+ * @param {Channel | readonly Channel[]} channels
+ * @param {Partial<Options>} options
+ */
+export function warnOfMistakes(channels, options, known = OPTION_NAMES) {
+  const all = [...new Set([channels].flat())];
+  const names = all.filter((each) => typeof each !== 'object');
+  all.forEach(warnOfChannel);
   for (const name of Object.keys(options).filter((each) => !known.includes(each))) {
     warn(`the option ${JSON.stringify(name)} is unknown, and ignored. There are: ${known.join(', ')}`);
   }

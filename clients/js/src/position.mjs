@@ -16,6 +16,8 @@ export class Position {
    * @type {Position | null}
    */
   replay = null;
+  /** @type {Vector} The events up to its first ID. */
+  #had = {};
   #knowsStart = false;
   #hasEvents = false;
 
@@ -66,8 +68,17 @@ export class Position {
    */
   noteStart(comment, vector) {
     if (this.#knowsStart) return;
+    if (comment === 'had' && !this.#hasEvents) raise(this.#had, vector);
     raise(this.seen, vector);
     this.#knowsStart = comment === 'current';
+  }
+
+  /**
+   * True if the node has said that the event comes before this position's first ID.
+   * @param {Vector} [identity]
+   */
+  startedAfter(identity) {
+    return identity !== undefined && covers(this.#had, identity);
   }
 
   /**
@@ -113,12 +124,4 @@ export function isUnknownId({ type, data }) {
  */
 export function isNodeId(id) {
   return /^\d+-[0-9a-v]{8}(~\d+-[0-9a-v]{8})?$/.test(id);
-}
-
-/**
- * `cursor.clean.head-epoch`, as only a stream of values has it.
- * @param {string} id
- */
-export function isValueId(id) {
-  return /^\d+\.\d+\.\d+-[0-9a-v]{8}$/.test(id);
 }

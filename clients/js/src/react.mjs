@@ -16,11 +16,12 @@ import { PageValues } from './values.mjs';
  * @typedef {object} Status
  * @property {0 | 1 | 2} readyState 0: connecting, as on a server; 1: open; 2: closed.
  * @property {string | null} error What went wrong last, until the stream is open again.
+ * @property {string | null} errorCode The node's code for `error`, if it has sent one.
  * @property {Ending | null} ended
  */
 
 /** @type {Status} */
-const FIRST_STATUS = { readyState: 0, error: null, ended: null };
+const FIRST_STATUS = { readyState: 0, error: null, errorCode: null, ended: null };
 
 /**
  * Subscribes while the component is mounted; with `null` to nothing. `reconnect` tries again, as after a login.
@@ -42,7 +43,7 @@ export function useSubscription(channels, options) {
     // `load` replaces the component's state, and may fetch another one by another token.
     if (progress.current.subject !== subject || load) progress.current = { subject };
     const kept = progress.current;
-    setStatus(kept.ended ? { readyState: 2, error: null, ended: kept.ended } : FIRST_STATUS);
+    setStatus(kept.ended ? { ...FIRST_STATUS, readyState: 2, ended: kept.ended } : FIRST_STATUS);
     if (!channels || kept.ended) return undefined;
     // A component's state does not outlive its page, so by default its position does not either.
     const all = withNode({ resume: false, ...plain, ...functionsOf(latest) });
@@ -70,6 +71,7 @@ export function useSubscription(channels, options) {
  * @property {ReadonlyMap<string, string>} values A new Map after each change.
  * @property {boolean} current
  * @property {string | null} error What went wrong last, until the values are current again.
+ * @property {string | null} errorCode The node's code for `error`, if it has sent one.
  */
 
 /** @type {ReadonlyMap<string, string>} */
@@ -98,8 +100,9 @@ export function useValues(query, { initial = NO_VALUES, ...options } = {}) {
     return () => map.close();
   }, [subject, typeof token === 'function' || token, attempt]);
 
-  const { values = initial, current = false, error = null } = shown.subject === subject ? shown : {};
-  return useMemo(() => ({ values, current, error, reconnect }), [values, current, error, reconnect]);
+  const { values = initial, current = false, error = null, errorCode = null } = shown.subject === subject ? shown : {};
+  const status = { values, current, error, errorCode, reconnect };
+  return useMemo(() => status, Object.values(status));
 }
 
 /**
@@ -107,9 +110,10 @@ export function useValues(query, { initial = NO_VALUES, ...options } = {}) {
  * @param {(news: Partial<ValuesStatus>) => void} onNews
  */
 function watchValues(map, onNews) {
-  const status = () => ({ current: map.current, error: map.error });
+  const status = () => ({ current: map.current, error: map.error, ...(map.error === null && { errorCode: null }) });
   const showAll = () => onNews({ ...status(), values: new Map(map) });
   map.onchange = showAll;
+  map.onerror = ({ code = null }) => onNews({ errorCode: code });
   // A first snapshot without values is no change, but it replaces what was shown.
   map.onstatus = () => (map.current && map.size === 0 ? showAll() : onNews(status()));
 }
@@ -153,7 +157,7 @@ function watch(subscription, latest, onStatus) {
   /** @param {Partial<Status>} news */
   const show = (news) => onStatus({ ...FIRST_STATUS, readyState: subscription.readyState, ...news });
   subscription.onopen = () => show({});
-  subscription.onerror = ({ message }) => show({ error: message });
+  subscription.onerror = ({ message, code = null }) => show({ error: message, errorCode: code });
   // A refusal has come to `onerror` already.
   subscription.finished.then((ended) => ended === 'closed' || show({ ended })).catch(() => {});
   for (const name of Object.keys(latest.current.on ?? {})) {

@@ -2,6 +2,8 @@
 /** @import { StreamEvent } from './parser.mjs' */
 
 export const PRESENCE_KEY = 'presence=true';
+const MAX_KEYS = 250; // below the default of stream.max_channels
+const MAX_QUERY_CHARS = 7000; // proxies accept about 8 KB
 
 /** The channels and patterns of one subscription. */
 export class ChannelSelection {
@@ -13,7 +15,7 @@ export class ChannelSelection {
     const all = [channels].flat();
     if (all.length === 0) throw new TypeError('subscribe: expected a channel, { match }, or a list of these');
     this.names = sortedSet(all.filter((each) => typeof each !== 'object').map(String));
-    this.patterns = sortedSet(all.filter((each) => typeof each === 'object').map(({ match }) => match));
+    this.patterns = sortedSet(all.filter((each) => typeof each === 'object').map(({ match }) => String(match)));
     /** Its parts of a stream's query, such as `channel=news`. The shared stream has the keys of all its feeds. */
     this.keys = [
       ...this.names.map((name) => `channel=${encodeURIComponent(name)}`),
@@ -37,6 +39,14 @@ export class ChannelSelection {
     const { channel } = JSON.parse(data);
     return this.names.includes(channel) || this.patterns.includes(channel) ? channel : undefined;
   }
+}
+
+/**
+ * True if nodes and proxies with their default limits accept a request with these keys.
+ * @param {string[]} keys
+ */
+export function fitsOneRequest(keys) {
+  return keys.length <= MAX_KEYS && keys.join('&').length <= MAX_QUERY_CHARS;
 }
 
 /** @param {string[]} texts */

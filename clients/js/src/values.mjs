@@ -7,8 +7,8 @@ import { ValueFeed } from './value_feed.mjs';
 /** @import { Refusal } from './refusal.mjs' */
 
 /**
- * What `values` returns. It calls the page in microtasks: so all that has come in one piece is one change, and a
- * callback that throws breaks nothing.
+ * What `values` returns. It calls the page's callbacks in microtasks, so that all values of one network chunk are one
+ * change, and a callback that throws breaks nothing.
  * @extends {Map<string, string>}
  */
 export class PageValues extends Map {
@@ -32,12 +32,7 @@ export class PageValues extends Map {
   });
   #feed;
   /**
-   * Gets the values between `reset` and `current`, also over several connections.
-   * @type {Map<string, string> | null}
-   */
-  #next = null;
-  /**
-   * What the page last knew of the channels that were written since.
+   * The previous values of the channels that were written since the last `onchange`.
    * @type {Map<string, string | undefined>}
    */
   #before = new Map();
@@ -50,24 +45,22 @@ export class PageValues extends Map {
    */
   constructor(platform, channels, options) {
     super();
-    // A page that does not wait for it is not to see an unhandled rejection.
+    // A page that does not wait for it must not get an unhandled rejection.
     this.ready.catch(() => {});
-    const { names, keys } = new ChannelSelection(channels);
-    const { node, token, withCredentials } = options;
-    warnOfMistakes(names, options, VALUES_OPTION_NAMES);
-    this.#feed = new ValueFeed(new Endpoint(platform, names, { node, token, withCredentials }), keys, {
-      onReset: () => {
-        this.#next = new Map();
-        this.#setStatus(false, this.error);
-      },
-      onValue: (channel, data) => this.#put(channel, data),
+    // Vue's `ref` and `reactive` call methods on a proxy, which has no private fields.
+    this.close = this.close.bind(this);
+    const selection = new ChannelSelection(channels);
+    const { node, token, user, withCredentials } = options;
+    warnOfMistakes(channels, options, VALUES_OPTION_NAMES);
+    const endpoint = new Endpoint(platform, selection.names, { node, token, user, withCredentials });
+    this.#feed = new ValueFeed(endpoint, selection, {
+      onChanges: (changes, isSnapshot) => this.#apply(changes, isSnapshot),
       onCurrent: () => {
-        this.#swap();
         this.#setStatus(true, null);
         this.#resolve();
       },
-      onFrozen: () => this.#setStatus(false, this.error),
-      onTrouble: (refusal, isFinal) => this.#onTrouble(refusal, isFinal),
+      onStale: () => this.#setStatus(false, this.error),
+      onError: (refusal, isFinal) => this.#onError(refusal, isFinal),
     });
   }
 
@@ -78,28 +71,26 @@ export class PageValues extends Map {
   }
 
   /**
+   * @param {Map<string, string | null>} changes
+   * @param {boolean} isSnapshot
+   */
+  #apply(changes, isSnapshot) {
+    if (isSnapshot) for (const channel of this.keys()) if (!changes.has(channel)) this.#put(channel, null);
+    for (const [channel, data] of changes) this.#put(channel, data);
+  }
+
+  /**
    * @param {string} channel
    * @param {string | null} data
    */
   #put(channel, data) {
-    if (!this.#next && !this.#before.has(channel)) {
-      if (this.#before.size === 0) this.#tell(() => this.#tellChanges());
-      this.#before.set(channel, this.get(channel));
-    }
-    const map = this.#next ?? this;
-    if (data === null) map.delete(channel);
-    else map.set(channel, data);
+    if (this.#before.size === 0) this.#notify(() => this.#reportChanges());
+    if (!this.#before.has(channel)) this.#before.set(channel, this.get(channel));
+    if (data === null) this.delete(channel);
+    else this.set(channel, data);
   }
 
-  #swap() {
-    const next = this.#next;
-    if (!next) return;
-    this.#next = null;
-    for (const channel of this.keys()) if (!next.has(channel)) this.#put(channel, null);
-    for (const [channel, data] of next) this.#put(channel, data);
-  }
-
-  #tellChanges() {
+  #reportChanges() {
     const changed = [...this.#before.keys()].filter((channel) => this.#before.get(channel) !== this.get(channel));
     this.#before.clear();
     if (changed.length > 0) this.onchange?.(changed);
@@ -110,7 +101,7 @@ export class PageValues extends Map {
    * @param {string | null} error
    */
   #setStatus(current, error) {
-    if (current !== this.current || error !== this.error || this.closed) this.#tell(() => this.onstatus?.());
+    if (current !== this.current || error !== this.error || this.closed) this.#notify(() => this.onstatus?.());
     this.current = current;
     this.error = error;
   }
@@ -119,22 +110,21 @@ export class PageValues extends Map {
    * @param {Refusal} refusal
    * @param {boolean} isFinal
    */
-  #onTrouble(refusal, isFinal) {
+  #onError(refusal, isFinal) {
     if (isFinal) this.#end(refusal);
     this.#setStatus(false, refusal.message);
-    this.#tell(() => this.onerror?.(refusal));
+    this.#notify(() => this.onerror?.(refusal));
   }
 
   /** @param {Error} reason */
   #end(reason) {
     this.closed = true;
-    this.#next = null;
     this.#feed.close();
     this.#reject(reason);
   }
 
   /** @param {() => void} call */
-  #tell(call) {
+  #notify(call) {
     queueMicrotask(() => this.#isClosedByPage || call());
   }
 }

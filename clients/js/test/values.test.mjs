@@ -8,7 +8,7 @@ import { Proxy } from '../../../tests/harness/proxy.mjs';
 import { lastBeforeValues, released } from '../../../tests/harness/released.mjs';
 import { scenario } from '../../../tests/harness/stage.mjs';
 import { secret } from '../../../tests/harness/tenants.mjs';
-import { pause, until } from '../../../tests/harness/wait.mjs';
+import { pause, stretched, until } from '../../../tests/harness/wait.mjs';
 import { urlOf } from '../../test/library.mjs';
 import { values } from '../src/index.mjs';
 import { Client } from '../src/server/index.mjs';
@@ -154,30 +154,37 @@ describe('values', { concurrency: 3 }, () => {
     assert.deepEqual([seen.errors, states], [['no heartbeat for 5 s'], [false, true]]);
   });
 
-  scenario("a token is renewed on the open stream, and the node's refusals are final", async (stage) => {
-    const node = await stage.node(
-      { ...config, auth: ['jwt'], jwt: { secret, leeway: '0s' } },
-      { env: { AUTH_EXPIRY_WARNING: '3s' } },
-    );
-    const backend = new Client(urlOf(node), { secret });
-    const token = () => backend.token('ann', { subscribe: ['s/*', 'news/*'], expires: 5 });
-    let issued = 0;
-    const seen = watchValues(stage, node, { token: () => ((issued += 1), token()) });
-    for (const [status, options] of [
-      [401],
-      [403, { token, channel: '__proto__' }],
-      [400, { token, match: 'news/*' }],
-    ]) {
-      const { map } = watchValues(stage, node, options);
-      await assert.rejects(map.ready, { status });
-      assert.ok(map.closed && map.error);
-    }
-    // Renewals are 2 to 3 s apart, so the first token has expired by the third one.
-    await until('three renewals', () => issued >= 4, 20000);
-    await backend.publish('s/1', 1);
-    await seen.becomes({ 's/1': '1' });
-    assert.deepEqual(seen.errors, []);
-  });
+  scenario(
+    "a token is renewed on the open stream, and the node's refusals are final",
+    async (stage) => {
+      const [lifetime, warning] = [5, 3].map((seconds) => Math.round(stretched(seconds)));
+      const node = await stage.node(
+        { ...config, auth: ['jwt'], jwt: { secret, leeway: '0s' } },
+        { env: { AUTH_EXPIRY_WARNING: `${warning}s` } },
+      );
+      const backend = new Client(urlOf(node), { secret });
+      const token = () => backend.token('ann', { subscribe: ['s/*', 'news/*'], expires: lifetime });
+      let issued = 0;
+      const seen = watchValues(stage, node, { token: () => ((issued += 1), token()) });
+      for (const [status, options] of [
+        [401],
+        [403, { token, channel: '__proto__' }],
+        [400, { token, match: 'news/*' }],
+      ]) {
+        const { map } = watchValues(stage, node, options);
+        await assert.rejects(map.ready, { status });
+        assert.ok(map.closed && map.error);
+      }
+      await seen.map.ready;
+      // The stream's first token has expired by the third renewal.
+      const before = issued;
+      await until('three renewals', () => issued >= before + 3, 4000 * lifetime);
+      await backend.publish('s/1', 1);
+      await seen.becomes({ 's/1': '1' });
+      assert.deepEqual(seen.errors, []);
+    },
+    { seconds: 120 },
+  );
 
   scenario('close ends the stream, and nobody waits for ever', async (stage) => {
     const node = await nodeWith(stage, { 's/1': '1', 's/2': '2' });

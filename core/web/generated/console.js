@@ -15,19 +15,20 @@ const block=this.#block;const[word,text=""]=comment.split(/ ([^]*)/);if(word==="
 dentity")block.identity=parseVector(text);if(word==="current")this.lastId=block.id??this.lastId;if(word==="had"||word===
 "current")onNote(word,text)}#endBlock(onEvent){const{id=this.lastId,type,data,cut=false,...comments}=this.#block;this.#block=
 {};this.lastId=id;if(data===void 0||type==="sse-cluster-position")return;onEvent({id,type:type||"message",data,cut,...comments})}#shortened(text){
-if(text.length>this.#most)this.#block.cut=true;return text.slice(0,this.#most)}};var Refusal2=class _Refusal extends Error{constructor(status,detail){
-super(detail);this.status=status}static of(status,body){return new _Refusal(status,String(parseJson(body)?.detail||`the \
-node answered ${status}`).slice(0,500))}};function parseJson(text){try{return JSON.parse(text)}catch{return void 0}}var kForNow=[
-429,502,503,504];var kFirstRetry=2e3;var kMostRetry=3e4;async function follow2({parser,signal,ask,tell:tell2,each,single=false}){
-for(let failures=0;!signal.aborted;){tell2("connecting");let problem;const answer=await streamOf(ask(parser.lastId)).catch(
-error=>{if(error instanceof Refusal2&&!kForNow.includes(error.status))throw error;problem=error});if(answer===null)return!signal.
-aborted;failures=answer?0:failures+1;if(answer){parser.lastId||=answer.headers.get("Last-Event-ID")??"";tell2("open");await readAll(
-answer.body,text=>parser.feed(text,each));const{behindEnd}=parser;parser.broken();if(behindEnd&&single)return true;if(behindEnd)
-continue}if(signal.aborted)return;const wait=Math.min(kMostRetry,(parser.retry??kFirstRetry)*2**Math.max(0,failures-1));
-tell2(answer?"ended":"no answer",wait,problem);if(!signal.aborted)await pause(wait,signal)}}async function refusal2(answer){
-return Refusal2.of(answer.status,await answer.text().catch(()=>""))}async function streamOf(asked){const answer=await asked;
-if(answer.status===204)return null;if(answer.status!==200)throw await refusal2(answer);if(/^text\/event-stream\b/.test(answer.
-headers.get("Content-Type")??""))return answer;throw new Refusal2(200,"the answer is no event stream")}async function readAll(body,take){
+if(text.length>this.#most)this.#block.cut=true;return text.slice(0,this.#most)}};var Refusal2=class _Refusal extends Error{constructor(status,detail,code){
+super(detail);this.status=status;this.code=code}static of(status,body){const{detail,code}=parseJson(body)??{};const message=String(
+detail||`the node answered ${status}`).slice(0,500);return new _Refusal(status,message,typeof code==="string"?code:void 0)}static from({
+status,message,code}){return new _Refusal(status,message,code)}};function parseJson(text){try{return JSON.parse(text)}catch{
+return void 0}}var kForNow=[429,502,503,504];var kFirstRetry=2e3;var kMostRetry=3e4;async function follow2({parser,signal,
+ask,tell:tell2,each,single=false}){for(let failures=0;!signal.aborted;){tell2("connecting");let problem;const answer=await streamOf(
+ask(parser.lastId)).catch(error=>{if(error instanceof Refusal2&&!kForNow.includes(error.status))throw error;problem=error});
+if(answer===null)return!signal.aborted;failures=answer?0:failures+1;if(answer){parser.lastId||=answer.headers.get("Last-\
+Event-ID")??"";tell2("open");await readAll(answer.body,text=>parser.feed(text,each));const{behindEnd}=parser;parser.broken();
+if(behindEnd&&single)return true;if(behindEnd)continue}if(signal.aborted)return;const wait=Math.min(kMostRetry,(parser.retry??
+kFirstRetry)*2**Math.max(0,failures-1));tell2(answer?"ended":"no answer",wait,problem);if(!signal.aborted)await pause(wait,
+signal)}}async function refusal2(answer){return Refusal2.of(answer.status,await answer.text().catch(()=>""))}async function streamOf(asked){
+const answer=await asked;if(answer.status===204)return null;if(answer.status!==200)throw await refusal2(answer);if(/^text\/event-stream\b/.
+test(answer.headers.get("Content-Type")??""))return answer;throw new Refusal2(200,"the answer is no event stream")}async function readAll(body,take){
 if(!body)return;const reader=body.pipeThrough(new TextDecoderStream).getReader();for(;;){const chunk=await reader.read().
 catch(()=>null);if(!chunk||chunk.done)return;take(chunk.value)}}function pause(ms,signal){return new Promise(resolve=>{setTimeout(
 resolve,ms);signal.addEventListener("abort",resolve,{once:true})})}Object.assign(globalThis,{EventParser:EventParser2,Refusal:Refusal2,

@@ -12,6 +12,12 @@ export class Network {
     Object.assign(this, { clock, cluster, holds, latencyMs });
   }
 
+  breakDown() {
+    this.outage = this.clock.pick([0, 404, 500, 502, 521]);
+    this.answers.forEach((answer) => answer.end());
+    this.clock.after(this.clock.below(8000), () => (this.outage = undefined));
+  }
+
   /** `inPage` runs a call in the page, as soon as that runs. Returns a function that aborts the request. */
   request(url, method, token, receiver, inPage) {
     const wire = this.clock.wire(this.latencyMs);

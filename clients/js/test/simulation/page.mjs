@@ -2,9 +2,11 @@
 export class Page {
   groups = new Map();
   routes = new Map();
+  valueHubs = new Map();
   /** 'running'; 'hung', as in an alert(); 'frozen', where messages still come; 'gone'. */
   state = 'running';
   #browser;
+  #isHidden = false;
   #postponed = [];
   #watchers = new Set();
   #cleanups = new Set();
@@ -21,6 +23,11 @@ export class Page {
 
   hang() {
     this.state = 'hung';
+  }
+
+  setHidden(isHidden) {
+    this.#isHidden = isHidden;
+    this.#notify('visibility');
   }
 
   freeze() {
@@ -46,8 +53,9 @@ export class Page {
   }
 
   run(call) {
-    if (this.state === 'running') call();
-    else this.#postponed.push(call);
+    if (this.state !== 'running') return void this.#postponed.push(call);
+    if (this.valueHubs.size > 0) this.#browser.clock.hasPromises = true; // values() calls the page in microtasks
+    call();
   }
 
   #notify(change) {
@@ -58,6 +66,10 @@ export class Page {
 
   now() {
     return this.#browser.clock.now;
+  }
+
+  isHidden() {
+    return this.#isHidden;
   }
 
   uniqueName() {
@@ -90,7 +102,15 @@ export class Page {
     return () => this.#watchers.delete(watcher);
   }
 
+  /** With `browser.meetWithoutLocks`, the site uses plain HTTP. */
   meetTabs(name, onMessage) {
+    if (this.#browser.meetWithoutLocks) return this.#browser.meetWithoutLocks(this, name, onMessage);
+    const requestTurn = (steal, onOutcome) => this.#requestLock(name, steal, onOutcome);
+    return { ...this.openChannel(name, onMessage), requestTurn };
+  }
+
+  /** Browsers lose no messages. Feeds must survive a loss all the same, but a queue of tabs need not. */
+  openChannel(name, onMessage) {
     const { clock, channels } = this.#browser;
     const wire = clock.wire(10);
     const receive = (message) => {
@@ -101,14 +121,14 @@ export class Page {
     const post = (message) => {
       clock.log(this.pageName, 'posts', message);
       for (const other of channels) {
-        const isLost = this.#browser.losesMessages && clock.oneIn(4);
+        const isLost = this.#browser.losesMessages && !('rank' in message) && clock.oneIn(4);
         if (other !== own && other.name === name && !isLost) other.receive(message);
       }
     };
     const close = () => channels.delete(own);
     channels.add(own);
     this.#cleanups.add(close);
-    return { post, close, requestTurn: (steal, onOutcome) => this.#requestLock(name, steal, onOutcome) };
+    return { post, close };
   }
 
   /** The first one in the line holds the lock. */

@@ -41,7 +41,7 @@ const HAPPENINGS = [
   [1, ({ browser }) => (browser.losesMessages = !browser.losesMessages)],
   [2, (simulation) => simulation.breakCluster()],
   [1, ({ network }) => network.answers.forEach((answer) => answer.die())],
-  [1, (simulation) => simulation.breakNetwork()],
+  [1, ({ network }) => network.breakDown()],
 ].flatMap(([weight, happening]) => Array(weight).fill(happening));
 
 /** One seeded simulation of a browser with several tabs, under faults. */
@@ -54,9 +54,9 @@ export class Simulation {
   #Subscription;
   #hasOwnIds;
 
-  constructor(seed, Subscription, isVerbose = false) {
+  constructor(seed, { PageSubscription, meetWithoutLocks }, isVerbose = false) {
     const clock = new Clock(seed, isVerbose);
-    this.#Subscription = Subscription;
+    this.#Subscription = PageSubscription;
     const hasLog = seed % 4 === 0;
     this.#hasOwnIds = clock.oneIn(5) && !hasLog;
     const setting = {
@@ -72,6 +72,7 @@ export class Simulation {
     this.cluster = new Cluster(clock, setting);
     this.network = new Network(clock, this.cluster, setting);
     this.browser = { clock, network: this.network, locks: new Map(), channels: new Set(), names: 0 };
+    if (seed % 8 === 6) this.browser.meetWithoutLocks = meetWithoutLocks;
     this.signIn('ann');
   }
 
@@ -131,12 +132,6 @@ export class Simulation {
     const { cluster, clock } = this;
     if (cluster.hasLog && !clock.oneIn(3)) cluster.rollBack(1 + clock.below(12));
     else cluster.kill(clock.below(3));
-  }
-
-  breakNetwork() {
-    this.network.outage = this.clock.pick([0, 404, 500, 502, 521]);
-    this.network.answers.forEach((answer) => answer.end());
-    this.clock.after(this.clock.below(8000), () => (this.network.outage = undefined));
   }
 
   openTab() {

@@ -1,0 +1,84 @@
+// Races that need an exact order of responses. The test plays the node, on the platform of the simulation.
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { PageSubscription } from '../src/subscription.mjs';
+import { PageValues } from '../src/values.mjs';
+import { Clock } from './simulation/clock.mjs';
+import { Page } from './simulation/page.mjs';
+
+const head = { status: 200, headers: new Map([['Content-Type', 'text/event-stream']]) };
+const idOf = (number) => `${number}-eeeeeee0`;
+const opening = (number) => `id: ${idOf(number)}\n\n`;
+const current = (number) => `: current ${idOf(number)}\n`;
+const list = (...clients) => `: channel room\nevent: clients\ndata: ${JSON.stringify(clients)}\n\n`;
+const joined = (number, client) =>
+  `: channel room\n: identity ${idOf(number)}\nid: ${idOf(number)}\nevent: client-joined\ndata: ${client}\n\n`;
+
+/** `requests` has the requests that the page has made and not aborted. */
+function scriptedPage() {
+  const clock = new Clock(1);
+  const requests = [];
+  const request = (url, method, token, receiver) => {
+    const entry = { send: (text) => receiver.onText(text, head) };
+    requests.push(entry);
+    return () => requests.includes(entry) && requests.splice(requests.indexOf(entry), 1);
+  };
+  const page = new Page({ clock, network: { request }, locks: new Map(), channels: new Set(), names: 0 });
+  return { clock, page, requests };
+}
+
+/** A page with a shared stream, and a second subscription that is catching up with a request of its own. */
+async function pageThatCatchesUp() {
+  const { clock, page, requests } = scriptedPage();
+  new PageSubscription(page, 'room', { presence: true });
+  await clock.run(100);
+  requests[0].send(opening(1) + list() + current(1));
+  const late = new PageSubscription(page, 'room', { presence: true, resume: false });
+  await clock.run(100);
+  assert.equal(requests.length, 2);
+  return { clock, page, requests, late };
+}
+
+/** Returns each list of clients that the page has had, after the shared stream has sent a list that is out of date. */
+async function listsAfterRace(ownOpening) {
+  const { clock, page, requests, late } = await pageThatCatchesUp();
+  const lists = [];
+  late.onclients = ({ data }) => lists.push(JSON.parse(data));
+  late.onclientjoined = ({ data }) => lists.push([...lists.at(-1), data]);
+  // Another channel makes the leader open a new stream, which begins with a list.
+  new PageSubscription(page, 'news', {});
+  await clock.run(100);
+  const [own, shared] = requests;
+  shared.send(opening(1) + list() + current(1) + joined(2, 'ann'));
+  own.send(ownOpening + list('ann') + current(2));
+  return lists;
+}
+
+test('a presence list that is older than the position of a subscription is not applied', async () => {
+  assert.deepEqual(await listsAfterRace(opening(2)), [['ann']]);
+});
+
+test('an older presence list from another relay node is followed by the joins that it lacks', async () => {
+  assert.deepEqual((await listsAfterRace('id: 7-fffffff0\n\n')).at(-1), ['ann']);
+});
+
+test('a frozen page closes the request of a subscription that is catching up, and repeats it later', async () => {
+  const { clock, page, requests, late } = await pageThatCatchesUp();
+  page.freeze();
+  assert.equal(requests.length, 0);
+  page.wake();
+  await clock.run(100);
+  requests[0].send(opening(1) + list() + current(1));
+  await clock.run(100);
+  requests.at(-1).send(opening(1) + list() + current(1));
+  assert.equal(late.readyState, 1);
+});
+
+test('a request that never gets a connection recommends HTTP/2', async () => {
+  const { clock, page } = scriptedPage();
+  const errors = [];
+  new PageValues(page, ['a'], {}).onerror = ({ message }) => errors.push(message);
+  new PageSubscription(page, 'a', {}).onerror = ({ message }) => errors.push(message);
+  await clock.run(21_000);
+  assert.equal(errors.filter((message) => /six connections.*HTTP\/2/.test(message)).length, 2);
+});
