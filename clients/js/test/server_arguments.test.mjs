@@ -1,5 +1,6 @@
 // How the server SDK treats mistakes in its arguments, and how its objects and errors behave in an application.
 import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
 import test from 'node:test';
 import { inspect } from 'node:util';
 import { Client, Denied, Unavailable } from '../src/server/index.mjs';
@@ -125,6 +126,14 @@ test('a permanent local error is not retried', async () => {
   assert.equal(retries, 0);
   assert.throws(() => new Client('http://127.0.0.1:80800'), TypeError);
   assert.throws(() => clientWith({ retryTimeout: '30s' }), /retryTimeout: expected a number of seconds/);
+});
+
+test("a client and its subscriptions work inside Vue's ref", async () => {
+  const { ref } = createRequire(new URL('../../../tests/', import.meta.url))('@vue/reactivity');
+  const state = ref({ client: clientWith() });
+  assert.equal(await state.value.client.publish('a', 1), '1');
+  state.value.events = state.value.client.subscribe('a');
+  assert.equal((await state.value.events.return()).done, true);
 });
 
 test('a failed batch is short when it is printed, and has the code of each line', async () => {
