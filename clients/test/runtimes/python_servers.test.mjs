@@ -103,6 +103,7 @@ const cases = {
 
 for (const python of [pythonVersion('oldest'), pythonVersion('newest')]) {
   for (const [title, [check, argument]] of Object.entries(cases)) {
-    scenario(`${python.name}: ${title}`, (stage) => check(stage, python, argument), { seconds: 120, skip: python.skip });
+    const options = { seconds: 120, skip: python.skip };
+    scenario(`${python.name}: ${title}`, (stage) => check(stage, python, argument), options);
   }
 }
