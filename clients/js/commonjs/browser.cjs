@@ -22,18 +22,23 @@ __export(stdin_exports, {
   browser: () => browser
 });
 module.exports = __toCommonJS(stdin_exports);
+var import_election = require("./election.cjs");
 const browser = {
   pageName: uniqueName(),
   /** @type {Map<string, Group>} */
   groups: /* @__PURE__ */ new Map(),
   /** @type {Map<string, Route>} */
   routes: /* @__PURE__ */ new Map(),
+  /** @type {Map<string, ValueHub>} */
+  valueHubs: /* @__PURE__ */ new Map(),
   storage: { get: getStored, set: setStored },
   now: () => Date.now(),
+  isHidden: () => globalThis.document?.visibilityState === "hidden",
   uniqueName,
   baseUrl,
   after,
   request,
+  openChannel,
   meetTabs,
   watchPage
 };
@@ -81,16 +86,28 @@ async function readResponse(response, signal, { onHead, onText, onEnd }) {
     onText?.(decoder.decode(piece.value, { stream: true }), response);
   }
 }
-function meetTabs(name, onMessage) {
-  let channel = globalThis.navigator?.locks ? new BroadcastChannel(name) : null;
+function isInsecurePage() {
+  return globalThis.isSecureContext === false;
+}
+function openChannel(name, onMessage) {
+  let channel = null;
+  try {
+    if (globalThis.navigator?.locks || isInsecurePage()) channel = new BroadcastChannel(name);
+  } catch {
+  }
   channel?.addEventListener("message", ({ data }) => onMessage(data));
-  function post(message) {
-    channel?.postMessage(message);
-  }
-  function close() {
-    channel?.close();
-    channel = null;
-  }
+  return {
+    post: (message) => channel?.postMessage(message),
+    close: () => {
+      channel?.close();
+      channel = null;
+    }
+  };
+}
+function meetTabs(name, onMessage) {
+  if (isInsecurePage()) return (0, import_election.meetWithoutLocks)(browser, name, onMessage);
+  const { post, close } = openChannel(name, onMessage);
+  let hasLocks = Boolean(globalThis.navigator?.locks);
   function requestTurn(steal, onOutcome) {
     const controller = new AbortController();
     const { signal } = controller;
@@ -102,10 +119,11 @@ function meetTabs(name, onMessage) {
     const onRejected = (error) => {
       if (signal.aborted) return;
       if (error?.name === "AbortError") return onOutcome("ousted");
+      hasLocks = false;
       close();
       hold();
     };
-    if (channel) navigator.locks.request(name, steal ? { steal } : { signal }, hold).catch(onRejected);
+    if (hasLocks) navigator.locks.request(name, steal ? { steal } : { signal }, hold).catch(onRejected);
     else queueMicrotask(hold);
     return () => controller.abort();
   }
@@ -118,7 +136,8 @@ function watchPage(onChange) {
     [globalThis, "pageshow", "resumed"],
     [globalThis.document, "freeze", "frozen"],
     [globalThis.document, "resume", "resumed"],
-    [globalThis, "online", "online"]
+    [globalThis, "online", "online"],
+    [globalThis.document, "visibilitychange", "visibility"]
   ];
   for (const [target, type, change] of changes) {
     target?.addEventListener?.(type, () => onChange(change), { signal: controller.signal });

@@ -25,9 +25,9 @@ __export(stdin_exports, {
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_parser = require("./parser.cjs");
-var import_position = require("./position.cjs");
 var import_refusal = require("./refusal.cjs");
 var import_timer = require("./timer.cjs");
+var import_value_id = require("./value_id.cjs");
 var import_vector = require("./vector.cjs");
 const ANSWER_MS = 2e4;
 const USUAL_HEARTBEAT_MS = 25e3;
@@ -38,8 +38,14 @@ const HEAD_START_MS = 2e3;
 const POLL_WAIT_MS = 2e4;
 const POLLING_MS = 3e5;
 const VALUES_POLL_MS = 1e3;
+const CONNECTION_LIMIT_HINT = ". Over HTTP/1.1, a browser opens at most six connections to a host; if they are all in use, switch to HTTP/2";
 class Connection {
-  token = "";
+  /** True until the token function has returned, and also if it has failed. */
+  awaitsToken = true;
+  #token = "";
+  /** A poll has succeeded with this token. */
+  #hasTokenWorked = false;
+  #requestedAt = 0;
   #endpoint;
   #query;
   #listener;
@@ -71,6 +77,10 @@ class Connection {
   get isOverdue() {
     return this.#deadline.isOverdue;
   }
+  /** After the report `open`: until when the credentials count as accepted. */
+  get acceptedUntil() {
+    return this.#endpoint.acceptedUntil(this.#token, this.#requestedAt);
+  }
   close() {
     this.#isClosed = true;
     this.#deadline.clear();
@@ -78,25 +88,31 @@ class Connection {
     this.#stopPolling();
   }
   get #readsValues() {
-    return this.#query.purpose === "values";
+    return this.#query.purpose === "values" || this.#query.purpose === "verifyValues";
   }
   async #start() {
+    this.awaitsToken = true;
+    this.#hasTokenWorked = false;
     this.#expect(ANSWER_MS, "no token");
     try {
-      this.token = await this.#endpoint.token();
+      this.#token = await this.#endpoint.token();
     } catch (error) {
       return this.#fail(new import_refusal.Refusal(0, messageOf(error)));
     }
+    this.awaitsToken = false;
     this.#request(0);
   }
   /** @param {number} wait How long a poll waits for events. */
   #request(wait) {
     if (this.#isClosed) return;
     const { platform, route, options } = this.#endpoint;
-    this.#expect(ANSWER_MS + wait, "no answer");
+    this.#requestedAt = platform.now();
+    this.#expect(ANSWER_MS + wait, "no answer", CONNECTION_LIMIT_HINT);
     if (this.#query.purpose === "verify") return this.#verify();
+    if (this.#query.purpose === "verifyValues") return this.#verifyValues();
     if (options.client) return this.#stream();
-    if (platform.now() < route.pollUntil) return this.#poll(wait, (head, body) => this.#readPoll(head, body));
+    const mustPoll = this.#query.pollMs || platform.now() < route.pollUntil;
+    if (mustPoll) return this.#poll(wait, (head, body) => this.#readPoll(head, body));
     this.#stream();
     this.#fallback.set(FIRST_BYTE_MS, () => this.#tryPolling());
   }
@@ -104,12 +120,21 @@ class Connection {
     const onHead = (head) => isStream(head) ? this.#open() : this.#refused(head, "");
     const url = this.#endpoint.streamUrl(this.#query.keys);
     const receiver = { onHead, onEnd: () => this.#refused(void 0, "") };
-    this.#abortStream = this.#endpoint.request(url, { token: this.token, method: "HEAD" }, receiver);
+    this.#abortStream = this.#endpoint.request(url, { token: this.#token, method: "HEAD" }, receiver);
+  }
+  #verifyValues() {
+    const onEnd = (head, error) => {
+      if (head?.status === 200) return this.#open();
+      if (!head || !isFinal(head)) return this.#refused(head, "", error);
+      this.#poll(0, (next, body) => this.#parsePoll(next, body) ? this.#open() : this.#refused(next, body));
+    };
+    const url = this.#endpoint.pollUrl("values", this.#query.keys);
+    this.#abortStream = this.#endpoint.request(url, { token: this.#token, method: "HEAD" }, { onEnd });
   }
   #stream() {
     const parser = new import_parser.EventParser({ lastId: this.#id });
     const url = this.#completed(this.#endpoint.streamUrl(this.#query.keys));
-    const init = { token: this.token, headers: { Accept: "text/event-stream" } };
+    const init = { token: this.#token, headers: { Accept: "text/event-stream" } };
     if (this.#readsValues) url.searchParams.set("latest", "true");
     this.#awaitsCurrent = this.#readsValues;
     let refusal = "";
@@ -151,7 +176,7 @@ class Connection {
    * @param {string} id
    */
   #checkValueId(id) {
-    if ((0, import_position.isValueId)(id)) this.#open();
+    if ((0, import_value_id.isValueId)(id)) this.#open();
     else if (id) this.#failAsTooOld();
   }
   /** As a refusal for now: behind a load balancer, the next node may be newer. */
@@ -192,7 +217,7 @@ class Connection {
     const url = this.#completed(this.#endpoint.pollUrl(this.#readsValues ? "values" : "events", this.#query.keys));
     if (wait > 0) url.searchParams.set("wait", `${wait}ms`);
     let body = "";
-    const init = { token: this.token };
+    const init = { token: this.#token };
     this.#abortPoll = this.#endpoint.request(url, init, {
       onText: (text) => {
         body += text;
@@ -207,6 +232,7 @@ class Connection {
    */
   #readPoll(head, body) {
     const poll = this.#parsePoll(head, body);
+    if (this.#hasTokenWorked && head?.status === 401) return void this.#start();
     if (!poll) return this.#refused(head, body);
     this.#open();
     if (this.#readsValues) return this.#readValuePoll(poll);
@@ -222,7 +248,8 @@ class Connection {
   /** @param {ValuePoll} poll */
   #readValuePoll(poll) {
     this.#id = poll.last_event_id;
-    this.#deadline.set(VALUES_POLL_MS, () => this.#request(0));
+    this.#hasTokenWorked = true;
+    this.#deadline.set(this.#query.pollMs || VALUES_POLL_MS, () => this.#request(0));
     this.#report({ type: "values", poll });
   }
   /**
@@ -247,8 +274,8 @@ class Connection {
    * @param {number} ms
    * @param {string} lack
    */
-  #expect(ms, lack) {
-    this.#deadline.set(ms, () => this.#fail(new import_refusal.Refusal(0, `${lack} for ${ms / 1e3} s`)));
+  #expect(ms, lack, hint = "") {
+    this.#deadline.set(ms, () => this.#fail(new import_refusal.Refusal(0, `${lack} for ${ms / 1e3} s${hint}`)));
   }
   #open() {
     if (this.#isOpen) return;
@@ -278,7 +305,7 @@ class Connection {
    * @param {Error} [error]
    */
   #refused(head, body, error) {
-    if (!head) return this.#fail(new import_refusal.Refusal(0, error?.message ?? "no answer"));
+    if (!head) return this.#fail(new import_refusal.Refusal(0, withoutToken(error?.message ?? "no answer", this.#token)));
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
     if (head.status !== 200) return this.#fail(import_refusal.Refusal.of(head.status, body), isFinal(head));
     if (this.#isOpen) return this.#fail(new import_refusal.Refusal(200, "ended"));
@@ -286,11 +313,11 @@ class Connection {
     this.#fail(new import_refusal.Refusal(200, body.match(/^: (.+)/)?.[1] ?? "ended"));
   }
   /** @param {Refusal} refusal */
-  #fail({ status, message }, final = false) {
+  #fail({ status, message, code }, final = false) {
     if (this.#isClosed) return;
     this.close();
     if (this.#isOpen && status !== 204) this.#listener({ type: "broken", message, id: this.#id });
-    else this.#listener({ type: "failed", message, status, final, id: this.#id });
+    else this.#listener({ type: "failed", message, status, code, final, id: this.#id });
   }
 }
 function blamesRequest(status) {
@@ -298,6 +325,9 @@ function blamesRequest(status) {
 }
 function messageOf(error) {
   return String(error?.message ?? error);
+}
+function withoutToken(message, token) {
+  return token ? message.replaceAll(`Bearer ${token}`.trim(), "Bearer ***") : message;
 }
 function isFinal({ status, headers }) {
   return blamesRequest(status) && /^application\/problem\+json\b/.test(headers.get("Content-Type") ?? "");

@@ -41,8 +41,8 @@ class Endpoint {
     this.#names = names;
     this.platform = platform;
     this.options = options;
-    this.node = new URL(options.node ?? ".", platform.baseUrl());
-    this.route = platform.routes.get(this.node.href) ?? { retry: 2e3, pollUntil: 0 };
+    this.node = parseNodeUrl(String(options.node ?? "."), platform.baseUrl());
+    this.route = platform.routes.get(this.node.href) ?? { retry: 2e3, pollUntil: 0, newestValueId: "" };
     platform.routes.set(this.node.href, this.route);
   }
   /** @param {string[]} keys */
@@ -92,14 +92,24 @@ class Endpoint {
     this.request(new URL("auth/renew", this.node), init, {});
   }
   /**
-   * The node has just accepted `token`: until when does that count? At most until a JSON Web Token expires. If it has
-   * expired already, this device's clock is ahead, and the pauses grow by that much.
+   * Returns until when the node's acceptance of `token` is trusted: at most until a JSON Web Token expires. If it had
+   * expired already, this device's clock is ahead, and the intervals grow by that much.
    * @param {string} token
+   * @param {number} sentAt When the request was sent. A page that hangs may read the response much later.
    */
-  acceptedUntil(token) {
-    const now = this.platform.now();
-    const distance = Math.abs(expiryOf(token) - now);
-    return now + Math.min(LONGEST_TRUST_MS, Math.max(SHORTEST_TRUST_MS, distance));
+  acceptedUntil(token, sentAt) {
+    const distance = Math.abs(expiryOf(token) - sentAt);
+    return sentAt + Math.min(LONGEST_TRUST_MS, Math.max(SHORTEST_TRUST_MS, distance));
+  }
+}
+function parseNodeUrl(text, base) {
+  if (/^(\s*([a-z]+:)?\/\/)?[^/]*@/i.test(text)) {
+    throw new TypeError("the option node: expected a URL without a user name or password; use the option token");
+  }
+  try {
+    return Object.assign(new URL(text, base), { username: "", password: "" });
+  } catch {
+    throw new TypeError("the option node: expected a URL such as 'https://events.example.org'");
   }
 }
 function expiryOf(token) {

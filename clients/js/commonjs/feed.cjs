@@ -34,6 +34,7 @@ var import_vector = require("./vector.cjs");
 const OFFER_MS = 5e3;
 const LONGEST_BACKLOG = 1e4;
 const REFUSALS_TO_LEAVE = 2;
+const PRESENCE_CHANGES = ["client-joined", "client-left"];
 class Feed {
   #machine = new import_states.Machine(import_states.STATES.feed, "stopped", (state) => this.#enter(state));
   #groupNames;
@@ -49,6 +50,13 @@ class Feed {
   /** Whether the node has opened the shared stream for this feed's own credentials. */
   #isOwner = false;
   #acceptedUntil = 0;
+  /**
+   * The channels whose presence list came from the stream that it reads now. If that stream is on another relay
+   * node, nothing shows whether its list is older than the feed's position. The joins and leaves that follow the list
+   * are therefore delivered even if they are duplicates.
+   * @type {Set<string | undefined>}
+   */
+  #listedChannels = /* @__PURE__ */ new Set();
   /** Counted since it last joined the shared stream. */
   #setbacks = { failures: 0, refusals: 0, lags: 0 };
   /**
@@ -88,10 +96,10 @@ class Feed {
     this.#machine.send("stop");
     this.#group.leave(this);
   }
-  /** @param {PageChange} change */
+  /** @param {Exclude<PageChange, 'visibility'>} change */
   onPageChange(change) {
     if (change === "frozen") this.listener.onMove();
-    else this.#machine.send(change);
+    this.#machine.send(change);
   }
   /** @param {keyof typeof STATES.feed} state */
   #enter(state) {
@@ -99,6 +107,7 @@ class Feed {
     this.#timer.clear();
     if (state === "sharing") return;
     if (state === "verifying") return this.#verify();
+    this.#listedChannels.clear();
     if (state === "catchingUp") return this.#catchUp();
     this.#backlog = null;
     this.#group.wishSoon();
@@ -194,6 +203,7 @@ class Feed {
     const hasOtherChannel = event.channels?.some((name) => !this.selection.includes(name));
     const mayBeRestricted = !this.#isOwner && hasOtherChannel && event.restricted !== false;
     if (isSelected && mayBeRestricted) return this.#loseTrack();
+    if (isSelected && isPresenceList(event) && this.position.isAheadOf(event.id)) return this.#loseTrack();
     const hasOwnId = isSelected && event.type !== "gap" && event.type !== "clients";
     if ((0, import_position.isUnknownId)(event) && (0, import_position.isNodeId)(event.id)) this.position.id = event.id;
     else if ((0, import_position.isNodeId)(event.id) || hasOwnId) this.position.follow(event.id);
@@ -225,7 +235,7 @@ class Feed {
    */
   #connect(query, read) {
     const connection = new import_connection.Connection(this.endpoint, { ...query, keys: this.selection.keys }, (report) => {
-      if (report.type === "open") this.#acceptedUntil = this.endpoint.acceptedUntil(connection.token);
+      if (report.type === "open") this.#acceptedUntil = connection.acceptedUntil;
       read(report);
     });
     this.#connection = connection;
@@ -263,6 +273,7 @@ class Feed {
     (0, import_vector.raise)(reached, this.position.seen);
     const isInStep = offer?.type === "offer" && (0, import_vector.covers)(reached, offer.vector);
     if (!isInStep && this.#setbacks.refusals >= REFUSALS_TO_LEAVE) this.#moveToNextGroup();
+    this.#listedChannels.clear();
     this.#machine.send(isInStep ? "inStep" : "caughtUp");
     if (this.endpoint.options.client) this.#group.wishSoon({ reopen: true });
     this.#readBacklog();
@@ -288,15 +299,18 @@ class Feed {
     if (failure.status === 204) return this.#finish();
     if (!failure.final) return this.#onTrouble(failure);
     this.#machine.send("stop");
-    this.listener.onRefusal(new import_refusal.Refusal(failure.status, failure.message));
+    this.listener.onRefusal(import_refusal.Refusal.from(failure));
   }
   // Both ways.
   /** @param {StreamEvent} event */
   #deliver(event) {
     if ((0, import_position.isUnknownId)(event)) this.position.forgetSeen();
-    if (event.type === "token-expiring" || !this.position.add(event.identity)) return;
+    if (event.type === "token-expiring") return;
     const { names, patterns } = this.selection;
     const named = { ...event, channel: this.selection.channelOf(event) };
+    if (isPresenceList(event)) this.#listedChannels.add(named.channel);
+    const followsList = PRESENCE_CHANGES.includes(event.type) && this.#listedChannels.has(named.channel);
+    if (!this.position.add(event.identity) && !followsList) return;
     const mayBeLast = event.reason && patterns.length === 0;
     this.listener.onMove();
     if (mayBeLast && names.length === 1) return this.#finish(named);
@@ -308,10 +322,10 @@ class Feed {
     this.#machine.send("stop");
     this.listener.onFinish(end);
   }
-  /** @param {{ message: string, status: number }} trouble */
-  #onTrouble({ message, status }) {
+  /** @param {{ message: string, status: number, code?: string }} trouble */
+  #onTrouble({ message, status, code }) {
     this.#rest(this.endpoint.pauseAfter(status, this.#setbacks.failures));
-    this.listener.onTrouble(message);
+    this.listener.onTrouble(message, code);
   }
   /** @param {number} ms */
   #rest(ms) {
@@ -323,6 +337,9 @@ class Feed {
   #timeoutAfter(ms) {
     this.#timer.set(Math.min(ms, import_endpoint.LONGEST_PAUSE_MS), () => this.#machine.send("timeout"));
   }
+}
+function isPresenceList({ type, identity }) {
+  return type === "clients" && !identity;
 }
 function groupNamesOf(endpoint, keys) {
   const { user = "", withCredentials = false } = endpoint.options;

@@ -23,14 +23,13 @@ __export(stdin_exports, {
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_leader = require("./leader.cjs");
+var import_selection = require("./selection.cjs");
 var import_states = require("./states.cjs");
 var import_timer = require("./timer.cjs");
 const GATHER_MS = 20;
 const WATCH_MS = 1500;
 const UNANSWERED_WISHES = 2;
 const REPEAT_WISH_MS = 3e4;
-const MOST_KEYS = 250;
-const LONGEST_QUERY = 7e3;
 class Group {
   #platform;
   #name;
@@ -101,7 +100,7 @@ class Group {
     const before = new Set([...this.#feeds].flatMap(({ selection }) => selection.keys));
     const after = [.../* @__PURE__ */ new Set([...before, ...feed.selection.keys])];
     if (before.size === 0 || after.length === before.size) return true;
-    return after.length <= MOST_KEYS && after.join("&").length <= LONGEST_QUERY;
+    return (0, import_selection.fitsOneRequest)(after);
   }
   #meetTabs() {
     return this.#platform.meetTabs(this.#name, (message) => this.#receive(message));
@@ -161,6 +160,7 @@ class Group {
   }
   /** @param {PageChange} change */
   #onPageChange(change) {
+    if (change === "visibility") return;
     if (change === "resumed" && !this.#machine.is("frozen")) return;
     if (change === "resumed") this.#tabs = this.#meetTabs();
     if (change !== "online") this.#machine.send(change);

@@ -28,13 +28,14 @@ var import_options = require("./options.cjs");
 var import_subscription = require("./subscription.cjs");
 var import_values = require("./values.cjs");
 function subscribe(channels, options) {
+  const all = (0, import_options.withNode)((0, import_options.optionsAmong)("subscribe", options, arguments[2]));
   return (
     /** @type {Subscription} */
-    new import_subscription.PageSubscription(import_browser.browser, channels, (0, import_options.withNode)(options))
+    new import_subscription.PageSubscription(import_browser.browser, channels, all)
   );
 }
 function values(query, options) {
-  const [channels, all] = (0, import_options.splitQuery)(query, options);
+  const [channels, all] = (0, import_options.splitQuery)(query, (0, import_options.optionsAmong)("values", options, arguments[2]));
   return new import_values.PageValues(import_browser.browser, channels, (0, import_options.withNode)(all, "values"));
 }
 // Annotate the CommonJS export names for ESM import in node:

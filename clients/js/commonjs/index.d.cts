@@ -5,14 +5,15 @@
  * @param {Options} options
  * @returns {Subscription}
  */
-export function subscribe(channels: Channel | readonly Channel[], options: Options): Subscription;
+export function subscribe(channels: Channel | readonly Channel[], options: Options, ...args: any[]): Subscription;
 /**
- * The current value of each channel, on a stream of its own. The channels must lie in groups with `latest`.
+ * Returns a map with the current value of each channel, and keeps it up to date. The channels must be in groups with
+ * `latest`. All calls of a page share one connection.
  * @param {ValuesQuery} query
  * @param {Partial<ValuesOptions>} [options] `node` is needed, here or in `query`.
  * @returns {Values}
  */
-export function values(query: ValuesQuery, options?: Partial<ValuesOptions>): Values;
+export function values(query: ValuesQuery, options?: Partial<ValuesOptions>, ...args: any[]): Values;
 /**
  * A channel by its name, or all channels that fit a pattern such as `news/*`.
  */
@@ -73,8 +74,19 @@ export interface ChannelEvent extends MessageEvent<string> {
     readonly channel?: string;
     readonly reason?: Ending;
 }
+/**
+ * `code` is the node's error code. It is undefined for network errors, proxies and 0.2.0 nodes.
+ */
 export interface ProblemEvent extends Event {
     readonly message: string;
+    readonly code?: string;
+}
+/**
+ * A failed request. `status` is 0 if there was no response, and `code` is as in `ProblemEvent`.
+ */
+export interface RequestError extends Error {
+    readonly status: number;
+    readonly code?: string;
 }
 /**
  * `readyState` is 0 while it connects, 1 when it is open, and 2 when it is closed. `finished` settles when all channels
@@ -134,7 +146,7 @@ export interface ValuesState {
     /**
      * Unless it is `closed`, it tries again.
      */
-    onerror: ((error: Error) => void) | null;
+    onerror: ((error: RequestError) => void) | null;
     /**
      * No callback is called after it.
      */

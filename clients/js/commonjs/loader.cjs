@@ -37,6 +37,10 @@ class Loader {
   #held = [];
   #loadsSinceEvent = 0;
   #loadedId = "";
+  /** @type {Position | null} The position that started at `#loadedId`. */
+  #loadedPosition = null;
+  /** How many of the held events came before the feed had its position. They are the earlier events of runs. */
+  #replayed = 0;
   /**
    * @param {Platform} platform
    * @param {() => any} load
@@ -61,6 +65,7 @@ class Loader {
   onCurrent() {
     if (this.#step !== "placing") return;
     this.#step = "loading";
+    this.#replayed = this.#held.length;
     new Promise((resolve) => resolve(this.#load())).then(
       (state) => this.#onLoaded(state?.lastEventId),
       (error) => this.#onFailure(error)
@@ -72,6 +77,7 @@ class Loader {
   }
   /** @param {string} id The event log may have lost the event with this ID. */
   #onUnknownId(id) {
+    this.#loadedPosition = null;
     if (this.#step === "placing") this.#held = [];
     if (this.#step === "loaded" && id !== this.#loadedId) this.#loadedId = "";
   }
@@ -80,9 +86,17 @@ class Loader {
     if (this.#step === "closed") return;
     this.#step = "loaded";
     const held = this.#held.splice(0);
-    if (!id || id === this.#loadedId) return held.forEach((delivery) => this.receive(delivery));
-    this.#loadedId = id;
-    this.#listener.startAt(id);
+    if (id && id !== this.#loadedId) {
+      this.#loadedId = id;
+      this.#loadedPosition = this.#listener.startAt(id);
+      return;
+    }
+    const start = id ? this.#loadedPosition : null;
+    for (const [index, { event, isLast }] of held.entries()) {
+      const isInState = index < this.#replayed && start?.startedAfter(event?.identity);
+      if (!isInState) this.receive({ event, isLast });
+      else if (isLast) this.receive({ isLast });
+    }
   }
   /** @param {unknown} error */
   #onFailure(error) {

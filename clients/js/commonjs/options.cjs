@@ -21,6 +21,7 @@ var stdin_exports = {};
 __export(stdin_exports, {
   VALUES_OPTION_NAMES: () => VALUES_OPTION_NAMES,
   hasLast: () => hasLast,
+  optionsAmong: () => optionsAmong,
   splitQuery: () => splitQuery,
   warnOfMistakes: () => warnOfMistakes,
   withNode: () => withNode
@@ -45,11 +46,36 @@ function splitQuery(query, options) {
 function hasLast({ last }) {
   return /^\d{1,9}$/.test(String(last));
 }
-function warnOfMistakes(names, options, known = OPTION_NAMES) {
-  for (const name of names.filter((each) => each.includes("*"))) {
-    const quoted = JSON.stringify(name);
+function optionsAmong(caller, options, third) {
+  const isMisplaced = options !== void 0 && (typeof options !== "object" || Array.isArray(options));
+  if (isMisplaced || third !== void 0) {
+    const callback = caller === "values" ? "onchange" : "onmessage";
+    warn(
+      `${caller}(channels, options) ignores other arguments. Pass several channels as an array, and assign a callback to ${callback} of the result`
+    );
+  }
+  return !isMisplaced && options || {};
+}
+function warnOfChannel(channel) {
+  if (channel === void 0) return warn('a channel is undefined, so the channel named "undefined" is read');
+  if (typeof channel === "object") {
+    const misplaced = Object.keys(channel).filter((key) => key !== "match");
+    if (misplaced.length > 0) {
+      warn(`{ ${misplaced.join(", ")} } is ignored: expected a name or { match }, and then the options`);
+    } else if (typeof channel.match !== "string") {
+      warn("match: expected one pattern as a string. For several, pass an array of { match }");
+    }
+    return;
+  }
+  const quoted = JSON.stringify(String(channel));
+  if (quoted.includes("*")) {
     warn(`${quoted} is one channel with a * in its name. For a pattern, write { match: ${quoted} }`);
   }
+}
+function warnOfMistakes(channels, options, known = OPTION_NAMES) {
+  const all = [...new Set([channels].flat())];
+  const names = all.filter((each) => typeof each !== "object");
+  all.forEach(warnOfChannel);
   for (const name of Object.keys(options).filter((each) => !known.includes(each))) {
     warn(`the option ${JSON.stringify(name)} is unknown, and ignored. There are: ${known.join(", ")}`);
   }
@@ -65,6 +91,7 @@ function warn(text) {
 0 && (module.exports = {
   VALUES_OPTION_NAMES,
   hasLast,
+  optionsAmong,
   splitQuery,
   warnOfMistakes,
   withNode

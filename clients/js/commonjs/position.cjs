@@ -21,8 +21,7 @@ var stdin_exports = {};
 __export(stdin_exports, {
   Position: () => Position,
   isNodeId: () => isNodeId,
-  isUnknownId: () => isUnknownId,
-  isValueId: () => isValueId
+  isUnknownId: () => isUnknownId
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_refusal = require("./refusal.cjs");
@@ -38,6 +37,8 @@ class Position {
    * @type {Position | null}
    */
   replay = null;
+  /** @type {Vector} The events up to its first ID. */
+  #had = {};
   #knowsStart = false;
   #hasEvents = false;
   /** Without an id it starts now, and a run at its beginning. */
@@ -82,8 +83,16 @@ class Position {
    */
   noteStart(comment, vector) {
     if (this.#knowsStart) return;
+    if (comment === "had" && !this.#hasEvents) (0, import_vector.raise)(this.#had, vector);
     (0, import_vector.raise)(this.seen, vector);
     this.#knowsStart = comment === "current";
+  }
+  /**
+   * True if the node has said that the event comes before this position's first ID.
+   * @param {Vector} [identity]
+   */
+  startedAfter(identity) {
+    return identity !== void 0 && (0, import_vector.covers)(this.#had, identity);
   }
   /**
    * Keeps it for the page that this tab loads next.
@@ -116,13 +125,9 @@ function isUnknownId({ type, data }) {
 function isNodeId(id) {
   return /^\d+-[0-9a-v]{8}(~\d+-[0-9a-v]{8})?$/.test(id);
 }
-function isValueId(id) {
-  return /^\d+\.\d+\.\d+-[0-9a-v]{8}$/.test(id);
-}
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
   Position,
   isNodeId,
-  isUnknownId,
-  isValueId
+  isUnknownId
 });

@@ -29,7 +29,7 @@ var import_browser = require("./browser.cjs");
 var import_options = require("./options.cjs");
 var import_subscription = require("./subscription.cjs");
 var import_values = require("./values.cjs");
-const FIRST_STATUS = { readyState: 0, error: null, ended: null };
+const FIRST_STATUS = { readyState: 0, error: null, errorCode: null, ended: null };
 function useSubscription(channels, options) {
   const latest = useLatest(options);
   const [status, setStatus] = (0, import_react.useState)(FIRST_STATUS);
@@ -43,7 +43,7 @@ function useSubscription(channels, options) {
   (0, import_react.useEffect)(() => {
     if (progress.current.subject !== subject || load) progress.current = { subject };
     const kept = progress.current;
-    setStatus(kept.ended ? { readyState: 2, error: null, ended: kept.ended } : FIRST_STATUS);
+    setStatus(kept.ended ? { ...FIRST_STATUS, readyState: 2, ended: kept.ended } : FIRST_STATUS);
     if (!channels || kept.ended) return void 0;
     const all = (0, import_options.withNode)({ resume: false, ...plain, ...functionsOf(latest) });
     const subscription = new import_subscription.PageSubscription(import_browser.browser, channels, all, kept.position);
@@ -81,13 +81,15 @@ function useValues(query, { initial = NO_VALUES, ...options } = {}) {
     watchValues(map, (news) => setShown((before) => ({ ...before, ...news })));
     return () => map.close();
   }, [subject, typeof token === "function" || token, attempt]);
-  const { values = initial, current = false, error = null } = shown.subject === subject ? shown : {};
-  return (0, import_react.useMemo)(() => ({ values, current, error, reconnect }), [values, current, error, reconnect]);
+  const { values = initial, current = false, error = null, errorCode = null } = shown.subject === subject ? shown : {};
+  const status = { values, current, error, errorCode, reconnect };
+  return (0, import_react.useMemo)(() => status, Object.values(status));
 }
 function watchValues(map, onNews) {
-  const status = () => ({ current: map.current, error: map.error });
+  const status = () => ({ current: map.current, error: map.error, ...map.error === null && { errorCode: null } });
   const showAll = () => onNews({ ...status(), values: new Map(map) });
   map.onchange = showAll;
+  map.onerror = ({ code = null }) => onNews({ errorCode: code });
   map.onstatus = () => map.current && map.size === 0 ? showAll() : onNews(status());
 }
 function useLatest(options) {
@@ -112,7 +114,7 @@ function functionsOf(latest) {
 function watch(subscription, latest, onStatus) {
   const show = (news) => onStatus({ ...FIRST_STATUS, readyState: subscription.readyState, ...news });
   subscription.onopen = () => show({});
-  subscription.onerror = ({ message }) => show({ error: message });
+  subscription.onerror = ({ message, code = null }) => show({ error: message, errorCode: code });
   subscription.finished.then((ended) => ended === "closed" || show({ ended })).catch(() => {
   });
   for (const name of Object.keys(latest.current.on ?? {})) {

@@ -32,6 +32,10 @@ export interface Status {
      * What went wrong last, until the stream is open again.
      */
     error: string | null;
+    /**
+     * The node's code for `error`, if it has sent one.
+     */
+    errorCode: string | null;
     ended: Ending | null;
 }
 /**
@@ -50,6 +54,10 @@ export interface ValuesStatus {
      * What went wrong last, until the values are current again.
      */
     error: string | null;
+    /**
+     * The node's code for `error`, if it has sent one.
+     */
+    errorCode: string | null;
 }
 import type { Channel } from './index.cjs';
 import type { ValuesQuery } from './index.cjs';

@@ -27,18 +27,26 @@ class Refusal extends Error {
   /**
    * @param {number} status
    * @param {string} detail
+   * @param {string} [code]
    */
-  constructor(status, detail) {
+  constructor(status, detail, code) {
     super(detail);
     this.status = status;
+    this.code = code;
   }
   /**
-   * With the `detail` of the node's problem document, if `body` is one.
+   * Creates one from a response, with the `detail` and `code` of its problem document if it has one.
    * @param {number} status
    * @param {string} body
    */
   static of(status, body) {
-    return new Refusal(status, String(parseJson(body)?.detail || `the node answered ${status}`).slice(0, 500));
+    const { detail, code } = parseJson(body) ?? {};
+    const message = String(detail || `the node answered ${status}`).slice(0, 500);
+    return new Refusal(status, message, typeof code === "string" ? code : void 0);
+  }
+  /** @param {{ status: number, message: string, code?: string }} failure */
+  static from({ status, message, code }) {
+    return new Refusal(status, message, code);
   }
 }
 function parseJson(text) {

@@ -21,10 +21,13 @@ var stdin_exports = {};
 __export(stdin_exports, {
   ChannelSelection: () => ChannelSelection,
   PRESENCE_KEY: () => PRESENCE_KEY,
+  fitsOneRequest: () => fitsOneRequest,
   sortedSet: () => sortedSet
 });
 module.exports = __toCommonJS(stdin_exports);
 const PRESENCE_KEY = "presence=true";
+const MAX_KEYS = 250;
+const MAX_QUERY_CHARS = 7e3;
 class ChannelSelection {
   /**
    * @param {Channel | readonly Channel[]} channels
@@ -34,7 +37,7 @@ class ChannelSelection {
     const all = [channels].flat();
     if (all.length === 0) throw new TypeError("subscribe: expected a channel, { match }, or a list of these");
     this.names = sortedSet(all.filter((each) => typeof each !== "object").map(String));
-    this.patterns = sortedSet(all.filter((each) => typeof each === "object").map(({ match }) => match));
+    this.patterns = sortedSet(all.filter((each) => typeof each === "object").map(({ match }) => String(match)));
     this.keys = [
       ...this.names.map((name) => `channel=${encodeURIComponent(name)}`),
       ...this.patterns.map((pattern) => `match=${encodeURIComponent(pattern)}`),
@@ -56,6 +59,9 @@ class ChannelSelection {
     return this.names.includes(channel) || this.patterns.includes(channel) ? channel : void 0;
   }
 }
+function fitsOneRequest(keys) {
+  return keys.length <= MAX_KEYS && keys.join("&").length <= MAX_QUERY_CHARS;
+}
 function sortedSet(texts) {
   return [...new Set(texts)].sort();
 }
@@ -75,5 +81,6 @@ function fits(pattern, name) {
 0 && (module.exports = {
   ChannelSelection,
   PRESENCE_KEY,
+  fitsOneRequest,
   sortedSet
 });

@@ -42,7 +42,7 @@ const STATES = (
         inStep: "sharing",
         caughtUp: "lagging",
         failed: "resting",
-        resumed: "waiting",
+        frozen: "waiting",
         stop: "stopped"
       },
       // Has caught up, but not as far as the shared stream: the two may read from different nodes.
@@ -62,12 +62,12 @@ const STATES = (
         rejected: "alone",
         outOfStep: "waiting",
         failed: "resting",
-        resumed: "waiting",
+        frozen: "waiting",
         stop: "stopped"
       },
       // In these two its channels are off the shared stream, so that a feed which cannot connect holds up no other.
       resting: { timeout: "alone", online: "alone", resumed: "alone", stop: "stopped" },
-      alone: { caughtUp: "waiting", replayed: "waiting", failed: "resting", resumed: "alone", stop: "stopped" }
+      alone: { caughtUp: "waiting", replayed: "waiting", failed: "resting", frozen: "resting", stop: "stopped" }
     },
     // The part that one tab has in a shared stream.
     tab: {
@@ -82,12 +82,16 @@ const STATES = (
       // The browser has frozen the page, or keeps it for its "back" button.
       frozen: { resumed: "idle" }
     },
-    // The connection of one `values()`.
+    // The values of one `values()` call.
     values: {
-      stopped: { start: "reading" },
-      reading: { failed: "resting", frozen: "frozen", stop: "stopped" },
-      resting: { timeout: "reading", online: "reading", frozen: "frozen", stop: "stopped" },
-      frozen: { resumed: "reading", stop: "stopped" }
+      // Receives its values from its group's connection.
+      reading: { unverified: "verifying", suspected: "checking", failed: "resting", stop: "stopped" },
+      // Checks its own credentials, because the connection has different ones. It buffers the values meanwhile.
+      verifying: { accepted: "reading", suspected: "checking", failed: "resting", stop: "stopped" },
+      // In these two its channels are off the connection, so that a feed which the node rejects holds up no other.
+      checking: { accepted: "reading", failed: "resting", stop: "stopped" },
+      resting: { timeout: "checking", online: "checking", stop: "stopped" },
+      stopped: {}
     }
   }
 );

@@ -58,14 +58,17 @@ class PageSubscription extends EventTarget {
     });
     const selection = new import_selection.ChannelSelection(channels, options.presence);
     const endpoint = new import_endpoint.Endpoint(platform, selection.names, { ...options });
-    (0, import_options.warnOfMistakes)(selection.names, options);
+    (0, import_options.warnOfMistakes)(channels, options);
     const url = endpoint.streamUrl(selection.keys.filter((key) => key !== import_selection.PRESENCE_KEY));
     this.#storage = platform.storage;
     this.#storageKey = `sse-cluster ${options.user ?? ""} ${url}`;
     if (options.load) {
       this.#loader = new import_loader.Loader(platform, options.load.bind(this), {
         deliver: (delivery) => this.#deliver(delivery),
-        startAt: (id) => this.#feed.startAt(new import_position.Position(id)),
+        startAt: (id) => {
+          this.#feed.startAt(new import_position.Position(id));
+          return this.#feed.position;
+        },
         onError: (message) => this.#fire("error", { message })
       });
     }
@@ -102,9 +105,9 @@ class PageSubscription extends EventTarget {
       onEvent: (event) => this.#receive({ event, isLast: false }),
       onMove: () => this.#feed.position.save(this.#storage, this.#storageKey),
       onCurrent: () => this.#loader?.onCurrent(),
-      onTrouble: (message) => {
+      onTrouble: (message, code) => {
         this.readyState = CONNECTING;
-        this.#fire("error", { message });
+        this.#fire("error", { message, code });
       },
       onFinish: (event) => {
         this.#receive({ event, isLast: true });
@@ -112,7 +115,7 @@ class PageSubscription extends EventTarget {
       },
       onRefusal: (refusal) => {
         this.#end(Promise.reject(refusal));
-        this.#fire("error", { message: refusal.message });
+        this.#fire("error", { message: refusal.message, code: refusal.code });
       }
     };
   }
@@ -142,11 +145,11 @@ class PageSubscription extends EventTarget {
   /**
    * An event `client-joined` goes to its listeners, and then to the callback `onclientjoined`.
    * @param {string} type
-   * @param {Partial<FeedEvent> & { message?: string }} fields
+   * @param {Partial<FeedEvent> & { message?: string, code?: string }} fields
    */
-  #fire(type, { id, data, channel, message, reason }) {
+  #fire(type, { id, data, channel, message, code, reason }) {
     const event = new MessageEvent(type, { data, lastEventId: id, origin: this.#feed.endpoint.node.origin });
-    Object.assign(event, channel && { channel }, message && { message }, reason && { reason });
+    Object.assign(event, channel && { channel }, message && { message }, code && { code }, reason && { reason });
     const callback = (
       /** @type {EventListener | undefined} */
       Reflect.get(this, `on${type.replaceAll("-", "")}`)

@@ -24,84 +24,152 @@ __export(stdin_exports, {
 module.exports = __toCommonJS(stdin_exports);
 var import_connection = require("./connection.cjs");
 var import_refusal = require("./refusal.cjs");
-var import_renewal = require("./renewal.cjs");
 var import_states = require("./states.cjs");
 var import_timer = require("./timer.cjs");
+var import_value_hub = require("./value_hub.cjs");
 class ValueFeed {
-  #machine = new import_states.Machine(import_states.STATES.values, "stopped", (state) => this.#enter(state));
-  #endpoint;
-  #keys;
+  /** The node has accepted a request of its own since the group's connection last opened. */
+  hasPassedCheck = false;
+  #machine = new import_states.Machine(import_states.STATES.values, "reading", (state) => this.#enter(state));
   #listener;
+  #hub;
+  #group;
   /** @type {Connection | null} */
-  #connection = null;
-  #renewal = new import_renewal.Renewal();
+  #check = null;
   #timer;
-  #stopWatchingPage;
-  #id = "";
   #failures = 0;
+  /** The group's connection was opened with this feed's credentials. */
+  #isOwner = false;
+  #acceptedUntil = 0;
+  #buffer = emptyBuffer();
   /**
    * @param {Endpoint} endpoint
-   * @param {string[]} keys
+   * @param {ChannelSelection} selection
    * @param {ValueListener} listener
    */
-  constructor(endpoint, keys, listener) {
-    this.#endpoint = endpoint;
-    this.#keys = keys;
+  constructor(endpoint, selection, listener) {
+    this.endpoint = endpoint;
+    this.selection = selection;
     this.#listener = listener;
     this.#timer = new import_timer.Timer(endpoint.platform);
-    this.#stopWatchingPage = endpoint.platform.watchPage((change) => this.#machine.send(change));
-    this.#machine.send("start");
+    this.#hub = import_value_hub.ValueHub.of(endpoint);
+    this.#group = this.#hub.add(this, 1);
+  }
+  get wantsToRead() {
+    return this.#machine.is("reading", "verifying");
+  }
+  get isAccepted() {
+    return this.#isOwner || this.endpoint.platform.now() < this.#acceptedUntil;
   }
   close() {
     this.#machine.send("stop");
-    this.#stopWatchingPage();
   }
-  /** @param {keyof typeof STATES.values} state */
-  #enter(state) {
-    this.#connection?.close();
-    this.#timer.clear();
-    if (state === "frozen") this.#listener.onFrozen();
-    if (state !== "reading") return;
-    const query = { keys: this.#keys, id: this.#id, purpose: (
-      /** @type {const} */
-      "values"
-    ) };
-    this.#connection = new import_connection.Connection(this.#endpoint, query, (report) => this.#read(report));
+  // What the group's connection reports.
+  /** @param {boolean} isOwner */
+  onOpen(isOwner) {
+    this.#isOwner = isOwner;
+    this.hasPassedCheck = false;
   }
-  /** @param {Report} report */
-  #read(report) {
-    this.#id = report.id;
-    if (report.type === "open") this.#failures = 0;
-    if (report.type === "event") this.#readEvent(report.event);
-    if (report.type === "values") this.#readPoll(report.poll);
-    if (report.type === "broken") this.#onFailure(new import_refusal.Refusal(200, report.message), false);
-    if (report.type === "failed") this.#onFailure(new import_refusal.Refusal(report.status, report.message), report.final);
-  }
-  /** @param {StreamEvent} event */
-  #readEvent({ type, data, channels }) {
-    if (channels) return this.#listener.onValue(channels[0], data);
-    if (type === "removed") this.#listener.onValue(JSON.parse(data).channel, null);
-    if (type === "reset") this.#listener.onReset();
-    if (type === "current") this.#listener.onCurrent();
-    if (type === "token-expiring") this.#renewal.answer(this.#endpoint, data);
-  }
-  /** @param {ValuePoll} poll */
-  #readPoll(poll) {
-    if (poll.reset) this.#listener.onReset();
-    for (const [channel, data] of Object.entries(poll.values)) this.#listener.onValue(channel, data);
-    this.#listener.onCurrent();
+  onSnapshot() {
+    this.#buffer = { ...emptyBuffer(), isSnapshot: true };
   }
   /**
+   * @param {string} channel
+   * @param {string | null} data
+   */
+  onValue(channel, data) {
+    this.#buffer.changes.set(channel, data);
+    this.#flush();
+  }
+  onCurrent() {
+    this.#buffer.isComplete = true;
+    this.#buffer.isCurrent = true;
+    this.#flush();
+  }
+  onStale() {
+    this.#buffer.isCurrent = false;
+    this.#listener.onStale();
+  }
+  /** @param {Refusal} refusal The group will retry. */
+  onTrouble(refusal) {
+    this.#buffer.isCurrent = false;
+    this.#listener.onError(refusal, false);
+  }
+  // What the group asks of it.
+  verifyIfDue() {
+    if (!this.isAccepted) this.#machine.send("unverified");
+  }
+  suspect() {
+    this.#machine.send("suspected");
+  }
+  retryNow() {
+    this.#machine.send("online");
+  }
+  moveToNextGroup() {
+    this.#group.remove(this);
+    this.#forgetConnection();
+    this.#group = this.#hub.add(this, this.#group.number + 1);
+  }
+  /**
+   * Reports a failure that concerns only this feed.
    * @param {Refusal} refusal
    * @param {boolean} isFinal
    */
-  #onFailure(refusal, isFinal) {
-    this.#machine.send("failed");
-    const pause = isFinal ? Infinity : this.#endpoint.pauseAfter(refusal.status, this.#failures);
+  fail(refusal, isFinal) {
+    this.#machine.send(isFinal ? "stop" : "failed");
+    const pause = isFinal ? Infinity : this.endpoint.pauseAfter(refusal.status, this.#failures);
     this.#failures += 1;
     this.#timer.set(pause, () => this.#machine.send("timeout"));
-    this.#listener.onTrouble(refusal, isFinal);
+    this.#listener.onError(refusal, isFinal);
   }
+  /** @param {keyof typeof STATES.values} state */
+  #enter(state) {
+    this.#check?.close();
+    this.#timer.clear();
+    if (!this.wantsToRead) this.#forgetConnection();
+    if (state === "stopped") this.#group.remove(this);
+    if (state === "checking" || state === "resting") this.#group.suspend(this);
+    if (state === "checking" || state === "verifying") this.#checkCredentials();
+    if (state !== "reading") return;
+    this.#group.onAccepted();
+    this.#flush();
+  }
+  #forgetConnection() {
+    this.#isOwner = false;
+    this.#buffer = emptyBuffer();
+  }
+  #checkCredentials() {
+    const query = { keys: this.selection.keys, id: "", purpose: (
+      /** @type {const} */
+      "verifyValues"
+    ) };
+    const check = new import_connection.Connection(this.endpoint, query, (report) => this.#onCheckResult(check, report));
+    this.#check = check;
+  }
+  /**
+   * @param {Connection} check
+   * @param {Report} report
+   */
+  #onCheckResult(check, report) {
+    if (report.type === "failed") return this.fail(import_refusal.Refusal.from(report), report.final);
+    this.#acceptedUntil = check.acceptedUntil;
+    this.#failures = 0;
+    this.hasPassedCheck = true;
+    this.#machine.send("accepted");
+  }
+  #flush() {
+    const { changes, isSnapshot, isComplete, isCurrent } = this.#buffer;
+    const isReady = isComplete || !isSnapshot && changes.size > 0;
+    if (!isReady || !this.#machine.is("reading")) return;
+    if (!this.isAccepted) return this.verifyIfDue();
+    this.#buffer = emptyBuffer();
+    this.#listener.onChanges(changes, isSnapshot);
+    if (isCurrent) this.#listener.onCurrent();
+  }
+}
+function emptyBuffer() {
+  const changes = /* @__PURE__ */ new Map();
+  return { changes, isSnapshot: false, isComplete: false, isCurrent: false };
 }
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {

@@ -49,12 +49,7 @@ class PageValues extends Map {
   });
   #feed;
   /**
-   * Gets the values between `reset` and `current`, also over several connections.
-   * @type {Map<string, string> | null}
-   */
-  #next = null;
-  /**
-   * What the page last knew of the channels that were written since.
+   * The previous values of the channels that were written since the last `onchange`.
    * @type {Map<string, string | undefined>}
    */
   #before = /* @__PURE__ */ new Map();
@@ -68,22 +63,19 @@ class PageValues extends Map {
     super();
     this.ready.catch(() => {
     });
-    const { names, keys } = new import_selection.ChannelSelection(channels);
-    const { node, token, withCredentials } = options;
-    (0, import_options.warnOfMistakes)(names, options, import_options.VALUES_OPTION_NAMES);
-    this.#feed = new import_value_feed.ValueFeed(new import_endpoint.Endpoint(platform, names, { node, token, withCredentials }), keys, {
-      onReset: () => {
-        this.#next = /* @__PURE__ */ new Map();
-        this.#setStatus(false, this.error);
-      },
-      onValue: (channel, data) => this.#put(channel, data),
+    this.close = this.close.bind(this);
+    const selection = new import_selection.ChannelSelection(channels);
+    const { node, token, user, withCredentials } = options;
+    (0, import_options.warnOfMistakes)(channels, options, import_options.VALUES_OPTION_NAMES);
+    const endpoint = new import_endpoint.Endpoint(platform, selection.names, { node, token, user, withCredentials });
+    this.#feed = new import_value_feed.ValueFeed(endpoint, selection, {
+      onChanges: (changes, isSnapshot) => this.#apply(changes, isSnapshot),
       onCurrent: () => {
-        this.#swap();
         this.#setStatus(true, null);
         this.#resolve();
       },
-      onFrozen: () => this.#setStatus(false, this.error),
-      onTrouble: (refusal, isFinal) => this.#onTrouble(refusal, isFinal)
+      onStale: () => this.#setStatus(false, this.error),
+      onError: (refusal, isFinal) => this.#onError(refusal, isFinal)
     });
   }
   close() {
@@ -92,26 +84,26 @@ class PageValues extends Map {
     this.#end(new Error("values: closed before they were current"));
   }
   /**
+   * @param {Map<string, string | null>} changes
+   * @param {boolean} isSnapshot
+   */
+  #apply(changes, isSnapshot) {
+    if (isSnapshot) {
+      for (const channel of this.keys()) if (!changes.has(channel)) this.#put(channel, null);
+    }
+    for (const [channel, data] of changes) this.#put(channel, data);
+  }
+  /**
    * @param {string} channel
    * @param {string | null} data
    */
   #put(channel, data) {
-    if (!this.#next && !this.#before.has(channel)) {
-      if (this.#before.size === 0) this.#tell(() => this.#tellChanges());
-      this.#before.set(channel, this.get(channel));
-    }
-    const map = this.#next ?? this;
-    if (data === null) map.delete(channel);
-    else map.set(channel, data);
+    if (this.#before.size === 0) this.#notify(() => this.#reportChanges());
+    if (!this.#before.has(channel)) this.#before.set(channel, this.get(channel));
+    if (data === null) this.delete(channel);
+    else this.set(channel, data);
   }
-  #swap() {
-    const next = this.#next;
-    if (!next) return;
-    this.#next = null;
-    for (const channel of this.keys()) if (!next.has(channel)) this.#put(channel, null);
-    for (const [channel, data] of next) this.#put(channel, data);
-  }
-  #tellChanges() {
+  #reportChanges() {
     const changed = [...this.#before.keys()].filter((channel) => this.#before.get(channel) !== this.get(channel));
     this.#before.clear();
     if (changed.length > 0) this.onchange?.(changed);
@@ -121,7 +113,7 @@ class PageValues extends Map {
    * @param {string | null} error
    */
   #setStatus(current, error) {
-    if (current !== this.current || error !== this.error || this.closed) this.#tell(() => this.onstatus?.());
+    if (current !== this.current || error !== this.error || this.closed) this.#notify(() => this.onstatus?.());
     this.current = current;
     this.error = error;
   }
@@ -129,20 +121,19 @@ class PageValues extends Map {
    * @param {Refusal} refusal
    * @param {boolean} isFinal
    */
-  #onTrouble(refusal, isFinal) {
+  #onError(refusal, isFinal) {
     if (isFinal) this.#end(refusal);
     this.#setStatus(false, refusal.message);
-    this.#tell(() => this.onerror?.(refusal));
+    this.#notify(() => this.onerror?.(refusal));
   }
   /** @param {Error} reason */
   #end(reason) {
     this.closed = true;
-    this.#next = null;
     this.#feed.close();
     this.#reject(reason);
   }
   /** @param {() => void} call */
-  #tell(call) {
+  #notify(call) {
     queueMicrotask(() => this.#isClosedByPage || call());
   }
 }

@@ -23,231 +23,120 @@ __export(stdin_exports, {
   writeAnswer: () => writeAnswer
 });
 module.exports = __toCommonJS(stdin_exports);
-var import__ = require("../index.cjs");
-var import_errors = require("../server/errors.cjs");
-var import_nodes = require("../server/nodes.cjs");
-var import_stop = require("../server/stop.cjs");
-var import_answer = require("./answer.cjs");
-var import_messages = require("./messages.cjs");
-const kPatienceMs = 3e4;
-function writeAnswer(client, channel, request, source, options = {}) {
-  return (0, import_answer.write)(client, channel, request, source, options);
+var import_channel = require("./channel.cjs");
+var import_follower = require("./follower.cjs");
+var import_session = require("./session.cjs");
+var import_validation = require("./validation.cjs");
+var import_writer = require("./writer.cjs");
+const kDefaultStartTimeout = 600;
+const kMethods = (
+  /** @type {const} */
+  ["follow", "stop", "claimTools", "sendMessages", "reconnectToStream"]
+);
+async function writeAnswer(client, channel, request, source, options = {}) {
+  (0, import_validation.checkAnswerArguments)(client, channel, request);
+  return (0, import_writer.writeResponse)(client, channel, request, source, (0, import_validation.checkAnswerOptions)(options));
 }
 class ClusterTransport {
   #options;
-  #nodes;
-  /** @type {Map<string, ChatState>} */
-  #chats = /* @__PURE__ */ new Map();
-  /** @param {TransportOptions} options */
+  /** @type {Map<string, ChatSession>} */
+  #sessions = /* @__PURE__ */ new Map();
+  /**
+   * Sends no request, so it can run during server rendering. Throws a `TypeError` for a wrong option.
+   * @param {TransportOptions} options
+   */
   constructor(options) {
-    const { node, token, withCredentials } = options;
+    (0, import_validation.checkTransportOptions)(options);
     this.#options = options;
-    this.#nodes = () => new import_nodes.Nodes([new URL(node, globalThis.location?.href).href], {
-      token: async () => typeof token === "function" ? token() : token,
-      patienceMs: kPatienceMs,
-      fetch: (url, call) => fetch(url, { ...call, credentials: withCredentials ? "include" : "same-origin" })
-    });
+    for (const name of kMethods) {
+      const value = this[name].bind(this);
+      Object.defineProperty(this, name, { value, writable: true, configurable: true });
+    }
   }
   /**
-   * Shows the answers that this page has not asked for: after a reload, and from other tabs. It stands in place of
-   * `resume: true`. Gives the function that ends it.
-   * @param {FollowedChat} chat What `useChat` gives.
-   * @returns {() => void}
+   * Displays the responses that this page has not requested: after a reload, and from other tabs. Use it instead of
+   * `resume: true`. Failures appear in `chat.error`.
+   * @param {FollowedChat} chat The result of `useChat`, or a `Chat`.
+   * @returns {() => void} Stops following. Call it when the chat is unmounted.
    */
   follow(chat) {
-    const { node, token, withCredentials, channel } = this.#options;
-    const state = this.#stateOf(chat.id);
-    state.follower = chat;
-    let looks = Promise.resolve();
-    const look = (run, isBehindGap = false) => {
-      looks = looks.then(() => this.#look(chat, run, isBehindGap)).catch((error) => this.#show(chat, () => Promise.reject(error)));
-    };
-    state.lookAgain = look;
-    const announcements = (0, import__.subscribe)((0, import_answer.announcementsOf)(channel(chat.id)), {
-      node,
-      token,
-      withCredentials,
-      resume: false,
-      last: 1
-    });
-    announcements.onmessage = ({ data }) => look(data);
-    announcements.ongap = () => look(void 0, true);
-    announcements.finished.catch(() => look());
-    look();
+    (0, import_validation.checkChat)(chat);
+    const { id } = chat;
+    const { load } = this.#options;
+    if (this.#sessions.get(id)?.follower) this.#closeSession(id);
+    const session = this.#sessionOf(id);
+    session.follower = new import_follower.Follower(session, chat, load && (() => load(id)));
     return () => {
-      announcements.close();
-      state.follower = void 0;
-      state.run = void 0;
-      state.reading.abort();
+      if (this.#sessions.get(id) === session) this.#closeSession(id);
     };
   }
   /**
-   * Stops the model, for all tabs. The `stop` of `useChat` only ends this page's reading, as does leaving the page.
+   * Stops the model, for all tabs. `chat.stop()` only stops this page from reading.
    * @param {string} chatId
+   * @returns {Promise<void>} Rejects with `Denied` if the token lacks the `end` permission or the page's origin is not
+   *   in `http.cors.origins`, and with `Unavailable` if no node responds.
    */
   async stop(chatId) {
-    await (0, import_nodes.sleep)(0);
-    const { run, reading } = this.#stateOf(chatId);
-    await (0, import_stop.stopRun)(this.#nodes(), this.#options.channel(chatId), run);
-    void (0, import_nodes.sleep)(1e3).then(() => reading.abort());
+    (0, import_validation.checkChatId)(chatId);
+    await this.#sessionOf(chatId).stop();
   }
   /**
-   * For `useChat`.
+   * Call it in `onToolCall`, which runs in every tab, before a tool that must run only once.
+   * @param {string} chatId
+   * @returns {Promise<boolean>} True in one tab of this browser for all tool calls of the current response, preferably
+   *   in the tab that requested it. Always true where Web Locks are unavailable, as on plain HTTP.
+   */
+  async claimTools(chatId) {
+    (0, import_validation.checkChatId)(chatId);
+    return this.#sessionOf(chatId).claimTools();
+  }
+  /**
+   * Called by `useChat` to request a response.
    * @param {Sending} sending
    * @returns {Promise<Chunks>}
    */
-  async sendMessages({ chatId, messages, trigger, messageId, abortSignal, body, headers }) {
-    const { api = "/api/chat", fetch: send = fetch } = this.#options;
-    const state = this.#stateOf(chatId);
-    const prepared = state.takePrepared();
-    if (prepared) return prepared(abortSignal);
-    const run = (0, import_nodes.randomId)();
-    const read = this.#prepare(chatId, run, false);
-    const { reading } = state;
-    try {
-      const response = await send(api, {
-        method: "POST",
-        headers: { "content-type": "application/json", ...Object.fromEntries(new Headers(headers)) },
-        body: JSON.stringify({ ...body, id: chatId, messages, trigger, messageId, run }),
-        signal: abortSignal
-      });
-      if (!response.ok) throw new Error(await response.text() || `${api} answered ${response.status}`);
-    } catch (error) {
-      reading.abort();
-      throw error;
-    }
-    return read(abortSignal);
+  async sendMessages(sending) {
+    return this.#sessionOf(sending.chatId).send(sending, (run) => this.#post(sending, run));
   }
   /**
-   * For `useChat`. Without `follow` it knows no messages, and so resumes no answer that has ended well.
-   * @param {{ chatId: string, abortSignal?: AbortSignal }} asking
+   * Called by `useChat` to resume. Without `follow` the messages are unknown, so a complete response is not replayed.
+   * @param {{ chatId: string, abortSignal?: AbortSignal }} options
    * @returns {Promise<Chunks | null>}
    */
   async reconnectToStream({ chatId, abortSignal }) {
-    const prepared = this.#stateOf(chatId).takePrepared();
-    if (prepared) return prepared(abortSignal);
-    const found = await (0, import_answer.findAnswer)(this.#nodes(), this.#options.channel(chatId));
-    return found && (found.ended ?? "lost") === "lost" ? this.#prepare(chatId, found.run)(abortSignal) : null;
-  }
-  /** @param {string} chatId */
-  #stateOf(chatId) {
-    const state = this.#chats.get(chatId) ?? new ChatState();
-    this.#chats.set(chatId, state);
-    return state;
+    return this.#sessionOf(chatId).resume(abortSignal);
   }
   /**
-   * Makes `run` the one that the chat shows.
-   * @param {string} chatId
+   * @param {Sending} sending
    * @param {string} run
    */
-  #prepare(chatId, run, hasBegun = true) {
-    const state = this.#stateOf(chatId);
-    const own = state.begin(run);
-    return (signal) => {
-      signal?.addEventListener("abort", () => own.abort());
-      const terms = { run, hasBegun, signal: own.signal };
-      return streamOf((0, import_answer.readAnswer)(this.#nodes(), this.#options.channel(chatId), terms), own, () => state.lookAgain());
-    };
-  }
-  /**
-   * @param {FollowedChat} chat
-   * @param {string} [announced]
-   */
-  async #look(chat, announced, isBehindGap = false) {
-    const state = this.#stateOf(chat.id);
-    const before = state.run;
-    if (state.follower !== chat || announced && announced === before) return;
-    const found = await (0, import_answer.findAnswer)(this.#nodes(), this.#options.channel(chat.id), announced);
-    if (!found && (announced || isBehindGap)) return this.#reload(chat);
-    if (!found || state.follower !== chat || found.run === before) return;
-    const { run, question, ended } = found;
-    const known = messagesOf(chat);
-    const isOld = before === void 0 && (ended === "lost" ? (0, import_messages.isOutdated)(known, question) : ended !== void 0);
-    const isUnknown = isOld ? !known.some(({ id }) => id === question.id) : !(0, import_messages.messagesUpTo)(known, question);
-    const loaded = isUnknown ? await this.#options.load?.(chat.id) ?? known : known;
-    if (state.follower !== chat || state.run !== before) return;
-    if (state.isReading && ended && (run !== announced || (0, import_messages.isAnswered)(known, question))) return;
-    if (isOld && (isUnknown || (0, import_messages.isAnswered)(known, question))) {
-      state.run = run;
-      return chat.setMessages(() => loaded);
+  async #post({ chatId, messages, trigger, messageId, abortSignal, body, headers }, run) {
+    const { api = "/api/chat", fetch: send = fetch } = this.#options;
+    const response = await send(api, {
+      method: "POST",
+      headers: { "content-type": "application/json", ...Object.fromEntries(new Headers(headers)) },
+      body: JSON.stringify({ ...body, id: chatId, messages, trigger, messageId, run }),
+      signal: abortSignal
+    });
+    if (!response.ok) throw new Error(await response.text() || `${api} returned ${response.status}`);
+    if (response.headers?.get("content-type")?.startsWith("text/event-stream")) {
+      (0, import_validation.warn)(`${api} returned a stream, which ClusterTransport ignores. Pass the stream to writeAnswer, and return 202`);
     }
-    const read = this.#prepare(chat.id, run);
-    await chat.stop();
-    chat.setMessages(() => (0, import_messages.messagesUpTo)(loaded, question) ?? loaded.concat(question.message ?? []));
-    this.#show(chat, async (signal) => read(signal), question.message?.role === "assistant");
   }
-  /**
-   * The page has missed an answer that no node has any more.
-   * @param {FollowedChat} chat
-   */
-  async #reload(chat) {
-    const state = this.#stateOf(chat.id);
-    const before = state.run;
-    const saved = await this.#options.load?.(chat.id);
-    if (saved && state.follower === chat && state.run === before && !state.isReading) chat.setMessages(() => saved);
+  /** @param {string} chatId */
+  #sessionOf(chatId) {
+    const { channel, startTimeout = kDefaultStartTimeout } = this.#options;
+    const name = channel(chatId);
+    if (this.#sessions.get(chatId)?.channel.name !== name) this.#closeSession(chatId);
+    const session = this.#sessions.get(chatId) ?? new import_session.ChatSession(new import_channel.ChatChannel(name, this.#options), 1e3 * startTimeout);
+    this.#sessions.set(chatId, session);
+    return session;
   }
-  /**
-   * @param {FollowedChat} chat
-   * @param {ChatState['prepared']} read
-   * @param {boolean} extendsLast The answer goes on in the last message, as after a tool. A resume would empty that.
-   */
-  #show(chat, read, extendsLast = false) {
-    const state = this.#stateOf(chat.id);
-    if (state.follower !== chat) return;
-    state.prepared = read;
-    void (extendsLast ? chat.sendMessage() : chat.resumeStream());
+  /** @param {string} chatId */
+  #closeSession(chatId) {
+    this.#sessions.get(chatId)?.close();
+    this.#sessions.delete(chatId);
   }
-}
-class ChatState {
-  /** @type {string | undefined} The newest that was shown or asked for. */
-  run;
-  /** Is aborted when the reading of `run` is over. */
-  reading = new AbortController();
-  /** @type {FollowedChat | undefined} */
-  follower;
-  /** @type {((signal?: AbortSignal) => Promise<Chunks>) | undefined} For the next request. */
-  prepared;
-  /** For a run that may have replaced this one. */
-  lookAgain = () => {
-  };
-  constructor() {
-    this.reading.abort();
-  }
-  get isReading() {
-    return !this.reading.signal.aborted;
-  }
-  takePrepared() {
-    const { prepared } = this;
-    this.prepared = void 0;
-    return prepared;
-  }
-  /** @param {string} run */
-  begin(run) {
-    this.reading.abort();
-    this.reading = new AbortController();
-    this.run = run;
-    return this.reading;
-  }
-}
-function messagesOf(chat) {
-  let current = [];
-  chat.setMessages((messages) => current = messages);
-  return current;
-}
-function streamOf(chunks, reading, onStopped) {
-  const pull = async (stream) => {
-    try {
-      const next = await chunks.next();
-      if (!next.done) return stream.enqueue(next.value);
-      stream.close();
-    } catch (error) {
-      await (0, import_nodes.sleep)(0);
-      stream.error(error instanceof import_errors.Stopped ? new DOMException(error.message, "AbortError") : error);
-      if (error instanceof import_errors.Stopped && !reading.signal.aborted) onStopped();
-    }
-    reading.abort();
-  };
-  return new ReadableStream({ pull, cancel: () => reading.abort() }, { highWaterMark: 0 });
 }
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {

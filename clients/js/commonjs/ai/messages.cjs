@@ -19,29 +19,65 @@ var __copyProps = (to, from, except, desc) => {
 var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: true }), mod);
 var stdin_exports = {};
 __export(stdin_exports, {
-  isAnswered: () => isAnswered,
-  isOutdated: () => isOutdated,
-  messagesUpTo: () => messagesUpTo
+  hasPrompt: () => hasPrompt,
+  hasResponse: () => hasResponse,
+  indexOf: () => indexOf,
+  isAwaited: () => isAwaited,
+  isNewResponse: () => isNewResponse,
+  messagesUpTo: () => messagesUpTo,
+  newerOf: () => newerOf,
+  withSavedHistory: () => withSavedHistory
 });
 module.exports = __toCommonJS(stdin_exports);
-function messagesUpTo(messages, { id, after, message }) {
-  const at = messages.findIndex((each) => each.id === id);
-  if (at >= 0) return [...messages.slice(0, at), message ?? messages[at]];
-  const before = messages.findIndex((each) => each.id === after);
+var import_protocol = require("./protocol.cjs");
+const indexOf = (messages, id) => messages.findIndex((message) => message.id === id);
+function messagesUpTo(messages, { id, after, message, states }) {
+  const at = indexOf(messages, id);
+  if (at >= 0) {
+    const original = message ?? { ...messages[at], parts: messages[at].parts.slice(0, states?.length) };
+    return [...messages.slice(0, at), original];
+  }
+  const before = indexOf(messages, after);
   if (!message || after !== void 0 && before < 0) return void 0;
   return [...before < 0 ? messages : messages.slice(0, before + 1), message];
 }
-function isAnswered(messages, { id, message }) {
-  const at = messages.findIndex((each) => each.id === id);
-  return at >= 0 && (at < messages.length - 1 || messages[at].parts.length > (message?.parts.length ?? Infinity));
+function hasPrompt(messages, prompt) {
+  const parts = messages[indexOf(messages, prompt.id)]?.parts;
+  if (!parts) return false;
+  const isSame = (prompt.states ?? []).every((state, at) => parts[at] && (0, import_protocol.stateOf)(parts[at]) === state);
+  return isSame || hasResponse(messages, prompt);
 }
-function isOutdated(messages, { id }) {
-  const at = messages.findIndex((each) => each.id === id);
-  return at >= 0 && messages.slice(at + 1).some(({ role }) => role === "user");
+function hasResponse(messages, { id, message, states }) {
+  const at = indexOf(messages, id);
+  const partCount = (message?.parts ?? states)?.length ?? Infinity;
+  return at >= 0 && (at < messages.length - 1 || messages[at].parts.length > partCount);
+}
+function isAwaited(messages, prompt, outcome) {
+  const at = indexOf(messages, prompt.id);
+  if (outcome === "lost") return at < 0 || !messages.slice(at + 1).some(({ role }) => role === "user");
+  return at >= 0 && !hasResponse(messages, prompt);
+}
+function isNewResponse(message, displayed) {
+  if (message?.role !== "assistant") return false;
+  return message.parts.length > (displayed[indexOf(displayed, message.id)]?.parts.length ?? -1);
+}
+function newerOf(displayed, saved = displayed) {
+  const isBehind = saved.length < displayed.length && saved.every(({ id }, at) => id === displayed[at].id);
+  return isBehind ? displayed : saved;
+}
+function withSavedHistory(displayed, saved) {
+  const turn = displayed.map(({ role }) => role).lastIndexOf("user");
+  const at = indexOf(saved, displayed[turn]?.id);
+  return at < 0 ? void 0 : [...saved.slice(0, at), ...displayed.slice(turn)];
 }
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
-  isAnswered,
-  isOutdated,
-  messagesUpTo
+  hasPrompt,
+  hasResponse,
+  indexOf,
+  isAwaited,
+  isNewResponse,
+  messagesUpTo,
+  newerOf,
+  withSavedHistory
 });

@@ -22,52 +22,81 @@ __export(stdin_exports, {
   Backlog: () => Backlog
 });
 module.exports = __toCommonJS(stdin_exports);
-const kMargin = 4 << 20;
-const kMostUnconfirmed = 32 << 20;
-const kLongestChunk = 64 << 10;
+const kRetainedBytes = 4 << 20;
+const kMaxUnconfirmedBytes = 32 << 20;
+const kLineFeed = 10;
 class Backlog {
   first = 0;
-  end = 0;
+  /** The offset up to which a node has stored the run. */
   confirmed = 0;
-  finished = false;
+  end = 0;
+  /** True once the source has ended or failed. */
+  isClosed = false;
   #bytes = new Uint8Array(0);
   /** @type {(() => void)[]} */
   #waiting = [];
   get isFull() {
-    return this.end - this.confirmed >= kMostUnconfirmed;
+    return this.end - this.confirmed >= kMaxUnconfirmedBytes;
   }
-  /** @param {Uint8Array} piece */
-  append(piece) {
-    if (this.end - this.first + piece.length > this.#bytes.length) {
-      const first = Math.max(this.first, this.confirmed - kMargin);
-      const kept = this.#bytes.subarray(first - this.first, this.end - this.first);
-      this.#bytes = new Uint8Array(Math.ceil(1.5 * (kept.length + piece.length)));
+  /** @param {Uint8Array} chunk */
+  append(chunk) {
+    if (this.end - this.first + chunk.length > this.#bytes.length) {
+      const first = Math.max(this.first, this.confirmed - kRetainedBytes);
+      const kept = this.#view(first, this.end);
+      this.#bytes = new Uint8Array(Math.ceil(1.5 * (kept.length + chunk.length)));
       this.#bytes.set(kept);
       this.first = first;
     }
-    this.#bytes.set(piece, this.end - this.first);
-    this.end += piece.length;
+    this.#bytes.set(chunk, this.end - this.first);
+    this.end += chunk.length;
     this.wake();
   }
-  finish() {
-    this.finished = true;
+  close() {
+    this.isClosed = true;
     this.wake();
   }
-  /** @param {number} offset A node has the body up to here. It is `first` at least. */
+  /** @param {number} offset It may be lower than before, after a failover. */
   confirm(offset) {
     this.confirmed = offset;
     this.wake();
   }
-  /** @param {number} offset */
-  chunkAt(offset) {
-    return this.#bytes.slice(offset - this.first, Math.min(this.end, offset + kLongestChunk) - this.first);
+  /**
+   * Returns a copy of the bytes between two offsets.
+   * @param {number} from
+   * @param {number} to
+   */
+  slice(from, to) {
+    return this.#view(from, to).slice();
   }
-  /** @returns {Promise<void>} */
+  /**
+   * Returns the offset after the last line that ends between `from` and `to`. If none does, it returns the offset after
+   * the first line that ends later, including an empty line that follows it.
+   * @param {number} from
+   * @param {number} to
+   */
+  endOfLines(from, to) {
+    const last = this.#view(from, to).lastIndexOf(kLineFeed);
+    if (last >= 0) return from + last + 1;
+    const rest = this.#view(to, this.end);
+    const next = rest.indexOf(kLineFeed);
+    return next < 0 ? this.end : to + next + (rest[next + 1] === kLineFeed ? 2 : 1);
+  }
+  /**
+   * Resolves at the next change, or the next call of `wake`.
+   * @returns {Promise<void>}
+   */
   changed() {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
   wake() {
     for (const resolve of this.#waiting.splice(0)) resolve();
+  }
+  /**
+   * @param {number} from
+   * @param {number} to
+   */
+  #view(from, to) {
+    return this.#bytes.subarray(from - this.first, to - this.first);
   }
 }
 // Annotate the CommonJS export names for ESM import in node:

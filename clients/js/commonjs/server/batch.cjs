@@ -90,7 +90,8 @@ async function send(changes, turn, lines, { key, keepsOrder = false }) {
   const check = ({ status, body }) => {
     if (body.results?.length !== lines.length) throw (0, import_failures.errorOf)(status, {});
     for (const [i, line] of body.results.entries()) {
-      if (isOpen(i)) results[i] = line.status ? (0, import_failures.errorOf)(line.status, { detail: line.detail, code: line.code }) : line.id;
+      const { detail, code } = line;
+      if (isOpen(i)) results[i] = line.status ? (0, import_failures.errorOf)(line.status, { detail, code }) : line.id;
     }
     if (keepsOrder) firstOpen = results.map((result) => typeof result).lastIndexOf("string") + 1;
     const temporary = results.find((_, i) => isOpen(i));

@@ -22,200 +22,114 @@ __export(stdin_exports, {
   Writer: () => Writer
 });
 module.exports = __toCommonJS(stdin_exports);
+var import_abort = require("./abort.cjs");
+var import_arguments = require("./arguments.cjs");
 var import_backlog = require("./backlog.cjs");
+var import_chunks = require("./chunks.cjs");
 var import_errors = require("./errors.cjs");
-var import_failures = require("./failures.cjs");
 var import_nodes = require("./nodes.cjs");
-var import_retries = require("./retries.cjs");
-var import_pieces = require("./pieces.cjs");
-const kBeatMs = 400;
-const kHurriedBeatMs = 50;
-const kFlushMs = 1e3;
-const kByteOrderMark = new Uint8Array([239, 187, 191]);
-const redirect = globalThis.navigator?.userAgent === "Cloudflare-Workers" ? "manual" : "error";
+var import_upload = require("./upload.cjs");
+const kDefaultWindowMs = 500;
+const kDefaultWriterTimeoutMs = 1e4;
+const kMaxBusyMs = 50;
 class Writer {
   #nodes;
-  #channel;
-  #options;
-  #key = (0, import_nodes.randomId)();
+  #config;
   #backlog = new import_backlog.Backlog();
-  #over = new AbortController();
-  #retries;
-  /** Whether a node has said that the newest PUT writes. */
-  #connected = false;
-  /** @type {{ error: unknown, movedAt: number } | undefined} Of the source. */
+  /** Aborted when the source's chunks are no longer needed. */
+  #cancelled = new AbortController();
+  /** @type {{ error: unknown } | undefined} Set if the source has thrown. */
   #failure;
   /**
    * @param {Nodes} nodes
    * @param {string} channel
-   * @param {WriteOptions} options
+   * @param {WriteOptions & { retryMs?: number }} options
    */
-  constructor(nodes, channel, { format = "text", run = (0, import_nodes.randomId)(), writerTimeout = 10, ...others }) {
-    if (!Object.hasOwn(import_pieces.contentTypes, format))
+  constructor(nodes, channel, { format = "text", run = (0, import_nodes.randomId)(), explain, retryMs, ...options }) {
+    if (!Object.hasOwn(import_chunks.contentTypes, format))
       throw new TypeError(`format: expected text, json or events, got ${format}`);
     if (!/^[\w.:-]{1,64}$/.test(run))
       throw new TypeError("run: expected 1 to 64 letters, digits, and characters of -_.:");
     this.#nodes = nodes;
-    this.#channel = channel;
-    this.#options = { format, run, writerTimeout, ...others };
-    this.#retries = new import_retries.Retries(nodes);
-    this.#backlog.append(kByteOrderMark);
+    this.#config = {
+      channel,
+      format,
+      run,
+      retryMs,
+      explain: explain ?? explainByType,
+      contentType: import_chunks.contentTypes[format],
+      hasLines: format !== "text",
+      replaces: Boolean(options.new),
+      ttlMs: (0, import_arguments.millisecondsOf)("ttl", options.ttl),
+      writerTimeoutMs: (0, import_arguments.millisecondsOf)("writerTimeout", options.writerTimeout) ?? kDefaultWriterTimeoutMs,
+      windowMs: (0, import_arguments.millisecondsOf)("window", options.window) ?? kDefaultWindowMs
+    };
   }
   /**
    * @param {Source} source
    * @returns {Promise<Written>}
    */
   async write(source) {
-    void this.#read(source);
+    const upload = new import_upload.Upload(this.#nodes, this.#backlog, this.#config);
+    const given = Promise.resolve(source);
+    given.catch(() => {
+    });
     try {
-      const { bytes, events, id } = await this.#send();
-      return { bytes: bytes - kByteOrderMark.length, events, id };
+      await upload.open();
+    } catch (error) {
+      given.then(import_chunks.closeUnread).catch(() => {
+      });
+      throw error;
+    }
+    void this.#read(given);
+    try {
+      await upload.deliver();
+      if (this.#failure) throw this.#failure.error;
+      return await upload.complete();
     } catch (error) {
       const failure = error instanceof import_errors.Stopped ? void 0 : this.#failure;
-      this.#over.abort();
+      this.#cancelled.abort();
       this.#backlog.wake();
-      if (failure && error === failure.error) await this.#endAsLost(this.#options.explain ?? explainByType, error);
-      else if (isBadBody(error)) await this.#endAsLost(explainRefusal, error);
+      if (failure && error === failure.error) await this.#endAsLost(this.#config.explain, error);
+      else if (isInvalidBody(error)) await this.#endAsLost(explainRejection, error);
       throw failure ? failure.error : error;
     }
   }
-  /** @param {Source} source */
-  async #read(source) {
-    const { signal } = this.#over;
+  /** @param {Promise<Awaited<Source>>} given */
+  async #read(given) {
+    const { signal } = this.#cancelled;
     try {
-      const pieces = await (typeof source === "function" ? source(signal) : source);
-      let restedAt = performance.now();
-      for await (const bytes of (0, import_pieces.bytesOf)(pieces, this.#options.format, signal)) {
-        const isSecondMark = this.#backlog.end === kByteOrderMark.length && kByteOrderMark.every((byte, i) => byte === bytes[i]);
-        this.#backlog.append(isSecondMark ? bytes.subarray(kByteOrderMark.length) : bytes);
+      const source = await given;
+      const chunks = typeof source === "function" ? await source(signal) : source;
+      let yieldedAt = performance.now();
+      for await (const bytes of (0, import_chunks.bytesOf)(chunks, this.#config.format, signal)) {
+        this.#backlog.append(bytes);
         while (this.#backlog.isFull && !signal.aborted) await this.#backlog.changed();
-        if (performance.now() - restedAt < kHurriedBeatMs) continue;
-        await (0, import_nodes.sleep)(0);
-        restedAt = performance.now();
+        if (performance.now() - yieldedAt < kMaxBusyMs) continue;
+        await (0, import_abort.sleep)(0);
+        yieldedAt = performance.now();
       }
-      if (!signal.aborted) this.#backlog.finish();
     } catch (error) {
-      this.#failure = { error, movedAt: performance.now() };
+      this.#failure = { error };
     }
-  }
-  async #send() {
-    for (; ; ) {
-      const node = this.#nodes.current;
-      const attempt = new AbortController();
-      const { signal } = attempt;
-      this.#connected = false;
-      let reply;
-      try {
-        reply = await Promise.race([this.#put(node, signal), this.#watch(node, signal)]).finally(() => attempt.abort());
-        if (reply.status === 200 && reply.body.id) return reply.body;
-        this.#recover(reply);
-      } catch (error) {
-        if (error === this.#failure?.error) throw error;
-        await this.#retries.after(node, error, reply?.headers);
-      }
-    }
+    this.#backlog.close();
   }
   /**
-   * Throws, unless the next PUT can follow at once.
-   * @param {Reply} refusal
-   */
-  #recover({ status, body }) {
-    if ((status === 401 || status === 408) && this.#connected) return;
-    if (status !== 409 || !body.detail?.startsWith("Upload-Offset"))
-      throw (0, import_failures.errorOf)(status, { code: body.detail?.includes("new=true") ? "new-required" : void 0, ...body });
-    if (body.bytes < this.#backlog.first) {
-      throw new import_errors.Unavailable(`the node has only ${body.bytes} bytes, and the next ones are not kept here`, status);
-    }
-    this.#backlog.confirm(body.bytes);
-  }
-  /**
-   * @param {string} node
-   * @param {AbortSignal} signal
-   */
-  async #put(node, signal) {
-    const backlog = this.#backlog;
-    const { format, run, ttl, writerTimeout } = this.#options;
-    let sent = Math.max(backlog.first, backlog.confirmed - 1);
-    const headers = {
-      "content-type": import_pieces.contentTypes[format],
-      "idempotency-key": this.#key,
-      "upload-offset": `${sent}`,
-      connection: "close"
-      // else proxies written in Go keep an early answer until the body ends
-    };
-    const body = new ReadableStream({
-      async pull(stream) {
-        while (sent === backlog.end && !backlog.finished && !signal.aborted) await backlog.changed();
-        if (signal.aborted || sent < backlog.first) return stream.error(new Error("the request is given up"));
-        if (sent === backlog.end) return stream.close();
-        const chunk = backlog.chunkAt(sent);
-        sent += chunk.length;
-        stream.enqueue(chunk);
-      }
-    });
-    const query = {
-      run,
-      new: this.#options.new ? "true" : void 0,
-      ttl: timeOf(ttl),
-      writer_timeout: timeOf(writerTimeout)
-    };
-    const url = node + (0, import_nodes.publishPath)(this.#channel, query);
-    return this.#nodes.attempt(url, { method: "PUT", headers, body, duplex: "half", redirect, signal }, 5e3, 2e9);
-  }
-  /**
-   * Throws when the PUT is of no more use.
-   * @param {string} node
-   * @param {AbortSignal} signal
-   * @returns {Promise<never>}
-   */
-  async #watch(node, signal) {
-    const silenceMs = Math.min(Math.max(250 * this.#options.writerTimeout, 1e3), 1e4);
-    const call = { method: "HEAD", headers: { "idempotency-key": this.#key } };
-    for (let wellAt = performance.now(); ; ) {
-      await (0, import_nodes.sleep)(this.#failure || this.#backlog.isFull ? kHurriedBeatMs : kBeatMs, signal);
-      signal.throwIfAborted();
-      const url = node + (0, import_nodes.publishPath)(this.#channel);
-      const { status, headers } = await this.#nodes.attempt(url, call, silenceMs);
-      signal.throwIfAborted();
-      const state = status === 204 ? headers.get("writer-state") ?? "connected" : "away";
-      if (state === "stopped") throw new import_errors.Stopped("channel: it has ended", 409);
-      if (state === "connected") {
-        wellAt = performance.now();
-        this.#onConnected(Number(headers.get("upload-offset")));
-      } else if (performance.now() - wellAt > silenceMs) {
-        throw new import_errors.Unavailable(`${node}: the body does not arrive; does a proxy collect it first?`);
-      }
-    }
-  }
-  /** @param {number} offset */
-  #onConnected(offset) {
-    const backlog = this.#backlog;
-    this.#connected = true;
-    this.#options.new = false;
-    this.#retries.reset();
-    const hasMoved = offset > backlog.confirmed;
-    if (hasMoved) backlog.confirm(offset);
-    if (!this.#failure) return;
-    if (hasMoved) this.#failure.movedAt = performance.now();
-    const isFlushed = Math.max(offset, kByteOrderMark.length) === backlog.end;
-    if (isFlushed || performance.now() - this.#failure.movedAt > kFlushMs) throw this.#failure.error;
-  }
-  /**
-   * If this fails, the nodes end the run after the writer's timeout.
+   * If this request fails, the nodes end the run after the writer timeout.
    * @param {(error: any) => string} explain
    * @param {unknown} error
    */
   async #endAsLost(explain, error) {
+    const { channel, run, retryMs } = this.#config;
     const detail = await Promise.resolve(error).then(explain).catch(() => explainByType(error));
-    const path = (0, import_nodes.publishPath)(this.#channel, { end: "lost", run: this.#options.run, detail: `${detail}`.slice(0, 512) });
-    await this.#nodes.request(path, { method: "POST" }).catch(() => {
+    const path = (0, import_nodes.publishPath)(channel, { end: "lost", run, detail: `${detail}`.slice(0, 512) });
+    await this.#nodes.request(path, { method: "POST" }, { retryMs }).catch(() => {
     });
   }
 }
 const explainByType = (error) => `the source has failed: ${error?.name ?? "Error"}`;
-const explainRefusal = ({ detail }) => detail.split(", got ")[0];
-const isBadBody = (error) => error instanceof import_errors.Refused && (error.status === 413 || /^(body|event):/.test(error.detail));
-const timeOf = (seconds) => seconds === void 0 ? void 0 : `${Math.round(seconds * 1e3)}ms`;
+const explainRejection = ({ detail }) => detail.split(", got ")[0];
+const isInvalidBody = (error) => error instanceof import_errors.Refused && (error.status === 413 || error.code === "invalid-body");
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
   Writer

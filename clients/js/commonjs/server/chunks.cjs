@@ -20,32 +20,33 @@ var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: tru
 var stdin_exports = {};
 __export(stdin_exports, {
   bytesOf: () => bytesOf,
+  closeUnread: () => closeUnread,
   contentTypes: () => contentTypes
 });
 module.exports = __toCommonJS(stdin_exports);
 const encoder = new TextEncoder();
 const contentTypes = { text: "text/plain", json: "application/x-ndjson", events: "text/event-stream" };
 async function* bytesOf(source, format, signal) {
-  const pieces = iteratorOf(source);
+  const chunks = iteratorOf(source);
   const { controller } = (
     /** @type {{ controller?: AbortController }} */
     source
   );
   const close = () => {
     controller?.abort?.();
-    (async () => pieces.return?.())().catch(() => {
+    (async () => chunks.return?.())().catch(() => {
     });
   };
   if (signal.aborted) return void close();
   signal.addEventListener("abort", close);
   let half = "";
-  for (let next = await pieces.next(); !next.done && !signal.aborted; next = await pieces.next()) {
-    const piece = await next.value;
-    if (piece instanceof Uint8Array || piece instanceof ArrayBuffer) {
-      yield new Uint8Array(piece);
+  for (let next = await chunks.next(); !next.done && !signal.aborted; next = await chunks.next()) {
+    const chunk = await next.value;
+    if (isBytes(chunk)) {
+      yield new Uint8Array(chunk);
       continue;
     }
-    const text = half + textOf(piece, format);
+    const text = half + textOf(chunk, format);
     half = /[\uD800-\uDBFF]$/.test(text) ? text.slice(-1) : "";
     yield encode(half ? text.slice(0, -1) : text);
   }
@@ -53,8 +54,17 @@ async function* bytesOf(source, format, signal) {
   controller?.signal?.throwIfAborted();
   yield encode(half);
 }
+async function closeUnread(source) {
+  if (typeof source === "function") return;
+  const cancelled = new AbortController();
+  cancelled.abort();
+  await bytesOf(source, "text", cancelled.signal).next();
+}
+function isBytes(value) {
+  return ["[object Uint8Array]", "[object ArrayBuffer]"].includes(Object.prototype.toString.call(value));
+}
 function iteratorOf(source) {
-  if (typeof source === "string" || source instanceof Uint8Array) return [source].values();
+  if (typeof source === "string" || isBytes(source)) return [source].values();
   if (source?.getReader) {
     const reader = source.getReader();
     return { next: () => reader.read(), return: () => reader.cancel() };
@@ -63,25 +73,26 @@ function iteratorOf(source) {
   if (!iterator) throw new TypeError("source: expected a stream, or something to iterate over");
   return iterator;
 }
-function textOf(piece, format) {
-  if (format === "json") return `${JSON.stringify(piece ?? null)}
+function textOf(chunk, format) {
+  if (format === "json") return `${JSON.stringify(chunk ?? null)}
 `;
-  if (typeof (piece ?? "") === "string") return piece ?? "";
+  if (typeof (chunk ?? "") === "string") return chunk ?? "";
   if (format === "text")
-    throw new TypeError(`piece: expected text or bytes, got ${typeof piece}; see the option format`);
-  const name = /^[\w.-]+$/.test(piece.type ?? "") ? `event: ${piece.type}
+    throw new TypeError(`chunk: expected text or bytes, got ${typeof chunk}; see the option format`);
+  const name = /^[\w.-]+$/.test(chunk.type ?? "") ? `event: ${chunk.type}
 ` : "";
-  return `${name}data: ${JSON.stringify(piece)}
+  return `${name}data: ${JSON.stringify(chunk)}
 
 `;
 }
 function encode(text) {
   if (/\p{Surrogate}/u.test(text))
-    throw new TypeError("piece: expected text that UTF-8 can hold, got half a character");
+    throw new TypeError("chunk: expected text that UTF-8 can hold, got half a character");
   return encoder.encode(text);
 }
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
   bytesOf,
+  closeUnread,
   contentTypes
 });
