@@ -247,6 +247,8 @@ export class Follower {
   async #display(reader, messages, prompt) {
     const previous = this.#session.run;
     if (previous !== undefined && !follows(reader.run, previous)) void this.#verifyOrder(previous);
+    // The page stops waiting for its own request, whose announcement will not come again.
+    if (previous !== undefined && this.#session.isAboutToBegin) this.#expected.set(previous, false);
     this.#session.switchTo(reader);
     await this.#chat.stop();
     if (reader.isClosed) return;

@@ -67,6 +67,11 @@ export class ResponseReader {
     return this.#phase === 'begun';
   }
 
+  /** Whether the backend has announced the run, but no node has reported it yet. */
+  get isAnnounced() {
+    return this.#phase === 'announced';
+  }
+
   close() {
     this.#closed.abort(new Stopped('the page has stopped reading the response'));
     this.#poller.restart();
