@@ -91,7 +91,7 @@ export class Backend {
 
   #savePrompt(prompt) {
     const at = this.saved.findIndex(({ id }) => id === prompt.id);
-    this.saved.splice(at < 0 ? this.saved.length : at, Infinity, prompt);
+    this.saved.splice(at < 0 ? this.saved.length : at, prompt.role === 'user' ? Infinity : 1, prompt);
   }
 
   /** Saves exactly the chunks that the cluster has accepted. A real backend may be a few chunks ahead after a stop. */

@@ -56,8 +56,8 @@ app.post('/api/chat', async (c) => {
   const prompt = request.messages.at(-1);
   if (prompt.role === 'user') savePrompt(channel, prompt);
   const callModel = async (abortSignal) => {
-    if (prompt.role === 'assistant') savePrompt(channel, prompt); // tool results, which several tabs may have sent
-    const history = loadMessages(channel);
+    // Several tabs may have sent the same tool results, but only one request gets here.
+    const history = prompt.role === 'assistant' ? savePrompt(channel, prompt) : loadMessages(channel);
     return streamText({ model, messages: await convertToModelMessages(history), abortSignal }).toUIMessageStream({
       originalMessages: history,
       generateMessageId: generateId,

@@ -4,11 +4,15 @@ export function loadMessages(channel) {
   return [...(chats.get(channel) ?? [])];
 }
 
-// Appends the prompt. If it was saved before, the user has edited it or regenerates, so later messages are removed.
+// Appends the prompt or updates its saved copy, and returns the messages up to it.
 export function savePrompt(channel, prompt) {
   const messages = loadMessages(channel);
   const index = messages.findIndex(({ id }) => id === prompt.id);
-  chats.set(channel, [...(index < 0 ? messages : messages.slice(0, index)), prompt]);
+  const history = [...(index < 0 ? messages : messages.slice(0, index)), prompt];
+  // An edit or a regeneration removes the later messages. Tool results that arrive late must not.
+  const later = prompt.role === 'user' ? [] : messages.slice(history.length);
+  chats.set(channel, [...history, ...later]);
+  return history;
 }
 
 // Saves the response next to its prompt, because the user may have sent another prompt in the meantime.
