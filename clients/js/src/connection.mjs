@@ -17,6 +17,7 @@ const HEAD_START_MS = 2000; // that the stream still gets when this poll has ans
 const POLL_WAIT_MS = 20_000;
 const POLLING_MS = 300_000; // then a stream is tried again
 const VALUES_POLL_MS = 1000; // between polls for values, which do not wait
+const FRESH_TOKEN_MS = 500;
 const CONNECTION_LIMIT_HINT =
   '. Over HTTP/1.1, a browser opens at most six connections to a host; if they are all in use, switch to HTTP/2';
 
@@ -58,8 +59,9 @@ export class Connection {
   /** True until the token function has returned, and also if it has failed. */
   awaitsToken = true;
   #token = '';
-  /** A poll has succeeded with this token. */
-  #hasTokenWorked = false;
+  #tokenAt = 0;
+  /** A rejected token has been replaced, and no poll has succeeded since. */
+  #hasReplacedToken = false;
   #requestedAt = 0;
   #endpoint;
   #query;
@@ -111,7 +113,6 @@ export class Connection {
 
   async #start() {
     this.awaitsToken = true;
-    this.#hasTokenWorked = false;
     this.#expect(ANSWER_MS, 'no token');
     try {
       this.#token = await this.#endpoint.token();
@@ -119,6 +120,7 @@ export class Connection {
       return this.#fail(new Refusal(0, messageOf(error)));
     }
     this.awaitsToken = false;
+    this.#tokenAt = this.#endpoint.platform.now();
     this.#request(0);
   }
 
@@ -272,9 +274,8 @@ export class Connection {
    */
   #readPoll(head, body) {
     const poll = this.#parsePoll(head, body);
-    // Only a stream is warned before its token expires.
-    if (this.#hasTokenWorked && head?.status === 401) return void this.#start();
     if (!poll) return this.#refused(head, body);
+    this.#hasReplacedToken = false;
     this.#open();
     if (this.#readsValues) return this.#readValuePoll(poll);
     if (poll.had) this.#report({ type: 'had', vector: parseVector(poll.had) });
@@ -290,7 +291,6 @@ export class Connection {
   /** @param {ValuePoll} poll */
   #readValuePoll(poll) {
     this.#id = poll.last_event_id;
-    this.#hasTokenWorked = true;
     this.#deadline.set(this.#query.pollMs || VALUES_POLL_MS, () => this.#request(0));
     this.#report({ type: 'values', poll });
   }
@@ -356,11 +356,25 @@ export class Connection {
    */
   #refused(head, body, error) {
     if (!head) return this.#fail(new Refusal(0, withoutToken(error?.message ?? 'no answer', this.#token)));
+    if (head.status === 401 && this.#mayReplaceToken()) return this.#replaceToken();
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
     if (head.status !== 200) return this.#fail(Refusal.of(head.status, body), isFinal(head));
     if (this.#isOpen) return this.#fail(new Refusal(200, 'ended'));
     if (!isStream(head)) return this.#fail(new Refusal(0, 'the answer is no event stream'));
     this.#fail(new Refusal(200, body.match(/^: (.+)/)?.[1] ?? 'ended'));
+  }
+
+  /** A token can expire between two polls or while the page hangs. Only an open stream is warned of that. */
+  #mayReplaceToken() {
+    const { platform, options } = this.#endpoint;
+    const isFresh = platform.now() < this.#tokenAt + FRESH_TOKEN_MS;
+    return typeof options.token === 'function' && !isFresh && !this.#hasReplacedToken;
+  }
+
+  #replaceToken() {
+    this.#hasReplacedToken = true;
+    this.#stopPolling();
+    this.#start();
   }
 
   /** @param {Refusal} refusal */

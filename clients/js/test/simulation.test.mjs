@@ -87,6 +87,12 @@ test('each values() map only moves forward, needs its own permission, and ends w
   assert.ok(stdout.match(/(\d+) deliveries/)[1] > 10 * count, stdout);
 });
 
+test('a token that expires while its tab hangs is replaced', (t) => {
+  const seed = ['--values', '667', '1'];
+  assert.equal(simulate(sources, seed).status, 0);
+  assert.match(simulate(mutated(t, 'connection', 'this.#mayReplaceToken()', 'false'), seed).stdout, /closed without/);
+});
+
 const valueRules = [
   ['a new call needs a snapshot', 'value_group', '!this.#resumable.has(feed)', '!feed', /stale/],
   ['a snapshot is never older', 'value_group', 'snapshotIdAt(endpoint.route.newestValueId)', "''", /back in time/],

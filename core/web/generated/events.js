@@ -487,11 +487,13 @@ var HEAD_START_MS = 2e3;
 var POLL_WAIT_MS = 2e4;
 var POLLING_MS = 3e5;
 var VALUES_POLL_MS = 1e3;
+var FRESH_TOKEN_MS = 500;
 var CONNECTION_LIMIT_HINT = ". Over HTTP/1.1, a browser opens at most six connections to a host; if they are all in use, switch to HTTP/2";
 var Connection = class {
   awaitsToken = true;
   #token = "";
-  #hasTokenWorked = false;
+  #tokenAt = 0;
+  #hasReplacedToken = false;
   #requestedAt = 0;
   #endpoint;
   #query;
@@ -532,7 +534,6 @@ var Connection = class {
   }
   async #start() {
     this.awaitsToken = true;
-    this.#hasTokenWorked = false;
     this.#expect(ANSWER_MS, "no token");
     try {
       this.#token = await this.#endpoint.token();
@@ -540,6 +541,7 @@ var Connection = class {
       return this.#fail(new Refusal(0, messageOf(error)));
     }
     this.awaitsToken = false;
+    this.#tokenAt = this.#endpoint.platform.now();
     this.#request(0);
   }
   #request(wait) {
@@ -643,8 +645,8 @@ var Connection = class {
   }
   #readPoll(head, body) {
     const poll = this.#parsePoll(head, body);
-    if (this.#hasTokenWorked && head?.status === 401) return void this.#start();
     if (!poll) return this.#refused(head, body);
+    this.#hasReplacedToken = false;
     this.#open();
     if (this.#readsValues) return this.#readValuePoll(poll);
     if (poll.had) this.#report({ type: "had", vector: parseVector(poll.had) });
@@ -658,7 +660,6 @@ var Connection = class {
   }
   #readValuePoll(poll) {
     this.#id = poll.last_event_id;
-    this.#hasTokenWorked = true;
     this.#deadline.set(this.#query.pollMs || VALUES_POLL_MS, () => this.#request(0));
     this.#report({ type: "values", poll });
   }
@@ -697,11 +698,22 @@ var Connection = class {
   }
   #refused(head, body, error) {
     if (!head) return this.#fail(new Refusal(0, withoutToken(error?.message ?? "no answer", this.#token)));
+    if (head.status === 401 && this.#mayReplaceToken()) return this.#replaceToken();
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
     if (head.status !== 200) return this.#fail(Refusal.of(head.status, body), isFinal(head));
     if (this.#isOpen) return this.#fail(new Refusal(200, "ended"));
     if (!isStream(head)) return this.#fail(new Refusal(0, "the answer is no event stream"));
     this.#fail(new Refusal(200, body.match(/^: (.+)/)?.[1] ?? "ended"));
+  }
+  #mayReplaceToken() {
+    const { platform, options } = this.#endpoint;
+    const isFresh = platform.now() < this.#tokenAt + FRESH_TOKEN_MS;
+    return typeof options.token === "function" && !isFresh && !this.#hasReplacedToken;
+  }
+  #replaceToken() {
+    this.#hasReplacedToken = true;
+    this.#stopPolling();
+    this.#start();
   }
   #fail({ status, message, code }, final = false) {
     if (this.#isClosed) return;
