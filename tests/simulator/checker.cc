@@ -135,7 +135,10 @@ void Checker::onLetter(Reading& reading, char letter) {
   const auto last = reading.body;
   const bool goes_on = last == index && place == reading.got[index];
   const bool follows = last && reading.got[*last] == bodies[*last].length && body.follows.contains(*last);
-  const bool begins = place == 0 && (follows || (reading.between_runs && body.begins));
+  // The relay's README lists this case: a body that began a new run was also appended to the run before it.
+  const bool end_may_be_hidden =
+      !has_log_ && last && bodies[*last].pauses && bodies[*last].renews && !bodies[*last].follows.empty();
+  const bool begins = place == 0 && (follows || ((reading.between_runs || end_may_be_hidden) && body.begins));
   if (!reading.after_gap && !goes_on && !begins) {
     if (last == index) return fail(place > reading.got[index] ? "a hole" : "an overlap");
     return fail(place == 0 && body.begins ? "two runs are joined" : "bodies are joined that do not follow each other");
@@ -157,13 +160,16 @@ void Checker::onEnd(Reading& reading, const channel::Entry& entry, const Tag& pr
   if (own && !reading.after_gap && (reading.body != own || reading.got[*own] != bodies[*own].length)) {
     fail("`done` before the end of its body");
   }
+  // A writer that crosses a partition can send its body into both a run and the run that has replaced it.
+  const bool spans_runs = own && bodies[*own].pauses && bodies[*own].runs.size() > 1;
   for (std::size_t i = 0; i < bodies.size() && !reading.told; ++i) {
     const Body& body = bodies[i];
     const bool witnessed =
         has_log_ || (body.witnesses.contains(process) && body.witnesses.contains(entry.identity().origin) &&
                      body.accepted < made_.at(entry.identity()).order);
     const bool of_this_run = body.runs == std::set{end.run};
-    if (body.accepted != 0 && witnessed && of_this_run && reading.got[i] < body.length) {
+    const bool replaced = spans_runs && mayBeReplaced(i);
+    if (body.accepted != 0 && witnessed && of_this_run && !replaced && reading.got[i] < body.length) {
       fail("`done` without a body that got 200");
     }
   }

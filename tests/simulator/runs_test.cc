@@ -62,5 +62,6 @@ TEST_CASE("seeds that found rare faults pass") {
   CHECK_MESSAGE(fault_in({}, 495865).empty(), "the Begin that would tell of another past is lost");
   CHECK_MESSAGE(fault_in({}, 332807).empty(), "a Begin that has waited in line seems newer than a lost run");
   CHECK_MESSAGE(fault_in({}, 379870).empty(), "the same, where both runs still grow");
+  CHECK_MESSAGE(fault_in({}, 17746790541770827153U).empty(), "a lost run revives on a node that never had its bytes");
   CHECK_MESSAGE(fault_in({.fault_free = true}, 47324).empty(), "a POST into a run passes the run's Begin");
 }

@@ -142,7 +142,9 @@ Admitted MarkIntake::admitFromRelay(StoredLog& log, const WriterMark& mark, Entr
   if (refused || !verdict.accepted) ++retention_.runs.left_out;
   if (refused) return Admitted::Rejected;
   const bool doubted = !run.begun() && arrival.now_us + entry->publishedAt() < log.extra().doubt_until;
-  if (verdict.gap || (verdict.accepted && doubted)) addGap(log, arrival.now_us);
+  // A reader may have resumed here at the `lost` End, with bytes that this node never saw and is about to deliver.
+  const bool revives_unseen = verdict.accepted && run.ending == Ending::Lost && !run.measured && same_body;
+  if (verdict.gap || revives_unseen || (verdict.accepted && doubted)) addGap(log, arrival.now_us);
   if (own) arrival.identity.number = store_.head() + 1;
   const EntryRef end = run.end;
   const auto start = run.start;
