@@ -1,5 +1,5 @@
-// writer.mjs CLIENTS JOB: the JavaScript writer of ../sdks.mjs. It warms up, prints a line, and waits for the end of its
-// standard input. It then writes the measured runs, and prints its CPU time and the number of stored events.
+// writer.mjs CLIENTS JOB: the JavaScript writer of ../sdks.mjs. It warms up, prints a line, and waits for the end of
+// its standard input. It then writes the measured runs, and prints its CPU time and the number of stored events.
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
