@@ -38,13 +38,15 @@ const HEAD_START_MS = 2e3;
 const POLL_WAIT_MS = 2e4;
 const POLLING_MS = 3e5;
 const VALUES_POLL_MS = 1e3;
+const FRESH_TOKEN_MS = 500;
 const CONNECTION_LIMIT_HINT = ". Over HTTP/1.1, a browser opens at most six connections to a host; if they are all in use, switch to HTTP/2";
 class Connection {
   /** True until the token function has returned, and also if it has failed. */
   awaitsToken = true;
   #token = "";
-  /** A poll has succeeded with this token. */
-  #hasTokenWorked = false;
+  #tokenAt = 0;
+  /** A rejected token has been replaced, and no poll has succeeded since. */
+  #hasReplacedToken = false;
   #requestedAt = 0;
   #endpoint;
   #query;
@@ -92,7 +94,6 @@ class Connection {
   }
   async #start() {
     this.awaitsToken = true;
-    this.#hasTokenWorked = false;
     this.#expect(ANSWER_MS, "no token");
     try {
       this.#token = await this.#endpoint.token();
@@ -100,6 +101,7 @@ class Connection {
       return this.#fail(new import_refusal.Refusal(0, messageOf(error)));
     }
     this.awaitsToken = false;
+    this.#tokenAt = this.#endpoint.platform.now();
     this.#request(0);
   }
   /** @param {number} wait How long a poll waits for events. */
@@ -232,8 +234,8 @@ class Connection {
    */
   #readPoll(head, body) {
     const poll = this.#parsePoll(head, body);
-    if (this.#hasTokenWorked && head?.status === 401) return void this.#start();
     if (!poll) return this.#refused(head, body);
+    this.#hasReplacedToken = false;
     this.#open();
     if (this.#readsValues) return this.#readValuePoll(poll);
     if (poll.had) this.#report({ type: "had", vector: (0, import_vector.parseVector)(poll.had) });
@@ -248,7 +250,6 @@ class Connection {
   /** @param {ValuePoll} poll */
   #readValuePoll(poll) {
     this.#id = poll.last_event_id;
-    this.#hasTokenWorked = true;
     this.#deadline.set(this.#query.pollMs || VALUES_POLL_MS, () => this.#request(0));
     this.#report({ type: "values", poll });
   }
@@ -306,11 +307,23 @@ class Connection {
    */
   #refused(head, body, error) {
     if (!head) return this.#fail(new import_refusal.Refusal(0, withoutToken(error?.message ?? "no answer", this.#token)));
+    if (head.status === 401 && this.#mayReplaceToken()) return this.#replaceToken();
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
     if (head.status !== 200) return this.#fail(import_refusal.Refusal.of(head.status, body), isFinal(head));
     if (this.#isOpen) return this.#fail(new import_refusal.Refusal(200, "ended"));
     if (!isStream(head)) return this.#fail(new import_refusal.Refusal(0, "the answer is no event stream"));
     this.#fail(new import_refusal.Refusal(200, body.match(/^: (.+)/)?.[1] ?? "ended"));
+  }
+  /** A token can expire between two polls or while the page hangs. Only an open stream is warned of that. */
+  #mayReplaceToken() {
+    const { platform, options } = this.#endpoint;
+    const isFresh = platform.now() < this.#tokenAt + FRESH_TOKEN_MS;
+    return typeof options.token === "function" && !isFresh && !this.#hasReplacedToken;
+  }
+  #replaceToken() {
+    this.#hasReplacedToken = true;
+    this.#stopPolling();
+    this.#start();
   }
   /** @param {Refusal} refusal */
   #fail({ status, message, code }, final = false) {

@@ -235,6 +235,7 @@ class Follower {
   async #display(reader, messages, prompt) {
     const previous = this.#session.run;
     if (previous !== void 0 && !(0, import_protocol.follows)(reader.run, previous)) void this.#verifyOrder(previous);
+    if (previous !== void 0 && this.#session.isAboutToBegin) this.#expected.set(previous, false);
     this.#session.switchTo(reader);
     await this.#chat.stop();
     if (reader.isClosed) return;

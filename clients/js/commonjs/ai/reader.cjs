@@ -74,6 +74,10 @@ class ResponseReader {
   get hasBegun() {
     return this.#phase === "begun";
   }
+  /** Whether the backend has announced the run, but no node has reported it yet. */
+  get isAnnounced() {
+    return this.#phase === "announced";
+  }
   close() {
     this.#closed.abort(new import_errors.Stopped("the page has stopped reading the response"));
     this.#poller.restart();

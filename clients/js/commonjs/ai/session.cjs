@@ -66,6 +66,10 @@ class ChatSession {
   get isWaiting() {
     return this.isReading && !this.#reader?.hasBegun;
   }
+  /** Whether the run that the page waits for has been announced. */
+  get isAboutToBegin() {
+    return this.isReading && this.#reader?.isAnnounced;
+  }
   /** @param {string} run */
   knows(run) {
     return this.#seen.has(run) || this.isReading && run === this.run;
