@@ -96,6 +96,8 @@ scenario('a page downloads a response in progress once, and a saved or previous 
   response.stream.close();
   await during.shows('q|one<1500>|ready');
   during.leave();
+  // A page is ready at the response's last line, which precedes the end of the run.
+  assert.equal(await response.outcome, 'done');
   const later = site.open(during.chat.messages);
   await later.settled();
   const release = site.hold();
