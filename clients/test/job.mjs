@@ -19,7 +19,7 @@ async function* piecesFrom(url) {
 export async function run({ nodes, settings, method, args, options, source }) {
   try {
     const client = new Client(nodes, settings);
-    const result = await client[method](...args, ...(source ? [piecesFrom(source)] : []), options);
+    const result = await client[method](...args, ...(source ? [() => piecesFrom(source)] : []), options);
     for await (const event of method === 'subscribe' ? result : []) say({ event });
     say({ result: result instanceof Map ? Object.fromEntries(result) : result });
   } catch ({ name, message, status, code, results }) {

@@ -20,7 +20,6 @@ var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: tru
 var stdin_exports = {};
 __export(stdin_exports, {
   bytesOf: () => bytesOf,
-  closeUnread: () => closeUnread,
   contentTypes: () => contentTypes
 });
 module.exports = __toCommonJS(stdin_exports);
@@ -53,12 +52,6 @@ async function* bytesOf(source, format, signal) {
   signal.removeEventListener("abort", close);
   controller?.signal?.throwIfAborted();
   yield encode(half);
-}
-async function closeUnread(source) {
-  if (typeof source === "function") return;
-  const cancelled = new AbortController();
-  cancelled.abort();
-  await bytesOf(source, "text", cancelled.signal).next();
 }
 function isBytes(value) {
   return ["[object Uint8Array]", "[object ArrayBuffer]"].includes(Object.prototype.toString.call(value));
@@ -93,6 +86,5 @@ function encode(text) {
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
   bytesOf,
-  closeUnread,
   contentTypes
 });

@@ -123,9 +123,10 @@ class Client {
     return (0, import_values.readValues)(this.#nodes, (0, import_arguments.checkChannels)("values", channels, checked.match), checked);
   }
   /**
-   * Streams the chunks of `source` to a channel as a run, such as an LLM response. The source is called and read only
-   * after a node has opened the run. Throws `Stopped` if the run is stopped or replaced, and `Lost` if the writer was
-   * disconnected for too long. If the source throws, the run ends as `lost` and that error is rethrown.
+   * Streams the chunks of `source` to a channel as a run, such as an LLM response. A function is called only after a
+   * node has opened the run, and any other source is read at once. Throws `Stopped` if the run is stopped or replaced,
+   * and `Lost` if the writer was disconnected for too long. If the source throws, the run ends as `lost` and that error
+   * is rethrown.
    * @param {string} channel
    * @param {Source} source
    * @param {WriteOptions} [options]

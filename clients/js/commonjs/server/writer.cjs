@@ -71,36 +71,36 @@ class Writer {
    */
   async write(source) {
     const upload = new import_upload.Upload(this.#nodes, this.#backlog, this.#config);
-    const given = Promise.resolve(source);
-    given.catch(() => {
-    });
+    const canWait = typeof source === "function";
+    if (!canWait) void this.#read(source);
     try {
       await upload.open();
     } catch (error) {
-      given.then(import_chunks.closeUnread).catch(() => {
-      });
+      this.#stopReading();
       throw error;
     }
-    void this.#read(given);
+    if (canWait) void this.#read(source);
     try {
       await upload.deliver();
       if (this.#failure) throw this.#failure.error;
       return await upload.complete();
     } catch (error) {
       const failure = error instanceof import_errors.Stopped ? void 0 : this.#failure;
-      this.#cancelled.abort();
-      this.#backlog.wake();
+      this.#stopReading();
       if (failure && error === failure.error) await this.#endAsLost(this.#config.explain, error);
       else if (isInvalidBody(error)) await this.#endAsLost(explainRejection, error);
       throw failure ? failure.error : error;
     }
   }
-  /** @param {Promise<Awaited<Source>>} given */
-  async #read(given) {
+  #stopReading() {
+    this.#cancelled.abort();
+    this.#backlog.wake();
+  }
+  /** @param {Source} source */
+  async #read(source) {
     const { signal } = this.#cancelled;
     try {
-      const source = await given;
-      const chunks = typeof source === "function" ? await source(signal) : source;
+      const chunks = await (typeof source === "function" ? source(signal) : source);
       let yieldedAt = performance.now();
       for await (const bytes of (0, import_chunks.bytesOf)(chunks, this.#config.format, signal)) {
         this.#backlog.append(bytes);

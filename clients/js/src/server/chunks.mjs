@@ -1,4 +1,4 @@
-/** @import { Format, Pieces, Source } from './index.mjs' */
+/** @import { Format, Pieces } from './index.mjs' */
 
 const encoder = new TextEncoder();
 
@@ -35,17 +35,6 @@ export async function* bytesOf(source, format, signal) {
   signal.removeEventListener('abort', close);
   controller?.signal?.throwIfAborted();
   yield encode(half);
-}
-
-/**
- * Closes a source without reading it, so that a model call that has already begun is cancelled.
- * @param {Awaited<Source>} source
- */
-export async function closeUnread(source) {
-  if (typeof source === 'function') return;
-  const cancelled = new AbortController();
-  cancelled.abort();
-  await bytesOf(source, 'text', cancelled.signal).next();
 }
 
 /**

@@ -1,7 +1,7 @@
 import { sleep } from './abort.mjs';
 import { millisecondsOf } from './arguments.mjs';
 import { Backlog } from './backlog.mjs';
-import { bytesOf, closeUnread, contentTypes } from './chunks.mjs';
+import { bytesOf, contentTypes } from './chunks.mjs';
 import { Refused, Stopped } from './errors.mjs';
 import { publishPath, randomId } from './nodes.mjs';
 import { Upload } from './upload.mjs';
@@ -58,36 +58,40 @@ export class Writer {
    */
   async write(source) {
     const upload = new Upload(this.#nodes, this.#backlog, this.#config);
-    // A promise may reject while the run is being opened. `#read` handles that afterwards.
-    const given = Promise.resolve(source);
-    given.catch(() => {});
+    // Only a function can wait until the run is open. Any other source may already be running, and an event emitter or
+    // a child process drops its output unless it is read at once.
+    const canWait = typeof source === 'function';
+    if (!canWait) void this.#read(source);
     try {
       await upload.open();
     } catch (error) {
-      given.then(closeUnread).catch(() => {});
+      this.#stopReading();
       throw error;
     }
-    void this.#read(given);
+    if (canWait) void this.#read(source);
     try {
       await upload.deliver();
       if (this.#failure) throw this.#failure.error;
       return await upload.complete();
     } catch (error) {
       const failure = error instanceof Stopped ? undefined : this.#failure;
-      this.#cancelled.abort();
-      this.#backlog.wake();
+      this.#stopReading();
       if (failure && error === failure.error) await this.#endAsLost(this.#config.explain, error);
       else if (isInvalidBody(error)) await this.#endAsLost(explainRejection, error);
       throw failure ? failure.error : error;
     }
   }
 
-  /** @param {Promise<Awaited<Source>>} given */
-  async #read(given) {
+  #stopReading() {
+    this.#cancelled.abort();
+    this.#backlog.wake();
+  }
+
+  /** @param {Source} source */
+  async #read(source) {
     const { signal } = this.#cancelled;
     try {
-      const source = await given;
-      const chunks = typeof source === 'function' ? await source(signal) : source;
+      const chunks = await (typeof source === 'function' ? source(signal) : source);
       let yieldedAt = performance.now();
       for await (const bytes of bytesOf(chunks, this.#config.format, signal)) {
         this.#backlog.append(bytes);
