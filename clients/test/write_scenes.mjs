@@ -113,6 +113,9 @@ export async function requireUpgradedNode(stage, library, release) {
   const source = ['a', 'b'];
   const job = await library([old], 'write', ['c'], { source, writerTimeout: 60, retryTimeout: 0 });
   await job.failure('Unavailable', /upgrade the nodes/);
+  const broken = await serve(stage, (request) => request.socket.destroy());
+  const failingLast = await library([old, broken], 'write', ['c'], { source, writerTimeout: 60, retryTimeout: 0 });
+  await failingLast.failure('Unavailable', /upgrade the nodes/);
   await (await library([old, upgraded], 'write', ['c'], { source, writerTimeout: 60 })).result();
   assert.equal(await textAt(stage, upgraded), 'ab[done]');
 }

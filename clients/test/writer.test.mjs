@@ -1,5 +1,8 @@
 // The behavior of `write` that is specific to the JavaScript SDK. scenes.mjs has what all SDKs share.
 import assert from 'node:assert/strict';
+import { createInterface } from 'node:readline';
+import { PassThrough } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import { Proxy } from '../../tests/harness/proxy.mjs';
 import { has, isIn, put, readAll, shown, stop } from '../../tests/harness/runs.mjs';
 import { scenario } from '../../tests/harness/stage.mjs';
@@ -34,6 +37,46 @@ scenario('a rejected run does not call a function, and cancels a stream that has
   const source = manualSource();
   await assert.rejects(client.write('c', source.stream), Refused);
   await until('the stream is cancelled', () => source.isCancelled);
+});
+
+scenario('a source that is already running loses nothing while the run is being opened', async (stage) => {
+  const node = await stage.node();
+  const input = new PassThrough();
+  // An interface emits its lines whether or not anybody listens. The output of a child process can be lost too.
+  const lines = createInterface({ input });
+  const client = clientOf(node, async () => {
+    await setImmediate();
+    if (!input.writableEnded) input.end('a\nb\n');
+  });
+  async function* upperCase() {
+    if (input.readableEnded) return; // the loop would wait forever
+    for await (const line of lines) yield line.toUpperCase();
+  }
+  await client.write('c', upperCase(), options);
+  assert.equal(await textAt(stage, node), 'AB[done]');
+});
+
+scenario('a stream that fails while the run is being opened does not crash the process', async (stage) => {
+  const node = await stage.node();
+  const source = new PassThrough();
+  const client = clientOf(node, async () => {
+    await setImmediate();
+    source.destroy(new RangeError('no such file'));
+  });
+  await assert.rejects(client.write('c', source, options), RangeError);
+  assert.equal(await textAt(stage, node), '[lost]');
+});
+
+scenario('an open run is retried often enough to find an upgraded node behind a load balancer', async () => {
+  const delays = [];
+  const fetch = async (_, { body }) => {
+    if (body.length === 0 || delays.length === 5) return Response.json({ bytes: delays.length === 5 ? 1 : 0 });
+    return Response.json({ detail: 'end: expected true or false' }, { status: 400 });
+  };
+  const client = new Client('http://127.0.0.1:8080', { fetch, onRetry: ({ delay }) => delays.push(delay) });
+  await client.write('c', ['a'], { window: 0, retryTimeout: 600 });
+  assert.equal(delays.length, 5);
+  assert.ok(Math.max(...delays) <= 0.5, `${delays}`);
 });
 
 scenario('the chunks of one window share a request, and arrive before it ends', async (stage) => {

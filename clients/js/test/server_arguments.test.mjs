@@ -61,6 +61,7 @@ test('each kind of mistake prints one warning, and the call still works', async 
     await client.values(`products/${round}/*`);
     client.subscribe(['a', '*']);
     await client.token('ann', ['a']);
+    await client.publishMany({ channel: 'a', data: 1 });
   }
   const expected = [
     /Client: the option "timeout" is unknown; .*retryTimeout/,
@@ -70,6 +71,7 @@ test('each kind of mistake prints one warning, and the call still works', async 
     /values: "products\/1\/\*".*match: true/,
     /subscribe: "\*".*match: true/,
     /token: expected an object of options, got an array/,
+    /publishMany: expected a list of events, got an object.*nothing is published/,
   ];
   assert.equal(warnings().length, expected.length, warnings().join('\n'));
   expected.forEach((pattern, i) => assert.match(warnings()[i], pattern));
@@ -114,6 +116,13 @@ test('the password of a URL is sent as Basic credentials, and appears in no erro
   const invalid = ['ann:hunter@node', 'ftp://ann:hunter@node', 'http://ann:hunter/2@node', 'http://node?token=hunter'];
   for (const url of invalid) {
     assert.throws(() => new Client(url), (error) => error instanceof TypeError && !/hunter/.test(inspect(error)));
+  }
+});
+
+test("a proxy's error says what to check", async () => {
+  for (const [status, advice] of [[413, /body limit/], [502, /reach the nodes/], [404, /check the URL/]]) {
+    const client = clientWith({ fetch: async () => new Response('<html>', { status }), retryTimeout: 0 });
+    await assert.rejects(client.publish('a', 1), { status, message: advice });
   }
 });
 

@@ -16,7 +16,7 @@ from uuid import UUID
 import jwt
 import pydantic
 import pytest
-from sse_cluster import AsyncClient, BatchFailed, Client, Refused, Unavailable
+from sse_cluster import AsyncClient, BatchFailed, Client, ClusterError, Refused, Unavailable
 
 SECRET = "for-tests-only-0123456789-0123456789"
 URL = "http://127.0.0.1:8080"  # for calls that make no request
@@ -154,10 +154,23 @@ def test_retries_and_failovers_are_logged(node, caplog):
 
 
 @pytest.mark.parametrize(
-    ("settings", "options"), [({"patience": 0}, {}), ({"retry_timeout": timedelta(0)}, {}), ({}, {"retry_timeout": 0})]
+    ("settings", "options"),
+    [
+        ({"patience": 0}, {}),
+        ({"patience": "0"}, {}),  # from an environment variable, which version 0.2.0 accepted
+        ({"retry_timeout": timedelta(0)}, {}),
+        ({}, {"retry_timeout": 0}),
+    ],
 )
 def test_the_retry_timeout_is_set_for_a_client_or_for_a_call(node, settings, options):
     node.fault = lambda *_: (503, {"detail": "no"})
     with pytest.raises(Unavailable):
         Client(node.url, **settings).publish("a", 1, **options)
     assert len(node.deadlines) == 1
+
+
+@pytest.mark.parametrize(("status", "advice"), [(413, "body limit"), (502, "reach the nodes"), (404, "check the URL")])
+def test_the_error_of_a_proxy_says_what_to_check(node, status, advice):
+    node.fault = lambda *_: (status, "<html>")
+    with pytest.raises(ClusterError, match=advice):
+        Client(node.url, retry_timeout=0).publish("a", 1)

@@ -20,6 +20,7 @@ var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: tru
 var stdin_exports = {};
 __export(stdin_exports, {
   checkChannels: () => checkChannels,
+  checkEvents: () => checkEvents,
   checkOptions: () => checkOptions,
   millisecondsOf: () => millisecondsOf,
   typeOf: () => typeOf,
@@ -75,6 +76,11 @@ function checkChannels(method, channels, match) {
   }
   return list;
 }
+function checkEvents(events) {
+  if (!events || events[Symbol.iterator] || events.length !== void 0) return;
+  const expected = "publishMany: expected a list of events";
+  warnOnce(`${expected}, got ${typeOf(events)}, so nothing is published; call publishMany([{ channel, data }])`);
+}
 function millisecondsOf(name, seconds) {
   if (seconds === void 0 || seconds === null) return void 0;
   const ms = 1e3 * Number(seconds);
@@ -85,6 +91,7 @@ function millisecondsOf(name, seconds) {
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
   checkChannels,
+  checkEvents,
   checkOptions,
   millisecondsOf,
   typeOf,

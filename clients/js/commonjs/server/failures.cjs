@@ -30,7 +30,7 @@ module.exports = __toCommonJS(stdin_exports);
 var import_errors = require("./errors.cjs");
 const kNotConnected = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "ConnectionRefused"];
 const kMisconfigured = /CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER|invalid peer certificate|bad port|are blocked/;
-function errorOf(status, { detail = `the response has status ${status}, and is not a node's`, code, ended }) {
+function errorOf(status, { detail = explainForeignResponse(status), code, ended }) {
   if (status === 507) return new import_errors.Refused(detail, status, code);
   const isTemporary = [408, 429, 499].includes(status) || status >= 500 && status !== 501;
   if (isTemporary) return new import_errors.Unavailable(detail, status, code);
@@ -38,6 +38,11 @@ function errorOf(status, { detail = `the response has status ${status}, and is n
   const outcome = code === "new-required" ? void 0 : ended;
   if (outcome === "stopped") return new import_errors.Stopped(detail, status, code);
   return outcome === "lost" ? new import_errors.Lost(detail, status, code) : new import_errors.Refused(detail, status, code);
+}
+function explainForeignResponse(status) {
+  const found = `got status ${status} with a body that is not from a node`;
+  if (status === 413) return `${found}; raise the proxy's body limit, such as client_max_body_size in nginx`;
+  return status >= 500 ? `${found}; check that the proxy can reach the nodes` : `${found}; check the URL`;
 }
 function unreachable(url, cause) {
   if (cause instanceof import_errors.ClusterError) return cause;

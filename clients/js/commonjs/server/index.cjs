@@ -95,6 +95,7 @@ class Client {
    * @returns {Promise<string[]>} The ID of each event.
    */
   async publishMany(events, options) {
+    (0, import_arguments.checkEvents)(events);
     const results = await (0, import_batch.publishBatch)(this.#changes, events, callOptions("publishMany", options, arguments.length));
     const failure = results.find((result) => typeof result !== "string");
     if (failure) throw new import_errors.BatchFailed(results, failure);

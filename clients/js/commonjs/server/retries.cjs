@@ -30,6 +30,7 @@ const kMaxBackoffMs = 2e3;
 class Retries {
   /** When the retry timeout began, in the time of `performance.now()`. */
   since = performance.now();
+  #maxBackoffMs = kMaxBackoffMs;
   #nodes;
   #signal;
   #failures = 0;
@@ -52,6 +53,10 @@ class Retries {
     this.#misconfigured.clear();
     this.since = performance.now();
   }
+  /** @param {number} ms The longest backoff from now on, if that is shorter than the usual one. */
+  limitBackoff(ms) {
+    this.#maxBackoffMs = Math.min(ms, kMaxBackoffMs);
+  }
   /**
    * Waits until the next attempt is due. Throws `error` if there is to be none.
    * @param {string} node Where the attempt has failed.
@@ -68,7 +73,7 @@ class Retries {
     if (this.#misconfigured.size === this.#nodes.count) throw error;
     this.#failures += 1;
     const rounds = this.#failures / this.#nodes.count;
-    const backoffMs = Math.min(kFirstBackoffMs * 2 ** (rounds - 1), kMaxBackoffMs) * (1 - Math.random() / 2);
+    const backoffMs = Math.min(kFirstBackoffMs * 2 ** (rounds - 1), this.#maxBackoffMs) * (1 - Math.random() / 2);
     const requestedMs = (this.#notBefore.get(this.#nodes.current) ?? 0) - now;
     const ms = Math.max(requestedMs, isLimited || Number.isInteger(rounds) ? backoffMs : 0);
     const hasUntriedNode = rounds < 1 && !isLimited;

@@ -31,6 +31,8 @@ var import_retries = require("./retries.cjs");
 const kMaxRequestBytes = 256 << 10;
 const kMinRequestBytes = 1 << 10;
 const kIdleMs = 1e3;
+const kAttemptsPerWriterTimeout = 20;
+const kUpgradeMessage = "write needs a node that is newer than version 0.2.0; upgrade the nodes";
 class Upload {
   #nodes;
   #backlog;
@@ -38,6 +40,7 @@ class Upload {
   #retries;
   #key = (0, import_nodes.randomId)();
   #isOpen = false;
+  #hasMetOldNode = false;
   /** The offset up to which a node has received the run. It is beyond `backlog.confirmed` after an unfinished line. */
   #delivered = 0;
   /** The highest value that `#delivered` has had. */
@@ -61,7 +64,15 @@ class Upload {
   }
   /** Begins the run with an empty request. */
   async open() {
-    while (!this.#isOpen) await this.#attempt("pause", (0, import_request_body.fixedBody)(this.#backlog, 0));
+    try {
+      while (!this.#isOpen) await this.#attempt("pause", (0, import_request_body.fixedBody)(this.#backlog, 0));
+    } catch (error) {
+      if (!this.#hasMetOldNode || !(error instanceof import_errors.Unavailable) || error.detail === kUpgradeMessage) throw error;
+      const detail = `${kUpgradeMessage} (last error: ${error.detail})`;
+      throw Object.assign(new import_errors.Unavailable(detail, error.status, error.code), { cause: error });
+    }
+    this.#onProgress();
+    this.#retries.limitBackoff(this.#config.writerTimeoutMs / kAttemptsPerWriterTimeout);
   }
   /** Sends chunks as they arrive. Returns when the backlog is closed and a node has received all of it. */
   async deliver() {
@@ -160,7 +171,7 @@ class Upload {
   #onAccepted({ status, body: { bytes } }, body, waitedMs) {
     const backlog = this.#backlog;
     if (!Number.isInteger(bytes) || bytes < backlog.confirmed || bytes > backlog.end) {
-      throw new import_errors.Unavailable(`the response has status ${status}, but is incomplete or not a node's`, status);
+      throw new import_errors.Unavailable(`the response has status ${status}, but is incomplete or not from a node`, status);
     }
     const wasFull = body.end - backlog.confirmed > this.#requestBytes / 2;
     const wasFast = waitedMs < this.#silenceMs / 4;
@@ -170,6 +181,9 @@ class Upload {
     backlog.confirm(bytes);
     if (this.#delivered <= this.#furthest && (this.#delivered < backlog.end || backlog.isClosed)) return;
     this.#furthest = Math.max(this.#furthest, this.#delivered);
+    this.#onProgress();
+  }
+  #onProgress() {
     this.#failures = this.#timeouts = this.#rewinds = 0;
     this.#retries.reset();
   }
@@ -179,7 +193,8 @@ class Upload {
    */
   #onRejected({ status, body: problem }) {
     if (isFromOldNode(problem)) {
-      throw new import_errors.Unavailable("write: expected a node newer than 0.2.0, but found none; upgrade the nodes", status);
+      this.#hasMetOldNode = true;
+      throw new import_errors.Unavailable(kUpgradeMessage, status);
     }
     if (problem.code === "offset-mismatch") return this.#rewind(problem.bytes);
     if (status !== 401 || !this.#isOpen || this.#failures > 0) throw (0, import_failures.errorOf)(status, problem);

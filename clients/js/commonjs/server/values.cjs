@@ -30,7 +30,7 @@ var import_nodes = require("./nodes.cjs");
 var import_reader = require("./reader.cjs");
 async function readValues(nodes, channels, { match, retryMs }) {
   const check = ({ body: body2 }) => {
-    if (!body2.values) throw new import_errors.Unavailable("the response is incomplete, or is not a node's");
+    if (!body2.values) throw new import_errors.Unavailable("the response is incomplete, or not from a node");
   };
   const options = { check, refusalOf: valuesErrorOf, retryMs, silenceMs: import_exchange.kLongSilenceMs };
   const { body } = await nodes.request(`/values?${(0, import_reader.queryOf)(channels, match)}`, {}, options);

@@ -81,6 +81,16 @@ export function checkChannels(method, channels, match) {
 }
 
 /**
+ * Warns if the argument of `publishMany` is not a list, which `Array.from` would treat as an empty one.
+ * @param {any} events
+ */
+export function checkEvents(events) {
+  if (!events || events[Symbol.iterator] || events.length !== undefined) return;
+  const expected = 'publishMany: expected a list of events';
+  warnOnce(`${expected}, got ${typeOf(events)}, so nothing is published; call publishMany([{ channel, data }])`);
+}
+
+/**
  * Converts a duration option to milliseconds. Throws a `TypeError` unless it is absent or a number.
  * @param {string} name
  * @param {unknown} seconds A numeric string is accepted too, because it may come from an environment variable.

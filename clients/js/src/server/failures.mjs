@@ -11,7 +11,7 @@ const kMisconfigured = /CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER|invalid peer 
  * @param {number} status
  * @param {{ detail?: string, code?: string, ended?: string }} problem
  */
-export function errorOf(status, { detail = `the response has status ${status}, and is not a node's`, code, ended }) {
+export function errorOf(status, { detail = explainForeignResponse(status), code, ended }) {
   // The values have filled `latest.budget`. Other nodes have the same ones, and none expires.
   if (status === 507) return new Refused(detail, status, code);
   const isTemporary = [408, 429, 499].includes(status) || (status >= 500 && status !== 501);
@@ -21,6 +21,13 @@ export function errorOf(status, { detail = `the response has status ${status}, a
   const outcome = code === 'new-required' ? undefined : ended;
   if (outcome === 'stopped') return new Stopped(detail, status, code);
   return outcome === 'lost' ? new Lost(detail, status, code) : new Refused(detail, status, code);
+}
+
+/** @param {number} status Of a response that is not from a node. */
+function explainForeignResponse(status) {
+  const found = `got status ${status} with a body that is not from a node`;
+  if (status === 413) return `${found}; raise the proxy's body limit, such as client_max_body_size in nginx`;
+  return status >= 500 ? `${found}; check that the proxy can reach the nodes` : `${found}; check the URL`;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { checkChannels, checkOptions, millisecondsOf, warnOnce } from './arguments.mjs';
+import { checkChannels, checkEvents, checkOptions, millisecondsOf, warnOnce } from './arguments.mjs';
 import { publishBatch, publishOne } from './batch.mjs';
 import { Changes } from './changes.mjs';
 import { BatchFailed } from './errors.mjs';
@@ -84,6 +84,7 @@ export class Client {
    * @returns {Promise<string[]>} The ID of each event.
    */
   async publishMany(events, options) {
+    checkEvents(events);
     const results = await publishBatch(this.#changes, events, callOptions('publishMany', options, arguments.length));
     const failure = results.find((result) => typeof result !== 'string');
     if (failure) throw new BatchFailed(results, failure);

@@ -13,6 +13,9 @@ import { Retries } from './retries.mjs';
 const kMaxRequestBytes = 256 << 10;
 const kMinRequestBytes = 1 << 10;
 const kIdleMs = 1000;
+/** Behind a load balancer, only some attempts may reach a node that works, for example during a rolling upgrade. */
+const kAttemptsPerWriterTimeout = 20;
+const kUpgradeMessage = 'write needs a node that is newer than version 0.2.0; upgrade the nodes';
 
 /**
  * @typedef {object} UploadConfig
@@ -41,6 +44,7 @@ export class Upload {
   #retries;
   #key = randomId();
   #isOpen = false;
+  #hasMetOldNode = false;
   /** The offset up to which a node has received the run. It is beyond `backlog.confirmed` after an unfinished line. */
   #delivered = 0;
   /** The highest value that `#delivered` has had. */
@@ -66,7 +70,15 @@ export class Upload {
 
   /** Begins the run with an empty request. */
   async open() {
-    while (!this.#isOpen) await this.#attempt('pause', fixedBody(this.#backlog, 0));
+    try {
+      while (!this.#isOpen) await this.#attempt('pause', fixedBody(this.#backlog, 0));
+    } catch (error) {
+      if (!this.#hasMetOldNode || !(error instanceof Unavailable) || error.detail === kUpgradeMessage) throw error;
+      const detail = `${kUpgradeMessage} (last error: ${error.detail})`;
+      throw Object.assign(new Unavailable(detail, error.status, error.code), { cause: error });
+    }
+    this.#onProgress();
+    this.#retries.limitBackoff(this.#config.writerTimeoutMs / kAttemptsPerWriterTimeout);
   }
 
   /** Sends chunks as they arrive. Returns when the backlog is closed and a node has received all of it. */
@@ -180,7 +192,7 @@ export class Upload {
   #onAccepted({ status, body: { bytes } }, body, waitedMs) {
     const backlog = this.#backlog;
     if (!Number.isInteger(bytes) || bytes < backlog.confirmed || bytes > backlog.end) {
-      throw new Unavailable(`the response has status ${status}, but is incomplete or not a node's`, status);
+      throw new Unavailable(`the response has status ${status}, but is incomplete or not from a node`, status);
     }
     const wasFull = body.end - backlog.confirmed > this.#requestBytes / 2;
     const wasFast = waitedMs < this.#silenceMs / 4;
@@ -191,6 +203,10 @@ export class Upload {
     // An empty request that succeeds is no progress while chunks are waiting: those may fail every time.
     if (this.#delivered <= this.#furthest && (this.#delivered < backlog.end || backlog.isClosed)) return;
     this.#furthest = Math.max(this.#furthest, this.#delivered);
+    this.#onProgress();
+  }
+
+  #onProgress() {
     this.#failures = this.#timeouts = this.#rewinds = 0;
     this.#retries.reset();
   }
@@ -201,7 +217,8 @@ export class Upload {
    */
   #onRejected({ status, body: problem }) {
     if (isFromOldNode(problem)) {
-      throw new Unavailable('write: expected a node newer than 0.2.0, but found none; upgrade the nodes', status);
+      this.#hasMetOldNode = true;
+      throw new Unavailable(kUpgradeMessage, status);
     }
     if (problem.code === 'offset-mismatch') return this.#rewind(problem.bytes);
     // The token may have expired during the request. The next request gets a fresh one.

@@ -15,7 +15,7 @@ import { queryOf } from './reader.mjs';
  */
 export async function readValues(nodes, channels, { match, retryMs }) {
   const check = (/** @type {Reply} */ { body }) => {
-    if (!body.values) throw new Unavailable("the response is incomplete, or is not a node's");
+    if (!body.values) throw new Unavailable('the response is incomplete, or not from a node');
   };
   const options = { check, refusalOf: valuesErrorOf, retryMs, silenceMs: kLongSilenceMs };
   const { body } = await nodes.request(`/values?${queryOf(channels, match)}`, {}, options);

@@ -54,7 +54,7 @@ class BatchFailed(ClusterError):
 
 def error_of(status: int, problem: Mapping[str, Any]) -> ClusterError:
     """The error for a response, or for a failed line of a batch."""
-    detail = str(problem.get("detail") or f"got status {status} with a body that is not from a node; check the URL")
+    detail = str(problem.get("detail") or _explain_foreign_response(status))
     code = problem["code"] if isinstance(problem.get("code"), str) else None
     if status == 507:  # the values have filled `latest.budget`: other nodes have the same ones, and none expires
         return Refused(detail, status, code)
@@ -66,3 +66,10 @@ def error_of(status: int, problem: Mapping[str, Any]) -> ClusterError:
     is_new_required = code == "new-required" if code else "new=true" in detail
     ended = "" if is_new_required else str(problem.get("ended"))
     return {"stopped": Stopped, "lost": Lost}.get(ended, Refused)(detail, status, code)
+
+
+def _explain_foreign_response(status: int) -> str:
+    found = f"got status {status} with a body that is not from a node"
+    if status == 413:
+        return f"{found}; raise the proxy's body limit, such as client_max_body_size in nginx"
+    return f"{found}; check that the proxy can reach the nodes" if status >= 500 else f"{found}; check the URL"

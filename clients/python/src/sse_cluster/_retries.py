@@ -20,6 +20,7 @@ class Retries:
 
     def __init__(self, nodes: Nodes, operation: str, retry_seconds: float, since: float | None = None) -> None:
         self.since = time.monotonic() if since is None else since
+        self.max_backoff = MAX_BACKOFF_SECONDS
         # A pooled connection may be as dead as the one that failed, or lead to the same node behind a load balancer.
         self.needs_new_connection = False
         self._nodes = nodes
@@ -40,7 +41,7 @@ class Retries:
         following = self._nodes.current
         self._failures += 1
         rounds, within_round = divmod(self._failures, len(self._nodes.addresses))
-        backoff = min(FIRST_BACKOFF_SECONDS * 2 ** min(rounds - 1, 10), MAX_BACKOFF_SECONDS) * random.uniform(0.5, 1)
+        backoff = min(FIRST_BACKOFF_SECONDS * 2 ** min(rounds - 1, 10), self.max_backoff) * random.uniform(0.5, 1)
         requested = self._not_before.get(following, now) - now
         delay = max(requested, backoff if is_rate_limited or within_round == 0 else 0)
         has_untried_node = rounds == 0 and not is_rate_limited

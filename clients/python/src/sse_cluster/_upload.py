@@ -33,6 +33,7 @@ class UploadOptions:
     new: bool
     window: float
     silence: float
+    max_backoff: float  # once the run is open
     retry_seconds: float
 
 
@@ -187,6 +188,8 @@ class Upload:
     def _await_retry(self, node: Address, error: Unavailable, response: Response | None) -> Steps[None]:
         self._timeouts += isinstance(error.__cause__, TransportError) and error.__cause__.is_timeout
         self._retries = self._retries or Retries(self._nodes, "write", self._options.retry_seconds)
+        if self.is_open:
+            self._retries.max_backoff = min(self._retries.max_backoff, self._options.max_backoff)
         try:
             yield from self._retries.after(node, error, response)
         except Unavailable:

@@ -21,6 +21,8 @@ T = TypeVar("T")
 HEARTBEAT_SECONDS = 1.0
 CATCH_UP_INTERVAL = 0.1
 CATCH_UP_SECONDS = 0.05
+# Behind a load balancer, only some attempts may reach a node that works, for example during a rolling upgrade.
+ATTEMPTS_PER_WRITER_TIMEOUT = 20
 
 Explain = Callable[[BaseException], str]
 
@@ -83,6 +85,7 @@ class Writer:
             new=options.new,
             window=min(window, timeout / 3),  # behind a buffering proxy, the node sees no writer during a window
             silence=min(max(timeout / 4, 1), 10),
+            max_backoff=timeout / ATTEMPTS_PER_WRITER_TIMEOUT,
             retry_seconds=self._retry_seconds,
         )
 
