@@ -184,7 +184,7 @@ podDisruptionBudget:
 # immediately, so use readinessProbe.initialDelaySeconds to slow a rollout instead.
 minReadySeconds: 5
 # Seconds before a draining pod is killed. Defaults to the sum of the preStop sleep, drain.delay, drain.window,
-# drain.flush and 10 seconds.
+# drain.flush and 10 seconds, plus 60 seconds if the relay has current values to hand over.
 terminationGracePeriodSeconds: null
 # Seconds that a terminating pod stays ready before it receives the stop signal, using the preStop sleep action
 # (Kubernetes 1.30 or later). If service.externalTrafficPolicy is Local, set this to longer than the load balancer needs

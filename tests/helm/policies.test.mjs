@@ -151,6 +151,14 @@ test('the time to stop covers preStop, drain and a margin', () => {
   assert.equal(grace({ terminationGracePeriodSeconds: 300 }), 300);
 });
 
+test('the time to stop also covers the handover of values on the relay', () => {
+  const grace = (values) => podOf(render(values)).spec.terminationGracePeriodSeconds;
+  const channels = [{ match: 'v/*', latest: true }];
+  assert.equal(grace({ config: { channels } }), 40 + 60);
+  assert.equal(grace({ config: { channels, transport: 'redis', redis: { url: 'redis://redis' } } }), 40);
+  assert.equal(grace({ config: { channels }, terminationGracePeriodSeconds: 45 }), 45);
+});
+
 test('probes ask what each is for', () => {
   const node = nodeOf(render({}));
   assert.equal(node.startupProbe.httpGet.path, '/startupz');

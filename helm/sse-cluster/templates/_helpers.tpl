@@ -151,8 +151,12 @@ yes
 {{- end -}}
 {{- add (int64 .Values.preStopSleepSeconds) (divf $sum 1000 | ceil | int64) 10 -}}
 {{- end -}}
+{{/* A relay node can take another minute to hand over its current values. That usually takes seconds, so a shorter
+     explicit grace period is accepted. */}}
 {{- define "sse.grace" -}}
-{{- default (include "sse.neededGrace" .) .Values.terminationGracePeriodSeconds | int64 -}}
+{{- $handsOver := and (include "sse.hasValues" .) (eq (include "sse.transport" .) "relay") -}}
+{{- $default := add (include "sse.neededGrace" . | int64) (ternary 60 0 (not (empty $handsOver))) -}}
+{{- default $default .Values.terminationGracePeriodSeconds | int64 -}}
 {{- end -}}
 
 {{/* Those of a short program. A quota may ask for a limit or a request of all that `resources` names. */}}
