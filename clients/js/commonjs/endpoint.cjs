@@ -81,7 +81,11 @@ class Endpoint {
   request(url, { token, ...init }, receiver) {
     const headers = { ...init.headers, ...token && { Authorization: `Bearer ${token}` } };
     const credentials = this.options.withCredentials ? "include" : "same-origin";
-    return this.platform.request(url, { ...init, headers, credentials, cache: "no-store" }, receiver);
+    const onHead = (head) => {
+      this.route.isMultiplexed = url.protocol === "https:" && head.statusText === "";
+      receiver.onHead?.(head);
+    };
+    return this.platform.request(url, { ...init, headers, credentials, cache: "no-store" }, { ...receiver, onHead });
   }
   /**
    * Gives an open stream a new token.

@@ -65,6 +65,9 @@ class ValueGroup {
   get hasReaders() {
     return this.#readers().length > 0;
   }
+  get isMultiplexed() {
+    return [...this.#feeds].some((feed) => feed.endpoint.route.isMultiplexed);
+  }
   /**
    * A large snapshot is not downloaded again for the sake of other channels.
    * @param {ValueFeed} feed

@@ -98,7 +98,7 @@ class ValueHub {
     this.#queue.enter(this.#rank, active.length);
     const streams = MAX_STREAMS - this.#queue.placesAhead;
     const pollMs = this.#platform.isHidden() ? HIDDEN_POLL_MS : VISIBLE_POLL_MS;
-    active.forEach((group, index) => group.update(index < streams ? 0 : pollMs));
+    active.forEach((group, index) => group.update(index < streams || group.isMultiplexed ? 0 : pollMs));
   }
   /** @param {PageChange} change */
   #onPageChange(change) {

@@ -8,7 +8,7 @@ import { meetWithoutLocks } from './election.mjs';
 /**
  * @typedef {typeof browser} Platform
  * @typedef {'frozen' | 'resumed' | 'online' | 'visibility'} PageChange
- * @typedef {{ status: number, headers: Pick<Headers, 'get'> }} Head
+ * @typedef {{ status: number, statusText?: string, headers: Pick<Headers, 'get'> }} Head
  * @typedef {object} Receiver Gets an answer. It hears nothing after the request is aborted.
  * @property {(head: Head) => void} [onHead]
  * @property {(text: string, head: Head) => void} [onText]

@@ -14,6 +14,7 @@ const SHORTEST_TRUST_MS = 2000;
  * @property {number} retry The node's pause before a reconnect, in milliseconds.
  * @property {number} pollUntil A proxy has held a stream back, so none is tried before this time.
  * @property {string} newestValueId The ID of the newest state of the values that the page has received.
+ * @property {boolean} [isMultiplexed] The last response came over HTTP/2 or HTTP/3.
  * @property {object} [scout] The connection that is finding out whether a proxy does so.
  */
 
@@ -75,7 +76,13 @@ export class Endpoint {
   request(url, { token, ...init }, receiver) {
     const headers = { ...init.headers, ...(token && { Authorization: `Bearer ${token}` }) };
     const credentials = this.options.withCredentials ? 'include' : 'same-origin';
-    return this.platform.request(url, { ...init, headers, credentials, cache: 'no-store' }, receiver);
+    /** @type {Receiver['onHead']} */
+    const onHead = (head) => {
+      // Only HTTP/1.1 has reason phrases. Resource Timing would hide the protocol of another origin.
+      this.route.isMultiplexed = url.protocol === 'https:' && head.statusText === '';
+      receiver.onHead?.(head);
+    };
+    return this.platform.request(url, { ...init, headers, credentials, cache: 'no-store' }, { ...receiver, onHead });
   }
 
   /**

@@ -70,6 +70,10 @@ export class ValueGroup {
     return this.#readers().length > 0;
   }
 
+  get isMultiplexed() {
+    return [...this.#feeds].some((feed) => feed.endpoint.route.isMultiplexed);
+  }
+
   /**
    * A large snapshot is not downloaded again for the sake of other channels.
    * @param {ValueFeed} feed

@@ -16,8 +16,9 @@ const HIDDEN_RANK_PENALTY_MS = 365 * 86_400_000; // puts every hidden tab behind
  * All `values()` calls of one page to one host. It assigns their feeds to groups, each of which has one connection, and
  * decides which groups stream and which poll.
  *
- * All tabs together keep at most `MAX_STREAMS` streams of values open. Visible tabs come first, and among them the one
- * that was shown last. A hub exists only while it has feeds.
+ * Over HTTP/1.1, all tabs together keep at most `MAX_STREAMS` streams of values open. Visible tabs come first, and
+ * among them the one that was shown last. The others poll, and stream too if the response shows that they use HTTP/2.
+ * A hub exists only while it has feeds.
  */
 export class ValueHub {
   #platform;
@@ -95,7 +96,7 @@ export class ValueHub {
     this.#queue.enter(this.#rank, active.length);
     const streams = MAX_STREAMS - this.#queue.placesAhead;
     const pollMs = this.#platform.isHidden() ? HIDDEN_POLL_MS : VISIBLE_POLL_MS;
-    active.forEach((group, index) => group.update(index < streams ? 0 : pollMs));
+    active.forEach((group, index) => group.update(index < streams || group.isMultiplexed ? 0 : pollMs));
   }
 
   /** @param {PageChange} change */

@@ -82,3 +82,26 @@ test('a request that never gets a connection recommends HTTP/2', async () => {
   await clock.run(21_000);
   assert.equal(errors.filter((message) => /six connections.*HTTP\/2/.test(message)).length, 2);
 });
+
+/** Opens five tabs whose polls succeed, and returns how many streams of values they have requested. */
+async function valueStreamsOfFiveTabs(node, statusText) {
+  const clock = new Clock(1);
+  const streams = new Set();
+  const request = (url, method, token, receiver) => {
+    const response = { status: 200, statusText, headers: new Map() };
+    const body = JSON.stringify({ reset: true, values: {}, last_event_id: '1.0.1-eeeeeee0' });
+    if (url.pathname === '/subscribe') streams.add(receiver);
+    else clock.after(1, () => (receiver.onHead?.(response), receiver.onText(body), receiver.onEnd(response)));
+    return () => streams.delete(receiver);
+  };
+  const browser = { clock, network: { request }, locks: new Map(), channels: new Set(), names: 0 };
+  for (let tab = 0; tab < 5; tab += 1) new PageValues(new Page(browser), ['a'], { node });
+  await clock.run(500);
+  return streams.size;
+}
+
+test('only three tabs stream values over HTTP/1.1, and all of them over HTTP/2', async () => {
+  assert.equal(await valueStreamsOfFiveTabs('https://node/', 'OK'), 3);
+  assert.equal(await valueStreamsOfFiveTabs('http://node/', ''), 3);
+  assert.equal(await valueStreamsOfFiveTabs('https://node/', ''), 5);
+});

@@ -357,7 +357,11 @@ var Endpoint = class {
   request(url, { token, ...init }, receiver) {
     const headers = { ...init.headers, ...token && { Authorization: `Bearer ${token}` } };
     const credentials = this.options.withCredentials ? "include" : "same-origin";
-    return this.platform.request(url, { ...init, headers, credentials, cache: "no-store" }, receiver);
+    const onHead = (head) => {
+      this.route.isMultiplexed = url.protocol === "https:" && head.statusText === "";
+      receiver.onHead?.(head);
+    };
+    return this.platform.request(url, { ...init, headers, credentials, cache: "no-store" }, { ...receiver, onHead });
   }
   async renew(body) {
     const init = { token: await this.token(), method: "POST", headers: { "Content-Type": "application/json" }, body };
@@ -1506,6 +1510,9 @@ var ValueGroup = class {
   get hasReaders() {
     return this.#readers().length > 0;
   }
+  get isMultiplexed() {
+    return [...this.#feeds].some((feed) => feed.endpoint.route.isMultiplexed);
+  }
   hasRoomFor(feed) {
     const [before, after2] = [keysOf(this.#feeds), keysOf([...this.#feeds, feed])];
     if (this.isEmpty || after2.length === before.length) return true;
@@ -1727,7 +1734,7 @@ var ValueHub = class _ValueHub {
     this.#queue.enter(this.#rank, active.length);
     const streams = MAX_STREAMS - this.#queue.placesAhead;
     const pollMs = this.#platform.isHidden() ? HIDDEN_POLL_MS : VISIBLE_POLL_MS;
-    active.forEach((group, index) => group.update(index < streams ? 0 : pollMs));
+    active.forEach((group, index) => group.update(index < streams || group.isMultiplexed ? 0 : pollMs));
   }
   #onPageChange(change) {
     if (change === "frozen") return this.#freeze();
