@@ -8,7 +8,7 @@ import { ClusterTransport, writeAnswer } from '../js/src/ai/index.mjs';
 import { ResponseReader } from '../js/src/ai/reader.mjs';
 import { ChatSession } from '../js/src/ai/session.mjs';
 import { Client } from '../js/src/server/index.mjs';
-import { Site, message, start, toolCall, words } from './chat_site.mjs';
+import { Site, message, sdks, start, toolCall, words } from './chat_site.mjs';
 import { testNode, urlOf } from './library.mjs';
 
 const siteOf = async (stage, config) => new Site(stage, await (config ? stage.node(config) : testNode(stage)));
@@ -148,7 +148,7 @@ scenario('a stop is repeated when a queued response is announced, because nodes 
   assert.deepEqual(stops, [session.run, session.run]);
 });
 
-scenario('claimTools lets one tab run all tools of a response', async (stage) => {
+function mockLocks() {
   const held = new Set();
   const locks = {
     async request(name, _, hold) {
@@ -157,6 +157,47 @@ scenario('claimTools lets one tab run all tools of a response', async (stage) =>
       return hold({}).finally(() => held.delete(name));
     },
   };
+  return { locks, held };
+}
+
+scenario('the tabs of one browser send one continuation, even if it waits in a queue', async (stage) => {
+  const { locks, held } = mockLocks();
+  replace(stage, globalThis, 'navigator', { locks });
+  const sessions = [0, 1, 2].map(() => new ChatSession({ status: async () => ({ run: 'watched' }) }, Infinity));
+  for (const session of sessions) session.switchTo(new ResponseReader(session.channel, 'watched'));
+  const sending = { messages: [message('assistant', 'a')], trigger: 'submit-message' };
+  const post = mock.fn(async () => {});
+  await Promise.allSettled(sessions.map((session) => session.send(sending, post)));
+  assert.equal(post.mock.callCount(), 1);
+  for (const session of sessions) session.close();
+  await until('the lock is released', () => held.size === 0);
+});
+
+scenario('a slow tab leaves a response at once when its continuation has replaced it', async () => {
+  const run = `${'0'.repeat(20)}:continues:watched`;
+  const status = mock.fn(async () => ({ run }));
+  const reader = new ResponseReader({ status, events: () => [{ data: `["${run}",0,{}]` }] }, 'watched');
+  await assert.rejects(reader.open(), /another response has replaced this one/);
+  assert.equal(status.mock.callCount(), 1);
+});
+
+scenario("follow and stop accept Vue's useChat, whose id and messages are refs", async (stage) => {
+  const site = await siteOf(stage);
+  const { tab } = await site.streaming();
+  const { computed } = sdks[6]('@vue/reactivity');
+  const transport = site.transport();
+  const chat = new (site.sdk('@ai-sdk/react').Chat)({ id: 'c', transport });
+  const messages = computed({ get: () => chat.messages, set: (list) => (chat.messages = list) });
+  const { resumeStream, sendMessage, stop } = chat;
+  const composable = { id: computed(() => 'c'), messages, resumeStream, sendMessage, stop };
+  stage.defer(transport.follow(composable));
+  await until('the prompt and the response appear', () => chat.messages.map(({ id }) => id).join() === 'q,a');
+  await transport.stop(composable.id);
+  await tab.shows('q|one|ready');
+});
+
+scenario('claimTools lets one tab run all tools of a response', async (stage) => {
+  const { locks, held } = mockLocks();
   const site = await siteOf(stage);
   const claims = [[], []];
   const tabs = claims.map((own, index) => {

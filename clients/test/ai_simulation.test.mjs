@@ -10,17 +10,21 @@ const SIMULATIONS = process.env.SSE_CHAT_SIMULATIONS ?? '200';
 const sources = join(import.meta.dirname, '../js/src');
 
 /** Returns one result for each folder. It needs a process of its own, because it replaces the global timers. */
-function simulate(...folders) {
+function simulate(folders, first = '1', count = SIMULATIONS) {
   const program = join(import.meta.dirname, 'chat_simulation/run.mjs');
-  const { stdout, stderr } = spawnSync(process.execPath, [program, '1', SIMULATIONS, ...folders], { encoding: 'utf8' });
+  const { stdout, stderr } = spawnSync(process.execPath, [program, first, count, ...folders], { encoding: 'utf8' });
   assert.equal(stderr, '');
   return stdout.split('\n\n');
 }
 
 test('each tab ends with the saved messages or an error, no text is doubled, and no turn calls the model twice', () => {
-  const [result] = simulate(sources);
+  const [result] = simulate([sources]);
   const [, calls] = result.match(/^\d+ simulations, (\d+) model calls$/) ?? [];
   assert.ok(calls > SIMULATIONS, `${result}\nTo see it: node clients/test/chat_simulation/run.mjs SEED`);
+});
+
+test('later messages reappear after a late continuation of an earlier response', () => {
+  assert.match(simulate([sources], '3957', '2')[0], /^2 simulations/);
 });
 
 // Each row: the rule, its file, its code, the code without the rule, and what the checker then finds.
@@ -45,6 +49,6 @@ test('the simulation fails without any one of these rules', (t) => {
     writeFileSync(path, text.replace(code, without));
     return copy;
   });
-  const results = simulate(...copies);
+  const results = simulate(copies);
   for (const [index, [rule, , , , finding]] of rules.entries()) assert.match(results[index], finding, rule);
 });

@@ -29,6 +29,7 @@ var import_messages2 = require("./messages.cjs");
 var import_poller = require("./poller.cjs");
 var import_protocol = require("./protocol.cjs");
 var import_reader = require("./reader.cjs");
+var import_refs = require("./refs.cjs");
 var import_validation = require("./validation.cjs");
 const kSavePausesMs = [250, 500, 1e3, 2e3];
 const kMaxExpectedRuns = 16;
@@ -48,6 +49,8 @@ class Follower {
   #expected = /* @__PURE__ */ new Map();
   /** @type {'current' | 'unverified' | 'stale'} Unverified at first, because the Back button restores old messages. */
   #freshness = "unverified";
+  /** A response to an earlier prompt has hidden later prompts. They are still saved unless the user edited that one. */
+  #hasHiddenPrompts = false;
   /**
    * @param {ChatSession} session
    * @param {FollowedChat} chat
@@ -81,6 +84,11 @@ class Follower {
   onRequestedRunBegun() {
     if (this.#freshness !== "current" && this.#load) this.check();
   }
+  onResponseEnded() {
+    if (!this.#hasHiddenPrompts || !this.#load) return;
+    this.suspectStaleMessages();
+    this.check();
+  }
   /**
    * Displays the saved messages if they contain the response that `reader` could not read.
    * @param {ResponseReader} reader
@@ -98,7 +106,7 @@ class Follower {
   }
   /** `chat.messages` of `useChat` belongs to one render, but an updater receives the current list. */
   get #messages() {
-    let current = this.#chat.messages ?? [];
+    let current = (0, import_refs.unref)(this.#chat.messages) ?? [];
     this.#chat.setMessages?.((messages) => current = messages);
     return current;
   }
@@ -106,6 +114,7 @@ class Follower {
   set #messages(messages) {
     if (this.#isClosed) return;
     if (this.#chat.setMessages) this.#chat.setMessages(() => messages);
+    else if ((0, import_refs.isRef)(this.#chat.messages)) this.#chat.messages.value = messages;
     else this.#chat.messages = messages;
   }
   /** @param {string} run */
@@ -239,6 +248,7 @@ class Follower {
     this.#session.switchTo(reader);
     await this.#chat.stop();
     if (reader.isClosed) return;
+    this.#hasHiddenPrompts ||= this.#messages.some(({ id, role }) => role === "user" && (0, import_messages.indexOf)(messages, id) < 0);
     this.#messages = messages;
     this.#freshness = "current";
     const last = messages.at(-1);
@@ -269,6 +279,7 @@ class Follower {
       else this.suspectStaleMessages();
       return;
     }
+    this.#hasHiddenPrompts = false;
     const messages = isStale ? saved : (0, import_messages2.newerOf)(displayed, saved);
     this.#messages = messages;
     if ((0, import_messages.isNewResponse)(messages.at(-1), displayed)) this.#chat.clearError?.();

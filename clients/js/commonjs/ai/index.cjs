@@ -25,6 +25,7 @@ __export(stdin_exports, {
 module.exports = __toCommonJS(stdin_exports);
 var import_channel = require("./channel.cjs");
 var import_follower = require("./follower.cjs");
+var import_refs = require("./refs.cjs");
 var import_session = require("./session.cjs");
 var import_validation = require("./validation.cjs");
 var import_writer = require("./writer.cjs");
@@ -56,12 +57,12 @@ class ClusterTransport {
   /**
    * Displays the responses that this page has not requested: after a reload, and from other tabs. Use it instead of
    * `resume: true`. Failures appear in `chat.error`.
-   * @param {FollowedChat} chat The result of `useChat`, or a `Chat`.
+   * @param {FollowedChat} chat The result of `useChat` in React or Vue, or a `Chat`.
    * @returns {() => void} Stops following. Call it when the chat is unmounted.
    */
   follow(chat) {
     (0, import_validation.checkChat)(chat);
-    const { id } = chat;
+    const id = (0, import_refs.unref)(chat.id);
     const { load } = this.#options;
     if (this.#sessions.get(id)?.follower) this.#closeSession(id);
     const session = this.#sessionOf(id);
@@ -72,23 +73,21 @@ class ClusterTransport {
   }
   /**
    * Stops the model, for all tabs. `chat.stop()` only stops this page from reading.
-   * @param {string} chatId
+   * @param {FollowedChat['id']} chatId
    * @returns {Promise<void>} Rejects with `Denied` if the token lacks the `end` permission or the page's origin is not
    *   in `http.cors.origins`, and with `Unavailable` if no node responds.
    */
   async stop(chatId) {
-    (0, import_validation.checkChatId)(chatId);
-    await this.#sessionOf(chatId).stop();
+    await this.#sessionOf((0, import_validation.checkChatId)((0, import_refs.unref)(chatId))).stop();
   }
   /**
    * Call it in `onToolCall`, which runs in every tab, before a tool that must run only once.
-   * @param {string} chatId
+   * @param {FollowedChat['id']} chatId
    * @returns {Promise<boolean>} True in one tab of this browser for all tool calls of the current response, preferably
    *   in the tab that requested it. Always true where Web Locks are unavailable, as on plain HTTP.
    */
   async claimTools(chatId) {
-    (0, import_validation.checkChatId)(chatId);
-    return this.#sessionOf(chatId).claimTools();
+    return this.#sessionOf((0, import_validation.checkChatId)((0, import_refs.unref)(chatId))).claimTools();
   }
   /**
    * Called by `useChat` to request a response.

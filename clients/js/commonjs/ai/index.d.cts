@@ -21,24 +21,24 @@ export class ClusterTransport {
     /**
      * Displays the responses that this page has not requested: after a reload, and from other tabs. Use it instead of
      * `resume: true`. Failures appear in `chat.error`.
-     * @param {FollowedChat} chat The result of `useChat`, or a `Chat`.
+     * @param {FollowedChat} chat The result of `useChat` in React or Vue, or a `Chat`.
      * @returns {() => void} Stops following. Call it when the chat is unmounted.
      */
     follow(chat: FollowedChat): () => void;
     /**
      * Stops the model, for all tabs. `chat.stop()` only stops this page from reading.
-     * @param {string} chatId
+     * @param {FollowedChat['id']} chatId
      * @returns {Promise<void>} Rejects with `Denied` if the token lacks the `end` permission or the page's origin is not
      *   in `http.cors.origins`, and with `Unavailable` if no node responds.
      */
-    stop(chatId: string): Promise<void>;
+    stop(chatId: FollowedChat["id"]): Promise<void>;
     /**
      * Call it in `onToolCall`, which runs in every tab, before a tool that must run only once.
-     * @param {string} chatId
+     * @param {FollowedChat['id']} chatId
      * @returns {Promise<boolean>} True in one tab of this browser for all tool calls of the current response, preferably
      *   in the tab that requested it. Always true where Web Locks are unavailable, as on plain HTTP.
      */
-    claimTools(chatId: string): Promise<boolean>;
+    claimTools(chatId: FollowedChat["id"]): Promise<boolean>;
     /**
      * Called by `useChat` to request a response.
      * @param {Sending} sending
@@ -94,12 +94,16 @@ export interface TransportOptions {
     startTimeout?: number | undefined;
 }
 export interface FollowedChat {
-    id: string;
+    id: string | {
+        value: string;
+    };
     setMessages?: ((change: (messages: any[]) => any[]) => void) | undefined;
     /**
      * Used if there is no `setMessages`.
      */
-    messages?: any[] | undefined;
+    messages?: any[] | {
+        value: any[];
+    } | undefined;
     resumeStream: () => Promise<void>;
     sendMessage: () => Promise<void>;
     stop: () => Promise<void>;

@@ -204,7 +204,9 @@ class ResponseReader {
   }
   /** @param {string} run */
   #isReplacedBy(run) {
-    return this.hasBegun ? this.#poller.elapsedMs > kMaxLagMs : this.#request?.isRival(run);
+    if (!this.hasBegun) return this.#request?.isRival(run);
+    const isNewer = (0, import_protocol.parseRunName)(run).isContinuation && (0, import_protocol.follows)(run, this.run);
+    return isNewer || this.#poller.elapsedMs > kMaxLagMs;
   }
   #checkTimeout() {
     const { elapsedMs } = this.#poller;

@@ -120,6 +120,7 @@ class ChatSession {
     const shouldYield = isContinuation && this.run !== this.#requestedRun && !hasNewApproval(last);
     if (this.run !== this.completeRun) this.follower?.suspectStaleMessages();
     const run = (0, import_protocol.createRunName)(this.run, isContinuation);
+    const lockName = `continuation of ${this.run}`;
     const isRival = (other) => isContinuation && !this.knows(other);
     const reader = new import_reader.ResponseReader(this.channel, run, { timeoutMs: this.#startTimeoutMs, isRival });
     const prompt = (0, import_protocol.summarizePrompt)(messages);
@@ -127,7 +128,8 @@ class ChatSession {
     this.#requestedRun = run;
     this.#closeOnAbort(reader, abortSignal);
     try {
-      if (shouldYield) await this.#yieldToOtherTabs(reader);
+      if (shouldYield) await this.#yieldToOtherTabs(reader, lockName);
+      else if (isContinuation) void (0, import_tool_lock.tryLock)(lockName, reader.signal);
       const posted = post(run);
       this.posted = posted.catch(() => {
       });
@@ -193,11 +195,13 @@ class ChatSession {
    * Every tab that displays a response runs `sendAutomaticallyWhen`. The tab that requested the response continues it
    * at once. The others do so only if it does not, one after the other. `writeAnswer` rejects any remaining duplicates.
    * @param {ResponseReader} reader
+   * @param {string} lockName Held by a tab of this browser whose continuation may not have begun yet.
    */
-  async #yieldToOtherTabs(reader) {
+  async #yieldToOtherTabs(reader, lockName) {
     await (0, import_abort.sleep)(kYieldMs * (1 + Math.random()), reader.signal);
+    const hasLock = await (0, import_tool_lock.tryLock)(lockName, reader.signal);
     const status = reader.isClosed ? void 0 : await this.channel.status(reader.signal).catch(() => void 0);
-    const hasRival = status?.run !== void 0 && !this.knows(status.run);
+    const hasRival = !hasLock || status?.run !== void 0 && !this.knows(status.run);
     if (hasRival) this.follower?.check();
     if (hasRival || reader.isClosed) throw new import_errors.Stopped("another tab has continued the response");
   }
@@ -218,6 +222,8 @@ class ChatSession {
       if (error instanceof import_errors.Unavailable) this.forget(reader.run);
       if (error instanceof import_errors.Stopped && !reader.isClosed) this.follower?.check();
       throw error;
+    } finally {
+      this.follower?.onResponseEnded();
     }
   }
   /**

@@ -19,7 +19,8 @@ var __copyProps = (to, from, except, desc) => {
 var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: true }), mod);
 var stdin_exports = {};
 __export(stdin_exports, {
-  ToolLocks: () => ToolLocks
+  ToolLocks: () => ToolLocks,
+  tryLock: () => tryLock
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_abort = require("../server/abort.cjs");
@@ -33,7 +34,7 @@ class ToolLocks {
    * @param {boolean} isRequester Whether this tab has requested the run.
    */
   claim(run, isRequester) {
-    const claim = this.#claims.get(run) ?? requestLock(`sse-cluster tools ${run}`, isRequester ? 0 : kHeadStartMs);
+    const claim = this.#claims.get(run) ?? claimAfter(run, isRequester ? 0 : kHeadStartMs);
     this.#claims.set(run, claim);
     this.release(kHeldRuns);
     return claim.isOwner;
@@ -47,23 +48,25 @@ class ToolLocks {
     }
   }
 }
-function requestLock(name, delayMs) {
+function tryLock(name, signal) {
   const locks = globalThis.navigator?.locks;
-  let release = () => {
-  };
-  const released = new Promise((resolve) => release = () => resolve(void 0));
-  const isOwner = new Promise((resolve) => {
+  const released = new Promise((resolve) => signal.addEventListener("abort", resolve));
+  return new Promise((resolve) => {
     if (!locks) return resolve(true);
     const hold = (lock) => {
       resolve(lock !== null);
-      return lock && released;
+      return lock && !signal.aborted && released;
     };
-    const ready = delayMs > 0 ? (0, import_abort.sleep)(delayMs) : Promise.resolve();
-    ready.then(() => locks.request(name, { ifAvailable: true }, hold)).catch(() => resolve(true));
+    locks.request(`sse-cluster ${name}`, { ifAvailable: true }, hold).catch(() => resolve(true));
   });
-  return { isOwner, release };
+}
+function claimAfter(run, delayMs) {
+  const released = new AbortController();
+  const lock = () => tryLock(`tools ${run}`, released.signal);
+  return { isOwner: delayMs > 0 ? (0, import_abort.sleep)(delayMs).then(lock) : lock(), release: () => released.abort() };
 }
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
-  ToolLocks
+  ToolLocks,
+  tryLock
 });

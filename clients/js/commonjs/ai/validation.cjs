@@ -57,6 +57,7 @@ function checkChatId(chatId) {
   if (typeof chatId === "object" || chatId === void 0) {
     throw mistake("ClusterTransport", "the ID of a chat", chatId, "pass chat.id");
   }
+  return chatId;
 }
 function checkAnswerArguments(client, channel, request) {
   const usage = "call writeAnswer(client, channel, request, source)";

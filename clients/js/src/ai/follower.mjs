@@ -5,6 +5,7 @@ import { messagesUpTo, newerOf, withSavedHistory } from './messages.mjs';
 import { Poller } from './poller.mjs';
 import { follows, parseRunName } from './protocol.mjs';
 import { ResponseReader, kMaxAbsenceMs, kMaxLagMs } from './reader.mjs';
+import { isRef, unref } from './refs.mjs';
 import { warn } from './validation.mjs';
 /** @import { UIMessage } from 'ai' */
 /** @import { RunStatus } from './channel.mjs' */
@@ -37,6 +38,8 @@ export class Follower {
   #expected = new Map();
   /** @type {'current' | 'unverified' | 'stale'} Unverified at first, because the Back button restores old messages. */
   #freshness = 'unverified';
+  /** A response to an earlier prompt has hidden later prompts. They are still saved unless the user edited that one. */
+  #hasHiddenPrompts = false;
 
   /**
    * @param {ChatSession} session
@@ -76,6 +79,12 @@ export class Follower {
     if (this.#freshness !== 'current' && this.#load) this.check();
   }
 
+  onResponseEnded() {
+    if (!this.#hasHiddenPrompts || !this.#load) return;
+    this.suspectStaleMessages();
+    this.check();
+  }
+
   /**
    * Displays the saved messages if they contain the response that `reader` could not read.
    * @param {ResponseReader} reader
@@ -96,7 +105,7 @@ export class Follower {
 
   /** `chat.messages` of `useChat` belongs to one render, but an updater receives the current list. */
   get #messages() {
-    let current = this.#chat.messages ?? [];
+    let current = unref(this.#chat.messages) ?? [];
     this.#chat.setMessages?.((messages) => (current = messages));
     return current;
   }
@@ -105,6 +114,7 @@ export class Follower {
   set #messages(messages) {
     if (this.#isClosed) return;
     if (this.#chat.setMessages) this.#chat.setMessages(() => messages);
+    else if (isRef(this.#chat.messages)) this.#chat.messages.value = messages;
     else this.#chat.messages = messages;
   }
 
@@ -252,6 +262,7 @@ export class Follower {
     this.#session.switchTo(reader);
     await this.#chat.stop();
     if (reader.isClosed) return;
+    this.#hasHiddenPrompts ||= this.#messages.some(({ id, role }) => role === 'user' && indexOf(messages, id) < 0);
     this.#messages = messages;
     this.#freshness = 'current';
     const last = messages.at(-1);
@@ -284,6 +295,7 @@ export class Follower {
       else this.suspectStaleMessages();
       return;
     }
+    this.#hasHiddenPrompts = false;
     const messages = isStale ? saved : newerOf(displayed, saved);
     this.#messages = messages;
     if (isNewResponse(messages.at(-1), displayed)) this.#chat.clearError?.();

@@ -1,6 +1,7 @@
 // Connects `useChat` of AI SDK 6 and 7 to a cluster: `writeAnswer` in the backend, `ClusterTransport` in the browser.
 import { ChatChannel } from './channel.mjs';
 import { Follower } from './follower.mjs';
+import { unref } from './refs.mjs';
 import { ChatSession } from './session.mjs';
 import {
   checkAnswerArguments,
@@ -56,12 +57,12 @@ export class ClusterTransport {
   /**
    * Displays the responses that this page has not requested: after a reload, and from other tabs. Use it instead of
    * `resume: true`. Failures appear in `chat.error`.
-   * @param {FollowedChat} chat The result of `useChat`, or a `Chat`.
+   * @param {FollowedChat} chat The result of `useChat` in React or Vue, or a `Chat`.
    * @returns {() => void} Stops following. Call it when the chat is unmounted.
    */
   follow(chat) {
     checkChat(chat);
-    const { id } = chat;
+    const id = unref(chat.id);
     const { load } = this.#options;
     if (this.#sessions.get(id)?.follower) this.#closeSession(id);
     const session = this.#sessionOf(id);
@@ -73,24 +74,22 @@ export class ClusterTransport {
 
   /**
    * Stops the model, for all tabs. `chat.stop()` only stops this page from reading.
-   * @param {string} chatId
+   * @param {FollowedChat['id']} chatId
    * @returns {Promise<void>} Rejects with `Denied` if the token lacks the `end` permission or the page's origin is not
    *   in `http.cors.origins`, and with `Unavailable` if no node responds.
    */
   async stop(chatId) {
-    checkChatId(chatId);
-    await this.#sessionOf(chatId).stop();
+    await this.#sessionOf(checkChatId(unref(chatId))).stop();
   }
 
   /**
    * Call it in `onToolCall`, which runs in every tab, before a tool that must run only once.
-   * @param {string} chatId
+   * @param {FollowedChat['id']} chatId
    * @returns {Promise<boolean>} True in one tab of this browser for all tool calls of the current response, preferably
    *   in the tab that requested it. Always true where Web Locks are unavailable, as on plain HTTP.
    */
   async claimTools(chatId) {
-    checkChatId(chatId);
-    return this.#sessionOf(chatId).claimTools();
+    return this.#sessionOf(checkChatId(unref(chatId))).claimTools();
   }
 
   /**
@@ -165,9 +164,9 @@ export class ClusterTransport {
 
 /**
  * @typedef {object} FollowedChat
- * @property {string} id
+ * @property {string | { value: string }} id
  * @property {(change: (messages: any[]) => any[]) => void} [setMessages]
- * @property {any[]} [messages] Used if there is no `setMessages`.
+ * @property {any[] | { value: any[] }} [messages] Used if there is no `setMessages`.
  * @property {() => Promise<void>} resumeStream
  * @property {() => Promise<void>} sendMessage
  * @property {() => Promise<void>} stop

@@ -2,7 +2,7 @@ import { parseJson } from '../refusal.mjs';
 import { linkedController, sleep } from '../server/abort.mjs';
 import { Lost, Stopped } from '../server/errors.mjs';
 import { Poller } from './poller.mjs';
-import { kMaxChunkLength, parseLine } from './protocol.mjs';
+import { follows, kMaxChunkLength, parseLine, parseRunName } from './protocol.mjs';
 /** @import { UIMessageChunk } from 'ai' */
 /** @import { ChatChannel, RunStatus } from './channel.mjs' */
 /** @import { Line, Prompt } from './protocol.mjs' */
@@ -205,7 +205,10 @@ export class ResponseReader {
 
   /** @param {string} run */
   #isReplacedBy(run) {
-    return this.hasBegun ? this.#poller.elapsedMs > kMaxLagMs : this.#request?.isRival(run);
+    if (!this.hasBegun) return this.#request?.isRival(run);
+    // A lagging node reports an earlier run, and a continuation of this run cannot be earlier.
+    const isNewer = parseRunName(run).isContinuation && follows(run, this.run);
+    return isNewer || this.#poller.elapsedMs > kMaxLagMs;
   }
 
   #checkTimeout() {

@@ -2,7 +2,7 @@ import { sleep } from '../server/abort.mjs';
 import { Lost, Stopped, Unavailable } from '../server/errors.mjs';
 import { createRunName, stateOf, summarizePrompt } from './protocol.mjs';
 import { Incomplete, ResponseReader } from './reader.mjs';
-import { ToolLocks } from './tool_lock.mjs';
+import { ToolLocks, tryLock } from './tool_lock.mjs';
 /** @import { UIMessage, UIMessageChunk } from 'ai' */
 /** @import { ChatChannel } from './channel.mjs' */
 /** @import { Follower } from './follower.mjs' */
@@ -121,6 +121,7 @@ export class ChatSession {
     const shouldYield = isContinuation && this.run !== this.#requestedRun && !hasNewApproval(last);
     if (this.run !== this.completeRun) this.follower?.suspectStaleMessages();
     const run = createRunName(this.run, isContinuation);
+    const lockName = `continuation of ${this.run}`;
     const isRival = (/** @type {string} */ other) => isContinuation && !this.knows(other);
     const reader = new ResponseReader(this.channel, run, { timeoutMs: this.#startTimeoutMs, isRival });
     const prompt = summarizePrompt(messages);
@@ -128,7 +129,8 @@ export class ChatSession {
     this.#requestedRun = run;
     this.#closeOnAbort(reader, abortSignal);
     try {
-      if (shouldYield) await this.#yieldToOtherTabs(reader);
+      if (shouldYield) await this.#yieldToOtherTabs(reader, lockName);
+      else if (isContinuation) void tryLock(lockName, reader.signal);
       const posted = post(run);
       this.posted = posted.catch(() => {});
       await posted;
@@ -197,11 +199,13 @@ export class ChatSession {
    * Every tab that displays a response runs `sendAutomaticallyWhen`. The tab that requested the response continues it
    * at once. The others do so only if it does not, one after the other. `writeAnswer` rejects any remaining duplicates.
    * @param {ResponseReader} reader
+   * @param {string} lockName Held by a tab of this browser whose continuation may not have begun yet.
    */
-  async #yieldToOtherTabs(reader) {
+  async #yieldToOtherTabs(reader, lockName) {
     await sleep(kYieldMs * (1 + Math.random()), reader.signal);
+    const hasLock = await tryLock(lockName, reader.signal);
     const status = reader.isClosed ? undefined : await this.channel.status(reader.signal).catch(() => undefined);
-    const hasRival = status?.run !== undefined && !this.knows(status.run);
+    const hasRival = !hasLock || (status?.run !== undefined && !this.knows(status.run));
     if (hasRival) this.follower?.check();
     if (hasRival || reader.isClosed) throw new Stopped('another tab has continued the response');
   }
@@ -223,6 +227,8 @@ export class ChatSession {
       if (error instanceof Unavailable) this.forget(reader.run);
       if (error instanceof Stopped && !reader.isClosed) this.follower?.check();
       throw error;
+    } finally {
+      this.follower?.onResponseEnded();
     }
   }
 

@@ -15,7 +15,7 @@ export class ToolLocks {
    * @param {boolean} isRequester Whether this tab has requested the run.
    */
   claim(run, isRequester) {
-    const claim = this.#claims.get(run) ?? requestLock(`sse-cluster tools ${run}`, isRequester ? 0 : kHeadStartMs);
+    const claim = this.#claims.get(run) ?? claimAfter(run, isRequester ? 0 : kHeadStartMs);
     this.#claims.set(run, claim);
     this.release(kHeldRuns);
     return claim.isOwner;
@@ -32,23 +32,31 @@ export class ToolLocks {
 }
 
 /**
+ * Takes a Web Lock unless another tab has it, and holds it until `signal` is aborted.
  * @param {string} name
- * @param {number} delayMs
+ * @param {AbortSignal} signal
+ * @returns {Promise<boolean>} False if another tab has the lock.
  */
-function requestLock(name, delayMs) {
+export function tryLock(name, signal) {
   const locks = globalThis.navigator?.locks;
-  let release = () => {};
-  const released = new Promise((resolve) => (release = () => resolve(undefined)));
-  /** @type {Promise<boolean>} */
-  const isOwner = new Promise((resolve) => {
-    // Plain HTTP has no Web Locks, and a sandboxed frame rejects them. Running a tool twice is better than never.
+  const released = new Promise((resolve) => signal.addEventListener('abort', resolve));
+  return new Promise((resolve) => {
+    // Plain HTTP has no Web Locks, and a sandboxed frame rejects them. Acting in every tab is better than in none.
     if (!locks) return resolve(true);
     const hold = (/** @type {Lock | null} */ lock) => {
       resolve(lock !== null);
-      return lock && released;
+      return lock && !signal.aborted && released;
     };
-    const ready = delayMs > 0 ? sleep(delayMs) : Promise.resolve();
-    ready.then(() => locks.request(name, { ifAvailable: true }, hold)).catch(() => resolve(true));
+    locks.request(`sse-cluster ${name}`, { ifAvailable: true }, hold).catch(() => resolve(true));
   });
-  return { isOwner, release };
+}
+
+/**
+ * @param {string} run
+ * @param {number} delayMs
+ */
+function claimAfter(run, delayMs) {
+  const released = new AbortController();
+  const lock = () => tryLock(`tools ${run}`, released.signal);
+  return { isOwner: delayMs > 0 ? sleep(delayMs).then(lock) : lock(), release: () => released.abort() };
 }

@@ -33,11 +33,12 @@ export function checkChat(chat) {
   }
 }
 
-/** @param {unknown} chatId */
+/** @param {string} chatId */
 export function checkChatId(chatId) {
   if (typeof chatId === 'object' || chatId === undefined) {
     throw mistake('ClusterTransport', 'the ID of a chat', chatId, 'pass chat.id');
   }
+  return chatId;
 }
 
 /**
