@@ -50,7 +50,36 @@ async function bufferingProxy(stage, node, truncate = () => undefined) {
   return { port, requests };
 }
 
+/** A load balancer that sends a run's first request to `node`, and responds to the next ones with `problems` (409). */
+function conflictingBalancer(stage, node, problems) {
+  let count = 0;
+  const handle = async (request, response) => {
+    const body = Buffer.concat(await request.toArray());
+    const problem = problems[count++ - 1];
+    const result = problem ? { status: 409, body: JSON.stringify(problem) } : await forward(node, request, body);
+    response.writeHead(result.status, { 'content-type': 'application/json' }).end(result.body);
+  };
+  return serve(stage, (request, response) => handle(request, response).catch(() => response.destroy()));
+}
+
+/** The response of a 0.2.0 node that has the channel's previous run, but not the writer's. Newer nodes add a code. */
+const previousRun = { detail: 'channel: it has ended; to begin it again, add ?new=true', bytes: 0, ended: 'done' };
+const newRequired = { ...previousRun, code: 'new-required' };
+
 export const uploading = {
+  async 'a run goes on if a lagging node still has the previous run'(stage, library) {
+    const node = await stage.node();
+    const balancer = await conflictingBalancer(stage, node, [newRequired, previousRun]);
+    await (await library([balancer], 'write', ['c'], { source: ['a', 'b'], writerTimeout: 60, new: true })).result();
+    assert.equal(await textAt(stage, node), 'ab[done]');
+  },
+
+  async 'a run is stopped if the nodes keep reporting another run'(stage, library) {
+    const balancer = await conflictingBalancer(stage, await stage.node(), Array(200).fill(newRequired));
+    const job = await library([balancer], 'write', ['c'], { source: ['a'], writerTimeout: 1, retryTimeout: 600 });
+    await job.failure('Stopped');
+  },
+
   async 'a proxy that truncates requests can neither complete nor damage a run'(stage, library) {
     const node = await stage.node();
     let count = 0;

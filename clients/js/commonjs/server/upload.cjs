@@ -32,6 +32,7 @@ const kMaxRequestBytes = 256 << 10;
 const kMinRequestBytes = 1 << 10;
 const kIdleMs = 1e3;
 const kAttemptsPerWriterTimeout = 20;
+const kMaxConflicts = 20;
 const kUpgradeMessage = "write needs a node that is newer than version 0.2.0; upgrade the nodes";
 class Upload {
   #nodes;
@@ -47,10 +48,11 @@ class Upload {
   #furthest = 0;
   /** The limit for the new bytes of one request. It adapts to the speed of the link and to the node's rate limits. */
   #requestBytes = kMaxRequestBytes;
-  /** These three count since the last progress. */
+  /** These four count since the last progress. */
   #failures = 0;
   #timeouts = 0;
   #rewinds = 0;
+  #conflicts = 0;
   /**
    * @param {Nodes} nodes
    * @param {Backlog} backlog
@@ -184,7 +186,7 @@ class Upload {
     this.#onProgress();
   }
   #onProgress() {
-    this.#failures = this.#timeouts = this.#rewinds = 0;
+    this.#failures = this.#timeouts = this.#rewinds = this.#conflicts = 0;
     this.#retries.reset();
   }
   /**
@@ -197,8 +199,18 @@ class Upload {
       throw new import_errors.Unavailable(kUpgradeMessage, status);
     }
     if (problem.code === "offset-mismatch") return this.#rewind(problem.bytes);
+    if (problem.code === "new-required" && this.#isOpen) throw this.#errorForOtherRun(status, problem.code);
     if (status !== 401 || !this.#isOpen || this.#failures > 0) throw (0, import_failures.errorOf)(status, problem);
     this.#failures += 1;
+  }
+  /**
+   * The node has another run and does not know this one. With the relay, it may only lag behind the other nodes.
+   * @param {number} status
+   * @param {string} code
+   */
+  #errorForOtherRun(status, code) {
+    if (++this.#conflicts > kMaxConflicts) return new import_errors.Stopped("channel: a new run has replaced this one", status, code);
+    return new import_errors.Unavailable("channel: the node has another run, and does not know this one", status, code);
   }
   /** @param {number} offset The node has only this many bytes, for example after a failover. */
   #rewind(offset) {

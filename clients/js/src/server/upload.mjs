@@ -1,4 +1,4 @@
-import { Unavailable } from './errors.mjs';
+import { Stopped, Unavailable } from './errors.mjs';
 import { kSilenceMs, uploadMs } from './exchange.mjs';
 import { errorOf, isTimeout } from './failures.mjs';
 import { publishPath, randomId } from './nodes.mjs';
@@ -15,6 +15,8 @@ const kMinRequestBytes = 1 << 10;
 const kIdleMs = 1000;
 /** Behind a load balancer, only some attempts may reach a node that works, for example during a rolling upgrade. */
 const kAttemptsPerWriterTimeout = 20;
+/** How often nodes may report another run, without progress in between, before this one counts as replaced. */
+const kMaxConflicts = 20;
 const kUpgradeMessage = 'write needs a node that is newer than version 0.2.0; upgrade the nodes';
 
 /**
@@ -51,10 +53,11 @@ export class Upload {
   #furthest = 0;
   /** The limit for the new bytes of one request. It adapts to the speed of the link and to the node's rate limits. */
   #requestBytes = kMaxRequestBytes;
-  /** These three count since the last progress. */
+  /** These four count since the last progress. */
   #failures = 0;
   #timeouts = 0;
   #rewinds = 0;
+  #conflicts = 0;
 
   /**
    * @param {Nodes} nodes
@@ -207,7 +210,7 @@ export class Upload {
   }
 
   #onProgress() {
-    this.#failures = this.#timeouts = this.#rewinds = 0;
+    this.#failures = this.#timeouts = this.#rewinds = this.#conflicts = 0;
     this.#retries.reset();
   }
 
@@ -221,9 +224,20 @@ export class Upload {
       throw new Unavailable(kUpgradeMessage, status);
     }
     if (problem.code === 'offset-mismatch') return this.#rewind(problem.bytes);
+    if (problem.code === 'new-required' && this.#isOpen) throw this.#errorForOtherRun(status, problem.code);
     // The token may have expired during the request. The next request gets a fresh one.
     if (status !== 401 || !this.#isOpen || this.#failures > 0) throw errorOf(status, problem);
     this.#failures += 1;
+  }
+
+  /**
+   * The node has another run and does not know this one. With the relay, it may only lag behind the other nodes.
+   * @param {number} status
+   * @param {string} code
+   */
+  #errorForOtherRun(status, code) {
+    if (++this.#conflicts > kMaxConflicts) return new Stopped('channel: a new run has replaced this one', status, code);
+    return new Unavailable('channel: the node has another run, and does not know this one', status, code);
   }
 
   /** @param {number} offset The node has only this many bytes, for example after a failover. */

@@ -14,6 +14,9 @@ MIN_REQUEST_BYTES = 4 << 10
 FIRST_REQUEST_BYTES = 16 << 10
 MAX_REQUEST_BYTES = 512 << 10  # nginx rejects more than 1 MiB by default
 
+# How often nodes may report another run, without progress in between, before this one counts as replaced.
+MAX_CONFLICTS = 20
+
 UPGRADE_MESSAGE = "write needs a node that is newer than version 0.2.0; upgrade the nodes"
 
 
@@ -58,6 +61,7 @@ class Upload:
         self._retries: Retries | None = None  # set while requests fail without progress
         self._timeouts = 0  # since the last progress
         self._lost_responses = 0  # of requests with a body, since the last progress
+        self._conflicts = 0  # since the last progress
         self._highest_stored = 0
         self._old_node_error: Unavailable | None = None
 
@@ -144,7 +148,7 @@ class Upload:
         backlog.acknowledge(stored, max(self._sent, backlog.offered))
         # If only empty requests succeed, the retry timeout has to run out.
         if not is_empty or stored > self._highest_stored or not backlog.has_unsent:
-            self._retries, self._timeouts, self._lost_responses = None, 0, 0
+            self._retries, self._timeouts, self._lost_responses, self._conflicts = None, 0, 0, 0
         self._highest_stored = max(stored, self._highest_stored)
         self.is_open, self.needs_offset, self.written = True, False, backlog.offered
         self.advanced.notify()
@@ -172,18 +176,26 @@ class Upload:
         """Raises the error of a response, unless the next request can follow at once."""
         problem, backlog = response.json, self._backlog
         error = error_of(response.status, problem)
-        if error.status == 400 and not error.code and error.detail.startswith("end:"):
+        # A 0.2.0 node sends no error codes. It rejects `end=pause`, and its other errors for a PUT have `bytes`.
+        if not response.is_success and not error.code and (error.detail.startswith("end:") or "bytes" in problem):
             self._old_node_error = Unavailable(UPGRADE_MESSAGE, error.status)
             raise self._old_node_error
         if error.code == "new-required" and self.is_open:
-            raise Stopped("channel: a new run has replaced this one", error.status, error.code)
-        if not _is_offset_mismatch(error):
+            raise self._error_for_other_run(error)
+        if error.code != "offset-mismatch":
             raise error
         stored = problem.get("bytes")
         if not isinstance(stored, int) or not backlog.first <= stored < backlog.stored:
             detail = f"the node has {stored} bytes of the run, and the writer can only resend from {backlog.first}"
             raise Unavailable(detail, error.status, error.code)
         backlog.acknowledge(stored, stored)
+
+    def _error_for_other_run(self, error: ClusterError) -> ClusterError:
+        """The node has another run and does not know this one. With the relay, it may only lag behind the others."""
+        self._conflicts += 1
+        if self._conflicts > MAX_CONFLICTS:
+            return Stopped("channel: a new run has replaced this one", error.status, error.code)
+        return Unavailable("channel: the node has another run, and does not know this one", error.status, error.code)
 
     def _await_retry(self, node: Address, error: Unavailable, response: Response | None) -> Steps[None]:
         self._timeouts += isinstance(error.__cause__, TransportError) and error.__cause__.is_timeout
@@ -198,8 +210,3 @@ class Upload:
                     f"{UPGRADE_MESSAGE} (last error: {error.detail})", error.status, error.code
                 ) from error
             raise
-
-
-def _is_offset_mismatch(error: ClusterError) -> bool:
-    # In a mixed cluster, a node of version 0.2.0 may receive the completion.
-    return error.code == "offset-mismatch" if error.code else error.detail.startswith("Upload-Offset")

@@ -163,7 +163,7 @@ class Writer:
             return (yield from steps)
         except BaseException as error:
             self.abort()
-            if isinstance(error, Refused) and _is_bad_body(error):
+            if isinstance(error, Refused) and (error.status == 413 or error.code == "invalid-body"):
                 # The part that is cut off quotes the body, which may be a model's error message.
                 yield from self._end_as_lost(error.detail.partition(", got ")[0])
             raise
@@ -172,12 +172,6 @@ class Writer:
         """If this fails, the nodes end the run after `writer_timeout`."""
         with suppress(ClusterError):
             yield from self._queries.end_run(self._channel, "lost", self._run, self._retry_seconds, detail[:512])
-
-
-def _is_bad_body(error: Refused) -> bool:
-    if error.status == 413:
-        return True
-    return error.code == "invalid-body" if error.code else error.detail.startswith(("body:", "event:"))
 
 
 def _format_duration(seconds: float) -> str:
