@@ -155,7 +155,7 @@ test('the time to stop also covers the handover of values on the relay', () => {
   const grace = (values) => podOf(render(values)).spec.terminationGracePeriodSeconds;
   const channels = [{ match: 'v/*', latest: true }];
   assert.equal(grace({ config: { channels } }), 40 + 60);
-  assert.equal(grace({ config: { channels, transport: 'redis', redis: { url: 'redis://redis' } } }), 40);
+  assert.equal(grace({ config: { channels, transport: 'redis', redis: { servers: ['a:1'] } } }), 40);
   assert.equal(grace({ config: { channels }, terminationGracePeriodSeconds: 45 }), 45);
 });
 
