@@ -14,6 +14,9 @@ def before_call(context, case, kwargs):
     # An EventSource gets its position as an event at once, so that no quiet stream is waited for.
     if case.operation.definition.raw["operationId"].startswith("subscribe"):
         case.headers.update({"Accept": "text/event-stream", "Pragma": "no-cache"})
+    # Other operations end the channels of the examples, and an ended channel rejects every event.
+    if case.operation.definition.raw["operationId"] == "publishToClient" and case.path_parameters:
+        case.path_parameters["channel"] = f"direct-{case.path_parameters.get('channel')}"
     # A poll would wait for up to two minutes.
     if isinstance(case.query, dict) and re.search(r"[0-9](ms|s|m)", str(case.query.get("wait"))):
         case.query["wait"] = "10ms"
