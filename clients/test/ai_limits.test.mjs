@@ -1,12 +1,15 @@
 // The chat transport with large messages, slow links, several nodes, other environments and mistakes.
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { redisNodes, redisServer } from '../../tests/harness/redis.mjs';
 import { scenario } from '../../tests/harness/stage.mjs';
 import { until } from '../../tests/harness/wait.mjs';
+import { ChatChannel } from '../js/src/ai/channel.mjs';
 import { ClusterTransport, writeAnswer } from '../js/src/ai/index.mjs';
 import { ResponseReader } from '../js/src/ai/reader.mjs';
 import { ChatSession } from '../js/src/ai/session.mjs';
+import { kSilenceMs } from '../js/src/server/exchange.mjs';
 import { Client } from '../js/src/server/index.mjs';
 import { Site, message, sdks, start, toolCall, words } from './chat_site.mjs';
 import { testNode, urlOf } from './library.mjs';
@@ -221,6 +224,32 @@ scenario("the transport works in a proxy, as in Vue's ref, and without what Safa
   await site.open().shows('q|one|streaming');
   await tab.transport.stop('c');
   await tab.shows('q|one|ready');
+});
+
+scenario('a token function that is slower than the timeout of a request does not break the chat', async (stage) => {
+  const site = await siteOf(stage);
+  const token = mock.fn(() => sleep(kSilenceMs + 500, ''));
+  const channel = new ChatChannel('c', { node: site.node, token });
+  assert.equal((await channel.status()).run, undefined);
+  assert.equal(token.mock.callCount(), 1);
+});
+
+scenario('a token is reused until the node rejects it, and a new one is tried once', async (stage) => {
+  const sent = [];
+  const accepted = new Set(['Bearer 1']);
+  replace(stage, globalThis, 'fetch', async (_, { headers: { authorization } }) => {
+    sent.push(authorization.at(-1));
+    return Response.json({}, { status: accepted.has(authorization) ? 200 : 401 });
+  });
+  let tokens = 0;
+  const channel = new ChatChannel('c', { node: 'http://127.0.0.1', token: () => `${(tokens += 1)}` });
+  await Promise.all([channel.status(), channel.status()]);
+  accepted.clear();
+  accepted.add('Bearer 2');
+  await channel.status();
+  accepted.clear();
+  await assert.rejects(channel.status(), { status: 401 });
+  assert.equal(sent.join(''), '111223');
 });
 
 scenario('a new chat whose load fails shows no error', async (stage) => {

@@ -4,11 +4,11 @@ import { createRoot } from 'react-dom/client';
 import { ClusterTransport } from 'sse-cluster/ai';
 
 const id = 'first';
-const fetchChat = () => fetch(`/api/chat/${id}`).then((response) => response.json());
-const { node, user, messages } = await fetchChat();
+const get = (path) => fetch(path).then((response) => response.json());
+const { node, user, messages } = await get(`/api/chat/${id}`);
 
-const token = async () => (await fetchChat()).token;
-const load = async () => (await fetchChat()).messages;
+const token = async () => (await get('/api/token')).token;
+const load = async (id) => (await get(`/api/chat/${id}`)).messages;
 const transport = new ClusterTransport({ node, token, load, channel: (id) => `chat/${user}/${id}` });
 
 function Chat() {

@@ -42,11 +42,15 @@ app.use('/api/*', async (c, next) => {
   return c.var.user ? next() : c.json({}, 401);
 });
 
-// Returns the saved messages, and a token that lets this user read and stop their own chats.
-app.get('/api/chat/:id', async (c) => {
+// Returns a token that lets this user read and stop their own chats.
+app.get('/api/token', async (c) => {
   const { user } = c.var;
-  const token = await events.token(user, { subscribe: `chat/${user}/*`, end: `chat/${user}/*` });
-  return c.json({ node: SSE_NODE, user, token, messages: loadMessages(`chat/${user}/${c.req.param('id')}`) });
+  return c.json({ token: await events.token(user, { subscribe: `chat/${user}/*`, end: `chat/${user}/*` }) });
+});
+
+app.get('/api/chat/:id', (c) => {
+  const { user } = c.var;
+  return c.json({ node: SSE_NODE, user, messages: loadMessages(`chat/${user}/${c.req.param('id')}`) });
 });
 
 // Starts the LLM response in the background and returns 202 without waiting for it.

@@ -25,12 +25,11 @@ __export(stdin_exports, {
 module.exports = __toCommonJS(stdin_exports);
 var import__ = require("../index.cjs");
 var import_errors = require("../server/errors.cjs");
-var import_nodes = require("../server/nodes.cjs");
 var import_reader = require("../server/reader.cjs");
 var import_stop = require("../server/stop.cjs");
+var import_page_nodes = require("./page_nodes.cjs");
 var import_protocol = require("./protocol.cjs");
 var import_validation = require("./validation.cjs");
-const kRetryMs = 3e4;
 function statusOf(events) {
   const line = events.flatMap(({ data }) => (0, import_protocol.parseLine)(data) ?? []).at(-1);
   return { run: line?.run, ended: events.at(-1)?.ended, prompt: line?.prompt };
@@ -46,11 +45,7 @@ class ChatChannel {
     if (!node) throw new TypeError("ClusterTransport: expected the option node, such as 'https://events.example.org'");
     this.name = name;
     this.#options = { node, token, withCredentials };
-    this.#nodes = new import_nodes.Nodes([new URL(node, globalThis.location?.href).href], {
-      token: async () => typeof token === "function" ? token() : token,
-      patienceMs: kRetryMs,
-      fetch: (url, init) => fetch(url, { ...init, credentials: withCredentials ? "include" : "same-origin" })
-    });
+    this.#nodes = new import_page_nodes.PageNodes(this.#options);
   }
   /**
    * Fetches only the last two events, however long the response is.

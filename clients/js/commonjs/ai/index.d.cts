@@ -67,7 +67,7 @@ export interface TransportOptions {
     channel: (chatId: string) => string;
     /**
      * Needs `subscribe` and `end` on the channel, and
-     * `subscribe` on `CHANNEL/answers`. A function is called for each request.
+     * `subscribe` on `CHANNEL/answers`. A function's result is reused for up to a minute, or until it is rejected.
      */
     token?: string | (() => string | Promise<string>) | undefined;
     /**

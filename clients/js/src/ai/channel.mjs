@@ -1,14 +1,12 @@
 import { subscribe } from '../index.mjs';
 import { Denied } from '../server/errors.mjs';
-import { Nodes } from '../server/nodes.mjs';
 import { readEvents } from '../server/reader.mjs';
 import { stopRun } from '../server/stop.mjs';
+import { PageNodes } from './page_nodes.mjs';
 import { announcementsOf, parseLine } from './protocol.mjs';
 import { warn } from './validation.mjs';
 /** @import { TransportOptions } from './index.mjs' */
 /** @import { Prompt } from './protocol.mjs' */
-
-const kRetryMs = 30_000;
 
 /**
  * What one node knows of a channel's newest run. A node that lags behind reports an earlier run.
@@ -40,11 +38,7 @@ export class ChatChannel {
     if (!node) throw new TypeError("ClusterTransport: expected the option node, such as 'https://events.example.org'");
     this.name = name;
     this.#options = { node, token, withCredentials };
-    this.#nodes = new Nodes([new URL(node, globalThis.location?.href).href], {
-      token: async () => (typeof token === 'function' ? token() : token),
-      patienceMs: kRetryMs,
-      fetch: (url, init) => fetch(url, { ...init, credentials: withCredentials ? 'include' : 'same-origin' }),
-    });
+    this.#nodes = new PageNodes(this.#options);
   }
 
   /**

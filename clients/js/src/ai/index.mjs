@@ -152,7 +152,7 @@ export class ClusterTransport {
  * @property {string | URL} node The URL of a node or of the load balancer.
  * @property {(chatId: string) => string} channel Returns a chat's channel. The backend must use the same name.
  * @property {string | (() => string | Promise<string>)} [token] Needs `subscribe` and `end` on the channel, and
- *   `subscribe` on `CHANNEL/answers`. A function is called for each request.
+ *   `subscribe` on `CHANNEL/answers`. A function's result is reused for up to a minute, or until it is rejected.
  * @property {boolean} [withCredentials] Whether to send cookies to a node on another origin. Default: false.
  * @property {string} [api] The URL to which prompts are posted. Default: `/api/chat`.
  * @property {typeof fetch} [fetch] Posts the prompts. Default: the global `fetch`.

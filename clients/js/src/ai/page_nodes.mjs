@@ -1,0 +1,63 @@
+import { Nodes } from '../server/nodes.mjs';
+/** @import { Call } from '../server/nodes.mjs' */
+/** @import { TransportOptions } from './index.mjs' */
+
+const kRetryMs = 30_000;
+const kTokenReuseMs = 60_000;
+
+/** Sends the requests of one chat to the cluster, with the page's credentials. It replaces a rejected token once. */
+export class PageNodes extends Nodes {
+  #tokens;
+
+  /** @param {Pick<TransportOptions, 'node' | 'token' | 'withCredentials'>} options */
+  constructor({ node, token, withCredentials }) {
+    const tokens = typeof token === 'function' ? new TokenCache(token) : undefined;
+    super([new URL(node, globalThis.location?.href).href], {
+      token: async () => (typeof token === 'function' ? tokens?.get() : token),
+      patienceMs: kRetryMs,
+      fetch: (url, init) => fetch(url, { ...init, credentials: withCredentials ? 'include' : 'same-origin' }),
+    });
+    this.#tokens = tokens;
+  }
+
+  /**
+   * @param {string} url
+   * @param {Call} call
+   */
+  async open(url, call) {
+    const response = await super.open(url, call);
+    if (!this.#tokens || (response.status !== 401 && response.status !== 403)) return response;
+    void response.body?.cancel().catch(() => {});
+    this.#tokens.clear();
+    return super.open(url, call);
+  }
+}
+
+/**
+ * Shares the result of a token function among requests. The function counts toward a request's timeout, so on a slow
+ * link, only a retry that reuses the pending call can succeed. A call that hangs is abandoned like an old token.
+ */
+class TokenCache {
+  #fetchToken;
+  /** @type {Promise<string> | undefined} */
+  #token;
+  #requestedAt = 0;
+
+  /** @param {() => string | Promise<string>} fetchToken */
+  constructor(fetchToken) {
+    this.#fetchToken = fetchToken;
+  }
+
+  get() {
+    if (!this.#token || Date.now() - this.#requestedAt > kTokenReuseMs) {
+      this.#requestedAt = Date.now();
+      this.#token = Promise.resolve(this.#fetchToken());
+      this.#token.catch(() => this.clear());
+    }
+    return this.#token;
+  }
+
+  clear() {
+    this.#token = undefined;
+  }
+}
