@@ -27,6 +27,10 @@ test('later messages reappear after a late continuation of an earlier response',
   assert.match(simulate([sources], '3957', '2')[0], /^2 simulations/);
 });
 
+test('a response that is replaced right after a reload appears once it is saved', () => {
+  assert.match(simulate([sources], '4717', '2')[0], /^2 simulations/);
+});
+
 // Each row: the rule, its file, its code, the code without the rule, and what the checker then finds.
 const rules = [
   ['a duplicate continuation is rejected', 'writer', 'error.status === 422', 'false', /second model call/],

@@ -49,8 +49,8 @@ class Follower {
   #expected = /* @__PURE__ */ new Map();
   /** @type {'current' | 'unverified' | 'stale'} Unverified at first, because the Back button restores old messages. */
   #freshness = "unverified";
-  /** A response to an earlier prompt has hidden later prompts. They are still saved unless the user edited that one. */
-  #hasHiddenPrompts = false;
+  /** The current response has hidden later prompts, or has replaced a response that the page never displayed. */
+  #loadsAfterResponse = false;
   /**
    * @param {ChatSession} session
    * @param {FollowedChat} chat
@@ -85,7 +85,7 @@ class Follower {
     if (this.#freshness !== "current" && this.#load) this.check();
   }
   onResponseEnded() {
-    if (!this.#hasHiddenPrompts || !this.#load) return;
+    if (!this.#loadsAfterResponse || !this.#load) return;
     this.suspectStaleMessages();
     this.check();
   }
@@ -166,7 +166,10 @@ class Follower {
    */
   async #onNewRun(run, status) {
     const session = this.#session;
-    if (session.isWaiting && this.#isFirstCheck) return session.markSeen(run);
+    if (session.isWaiting && this.#isFirstCheck) {
+      this.#loadsAfterResponse ||= !status.ended;
+      return session.markSeen(run);
+    }
     if (session.isWaiting && status.ended && !this.#expected.has(run)) return;
     const before = session.run;
     const reader = new import_reader.ResponseReader(session.channel, run);
@@ -248,7 +251,7 @@ class Follower {
     this.#session.switchTo(reader);
     await this.#chat.stop();
     if (reader.isClosed) return;
-    this.#hasHiddenPrompts ||= this.#messages.some(({ id, role }) => role === "user" && (0, import_messages.indexOf)(messages, id) < 0);
+    this.#loadsAfterResponse ||= this.#messages.some(({ id, role }) => role === "user" && (0, import_messages.indexOf)(messages, id) < 0);
     this.#messages = messages;
     this.#freshness = "current";
     const last = messages.at(-1);
@@ -279,7 +282,7 @@ class Follower {
       else this.suspectStaleMessages();
       return;
     }
-    this.#hasHiddenPrompts = false;
+    this.#loadsAfterResponse = false;
     const messages = isStale ? saved : (0, import_messages2.newerOf)(displayed, saved);
     this.#messages = messages;
     if ((0, import_messages.isNewResponse)(messages.at(-1), displayed)) this.#chat.clearError?.();

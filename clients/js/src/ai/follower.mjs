@@ -38,8 +38,8 @@ export class Follower {
   #expected = new Map();
   /** @type {'current' | 'unverified' | 'stale'} Unverified at first, because the Back button restores old messages. */
   #freshness = 'unverified';
-  /** A response to an earlier prompt has hidden later prompts. They are still saved unless the user edited that one. */
-  #hasHiddenPrompts = false;
+  /** The current response has hidden later prompts, or has replaced a response that the page never displayed. */
+  #loadsAfterResponse = false;
 
   /**
    * @param {ChatSession} session
@@ -80,7 +80,7 @@ export class Follower {
   }
 
   onResponseEnded() {
-    if (!this.#hasHiddenPrompts || !this.#load) return;
+    if (!this.#loadsAfterResponse || !this.#load) return;
     this.suspectStaleMessages();
     this.check();
   }
@@ -175,7 +175,10 @@ export class Follower {
   async #onNewRun(run, status) {
     const session = this.#session;
     // While the page's own request waits, the channel still holds the response before it.
-    if (session.isWaiting && this.#isFirstCheck) return session.markSeen(run);
+    if (session.isWaiting && this.#isFirstCheck) {
+      this.#loadsAfterResponse ||= !status.ended;
+      return session.markSeen(run);
+    }
     if (session.isWaiting && status.ended && !this.#expected.has(run)) return;
     const before = session.run;
     const reader = new ResponseReader(session.channel, run);
@@ -262,7 +265,7 @@ export class Follower {
     this.#session.switchTo(reader);
     await this.#chat.stop();
     if (reader.isClosed) return;
-    this.#hasHiddenPrompts ||= this.#messages.some(({ id, role }) => role === 'user' && indexOf(messages, id) < 0);
+    this.#loadsAfterResponse ||= this.#messages.some(({ id, role }) => role === 'user' && indexOf(messages, id) < 0);
     this.#messages = messages;
     this.#freshness = 'current';
     const last = messages.at(-1);
@@ -295,7 +298,7 @@ export class Follower {
       else this.suspectStaleMessages();
       return;
     }
-    this.#hasHiddenPrompts = false;
+    this.#loadsAfterResponse = false;
     const messages = isStale ? saved : newerOf(displayed, saved);
     this.#messages = messages;
     if (isNewResponse(messages.at(-1), displayed)) this.#chat.clearError?.();
