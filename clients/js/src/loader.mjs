@@ -12,7 +12,7 @@ const LONGEST_RELOAD_MS = 30_000;
  * @typedef {{ event?: FeedEvent, isLast: boolean }} Delivery
  * @typedef {object} LoaderListener
  * @property {(delivery: Delivery) => void} deliver
- * @property {(id: string) => Position} startAt Lets the feed begin anew after this id; without one, now.
+ * @property {(id: string) => Position} startAt Restarts the feed after this ID, or at the present without one.
  * @property {(message: string) => void} onError
  */
 

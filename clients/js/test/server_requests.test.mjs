@@ -28,7 +28,7 @@ describe('timeouts measure silence', { concurrency: true }, () => {
       }
       response.end('}');
     });
-    const nodes = new Nodes([url], { token: async () => undefined, patienceMs: 60_000 });
+    const nodes = new Nodes([url], { token: async () => undefined, retryTimeoutMs: 60_000 });
     assert.deepEqual((await within('the response', nodes.request('/', {}), 30_000)).body, { a: 111_111_111_111 });
   });
 
@@ -38,7 +38,7 @@ describe('timeouts measure silence', { concurrency: true }, () => {
       if (sockets.add(socket).size === 1) response.write('{');
       else response.end('{"a":1}');
     });
-    const nodes = new Nodes([url], { token: async () => undefined, patienceMs: 60_000 });
+    const nodes = new Nodes([url], { token: async () => undefined, retryTimeoutMs: 60_000 });
     assert.deepEqual((await nodes.request('/', {}, { silenceMs: 1000 })).body, { a: 1 });
   });
 
@@ -57,7 +57,7 @@ test('requests need neither AbortSignal.any nor AbortSignal.timeout, and can be 
   for (const name of ['any', 'timeout']) t.mock.method(AbortSignal, name, () => assert.fail(name));
   let signal;
   const fetch = (_, call) => new Promise(() => (signal = call.signal));
-  const nodes = new Nodes(['http://127.0.0.1:8080'], { token: async () => undefined, patienceMs: 60_000, fetch });
+  const nodes = new Nodes(['http://127.0.0.1:8080'], { token: async () => undefined, retryTimeoutMs: 60_000, fetch });
   const user = new AbortController();
   const request = nodes.request('/', { signal: linkedController(undefined, user.signal).signal });
   await until('it is sent', () => signal);

@@ -32,7 +32,7 @@ class PageNodes extends import_nodes.Nodes {
     const tokens = typeof token === "function" ? new TokenCache(token) : void 0;
     super([new URL(node, globalThis.location?.href).href], {
       token: async () => typeof token === "function" ? tokens?.get() : token,
-      patienceMs: kRetryMs,
+      retryTimeoutMs: kRetryMs,
       fetch: (url, init) => fetch(url, { ...init, credentials: withCredentials ? "include" : "same-origin" })
     });
     this.#tokens = tokens;

@@ -37,7 +37,7 @@ class Changes {
   /** @param {Nodes} nodes */
   constructor(nodes) {
     this.#nodes = nodes;
-    this.#ordering = new import_ordering.Ordering(nodes.patienceMs);
+    this.#ordering = new import_ordering.Ordering(nodes.retryTimeoutMs);
   }
   /**
    * As `Ordering.run`.

@@ -52,7 +52,7 @@ class Client {
     const { retryTimeout, patience, fetch, onRetry } = this.#options;
     this.#nodes = new import_nodes.Nodes([nodes].flat().map(String), {
       token: () => this.#ownToken(),
-      patienceMs: (0, import_arguments.millisecondsOf)("retryTimeout", retryTimeout ?? patience) ?? kDefaultRetryMs,
+      retryTimeoutMs: (0, import_arguments.millisecondsOf)("retryTimeout", retryTimeout ?? patience) ?? kDefaultRetryMs,
       fetch,
       onRetry: onRetry && ((retry) => void notify(onRetry, retry))
     });

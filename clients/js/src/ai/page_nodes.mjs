@@ -14,7 +14,7 @@ export class PageNodes extends Nodes {
     const tokens = typeof token === 'function' ? new TokenCache(token) : undefined;
     super([new URL(node, globalThis.location?.href).href], {
       token: async () => (typeof token === 'function' ? tokens?.get() : token),
-      patienceMs: kRetryMs,
+      retryTimeoutMs: kRetryMs,
       fetch: (url, init) => fetch(url, { ...init, credentials: withCredentials ? 'include' : 'same-origin' }),
     });
     this.#tokens = tokens;

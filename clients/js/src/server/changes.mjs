@@ -25,7 +25,7 @@ export class Changes {
   /** @param {Nodes} nodes */
   constructor(nodes) {
     this.#nodes = nodes;
-    this.#ordering = new Ordering(nodes.patienceMs);
+    this.#ordering = new Ordering(nodes.retryTimeoutMs);
   }
 
   /**

@@ -37,7 +37,7 @@ export class Client {
     const { retryTimeout, patience, fetch, onRetry } = this.#options;
     this.#nodes = new Nodes([nodes].flat().map(String), {
       token: () => this.#ownToken(),
-      patienceMs: millisecondsOf('retryTimeout', retryTimeout ?? patience) ?? kDefaultRetryMs,
+      retryTimeoutMs: millisecondsOf('retryTimeout', retryTimeout ?? patience) ?? kDefaultRetryMs,
       fetch,
       onRetry: onRetry && ((retry) => void notify(onRetry, retry)),
     });

@@ -34,17 +34,17 @@ export class Nodes {
    * @param {string[]} urls
    * @param {object} options
    * @param {() => Promise<string | undefined>} options.token
-   * @param {number} options.patienceMs The default retry timeout.
+   * @param {number} options.retryTimeoutMs The default retry timeout.
    * @param {typeof fetch} [options.fetch]
    * @param {(retry: Retry) => void} [options.onRetry] Must not throw.
    */
-  constructor(urls, { token, patienceMs, fetch, onRetry }) {
+  constructor(urls, { token, retryTimeoutMs, fetch, onRetry }) {
     if (urls.length === 0) throw new TypeError('nodes: expected URLs such as http://127.0.0.1:8080, got none');
     this.#addresses = urls.map(parseAddress);
     this.#token = token;
     this.#fetch = fetch;
-    this.#ordering = new Ordering(patienceMs);
-    this.patienceMs = patienceMs;
+    this.#ordering = new Ordering(retryTimeoutMs);
+    this.retryTimeoutMs = retryTimeoutMs;
     this.onRetry = onRetry;
   }
 

@@ -26,7 +26,7 @@ export class Retries {
    * @param {number} retryMs The retry timeout.
    * @param {AbortSignal | null} [signal] Ends a backoff early.
    */
-  constructor(nodes, retryMs = nodes.patienceMs, signal) {
+  constructor(nodes, retryMs = nodes.retryTimeoutMs, signal) {
     this.#nodes = nodes;
     this.#signal = signal;
     this.retryMs = retryMs;
