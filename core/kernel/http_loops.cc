@@ -50,7 +50,9 @@ void HttpLoops::start() {
 
 void HttpLoops::stop() {
   for (auto& each : loops_) each->loop.stop();
-  for (auto& each : loops_) each->thread.join();
+  for (auto& each : loops_) {
+    if (each->thread.joinable()) each->thread.join();
+  }
 }
 
 void HttpLoops::wake(std::size_t loop) {

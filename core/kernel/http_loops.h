@@ -79,7 +79,7 @@ class HttpLoops {
 
   /// [main]
   void start();
-  /// Runs what is posted, then ends the threads. [main]
+  /// Runs what is posted, then ends the threads. Further calls do nothing. [main, or control while main waits]
   void stop();
   /// Ends the sleep of one loop, as there is something in the journal for it. [any]
   void wake(std::size_t loop);

@@ -316,7 +316,8 @@ void Node::stop() {
     webhooks_.hook.reset();
     presence_sync_.exchange.reset();
     presence_sync_.first_lists.reset();
-    parts_.plugins.stop();
+    // Open connections still carry requests, and the loops call auth and protocol plugins for them.
+    parts_.plugins.stop([this] { loops_.stop(); });
     subscriptions_.clear();
     replica_.publishing().peers.stop();
     drain_.cancel();

@@ -80,7 +80,7 @@ Result<void> PluginSet::start() {
   return {};
 }
 
-void PluginSet::stop() {
+void PluginSet::stop(const std::function<void()>& end_requests) {
   if (plugins_.empty()) return;
   StopWatchdog watchdog(stop_limit_, [this](std::string_view owner) {
     log_.write(Level::Error, "plugin-stop-hangs", "a plugin did not stop in time, ending the process without it",
@@ -88,6 +88,7 @@ void PluginSet::stop() {
     on_hang_(owner);
   });
   for (const auto kind : kStopOrder) {
+    if (kind == Kind::Protocol && end_requests) end_requests();
     for (auto plugin = plugins_.rbegin(); plugin != plugins_.rend(); ++plugin) {
       if ((*plugin)->descriptor().kind != kind) continue;
       watchdog.watch((*plugin)->owner());

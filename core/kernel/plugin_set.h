@@ -57,7 +57,8 @@ class PluginSet {
 
   /// Stops inputs, transports, discovery, protocols and auth, in this order and within the limit. Then frees all and
   /// leaves the set empty. Logs exceptions.
-  void stop();
+  /// `end_requests` is called before protocol and auth plugins stop. After it, no other thread may call a plugin.
+  void stop(const std::function<void()>& end_requests = nullptr);
   /// Tries settings, and the files that they name, on another instance of each running plugin. Returns what was
   /// refused.
   Problems rehearse(const MakeHost& make_host, const Settings& settings);
