@@ -90,7 +90,7 @@ export interface RequestError extends Error {
 }
 /**
  * `readyState` is 0 while it connects, 1 when it is open, and 2 when it is closed. `finished` settles when all channels
- * have ended, or after `close`. It is rejected if the node refuses for good.
+ * have ended, or after `close`. It is rejected if the node rejects the request permanently.
  */
 export interface Subscription {
     readonly readyState: 0 | 1 | 2;
@@ -132,7 +132,7 @@ export interface ValuesState {
      */
     error: string | null;
     /**
-     * By `close`, or as the node refuses for good.
+     * Closed by `close`, or by a permanent rejection.
      */
     closed: boolean;
     /**

@@ -71,7 +71,7 @@ export function values(query, options) {
 
 /**
  * `readyState` is 0 while it connects, 1 when it is open, and 2 when it is closed. `finished` settles when all channels
- * have ended, or after `close`. It is rejected if the node refuses for good.
+ * have ended, or after `close`. It is rejected if the node rejects the request permanently.
  * @typedef {{
  *   readonly readyState: 0 | 1 | 2,
  *   readonly lastEventId: string,
@@ -107,7 +107,7 @@ export function values(query, options) {
  * @property {Promise<void>} ready Resolves when it is first `current`. It is rejected if it is `closed` before.
  * @property {boolean} current It has caught up with its node, and no fault was noticed since.
  * @property {string | null} error What went wrong last, until it is `current` again.
- * @property {boolean} closed By `close`, or as the node refuses for good.
+ * @property {boolean} closed Closed by `close`, or by a permanent rejection.
  * @property {((channels: string[]) => void) | null} onchange Gets the channels that are new, different or removed.
  * @property {(() => void) | null} onstatus `current`, `error` or `closed` has changed.
  * @property {((error: RequestError) => void) | null} onerror Unless it is `closed`, it tries again.
