@@ -79,7 +79,7 @@ test('core rooms include only what the table allows', () => {
   assert.deepEqual(problems, [], report(problems));
 });
 
-test('plugins include only the SDK, their libraries and their own folder', () => {
+test('plugins include only the SDK, their libraries, their own folder and plugins/shared', () => {
   const problems = [];
   for (const path of matching(/^plugins\/.*\.(cc|h)$/, 200)) {
     const [, kind, name] = path.split('/');
@@ -88,7 +88,7 @@ test('plugins include only the SDK, their libraries and their own folder', () =>
       const target = own ?? library;
       const ours = rooms.includes(target.split('/')[0]) && target.includes('/') && !target.startsWith('sse/');
       if (ours) problems.push(`${where}: "${target}" is a core room's`);
-      else if (own && !own.startsWith('sse/') && !own.startsWith(folder))
+      else if (own && !['sse/', 'shared/', folder].some((prefix) => own.startsWith(prefix)))
         problems.push(`${where}: "${own}" is not in ${folder}`);
     }
   }

@@ -1,0 +1,259 @@
+#include "shared/log_index/block.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sse::log_index {
+namespace {
+
+constexpr std::string_view kMagic = "SLI1";
+constexpr std::uint32_t kHasRecords = 1;
+constexpr std::size_t kListSize = 8;
+constexpr std::size_t kContinuationSize = 12;
+constexpr std::size_t kChecksumSize = 4;
+
+std::uint64_t hashBytes(std::uint64_t state, std::string_view bytes) {
+  for (const char byte : bytes) state = (state ^ static_cast<unsigned char>(byte)) * 0x100000001b3;
+  state = (state ^ (state >> 33)) * 0xff51afd7ed558ccd;
+  state = (state ^ (state >> 33)) * 0xc4ceb9fe1a85ec53;
+  return state ^ (state >> 33);
+}
+
+template <typename Integer>
+void putFixed(std::string& out, Integer value) {
+  for (std::size_t i = 0; i < sizeof value; ++i) out.push_back(static_cast<char>(value >> (8 * i)));
+}
+
+/// The caller has checked that `bytes` is long enough.
+template <typename Integer>
+Integer takeFixed(std::string_view& bytes) {
+  Integer value = 0;
+  for (std::size_t i = 0; i < sizeof value; ++i) value |= Integer{static_cast<unsigned char>(bytes[i])} << (8 * i);
+  bytes.remove_prefix(sizeof value);
+  return value;
+}
+
+void putVarint(std::string& out, std::uint64_t value) {
+  for (; value >= 0x80; value >>= 7) out.push_back(static_cast<char>(value | 0x80));
+  out.push_back(static_cast<char>(value));
+}
+
+bool takeVarint(std::string_view& bytes, std::uint64_t& value) {
+  value = 0;
+  for (unsigned shift = 0; shift < 64 && !bytes.empty(); shift += 7) {
+    const auto byte = static_cast<unsigned char>(bytes.front());
+    bytes.remove_prefix(1);
+    value |= std::uint64_t{byte & 0x7fU} << shift;
+    if (byte < 0x80) return true;
+  }
+  return false;
+}
+
+void putLocation(std::string& out, const Location& location, std::uint64_t previous, bool has_records) {
+  putVarint(out, (location.number - previous) * 2 + (location.counted ? 1 : 0));
+  if (!has_records) return;
+  const auto distance = location.record - location.number;
+  putVarint(out, (distance << 1) ^ (0 - (distance >> 63)));
+  putVarint(out, location.offset);
+  putVarint(out, location.size);
+}
+
+bool takeRecord(std::string_view& bytes, Location& location) {
+  std::uint64_t zigzag = 0;
+  std::uint64_t offset = 0;
+  std::uint64_t size = 0;
+  if (!takeVarint(bytes, zigzag) || !takeVarint(bytes, offset) || !takeVarint(bytes, size)) return false;
+  location.record = location.number + ((zigzag >> 1) ^ (0 - (zigzag & 1)));
+  location.offset = static_cast<std::uint32_t>(offset);
+  location.size = static_cast<std::uint32_t>(size);
+  return offset <= UINT32_MAX && size <= UINT32_MAX;
+}
+
+std::uint64_t listSalt(std::uint32_t directory_checksum, std::size_t offset) {
+  return std::uint64_t{directory_checksum} << 32 | offset;
+}
+
+/// Removes the checksum from the end of `bytes`, and returns it if it is correct.
+std::optional<std::uint32_t> verify(const Hasher& hasher, std::string_view& bytes, std::uint64_t salt) {
+  auto trailer = bytes.substr(bytes.size() - kChecksumSize);
+  bytes.remove_suffix(kChecksumSize);
+  const auto stored = takeFixed<std::uint32_t>(trailer);
+  return stored == hasher.checksum(bytes, salt) ? std::optional(stored) : std::nullopt;
+}
+
+/// The lists of a block before their checksums are known. Each list is followed by room for its checksum.
+struct EncodedLists {
+  std::string bytes;
+  std::vector<std::pair<Hash, std::size_t>> starts;
+  std::string continuations;
+};
+
+EncodedLists encodeLists(const std::vector<Entry>& sorted, std::uint64_t after, bool has_records) {
+  EncodedLists lists;
+  for (std::size_t i = 0; i < sorted.size();) {
+    const auto hash = sorted[i].hash;
+    if (i > 0 && sorted[i - 1].hash == hash) {
+      putFixed(lists.continuations, static_cast<std::uint32_t>(lists.starts.size()));
+      putFixed(lists.continuations, sorted[i - 1].location.number);
+    }
+    lists.starts.emplace_back(hash, lists.bytes.size());
+    const auto end = std::min(sorted.size(), i + Directory::kListLength);
+    for (auto previous = after; i < end && sorted[i].hash == hash; previous = sorted[i++].location.number)
+      putLocation(lists.bytes, sorted[i].location, previous, has_records);
+    lists.bytes.append(kChecksumSize, '\0');
+  }
+  return lists;
+}
+
+}  // namespace
+
+Hasher::Hasher(std::string_view seed, unsigned bits)
+    : seed_(hashBytes(0xcbf29ce484222325 + bits, seed)), mask_(static_cast<Hash>((std::uint64_t{1} << bits) - 1)) {}
+
+Hash Hasher::channel(std::string_view name) const { return static_cast<Hash>(hashBytes(seed_, name)) & mask_; }
+
+std::uint32_t Hasher::checksum(std::string_view bytes, std::uint64_t salt) const {
+  return static_cast<std::uint32_t>(hashBytes(hashBytes(seed_ ^ salt, {}), bytes));
+}
+
+std::string encodeBlock(const Hasher& hasher, Range range, std::vector<Entry> entries) {
+  std::ranges::stable_sort(entries, {}, &Entry::hash);
+  const bool has_records = std::ranges::any_of(entries, [](const Entry& entry) {
+    return entry.location.record != 0 || entry.location.offset != 0 || entry.location.size != 0;
+  });
+  const auto lists = encodeLists(entries, range.after, has_records);
+  const auto base =
+      Directory::kHeaderSize + lists.starts.size() * kListSize + lists.continuations.size() + kChecksumSize;
+
+  std::string block(kMagic);
+  block.reserve(base + lists.bytes.size());
+  putFixed(block, has_records ? kHasRecords : 0);
+  putFixed(block, range.after);
+  putFixed(block, range.upto);
+  putFixed(block, static_cast<std::uint32_t>(lists.starts.size()));
+  putFixed(block, static_cast<std::uint32_t>(lists.continuations.size() / kContinuationSize));
+  putFixed(block, static_cast<std::uint32_t>(base + lists.bytes.size()));
+  for (const auto& [hash, start] : lists.starts) {
+    putFixed(block, hash);
+    putFixed(block, static_cast<std::uint32_t>(base + start));
+  }
+  block += lists.continuations;
+  const auto checksum = hasher.checksum(block, 0);
+  putFixed(block, checksum);
+
+  for (std::size_t i = 0; i < lists.starts.size(); ++i) {
+    const auto start = lists.starts[i].second;
+    const auto end = i + 1 < lists.starts.size() ? lists.starts[i + 1].second : lists.bytes.size();
+    const auto list = std::string_view(lists.bytes).substr(start, end - start - kChecksumSize);
+    block += list;
+    putFixed(block, hasher.checksum(list, listSalt(checksum, base + start)));
+  }
+  return block;
+}
+
+bool decodeSlice(const Hasher& hasher, const Slice& slice, std::string_view bytes, std::vector<Location>& locations) {
+  if (bytes.size() != slice.size || bytes.size() <= kChecksumSize || !verify(hasher, bytes, slice.salt)) return false;
+  for (auto number = slice.block.after; !bytes.empty();) {
+    std::uint64_t value = 0;
+    if (!takeVarint(bytes, value) || value / 2 == 0 || value / 2 > slice.block.upto - number) return false;
+    number += value / 2;
+    auto& location = locations.emplace_back(Location{.number = number, .counted = value % 2 == 1});
+    if (slice.has_records && !takeRecord(bytes, location)) return false;
+  }
+  return true;
+}
+
+std::optional<std::size_t> Directory::encodedSize(std::string_view header) {
+  constexpr std::size_t kCountsOffset = 24;
+  if (header.size() < kHeaderSize || !header.starts_with(kMagic)) return std::nullopt;
+  header.remove_prefix(kCountsOffset);
+  const std::uint64_t lists = takeFixed<std::uint32_t>(header);
+  const std::uint64_t continuations = takeFixed<std::uint32_t>(header);
+  const auto size = kHeaderSize + lists * kListSize + continuations * kContinuationSize + kChecksumSize;
+  return size <= takeFixed<std::uint32_t>(header) ? std::optional(size) : std::nullopt;
+}
+
+std::optional<Directory> Directory::decode(const Hasher& hasher, std::string_view bytes) {
+  const auto size = encodedSize(bytes);
+  if (!size || *size > bytes.size()) return std::nullopt;
+  bytes = bytes.substr(0, *size);
+  const auto checksum = verify(hasher, bytes, 0);
+  if (!checksum) return std::nullopt;
+  bytes.remove_prefix(kMagic.size());
+
+  Directory directory;
+  const auto flags = takeFixed<std::uint32_t>(bytes);
+  directory.checksum_ = *checksum;
+  directory.has_records_ = flags == kHasRecords;
+  directory.range_ = {takeFixed<std::uint64_t>(bytes), takeFixed<std::uint64_t>(bytes)};
+  directory.lists_.resize(takeFixed<std::uint32_t>(bytes));
+  directory.continuations_.resize(takeFixed<std::uint32_t>(bytes));
+  directory.block_size_ = takeFixed<std::uint32_t>(bytes);
+  for (auto& list : directory.lists_) list = {takeFixed<Hash>(bytes), takeFixed<std::uint32_t>(bytes)};
+  for (auto& each : directory.continuations_) each = {takeFixed<std::uint32_t>(bytes), takeFixed<std::uint64_t>(bytes)};
+  if (flags > kHasRecords || !directory.isConsistent(*size)) return std::nullopt;
+  return directory;
+}
+
+/// Checks what `select` relies on, because a correct checksum does not prove that the writer was correct.
+bool Directory::isConsistent(std::size_t lists_offset) const {
+  if (range_.empty()) return false;
+  auto continuation = continuations_.begin();
+  auto start = range_.after;
+  for (std::size_t i = 0; i < lists_.size(); ++i) {
+    const std::size_t end = i + 1 < lists_.size() ? lists_[i + 1].offset : block_size_;
+    if (lists_[i].offset != lists_offset || end <= lists_offset + kChecksumSize) return false;
+    lists_offset = end;
+    if (i == 0 || lists_[i].hash > lists_[i - 1].hash) {
+      start = range_.after;
+      continue;
+    }
+    if (lists_[i].hash < lists_[i - 1].hash || continuation == continuations_.end() || continuation->list != i ||
+        continuation->after <= start || continuation->after >= range_.upto)
+      return false;
+    start = (continuation++)->after;
+  }
+  return continuation == continuations_.end() && lists_offset == block_size_;
+}
+
+std::size_t Directory::memoryUsage() const {
+  return sizeof(Directory) + lists_.size() * sizeof(List) + continuations_.size() * sizeof(Continuation);
+}
+
+std::uint64_t Directory::startOf(std::size_t list) const {
+  if (list == 0 || lists_[list - 1].hash != lists_[list].hash) return range_.after;
+  return std::ranges::lower_bound(continuations_, list, {}, &Continuation::list)->after;
+}
+
+Range Directory::rangeOf(std::size_t list) const {
+  const bool continued = list + 1 < lists_.size() && lists_[list + 1].hash == lists_[list].hash;
+  return {startOf(list), continued ? startOf(list + 1) : range_.upto};
+}
+
+Slice Directory::sliceOf(std::size_t list) const {
+  const auto offset = lists_[list].offset;
+  const auto end = list + 1 < lists_.size() ? lists_[list + 1].offset : block_size_;
+  return {range_, offset, end - offset, listSalt(checksum_, offset), has_records_};
+}
+
+Range Directory::select(Hash hash, Range range, Direction direction, std::size_t limit,
+                        std::vector<Slice>& slices) const {
+  const auto found = std::ranges::equal_range(lists_, hash, {}, &List::hash);
+  auto first = static_cast<std::size_t>(found.begin() - lists_.begin());
+  auto end = first + found.size();
+  while (first < end && rangeOf(first).upto <= range.after) ++first;
+  while (first < end && rangeOf(end - 1).after >= range.upto) --end;
+  // One more list than `limit` needs, because only a part of the first one may be in the range.
+  const auto needed = (limit - 1) / kListLength + 2;
+  if (end - first > needed && direction == Direction::Forward) {
+    end = first + needed;
+    range.upto = rangeOf(end - 1).upto;
+  } else if (end - first > needed) {
+    first = end - needed;
+    range.after = rangeOf(first).after;
+  }
+  for (; first < end; ++first) slices.push_back(sliceOf(first));
+  return range;
+}
+
+}  // namespace sse::log_index

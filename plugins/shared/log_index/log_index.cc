@@ -1,0 +1,153 @@
+#include "shared/log_index/log_index.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace sse::log_index {
+namespace {
+
+Range intersection(Range a, Range b) { return {std::max(a.after, b.after), std::min(a.upto, b.upto)}; }
+
+/// Estimates how many locations a slice holds.
+std::size_t estimatedLength(const Slice& slice) { return 1 + slice.size / (slice.has_records ? 16 : 8); }
+
+}  // namespace
+
+Candidates resolve(const Hasher& hasher, Plan plan, std::span<const std::string> bytes) {
+  auto locations = std::move(plan.locations);
+  for (std::size_t i = 0; i < plan.slices.size(); ++i) {
+    if (i >= bytes.size() || !decodeSlice(hasher, plan.slices[i], bytes[i], locations))
+      return {{plan.range.after, plan.range.after}, {}, plan.slices[i].block};
+  }
+  std::erase_if(locations, [&](const Location& each) { return !plan.range.contains(each.number); });
+  std::ranges::sort(locations, {}, &Location::number);
+  const auto duplicates = std::ranges::unique(locations, {}, &Location::number);
+  locations.erase(duplicates.begin(), duplicates.end());
+  if (plan.direction == Direction::Backward) std::ranges::reverse(locations);
+  if (locations.size() > plan.limit) {
+    locations.resize(plan.limit);
+    if (plan.direction == Direction::Forward) {
+      plan.range.upto = locations.back().number;
+    } else {
+      plan.range.after = locations.back().number - 1;
+    }
+  }
+  return {plan.range, std::move(locations), std::nullopt};
+}
+
+void LogIndex::restartTail(std::uint64_t number) {
+  tail_.dropUpTo(std::max(number, tail().upto));
+  shortenTail();
+}
+
+void LogIndex::trim(std::uint64_t lost) {
+  if (lost <= lost_) return;
+  lost_ = lost;
+  while (!blocks_.empty() && blocks_.begin()->first <= lost) erase(blocks_.begin());
+  tail_.dropUpTo(lost);
+  shortenTail();
+}
+
+std::optional<Block> LogIndex::nextBlock() const {
+  const auto upto = tail_.completeUpTo();
+  if (!upto) return std::nullopt;
+  // A later block may have arrived first. Ending where it starts avoids storing its events twice.
+  const auto later = blocks_.upper_bound(tail().after);
+  return tail_.encode(later == blocks_.end() ? *upto : std::min(*upto, later->second.range().after));
+}
+
+void LogIndex::addBlock(Directory directory) {
+  const auto range = directory.range();
+  if (range.upto <= lost_) return;
+  const auto next = blocks_.lower_bound(range.upto);
+  if (next != blocks_.end() && next->second.range().after <= range.after && next->second.range() != range) return;
+  for (auto block = blocks_.upper_bound(range.after); block != blocks_.end() && block->first <= range.upto;)
+    block = block->second.range().after >= range.after ? erase(block) : std::next(block);
+  directory_bytes_ += directory.memoryUsage();
+  blocks_.emplace(range.upto, std::move(directory));
+  shortenTail();
+}
+
+void LogIndex::discard(Range block) {
+  const auto found = blocks_.find(block.upto);
+  if (found != blocks_.end() && found->second.range() == block) erase(found);
+}
+
+LogIndex::Blocks::iterator LogIndex::erase(Blocks::iterator block) {
+  directory_bytes_ -= block->second.memoryUsage();
+  return blocks_.erase(block);
+}
+
+/// Removes from the start of the tail what blocks cover.
+void LogIndex::shortenTail() {
+  for (auto block = blocks_.upper_bound(tail().after);
+       block != blocks_.end() && block->second.range().after <= tail().after; ++block)
+    tail_.dropUpTo(block->first);
+}
+
+std::optional<Range> LogIndex::firstMissing() const {
+  for (auto covered = lost_; covered < tail().after;) {
+    const auto segment = segmentAt(covered + 1);
+    if (segment.source == Source::Missing) return segment.range;
+    covered = segment.range.upto;
+  }
+  return std::nullopt;
+}
+
+std::vector<Hash> LogIndex::hashesOf(std::span<const std::string> channels) const {
+  std::vector<Hash> hashes{hasher_.channel({})};
+  for (const auto& channel : channels) hashes.push_back(hasher_.channel(channel));
+  std::ranges::sort(hashes);
+  hashes.erase(std::ranges::unique(hashes).begin(), hashes.end());
+  return hashes;
+}
+
+LogIndex::Segment LogIndex::segmentAt(std::uint64_t number) const {
+  if (number <= lost_) return {Source::Trimmed, {0, lost_}};
+  const auto next = blocks_.lower_bound(number);
+  if (next != blocks_.end() && next->second.range().contains(number))
+    return {Source::Block, next->second.range(), &next->second};
+  const Range between{next == blocks_.begin() ? lost_ : std::prev(next)->first,
+                      next == blocks_.end() ? UINT64_MAX : next->second.range().after};
+  if (tail().contains(number)) return {Source::Tail, intersection(between, tail())};
+  const auto outside = number <= tail().after ? Range{0, tail().after} : Range{tail().upto, UINT64_MAX};
+  return {Source::Missing, intersection(between, outside)};
+}
+
+/// Adds what `segment` has in `range` to the plan. Returns the part of `range` for which the plan is now complete.
+Range LogIndex::collect(const Segment& segment, Range range, const Query& query, Plan& plan) const {
+  for (const auto hash : query.hashes) {
+    if (segment.source == Source::Tail) tail_.find(hash, range, plan.locations);
+    if (segment.source == Source::Block)
+      range = segment.directory->select(hash, range, query.direction, query.limit, plan.slices);
+  }
+  return range;
+}
+
+Plan LogIndex::plan(const Query& query) const {
+  const bool forward = query.direction == Direction::Forward;
+  Plan plan;
+  plan.limit = query.limit;
+  plan.direction = query.direction;
+  auto rest = query.range;
+  std::size_t estimate = 0;
+  for (bool done = false; !done && !rest.empty();) {
+    const auto segment = segmentAt(forward ? rest.after + 1 : rest.upto);
+    if (segment.source == Source::Missing) {
+      if (rest != query.range) break;
+      plan.scan = true;
+    }
+    const auto wanted = intersection(segment.range, rest);
+    auto counted = plan.slices.size();
+    const auto covered = collect(segment, wanted, query, plan);
+    for (; counted < plan.slices.size(); ++counted) estimate += estimatedLength(plan.slices[counted]);
+    rest = forward ? Range{covered.upto, rest.upto} : Range{rest.after, covered.after};
+    done = plan.scan || covered != wanted || estimate + plan.locations.size() >= query.limit;
+  }
+  plan.range = forward ? Range{query.range.after, rest.after} : Range{rest.upto, query.range.upto};
+  if (query.range.empty()) plan.range = query.range;
+  return plan;
+}
+
+}  // namespace sse::log_index
