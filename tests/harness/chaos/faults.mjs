@@ -57,8 +57,10 @@ async function rollingUpgrade(world, { beforeStart }) {
 
 /** A rolling upgrade in which the first node reaches its peers late, and copying the values takes several seconds. */
 async function slowRollingUpgrade(world) {
-  const publish = () => publishBulk(world, world.node(0), 500, 400);
-  for (let i = 0; i < 10; i += 1) await eventually('values are accepted', publish);
+  // A batch must fit `stream.backlog_events`. A larger one gets a 503 unless the peer happens to read during the
+  // append, and each retry adds its values to the table.
+  const publish = () => publishBulk(world, world.node(0), 200, 400);
+  for (let i = 0; i < 25; i += 1) await eventually('values are accepted', publish);
   await pause(1000);
   const limits = world.nodes.map((node) => node.on.throttle('3mbit'));
   const beforeStart = (node) => node === world.node(0) && misfortunes.part(node, 3000, peersOf(world, node));
