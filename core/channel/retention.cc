@@ -22,6 +22,14 @@ bool isBlank(const StoredLog& log, const Retention& retention) {
          !log.recovered && log.extra().doubt_until <= retention.latest();
 }
 
+/// Whether the writer of the channel's run can still send a request: to continue the run, or to learn that it ended.
+bool awaitsWriter(const StoredLog& log, std::int64_t now_us) {
+  const Run* run = log.run();
+  if (run == nullptr || run->edited) return false;
+  if (run->growing()) return true;
+  return run->ending != Ending::Done && log.growth->active_us + std::int64_t{1000} * run->timeout_ms > now_us;
+}
+
 /// Whether a channel still has an entry of a view. Of several channels, only the first is known to have dropped it.
 bool isInChannel(const Entry& entry) {
   return !ChannelPattern::isName(Store::logOf(entry).name()) || !entry.moreChannels().empty();
@@ -294,8 +302,16 @@ bool Retention::awaited(const Entry& entry, const StoredLog& log) const {
   return unread(&entry) || (log.loops.readers != 0 && entry.appendedAt() + limits_.burst_us > latest_us_);
 }
 
+/// Evicts the least recently used channel. If a writer still needs that channel, it moves to the end of the order
+/// instead, and the caller calls again. Each eviction pays for one such move, so the average cost stays constant, and
+/// runs are safe as long as they use less than half of `limits.channels`.
 void Retention::forgetForRoom() {
   StoredLog& oldest = *store_.idle.oldest();
+  if (awaitsWriter(oldest, latest_us_) && spared_runs_ < limits_.channels / 2) {
+    ++spared_runs_;
+    return store_.idle.touch(oldest, latest_us_);
+  }
+  if (spared_runs_ > 0) --spared_runs_;
   if (oldest.growth) forgetRunState(oldest);
   forget(oldest);
   ++losses_.channels;

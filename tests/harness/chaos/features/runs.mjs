@@ -88,9 +88,7 @@ function play(world, history, kind) {
 }
 
 /** docs/runs.md, "End a run": a node keeps a pending stop (202) for 30 seconds, and forgets it when it exits. */
-function mayForgetStop({ stop: { status, node, began }, reader }, timeline) {
-  // docs/backends.md, "Limitations": the nodes can evict a stopped run before its writer's next request.
-  if (timeline.evicts && status === 200 && reader.outcome === 'stopped') return true;
+function mayForgetStop({ stop: { status, node, began } }, timeline) {
   if (status !== 202) return false;
   const expiry = { began: began + 25_000, ended: began + 25_000 };
   const delaysRun = (fault) => fault.from < began + 10_000;

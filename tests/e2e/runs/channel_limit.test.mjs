@@ -1,0 +1,37 @@
+// At `limits.channels`, a node evicts other channels before a run whose writer can still send a request.
+import assert from 'node:assert/strict';
+import { call, ndjson } from '../../harness/http.mjs';
+import { key, put, stop } from '../../harness/runs.mjs';
+import { scenario } from '../../harness/stage.mjs';
+import { until } from '../../harness/wait.mjs';
+
+const config = { limits: { channels: 40 } };
+
+const write = (node, channel, offset, body) =>
+  put(node, `/publish/${channel}?end=pause&writer_timeout=1h`, body, { ...key('k'), 'upload-offset': String(offset) });
+
+/** Publishes to ten times as many new channels as the node keeps. */
+async function flood(node) {
+  const body = Array.from({ length: 400 }, (_, i) => JSON.stringify({ channel: `flood/${i}`, text: 'x' })).join('\n');
+  assert.equal((await call(node, 'POST', '/publish', { body, headers: ndjson })).status, 200);
+  await until('channels are evicted', async () => (await node.metric('sse_channel_forgotten_total')) >= 360);
+}
+
+scenario('a flood of channels evicts neither a paused run nor a stop that its writer has not seen', async (stage) => {
+  const node = await stage.node(config);
+  for (const channel of ['paused', 'stopped']) assert.equal((await write(node, channel, 0, 'one')).status, 200);
+  assert.equal((await stop(node, 'stopped')).status, 200);
+  await flood(node);
+
+  const continued = await write(node, 'paused', 3, 'two');
+  assert.deepEqual([continued.status, continued.bytes], [200, 6]);
+  const rejected = await write(node, 'stopped', 3, 'two');
+  assert.deepEqual([rejected.status, rejected.code, rejected.ended], [409, 'run-ended', 'stopped']);
+});
+
+scenario('runs cannot exceed the limit, or keep other channels out', async (stage) => {
+  const node = await stage.node(config);
+  for (let i = 0; i < 400; i += 1) assert.equal((await write(node, `run/${i}`, 0, 'one')).status, 200);
+  await flood(node);
+  assert.ok((await call(node, 'GET', '/channels?limit=1000')).json().channels.length <= 40);
+});
