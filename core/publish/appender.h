@@ -98,7 +98,14 @@ class Appender {
 };
 
 /// Error message for a request when Appender::recover or Appender::catchUp has failed.
-inline constexpr const char* kLogAway = "log: cannot be asked now what the channel is";
+inline constexpr const char* kLogAway =
+    "log: storage is unavailable, so the channel's state cannot be read; retry later";
+
+/// How often one request recovers its channel. A limit can evict the channel again before the request continues.
+inline constexpr int kMaxRecoveries = 4;
+/// Error message for a request whose channel is still unknown after kMaxRecoveries.
+inline constexpr const char* kEvictedRepeatedly =
+    "channel: its state was evicted repeatedly while it was being loaded; retry later, or raise limits.channels";
 
 /// Error message for a request when channel::Headroom does not allow a new run.
 inline constexpr const char* kNoHeadroom = "channel: no new one can grow now, as grow.state_budget is used up";

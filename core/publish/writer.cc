@@ -86,11 +86,16 @@ Source Writer::lastSource() const {
 // The way in.
 
 void Writer::begin() {
-  const auto go_on = [self = shared_from_this()](bool known) { self->decideIfKnown(known); };
+  if (!appender_.hasPeers()) return decide();
   // A peer may have heard that this node has the body before, which is not in the journal yet.
-  if (appender_.hasPeers()) return appender_.catchUp(go_on);
-  if (snapshot().unknown) return appender_.recover(terms_.channel, go_on);
-  decide();
+  appender_.catchUp([self = shared_from_this()](bool known) { self->decideIfKnown(known); });
+}
+
+void Writer::recover() {
+  if (++recoveries_ > kMaxRecoveries) return abort(tryAgain(kEvictedRepeatedly));
+  state_ = State::Opening;
+  setReading(false);
+  appender_.recover(terms_.channel, [self = shared_from_this()](bool known) { self->decideIfKnown(known); });
 }
 
 void Writer::decideIfKnown(bool known) {
@@ -100,6 +105,7 @@ void Writer::decideIfKnown(bool known) {
 
 void Writer::decide() {
   const auto found = snapshot();
+  if (found.unknown) return recover();
   const auto& run = found.run;
   const auto* body = run.find(terms_.key);
   stored_ = body != nullptr ? *body : channel::Body();

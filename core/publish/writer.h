@@ -123,6 +123,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   };
 
   // Opening the run.
+  void recover();
   void decideIfKnown(bool known);
   void decide();
   [[nodiscard]] std::optional<Rejection> rejectionBy(const channel::ChannelState& found) const;
@@ -188,6 +189,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   Conflict conflict_ = Conflict::None;
   int tries_ = 0;
   bool caught_up_ = false;
+  int recoveries_ = 0;
   bool reading_ = false;
   bool body_ended_ = false;
   bool held_back_ = false;  ///< waiting for a rate limit

@@ -183,9 +183,20 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
   const auto is_skipped = [&](std::uint64_t number) {
     return node.journal->history().isSkipped({state.head.origin, number});
   };
-  auto next = change.decide({exists, state.isTaken(), exists && run.ended(), state.first_edit,
-                             state.newest_edited_event, state.head.origin, node.transport.max_age,
-                             [&](std::string_view key) { return runs.value(name, key); }, state.log_loss, is_skipped});
+  bool is_outdated = false;
+  const auto value_of = [&](std::string_view key) {
+    auto value = runs.value(name, key, state);
+    is_outdated = is_outdated || !value;
+    return std::move(value).value_or(std::string());
+  };
+  auto next =
+      change.decide({exists, state.isTaken(), exists && run.ended(), state.first_edit, state.newest_edited_event,
+                     state.head.origin, node.transport.max_age, value_of, state.log_loss, is_skipped});
+  if (is_outdated) {
+    // Another thread evicted or replaced the channel while the plugin was reading it, so the plugin decides again.
+    ++task->failed;
+    return std::move(change);
+  }
   // A request that is refused now may be right behind the Edit that is on its way.
   const auto busy = busy_.find(name);
   if (busy != busy_.end() && (!reads(request) || std::holds_alternative<Edit>(next))) {
@@ -254,7 +265,9 @@ Result<void> ChangeHandler::checkHeadroom(const Request& request, const Task& ta
   const auto& runs = parts_.node.journal->runs();
   const bool is_full = !edit.makes && state.value_bytes > std::min(edit.allowance, Edit::kMostAllowance);
   if (edit.erases || (!is_full && state.headroom == channel::Headroom::Plenty)) return {};
-  const auto is_new = [&](const auto& each) { return !each.second.empty() && runs.value(channel, each.first).empty(); };
+  const auto is_new = [&](const auto& each) {
+    return !each.second.empty() && runs.value(channel, each.first, state).value_or(std::string()).empty();
+  };
   if (!edit.makes && (edit.ends || std::ranges::none_of(edit.values, is_new))) return {};
   const bool may_ask = !is_full && state.headroom == channel::Headroom::Reserve;
   if (may_ask && parts_.node.state_reserve.admit(parts_.publishes.nameOf(request, task.decision), parts_.loop.now())) {

@@ -231,21 +231,25 @@ std::function<void(bool)> GrowHandler::later(const Request& request, const Next&
   };
 }
 
-void GrowHandler::whenKnown(const Request& request, const Next& next) {
-  if (!parts_.node.journal->runs().state(request.channel).unknown) return next(request);
-  parts_.appender.recover(std::string(request.channel), later(request, next));
+void GrowHandler::whenKnown(const Request& request, const NextWithState& next, int recoveries) {
+  const auto found = parts_.node.journal->runs().state(request.channel);
+  if (!found.unknown) return next(request, found);
+  if (recoveries == publish::kMaxRecoveries) return parts_.errors.retryLater(request, 503, publish::kEvictedRepeatedly);
+  const auto again = [this, next, recoveries](const Request& kept) { whenKnown(kept, next, recoveries + 1); };
+  parts_.appender.recover(std::string(request.channel), later(request, again));
 }
 
 void GrowHandler::answerOffset(const Request& request) {
   if (!parts_.publishes.mayBegin(request)) return;
   const auto authorized = [this](const Request& asked, const Decision& publisher) {
-    whenKnown(asked, [this, key = keyOf(asked, publisher)](const Request& kept) { writeOffset(kept, key); });
+    whenKnown(asked, [this, key = keyOf(asked, publisher)](const Request& kept, const channel::ChannelState& found) {
+      writeOffset(kept, found, key);
+    });
   };
   parts_.authorizer.authorize(request, {Action::Publish, {&request.channel, 1}}, authorized);
 }
 
-void GrowHandler::writeOffset(const Request& request, std::uint64_t key) const {
-  const auto found = parts_.node.journal->runs().state(request.channel);
+void GrowHandler::writeOffset(const Request& request, const channel::ChannelState& found, std::uint64_t key) const {
   const auto& run = found.run;
   if (!run.begun()) return parts_.errors.problem(request, 404, "channel: it has not begun to grow");
   const auto* body = run.find(key);
@@ -274,20 +278,25 @@ bool GrowHandler::end(const Request& request) {
   const auto action = request.body.empty() && ending != channel::Ending::Lost ? Action::End : Action::Publish;
   parts_.authorizer.authorize(
       request, {action, {&request.channel, 1}}, [this, ending](const Request& asked, const Decision& publisher) {
-        whenKnown(asked, [this, ending, publisher](const Request& kept) { endWhenCurrent(kept, publisher, ending); });
+        whenKnown(asked, [this, ending, publisher](const Request& kept, const channel::ChannelState& state) {
+          endWhenCurrent(kept, state, publisher, ending);
+        });
       });
   return true;
 }
 
 /// The run that is to end may have begun at another node a moment ago, or have got a body there.
-void GrowHandler::endWhenCurrent(const Request& request, const Decision& publisher, channel::Ending ending) {
-  const auto append = [this, ending, publisher](const Request& kept) { appendEnd(kept, publisher, ending); };
+void GrowHandler::endWhenCurrent(const Request& request, const channel::ChannelState& found, const Decision& publisher,
+                                 channel::Ending ending) {
   const bool waits =
       parts_.appender.shared().hasLog() || (ending == channel::Ending::Done && parts_.appender.hasPeers());
-  if (!waits) return append(request);
+  if (!waits) return appendEnd(request, found, publisher, ending);
+  const auto append = [this, ending, publisher](const Request& kept, const channel::ChannelState& current) {
+    appendEnd(kept, current, publisher, ending);
+  };
+  auto go_on = later(request, [this, append](const Request& kept) { whenKnown(kept, append); });
   // The End of a run that grows here waits for a log that is away, as any publish does.
-  const bool growing = parts_.node.journal->runs().state(request.channel).run.growing();
-  parts_.appender.catchUp([growing, go_on = later(request, append)](bool current) { go_on(current || growing); },
+  parts_.appender.catchUp([growing = found.run.growing(), go_on](bool current) { go_on(current || growing); },
                           publish::kPatienceOfDone);
 }
 
@@ -306,9 +315,9 @@ void GrowHandler::endEarly(const Request& request, const Decision& publisher, st
   request.connection.respond(202, "application/json", R"({"waiting":true})");
 }
 
-void GrowHandler::appendEnd(const Request& request, const Decision& publisher, channel::Ending ending) {
+void GrowHandler::appendEnd(const Request& request, const channel::ChannelState& found, const Decision& publisher,
+                            channel::Ending ending) {
   if (!parts_.publishes.mayBegin(request)) return;
-  const auto found = parts_.node.journal->runs().state(request.channel);
   const auto& run = found.run;
   const auto end_request = endRequestOf(request, publisher, ending);
   const auto name = runNameIn(request.head.query);

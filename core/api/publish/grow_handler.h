@@ -58,16 +58,20 @@ class GrowHandler {
     std::uint64_t credential = 0;
   };
   using Next = std::function<void(const Request&)>;
+  using NextWithState = std::function<void(const Request&, const channel::ChannelState&)>;
 
   void start(const Request& request, const Decision& publisher);
-  /// Calls `next` once the state of the request's channel is known, recovering it from the event log if necessary.
-  void whenKnown(const Request& request, const Next& next);
+  /// Calls `next` with the state of the request's channel, recovering it from the event log first if necessary. `next`
+  /// must use that snapshot, because the channel can be evicted at any time.
+  void whenKnown(const Request& request, const NextWithState& next, int recoveries = 0);
   /// Suspends the request and returns a callback that resumes it. The callback calls `next` if its argument is true,
   /// and responds with 503 otherwise.
   [[nodiscard]] std::function<void(bool)> later(const Request& request, const Next& next);
-  void endWhenCurrent(const Request& request, const Decision& publisher, channel::Ending ending);
-  void writeOffset(const Request& request, std::uint64_t key) const;
-  void appendEnd(const Request& request, const Decision& publisher, channel::Ending ending);
+  void endWhenCurrent(const Request& request, const channel::ChannelState& found, const Decision& publisher,
+                      channel::Ending ending);
+  void writeOffset(const Request& request, const channel::ChannelState& found, std::uint64_t key) const;
+  void appendEnd(const Request& request, const channel::ChannelState& found, const Decision& publisher,
+                 channel::Ending ending);
   /// Handles a request to end a named run that is not the channel's current run. See EarlyEnds.
   void endEarly(const Request& request, const Decision& publisher, std::string run, publish::EndRequest end_request);
   /// Acquires a slot in the writer quota of `name`. If none is free, responds with 429 and returns null.

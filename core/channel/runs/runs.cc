@@ -158,13 +158,15 @@ ChannelState Runs::state(std::string_view channel) const {
   return state;
 }
 
-std::string Runs::value(std::string_view channel, std::string_view name) const {
+std::optional<std::string> Runs::value(std::string_view channel, std::string_view name,
+                                       const ChannelState& seen) const {
   const base::Lock lock(parts_.mutex);
   const StoredLog* log = parts_.store.find(channel);
-  if (log == nullptr || !log->growth) return {};
-  const Values& values = log->growth->edits.values();
-  const auto found = values.find(std::string(name));
-  return found == values.end() ? std::string() : found->second;
+  const Edits* edits = log != nullptr && log->growth ? &log->growth->edits : nullptr;
+  if ((edits != nullptr ? edits->first() : 0) != seen.first_edit) return std::nullopt;
+  if (edits == nullptr) return std::string();
+  const auto found = edits->values().find(std::string(name));
+  return found == edits->values().end() ? std::string() : found->second;
 }
 
 std::optional<std::uint64_t> Runs::digestAt(std::string_view channel, std::uint64_t to) const {

@@ -87,8 +87,11 @@ class Runs {
 
   /// Returns a snapshot of the state of `channel`. The channel does not have to exist.
   [[nodiscard]] ChannelState state(std::string_view channel) const;
-  /// Returns the value that Edits have set under `name` in `channel`, or an empty string if there is none.
-  [[nodiscard]] std::string value(std::string_view channel, std::string_view name) const;
+  /// Returns the value that Edits have set under `name` in `channel`, or an empty string if there is none. Returns
+  /// nullopt if the channel has been evicted, deleted or created since the snapshot `seen`, so that the value would
+  /// contradict the snapshot.
+  [[nodiscard]] std::optional<std::string> value(std::string_view channel, std::string_view name,
+                                                 const ChannelState& seen) const;
   /// Returns the digest of the newest body of `channel` up to byte offset `to`. Returns nullopt if no chunk among the
   /// channel's recent entries ends at that offset.
   [[nodiscard]] std::optional<std::uint64_t> digestAt(std::string_view channel, std::uint64_t to) const;

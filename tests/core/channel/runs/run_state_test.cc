@@ -132,6 +132,24 @@ TEST_CASE("an End that a log has had for longer than grow.remember closes its ch
   CHECK(!node.run().begun());
 }
 
+TEST_CASE("a value is not reported as empty if its channel was evicted after the caller's snapshot") {
+  Limits limits;
+  limits.channels = 1;
+  Book book(limits);
+  const Runs& runs = book.journal.runs();
+  const auto values = valuesText({{"type", "text/plain"}});
+  const EditMark mark{.run = 1, .count = 1, .keep_ms = 60'000, .read = runs.state("s").head, .values = values};
+  Submission creation{entryOf("s", mark, EventKind::Channel, {})};
+  book.journal.append({&creation, 1}, book.now);
+  const auto before = runs.state("s");
+  CHECK(runs.value("s", "type", before) == "text/plain");
+  CHECK(runs.value("s", "other", before) == "");
+
+  book.publish("another");
+  CHECK_FALSE(runs.value("s", "type", before).has_value());
+  CHECK(runs.value("s", "type", runs.state("s")) == "");
+}
+
 TEST_CASE("the text is whole and once, however the events of a writer's two nodes are mixed") {
   const std::string text = "abcdefghijklmnopqrstuvwxyz";
   for (unsigned seed = 0; seed < 300; ++seed) {
