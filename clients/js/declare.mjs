@@ -19,7 +19,7 @@ function tsc(...words) {
  * @param {string} text
  */
 function withInterfaces(text) {
-  const alias = /^export type (\w+) = (?:(\S+) & )?(\{\n(?: .*\n)*\});$/gm;
+  const alias = /^export type (\w+) = (?:(\S+|Omit<.+>) & )?(\{\n(?: .*\n)*\});$/gm;
   return text.replace(
     alias,
     (_, name, base, body) => `export interface ${name} ${base ? `extends ${base} ` : ''}${body}`,

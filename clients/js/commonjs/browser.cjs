@@ -80,10 +80,10 @@ async function readResponse(response, signal, { onHead, onText, onEnd }) {
   const decoder = new TextDecoder();
   if (!signal.aborted) onHead?.(response);
   for (; ; ) {
-    const piece = await reader?.read().catch(() => void 0);
+    const chunk = await reader?.read().catch(() => void 0);
     if (signal.aborted) return;
-    if (!piece?.value) return onEnd?.(response);
-    onText?.(decoder.decode(piece.value, { stream: true }), response);
+    if (!chunk?.value) return onEnd?.(response);
+    onText?.(decoder.decode(chunk.value, { stream: true }), response);
   }
 }
 function isInsecurePage() {

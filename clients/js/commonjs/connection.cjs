@@ -29,8 +29,8 @@ var import_refusal = require("./refusal.cjs");
 var import_timer = require("./timer.cjs");
 var import_value_id = require("./value_id.cjs");
 var import_vector = require("./vector.cjs");
-const ANSWER_MS = 2e4;
-const USUAL_HEARTBEAT_MS = 25e3;
+const RESPONSE_TIMEOUT_MS = 2e4;
+const DEFAULT_HEARTBEAT_MS = 25e3;
 const SHORTEST_HEARTBEAT_MS = 1e3;
 const SILENT_HEARTBEATS = 2.5;
 const FIRST_BYTE_MS = 1e3;
@@ -54,7 +54,7 @@ class Connection {
   #id;
   #isOpen = false;
   #isClosed = false;
-  /** A stream of values has not come to its event `current` yet. */
+  /** True until a stream of values has delivered its `current` event. */
   #awaitsCurrent = false;
   #deadline;
   #fallback;
@@ -65,7 +65,7 @@ class Connection {
   /**
    * @param {Endpoint} endpoint
    * @param {Query} query
-   * @param {(report: Report) => void} listener Is not called after `close`.
+   * @param {(report: Report) => void} listener It is not called after `close`.
    */
   constructor(endpoint, query, listener) {
     this.#endpoint = endpoint;
@@ -79,7 +79,7 @@ class Connection {
   get isOverdue() {
     return this.#deadline.isOverdue;
   }
-  /** After the report `open`: until when the credentials count as accepted. */
+  /** The time until which the credentials are considered valid. Read it after the `open` report. */
   get acceptedUntil() {
     return this.#endpoint.acceptedUntil(this.#token, this.#requestedAt);
   }
@@ -94,7 +94,7 @@ class Connection {
   }
   async #start() {
     this.awaitsToken = true;
-    this.#expect(ANSWER_MS, "no token");
+    this.#expect(RESPONSE_TIMEOUT_MS, "no token");
     try {
       this.#token = await this.#endpoint.token();
     } catch (error) {
@@ -109,7 +109,7 @@ class Connection {
     if (this.#isClosed) return;
     const { platform, route, options } = this.#endpoint;
     this.#requestedAt = platform.now();
-    this.#expect(ANSWER_MS + wait, "no answer", CONNECTION_LIMIT_HINT);
+    this.#expect(RESPONSE_TIMEOUT_MS + wait, "no response", CONNECTION_LIMIT_HINT);
     if (this.#query.purpose === "verify") return this.#verify();
     if (this.#query.purpose === "verifyValues") return this.#verifyValues();
     if (options.client) return this.#stream();
@@ -149,7 +149,7 @@ class Connection {
         if (!this.#isOpen) refusal += text;
         if (isStream(head)) this.#readStream(parser, text, head);
       },
-      // A stream may break right behind the end of one of its runs. Only a 204 says that all have ended.
+      // A stream may break right after one of its runs has ended. Only a 204 confirms that all runs have ended.
       onEnd: (head, error) => parser.behindEnd ? this.#request(0) : this.#refused(head, refusal, error)
     });
   }
@@ -174,18 +174,22 @@ class Connection {
     if (this.#awaitsCurrent && !this.#isClosed) this.#fallback.set(FIRST_BYTE_MS, () => this.#tryPolling());
   }
   /**
-   * An older node ignores `latest`, and serves an ordinary stream. That has a plain id before its first event.
+   * Detects an older node, which ignores `latest` and serves an ordinary stream that begins with an ordinary ID.
    * @param {string} id
    */
   #checkValueId(id) {
     if ((0, import_value_id.isValueId)(id)) this.#open();
     else if (id) this.#failAsTooOld();
   }
-  /** As a refusal for now: behind a load balancer, the next node may be newer. */
+  /** The failure is temporary, because behind a load balancer the next request may reach a newer node. */
   #failAsTooOld() {
-    this.#fail(new import_refusal.Refusal(200, 'this node has no group with "latest": true, or is too old to keep values'));
+    const message = 'this node has no channel group with "latest": true, or is too old to store current values';
+    this.#fail(new import_refusal.Refusal(200, message));
   }
-  /** On a slow network the stream comes before the poll's answer, or soon after. Then the poll is dropped. */
+  /**
+   * Polls to test whether a proxy buffers the stream. If the network is merely slow, the stream starts before or soon
+   * after the response, and the poll is discarded.
+   */
   #tryPolling() {
     const { platform, route } = this.#endpoint;
     if (route.scout) return this.#pollOnce();
@@ -200,7 +204,7 @@ class Connection {
       });
     });
   }
-  /** Six streams that are held back would leave the browser no connection for a poll. So only the scout's stays. */
+  /** Six buffered streams would leave the browser no connection for a poll, so only the scout keeps its stream open. */
   #pollOnce() {
     this.#abortStream();
     this.#poll(0, (head, body) => this.#parsePoll(head, body) ? this.#readPoll(head, body) : this.#stream());
@@ -213,9 +217,9 @@ class Connection {
   }
   /**
    * @param {number} wait
-   * @param {(head: Head | undefined, body: string) => void} onAnswer
+   * @param {(head: Head | undefined, body: string) => void} onResponse
    */
-  #poll(wait, onAnswer) {
+  #poll(wait, onResponse) {
     const url = this.#completed(this.#endpoint.pollUrl(this.#readsValues ? "values" : "events", this.#query.keys));
     if (wait > 0) url.searchParams.set("wait", `${wait}ms`);
     let body = "";
@@ -223,9 +227,9 @@ class Connection {
     this.#abortPoll = this.#endpoint.request(url, init, {
       onText: (text) => {
         body += text;
-        if (this.#readsValues) this.#expect(ANSWER_MS, "no answer");
+        if (this.#readsValues) this.#expect(RESPONSE_TIMEOUT_MS, "no response");
       },
-      onEnd: (head) => onAnswer(head, body)
+      onEnd: (head) => onResponse(head, body)
     });
   }
   /**
@@ -254,7 +258,8 @@ class Connection {
     this.#report({ type: "values", poll });
   }
   /**
-   * Undefined for a refusal, and for the answer of an older node, which does not tell the channels of its events.
+   * Returns undefined for a rejection, and for the response of an older node, which does not name the channels of its
+   * events.
    * @param {Head | undefined} head
    * @param {string} body
    */
@@ -300,21 +305,21 @@ class Connection {
     if (!this.#isClosed) this.#listener({ ...news, id: this.#id });
   }
   /**
-   * A request is over, and has brought nothing to go on with.
+   * Handles a request that has ended without a usable response.
    * @param {Head | undefined} head
    * @param {string} body
    * @param {Error} [error]
    */
   #refused(head, body, error) {
-    if (!head) return this.#fail(new import_refusal.Refusal(0, withoutToken(error?.message ?? "no answer", this.#token)));
+    if (!head) return this.#fail(new import_refusal.Refusal(0, withoutToken(error?.message ?? "no response", this.#token)));
     if (head.status === 401 && this.#mayReplaceToken()) return this.#replaceToken();
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
     if (head.status !== 200) return this.#fail(import_refusal.Refusal.of(head.status, body), isFinal(head));
-    if (this.#isOpen) return this.#fail(new import_refusal.Refusal(200, "ended"));
-    if (!isStream(head)) return this.#fail(new import_refusal.Refusal(0, "the answer is no event stream"));
-    this.#fail(new import_refusal.Refusal(200, body.match(/^: (.+)/)?.[1] ?? "ended"));
+    if (this.#isOpen) return this.#fail(new import_refusal.Refusal(200, "the stream has ended"));
+    if (!isStream(head)) return this.#fail(new import_refusal.Refusal(0, "the response is not an event stream"));
+    this.#fail(new import_refusal.Refusal(200, body.match(/^: (.+)/)?.[1] ?? "the stream has ended"));
   }
-  /** A token can expire between two polls or while the page hangs. Only an open stream is warned of that. */
+  /** A token can expire between two polls or while the page hangs, because only open streams receive a warning. */
   #mayReplaceToken() {
     const { platform, options } = this.#endpoint;
     const isFresh = platform.now() < this.#tokenAt + FRESH_TOKEN_MS;
@@ -349,8 +354,8 @@ function isStream({ status, headers }) {
   return status === 200 && /^text\/event-stream\b/.test(headers.get("Content-Type") ?? "");
 }
 function heartbeatOf({ headers }) {
-  const told = headers.get("Heartbeat-Interval");
-  return told === "0" ? Infinity : Math.max(Number(told) || USUAL_HEARTBEAT_MS, SHORTEST_HEARTBEAT_MS);
+  const interval = headers.get("Heartbeat-Interval");
+  return interval === "0" ? Infinity : Math.max(Number(interval) || DEFAULT_HEARTBEAT_MS, SHORTEST_HEARTBEAT_MS);
 }
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {

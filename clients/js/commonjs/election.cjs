@@ -56,7 +56,7 @@ class Election {
    * A tab makes one request at a time.
    * @param {boolean} steal Goes to the front of the queue instead of its end.
    * @param {(outcome: 'granted' | 'ousted') => void} onOutcome
-   * @returns {() => void} Gives up the turn, or the place in the queue.
+   * @returns {() => void} Gives up the leadership, or the place in the queue.
    */
   requestTurn(steal, onOutcome) {
     const now = this.#platform.now();

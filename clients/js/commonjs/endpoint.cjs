@@ -60,14 +60,15 @@ class Endpoint {
     return new URL(`${path}?${keys.join("&")}`, this.node);
   }
   /**
-   * A node that answers 200 says itself when to come back. Otherwise the pause doubles.
+   * Returns the delay before a retry. After a 200 response it is the node's retry interval. Otherwise it doubles with
+   * each failure.
    * @param {number} status
-   * @param {number} failures Those before this one.
+   * @param {number} failures The number of earlier failures.
    */
   pauseAfter(status, failures) {
     return Math.min(this.route.retry * (status === 200 ? 1 : 2 ** failures) || SHORT_PAUSE_MS, LONGEST_PAUSE_MS);
   }
-  /** Empty if the subscription has none. */
+  /** Returns the subscription's token, or an empty string if it has none. */
   async token() {
     const { token } = this.options;
     return (typeof token === "function" ? await token() : token) || "";
@@ -76,7 +77,7 @@ class Endpoint {
    * @param {URL} url
    * @param {{ token: string, method?: string, headers?: Record<string, string>, body?: string }} init
    * @param {Receiver} receiver
-   * @returns {() => void} Aborts it.
+   * @returns {() => void} Aborts the request.
    */
   request(url, { token, ...init }, receiver) {
     const headers = { ...init.headers, ...token && { Authorization: `Bearer ${token}` } };
@@ -88,16 +89,17 @@ class Endpoint {
     return this.platform.request(url, { ...init, headers, credentials, cache: "no-store" }, { ...receiver, onHead });
   }
   /**
-   * Gives an open stream a new token.
-   * @param {string} body The data of the event `token-expiring`.
+   * Renews the token of an open stream.
+   * @param {string} body The data of the `token-expiring` event.
    */
   async renew(body) {
     const init = { token: await this.token(), method: "POST", headers: { "Content-Type": "application/json" }, body };
     this.request(new URL("auth/renew", this.node), init, {});
   }
   /**
-   * Returns until when the node's acceptance of `token` is trusted: at most until a JSON Web Token expires. If it had
-   * expired already, this device's clock is ahead, and the intervals grow by that much.
+   * Returns the time until which `token` is considered valid after the node has accepted it: at most until a JSON Web
+   * Token expires. If the token appears to have expired already, this device's clock is ahead, and the difference is
+   * used as the interval.
    * @param {string} token
    * @param {number} sentAt When the request was sent. A page that hangs may read the response much later.
    */

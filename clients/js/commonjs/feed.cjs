@@ -43,21 +43,22 @@ class Feed {
   #connection = null;
   #timer;
   /**
-   * Posts that it has not read yet. In `catchingUp`, the first one is the offer. Null: it does not follow the leader.
+   * The buffered posts from the leader, or null if the feed is not following the leader. In `catchingUp`, the first
+   * post is the offer.
    * @type {Post[] | null}
    */
   #backlog = null;
-  /** Whether the node has opened the shared stream for this feed's own credentials. */
+  /** Whether the shared stream was opened with this feed's own credentials. */
   #isOwner = false;
   #acceptedUntil = 0;
   /**
-   * The channels whose presence list came from the stream that it reads now. If that stream is on another relay
-   * node, nothing shows whether its list is older than the feed's position. The joins and leaves that follow the list
-   * are therefore delivered even if they are duplicates.
+   * The channels whose presence list came from the current stream. If that stream comes from another relay node, the
+   * feed cannot determine whether the list is older than its position. It therefore delivers the joins and leaves that
+   * follow the list even if they are duplicates.
    * @type {Set<string | undefined>}
    */
   #listedChannels = /* @__PURE__ */ new Set();
-  /** Counted since it last joined the shared stream. */
+  /** These counters are reset when the feed joins the shared stream. */
   #setbacks = { failures: 0, refusals: 0, lags: 0 };
   /**
    * @param {Endpoint} endpoint
@@ -118,7 +119,7 @@ class Feed {
   // The shared stream.
   /**
    * @param {Post} post
-   * @param {boolean} isNext False if a post before it is missing.
+   * @param {boolean} isNext False if an earlier post was missed.
    */
   receive(post, isNext) {
     const { keys } = this.selection;
@@ -136,7 +137,8 @@ class Feed {
     this.#machine.send("outOfStep");
   }
   /**
-   * While the shared stream has a client id, the node may refuse a second one. So a new feed starts at the offer.
+   * Starts a new feed at the offer, because the node may reject a second request with the same client ID while the
+   * shared stream is open.
    * @param {string} id
    * @param {Vector} vector
    */
@@ -155,8 +157,9 @@ class Feed {
     if (isInStep && post.type === "offer" && this.endpoint.options.presence) this.#group.wishSoon({ reopen: true });
   }
   /**
-   * True if the shared stream goes on just as a stream of its own would, so that there is nothing to catch up with.
-   * That is so if it opens from the feed's id, or if both start now. At an offer, it is so after `#placeClient`.
+   * True if the shared stream continues exactly as the feed's own stream would, so there is nothing to catch up with.
+   * That is the case if the stream opens at the feed's ID, or if both start at the present. For an offer, it is the
+   * case after `#placeClient`.
    * @param {Post & { type: 'open' | 'offer' }} post
    */
   #isInStep(post) {
@@ -176,7 +179,8 @@ class Feed {
     }
   }
   /**
-   * The page gets nothing by the credentials of another subscription, unless the node has accepted its own.
+   * A subscription must not receive events through another subscription's credentials until the node has accepted its
+   * own.
    * @param {Post} post
    */
   #needsVerifying(post) {
@@ -215,7 +219,7 @@ class Feed {
     if (failure.status !== 204) this.#setbacks.refusals += 1;
     this.#rest(import_endpoint.SHORT_PAUSE_MS * 2 ** this.#setbacks.failures);
   }
-  // Requests of its own.
+  // The feed's own requests.
   #verify() {
     this.#connect({ id: "", purpose: "verify" }, ({ type }) => {
       this.#machine.send(type === "open" ? "accepted" : "rejected");
@@ -251,7 +255,8 @@ class Feed {
     if (report.type === "current") this.#onCaughtUp(report.vector);
   }
   /**
-   * A stream without an id has old events only of runs. Those that the page had before its reload are passed on.
+   * A stream without an ID sends past events only for runs. This delivers those that the page had received before it
+   * was reloaded.
    * @param {Report} report
    * @param {Position} replay
    */
@@ -279,7 +284,10 @@ class Feed {
     this.#readBacklog();
     this.listener.onCurrent();
   }
-  /** The node accepts it alone, but not on the shared stream: the tokens differ, or the list is too long. */
+  /**
+   * Used when the node accepts the feed alone but not on the shared stream, because the tokens differ or there are too
+   * many channels.
+   */
   #moveToNextGroup() {
     if (this.#groupNames.length === 1) return;
     this.#groupNames.shift();
@@ -287,7 +295,10 @@ class Feed {
     this.#group.leave(this);
     this.#group = import_group.Group.join(this.endpoint.platform, this.#groupNames[0], this);
   }
-  /** If a pause has not helped, the offer may name events that no node knows any more. A new stream has a new one. */
+  /**
+   * If waiting has not helped, the offer may name events that no node has any more. Reopening the stream produces a new
+   * offer.
+   */
   #lag() {
     if (this.#setbacks.lags > 0) this.#group.wishSoon({ reopen: true });
     this.#timeoutAfter(import_endpoint.SHORT_PAUSE_MS * 2 ** this.#setbacks.lags);
@@ -301,7 +312,7 @@ class Feed {
     this.#machine.send("stop");
     this.listener.onRefusal(import_refusal.Refusal.from(failure));
   }
-  // Both ways.
+  // Common to the shared stream and own requests.
   /** @param {StreamEvent} event */
   #deliver(event) {
     if ((0, import_position.isUnknownId)(event)) this.position.forgetSeen();

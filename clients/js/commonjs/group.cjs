@@ -87,7 +87,7 @@ class Group {
     this.#stopWatchingPage();
     this.#platform.groups.delete(this.#name);
   }
-  /** Tells the leader what this tab's feeds want. It replies with an offer as soon as it has one. */
+  /** Schedules a wish with the channels that this tab needs. The leader replies with an offer once it has one. */
   wishSoon({ reopen = false } = {}) {
     this.#reopen ||= reopen;
     if (!this.#gather.isSet && this.#feeds.size > 0) this.#gather.set(GATHER_MS, () => this.#wish());
@@ -137,7 +137,7 @@ class Group {
     this.#leader = leader;
     this.#wish();
   }
-  /** It counts wishes and not seconds, as a hidden tab's own timers may be late. */
+  /** Counts unanswered wishes instead of seconds, because the timers of a hidden tab may fire late. */
   #watchLeader() {
     this.#watch.set(WATCH_MS, () => this.#watchLeader());
     const quiet = this.#quietWatches;

@@ -47,7 +47,7 @@ class Leader {
   #renewal = new import_renewal.Renewal();
   /**
    * @param {Platform} platform
-   * @param {() => Feed[]} feeds Those of this tab that want the shared stream.
+   * @param {() => Feed[]} feeds Returns this tab's feeds that need the shared stream.
    * @param {(post: NumberedPost) => void} broadcast
    */
   constructor(platform, feeds, broadcast) {
@@ -78,7 +78,10 @@ class Leader {
     }
     return (0, import_selection.sortedSet)([...this.#wishes.values()].flatMap(({ keys }) => keys));
   }
-  /** A new stream is left alone until it is current. Else frequent changes on a slow network would starve all feeds. */
+  /**
+   * A new stream is not reopened until it has caught up. Otherwise frequent changes on a slow network would starve all
+   * feeds.
+   */
   #update() {
     const stream = this.#stream;
     if (stream && !stream.isCurrent) return;
@@ -141,7 +144,7 @@ class Leader {
   #passEvent(stream, event) {
     if (event.type === "token-expiring") return this.#renew(stream, event);
     if (!event.identity && !["gap", "clients"].includes(event.type) && stream.keys.length > 1) {
-      const message = "this node is too old to tell the channel of an event";
+      const message = "this node is too old to report the channel of an event";
       return this.#passFailure(stream, { type: "failed", message, status: 0, final: false, id: this.#id });
     }
     this.#id = event.id;
@@ -151,7 +154,8 @@ class Leader {
     this.#post({ type: "event", event, id: event.id });
   }
   /**
-   * If the node refuses a longer list, the new keys are the suspects, and the stream goes on without them.
+   * If the node rejects a request after keys were added, the new keys are the suspects, and the stream continues
+   * without them.
    * @param {SharedStream} stream
    * @param {Report & { type: 'failed' }} failure
    */

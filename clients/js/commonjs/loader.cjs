@@ -39,7 +39,7 @@ class Loader {
   #loadedId = "";
   /** @type {Position | null} The position that started at `#loadedId`. */
   #loadedPosition = null;
-  /** How many of the held events came before the feed had its position. They are the earlier events of runs. */
+  /** The number of buffered events that arrived before the feed had its position. They are the past events of runs. */
   #replayed = 0;
   /**
    * @param {Platform} platform
@@ -61,7 +61,7 @@ class Loader {
     if (delivery.event?.identity) this.#loadsSinceEvent = 0;
     this.#listener.deliver(delivery);
   }
-  /** The feed has its position. */
+  /** Called when the feed has caught up, and therefore knows its position. */
   onCurrent() {
     if (this.#step !== "placing") return;
     this.#step = "loading";

@@ -40,7 +40,7 @@ function splitQuery(query, options) {
     all
   );
   const channels = [channel, [match].flat().map((pattern) => ({ match: pattern }))].flat();
-  if (channels.length === 0) throw new TypeError("values: expected a channel, { match }, or a list of these");
+  if (channels.length === 0) throw new TypeError("values: expected a channel name or { match } pattern, got none");
   return [channels, { ...rest, ...options }];
 }
 function hasLast({ last }) {
@@ -57,11 +57,11 @@ function optionsAmong(caller, options, third) {
   return !isMisplaced && options || {};
 }
 function warnOfChannel(channel) {
-  if (channel === void 0) return warn('a channel is undefined, so the channel named "undefined" is read');
+  if (channel === void 0) return warn('a channel is undefined, so this subscribes to the channel named "undefined"');
   if (typeof channel === "object") {
     const misplaced = Object.keys(channel).filter((key) => key !== "match");
     if (misplaced.length > 0) {
-      warn(`{ ${misplaced.join(", ")} } is ignored: expected a name or { match }, and then the options`);
+      warn(`{ ${misplaced.join(", ")} } is ignored: expected a name or { match }; options are the second argument`);
     } else if (typeof channel.match !== "string") {
       warn("match: expected one pattern as a string. For several, pass an array of { match }");
     }
@@ -69,7 +69,7 @@ function warnOfChannel(channel) {
   }
   const quoted = JSON.stringify(String(channel));
   if (quoted.includes("*")) {
-    warn(`${quoted} is one channel with a * in its name. For a pattern, write { match: ${quoted} }`);
+    warn(`${quoted} is treated as a channel name, not as a pattern. For a pattern, write { match: ${quoted} }`);
   }
 }
 function warnOfMistakes(channels, options, known = OPTION_NAMES) {
@@ -77,11 +77,11 @@ function warnOfMistakes(channels, options, known = OPTION_NAMES) {
   const names = all.filter((each) => typeof each !== "object");
   all.forEach(warnOfChannel);
   for (const name of Object.keys(options).filter((each) => !known.includes(each))) {
-    warn(`the option ${JSON.stringify(name)} is unknown, and ignored. There are: ${known.join(", ")}`);
+    warn(`the option ${JSON.stringify(name)} is unknown and ignored. The options are: ${known.join(", ")}`);
   }
-  if (options.client && names.length !== 1) warn(`the option client: expected one channel, got ${names.length}`);
+  if (options.client && names.length !== 1) warn(`client: expected exactly one channel, got ${names.length}`);
   if (options.last !== void 0 && !hasLast(options)) {
-    warn(`the option last is ignored: expected a whole number, got ${options.last}`);
+    warn(`the last option is ignored: expected a whole number, got ${options.last}`);
   }
 }
 function warn(text) {

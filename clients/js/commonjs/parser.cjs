@@ -24,31 +24,31 @@ __export(stdin_exports, {
 module.exports = __toCommonJS(stdin_exports);
 var import_vector = require("./vector.cjs");
 class EventParser {
-  /** The id to resume from. */
+  /** The ID to resume from. */
   lastId;
   /** @type {number | null} */
   retry = null;
-  /** True if nothing has come since the end of a run. */
+  /** True if nothing has arrived since the end of a run. */
   behindEnd = false;
   #most;
   #rest = "";
   #afterCr = false;
   /** @type {Partial<StreamEvent>} */
   #block = {};
-  /** `most`: how many characters of a line, and of an event's data, are kept. */
+  /** `most` is the maximum number of characters to keep of a line, and of an event's data. */
   constructor({ most = Infinity, lastId = "" } = {}) {
     this.#most = most;
     this.lastId = lastId;
   }
   /**
-   * @param {string} piece
+   * @param {string} chunk
    * @param {(event: StreamEvent) => void} onEvent
-   * @param {(word: string, text: string) => void} onNote Gets each line `id:`, and the comments `had` and `current`.
+   * @param {(word: string, text: string) => void} onNote Receives `id:` lines, and `had` and `current` comments.
    */
-  feed(piece, onEvent, onNote = () => {
+  feed(chunk, onEvent, onNote = () => {
   }) {
-    const text = this.#afterCr && piece.startsWith("\n") ? piece.slice(1) : piece;
-    if (piece) this.#afterCr = piece.endsWith("\r");
+    const text = this.#afterCr && chunk.startsWith("\n") ? chunk.slice(1) : chunk;
+    if (chunk) this.#afterCr = chunk.endsWith("\r");
     const lines = text.split(/\r\n|\n|\r/);
     lines[0] = this.#rest + lines[0];
     const rest = lines.pop() ?? "";
@@ -59,7 +59,7 @@ class EventParser {
     }
     this.#rest = this.#shortened(rest);
   }
-  /** Forgets the unfinished event of a stream that broke. */
+  /** Discards the incomplete event of a broken stream. */
   broken() {
     this.#rest = "";
     this.#afterCr = false;

@@ -28,25 +28,25 @@ var import_refusal = require("./refusal.cjs");
 var import_vector = require("./vector.cjs");
 class Position {
   /**
-   * The events that it has got, and those from before its start.
+   * The events that the subscription has received, and those that precede its start.
    * @type {Vector}
    */
   seen = {};
   /**
-   * A reload loses the text of a run. Until the page has it again, this says how far that replay has come.
+   * The progress of the replay that restores the text of a run after a page reload. Null if no replay is pending.
    * @type {Position | null}
    */
   replay = null;
-  /** @type {Vector} The events up to its first ID. */
+  /** @type {Vector} The events up to the position's first ID. */
   #had = {};
   #knowsStart = false;
   #hasEvents = false;
-  /** Without an id it starts now, and a run at its beginning. */
+  /** Without an ID, the subscription starts now, or at the beginning of a run. */
   constructor(id = "") {
     this.id = id;
   }
   /**
-   * Notes an event. False if it is a repeat.
+   * Records an event. Returns false if it is a duplicate.
    * @param {Vector} [identity]
    */
   add(identity) {
@@ -55,12 +55,12 @@ class Position {
     this.#hasEvents ||= isNew;
     return isNew;
   }
-  /** Call it after `isUnknownId`. From then on, no event counts as a duplicate of one that came before. */
+  /** Call it after an `unknown-id` gap. No later event is then treated as a duplicate of an earlier one. */
   forgetSeen() {
     this.seen = {};
   }
   /**
-   * True if both IDs count in the same sequence, and `id` comes before this position.
+   * True if both IDs belong to the same sequence, and `id` precedes this position.
    * @param {string} id
    */
   isAheadOf(id) {
@@ -76,8 +76,9 @@ class Position {
     if (!this.isAheadOf(id)) this.id = id;
   }
   /**
-   * Notes what lies before its start, which a node that lags may still send. Later vectors of a node do not count: they
-   * include pieces of a run that this node has left out, and that another one may send in place of its own.
+   * Records the events that precede the subscription's start, which a lagging node may still send. Later vectors are
+   * ignored: they include chunks of a run that this node has omitted, and that another node may send in place of its
+   * own.
    * @param {'had' | 'current'} comment
    * @param {Vector} vector
    */
@@ -88,14 +89,14 @@ class Position {
     this.#knowsStart = comment === "current";
   }
   /**
-   * True if the node has said that the event comes before this position's first ID.
+   * True if the node has reported that the event precedes this position's first ID.
    * @param {Vector} [identity]
    */
   startedAfter(identity) {
     return identity !== void 0 && (0, import_vector.covers)(this.#had, identity);
   }
   /**
-   * Keeps it for the page that this tab loads next.
+   * Saves the position for the next page that this tab loads.
    * @param {Platform['storage']} storage
    * @param {string} key
    */

@@ -35,13 +35,13 @@ class Refusal extends Error {
     this.code = code;
   }
   /**
-   * Creates one from a response, with the `detail` and `code` of its problem document if it has one.
+   * Creates the error for a response, using the `detail` and `code` of its problem document if it has one.
    * @param {number} status
    * @param {string} body
    */
   static of(status, body) {
     const { detail, code } = parseJson(body) ?? {};
-    const message = String(detail || `the node answered ${status}`).slice(0, 500);
+    const message = String(detail || `the request failed with status ${status}`).slice(0, 500);
     return new Refusal(status, message, typeof code === "string" ? code : void 0);
   }
   /** @param {{ status: number, message: string, code?: string }} failure */

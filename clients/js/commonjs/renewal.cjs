@@ -25,8 +25,8 @@ module.exports = __toCommonJS(stdin_exports);
 class Renewal {
   #renewedAt = -Infinity;
   /**
-   * @param {Endpoint} endpoint That of the stream.
-   * @param {string} data The event's.
+   * @param {Endpoint} endpoint The stream's endpoint.
+   * @param {string} data The event's data.
    */
   answer(endpoint, data) {
     const now = endpoint.platform.now();

@@ -35,7 +35,7 @@ class ChannelSelection {
    */
   constructor(channels, presence) {
     const all = [channels].flat();
-    if (all.length === 0) throw new TypeError("subscribe: expected a channel, { match }, or a list of these");
+    if (all.length === 0) throw new TypeError("subscribe: expected a channel name or { match } pattern, got none");
     this.names = sortedSet(all.filter((each) => typeof each !== "object").map(String));
     this.patterns = sortedSet(all.filter((each) => typeof each === "object").map(({ match }) => String(match)));
     this.keys = [
@@ -46,10 +46,11 @@ class ChannelSelection {
   }
   /** @param {string} name */
   includes(name) {
-    return this.names.includes(name) || this.patterns.some((pattern) => fits(pattern, name));
+    return this.names.includes(name) || this.patterns.some((pattern) => matches(pattern, name));
   }
   /**
-   * The first of the event's channels that is selected: empty for an event to all, undefined if there is none.
+   * Returns the first of the event's channels that is selected, or undefined if none is. Returns an empty string for an
+   * event that applies to all channels.
    * @param {StreamEvent} event
    * @returns {string | undefined}
    */
@@ -65,7 +66,7 @@ function fitsOneRequest(keys) {
 function sortedSet(texts) {
   return [...new Set(texts)].sort();
 }
-function fits(pattern, name) {
+function matches(pattern, name) {
   const [first, ...middle] = pattern.split("*");
   const last = middle.pop();
   if (last === void 0) return name === pattern;

@@ -26,10 +26,10 @@ module.exports = __toCommonJS(stdin_exports);
 const STATES = (
   /** @type {const} */
   {
-    // The events of one subscription. The usual way is waiting, sharing; or waiting, catchingUp, sharing.
+    // The feed of one subscription. It normally goes from waiting to sharing, either directly or via catchingUp.
     feed: {
       stopped: { start: "waiting", startAlone: "alone" },
-      // Has asked the leader to read its channels.
+      // Waits for the leader to add its channels to the shared stream.
       waiting: {
         inStep: "sharing",
         offered: "catchingUp",
@@ -37,7 +37,7 @@ const STATES = (
         failed: "resting",
         stop: "stopped"
       },
-      // Reads from its position up to now, by a request of its own. The shared stream goes into a backlog meanwhile.
+      // Reads from its position to the present with its own request. Meanwhile it buffers the shared stream.
       catchingUp: {
         inStep: "sharing",
         caughtUp: "lagging",
@@ -45,9 +45,9 @@ const STATES = (
         frozen: "waiting",
         stop: "stopped"
       },
-      // Has caught up, but not as far as the shared stream: the two may read from different nodes.
+      // Has caught up with its own node, but is still behind the shared stream, which may come from another node.
       lagging: { timeout: "waiting", failed: "resting", stop: "stopped" },
-      // Gets its events from the shared stream.
+      // Receives its events from the shared stream.
       sharing: {
         unverified: "verifying",
         outOfStep: "waiting",
@@ -56,7 +56,7 @@ const STATES = (
         resumed: "waiting",
         stop: "stopped"
       },
-      // Asks the node whether its own credentials allow its channels. The shared stream goes into a backlog meanwhile.
+      // Checks with the node that its own credentials allow its channels. Meanwhile it buffers the shared stream.
       verifying: {
         accepted: "sharing",
         rejected: "alone",
@@ -65,21 +65,22 @@ const STATES = (
         frozen: "waiting",
         stop: "stopped"
       },
-      // In these two its channels are off the shared stream, so that a feed which cannot connect holds up no other.
+      // In the next two states its channels are removed from the shared stream, so that a feed that cannot connect does
+      // not block other feeds.
       resting: { timeout: "alone", online: "alone", resumed: "alone", stop: "stopped" },
       alone: { caughtUp: "waiting", replayed: "waiting", failed: "resting", frozen: "resting", stop: "stopped" }
     },
-    // The part that one tab has in a shared stream.
+    // The role of one tab in a shared stream.
     tab: {
-      // None of its feeds wants the shared stream.
+      // None of its feeds needs the shared stream.
       idle: { wanted: "following", frozen: "frozen" },
-      // Listens to the leader, and stands in line for the turn.
+      // Receives posts from the leader, and waits for the leader lock.
       following: { granted: "leading", silence: "takingOver", unwanted: "idle", frozen: "frozen" },
-      // Takes the turn away from a leader that does not answer.
+      // Steals the lock from a leader that does not respond.
       takingOver: { granted: "leading", ousted: "following", unwanted: "idle", frozen: "frozen" },
       // Reads the stream for all tabs.
       leading: { ousted: "following", unwanted: "idle", frozen: "frozen" },
-      // The browser has frozen the page, or keeps it for its "back" button.
+      // The browser has frozen the page, or keeps it in the back/forward cache.
       frozen: { resumed: "idle" }
     },
     // The values of one `values()` call.
@@ -88,7 +89,8 @@ const STATES = (
       reading: { unverified: "verifying", suspected: "checking", failed: "resting", stop: "stopped" },
       // Checks its own credentials, because the connection has different ones. It buffers the values meanwhile.
       verifying: { accepted: "reading", suspected: "checking", failed: "resting", stop: "stopped" },
-      // In these two its channels are off the connection, so that a feed which the node rejects holds up no other.
+      // In the next two states its channels are removed from the connection, so that a feed that the node rejects does
+      // not block other feeds.
       checking: { accepted: "reading", failed: "resting", stop: "stopped" },
       resting: { timeout: "checking", online: "checking", stop: "stopped" },
       stopped: {}
@@ -100,7 +102,7 @@ class Machine {
   #enter;
   /**
    * @param {Table} table
-   * @param {keyof Table} state The first one.
+   * @param {keyof Table} state The initial state.
    * @param {(state: keyof Table) => void} enter
    */
   constructor(table, state, enter) {

@@ -50,7 +50,7 @@ class PageSubscription extends EventTarget {
    * @param {Platform} platform
    * @param {Channel | readonly Channel[]} channels
    * @param {Partial<Options>} options
-   * @param {Position} [position] That of an earlier subscription, which this one continues.
+   * @param {Position} [position] The position of an earlier subscription that this one continues.
    */
   constructor(platform, channels, options, position) {
     super();
@@ -143,7 +143,7 @@ class PageSubscription extends EventTarget {
     this.#settle(outcome);
   }
   /**
-   * An event `client-joined` goes to its listeners, and then to the callback `onclientjoined`.
+   * Dispatches an event to its listeners, and then to its callback, such as `onclientjoined` for `client-joined`.
    * @param {string} type
    * @param {Partial<FeedEvent> & { message?: string, code?: string }} fields
    */

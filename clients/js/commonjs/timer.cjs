@@ -35,12 +35,12 @@ class Timer {
   get isSet() {
     return this.#due < Infinity;
   }
-  /** Browsers delay the timers of a hidden page by up to a minute. */
+  /** True if the call is late. Browsers delay the timers of a hidden page by up to a minute. */
   get isOverdue() {
     return this.#platform.now() > this.#due + GRACE_MS;
   }
   /**
-   * @param {number} ms `Infinity`: never.
+   * @param {number} ms With `Infinity`, the call never happens.
    * @param {() => void} call
    */
   set(ms, call) {

@@ -28,7 +28,7 @@ var import_states = require("./states.cjs");
 var import_timer = require("./timer.cjs");
 var import_value_hub = require("./value_hub.cjs");
 class ValueFeed {
-  /** The node has accepted a request of its own since the group's connection last opened. */
+  /** The node has accepted this feed's own request since the group's connection last opened. */
   hasPassedCheck = false;
   #machine = new import_states.Machine(import_states.STATES.values, "reading", (state) => this.#enter(state));
   #listener;
@@ -64,7 +64,7 @@ class ValueFeed {
   close() {
     this.#machine.send("stop");
   }
-  // What the group's connection reports.
+  // Reports from the group's connection.
   /** @param {boolean} isOwner */
   onOpen(isOwner) {
     this.#isOwner = isOwner;
@@ -95,7 +95,7 @@ class ValueFeed {
     this.#buffer.isCurrent = false;
     this.#listener.onError(refusal, false);
   }
-  // What the group asks of it.
+  // Commands from the group.
   verifyIfDue() {
     if (!this.isAccepted) this.#machine.send("unverified");
   }

@@ -176,7 +176,7 @@ class ValueGroup {
     route.newestValueId = (0, import_value_id.newerValueId)(route.newestValueId, report.id);
   }
   /**
-   * Until now nothing has changed, so that the other feeds can resume if a new one is rejected.
+   * The group's state changes only now, so that the other feeds can still resume if a new feed is rejected.
    * @param {Attempt} attempt
    */
   #onOpen(attempt) {

@@ -81,7 +81,7 @@ class PageValues extends Map {
   close() {
     this.#isClosedByPage = true;
     this.current = false;
-    this.#end(new Error("values: closed before they were current"));
+    this.#end(new Error("values: the map was closed before it was ready"));
   }
   /**
    * @param {Map<string, string | null>} changes

@@ -1,4 +1,4 @@
-// The only file that touches the browser and the network. The simulation puts a platform of its own in its place.
+// The platform layer: the only file that uses browser and network APIs. The simulation replaces it with a mock.
 import { meetWithoutLocks } from './election.mjs';
 /** @import { Route } from './endpoint.mjs' */
 /** @import { Group } from './group.mjs' */
@@ -9,11 +9,11 @@ import { meetWithoutLocks } from './election.mjs';
  * @typedef {typeof browser} Platform
  * @typedef {'frozen' | 'resumed' | 'online' | 'visibility'} PageChange
  * @typedef {{ status: number, statusText?: string, headers: Pick<Headers, 'get'> }} Head
- * @typedef {object} Receiver Gets an answer. It hears nothing after the request is aborted.
+ * @typedef {object} Receiver Callbacks for a response. None is called after the request is aborted.
  * @property {(head: Head) => void} [onHead]
  * @property {(text: string, head: Head) => void} [onText]
- * @property {(head?: Head, error?: Error) => void} [onEnd] Also if the connection broke. Without a head there was no
- *   answer, and `error` says why.
+ * @property {(head?: Head, error?: Error) => void} [onEnd] Also called if the connection broke. If `head` is missing,
+ *   there was no response, and `error` says why.
  */
 
 export const browser = {
@@ -40,7 +40,7 @@ function uniqueName() {
   return Math.random().toString(36).slice(2);
 }
 
-/** A bundler may give the module an address that is no server's. */
+/** Returns the base of relative node URLs. In a bundle, the module's own URL may not be an HTTP URL. */
 function baseUrl() {
   return /^https?:/.test(import.meta.url) ? import.meta.url : globalThis.location?.href;
 }
@@ -48,7 +48,7 @@ function baseUrl() {
 /**
  * @param {number} ms
  * @param {() => void} call
- * @returns {() => void} Cancels it.
+ * @returns {() => void} Cancels the call.
  */
 function after(ms, call) {
   const timer = setTimeout(call, ms);
@@ -66,14 +66,14 @@ function getStored(key) {
 
 /**
  * @param {string} key
- * @param {string} value Empty removes it.
+ * @param {string} value An empty string removes the key.
  */
 function setStored(key, value) {
   try {
     if (value) sessionStorage.setItem(key, value);
     else sessionStorage.removeItem(key);
   } catch {
-    // A sandboxed frame has no storage. After a reload it starts as a new tab does.
+    // A sandboxed frame has no storage, so after a reload it starts like a new tab.
   }
 }
 
@@ -81,7 +81,7 @@ function setStored(key, value) {
  * @param {URL} url
  * @param {RequestInit} init
  * @param {Receiver} receiver
- * @returns {() => void} Aborts it.
+ * @returns {() => void} Aborts the request.
  */
 function request(url, init, receiver) {
   const controller = new AbortController();
@@ -103,10 +103,10 @@ async function readResponse(response, signal, { onHead, onText, onEnd }) {
   const decoder = new TextDecoder();
   if (!signal.aborted) onHead?.(response);
   for (;;) {
-    const piece = await reader?.read().catch(() => undefined);
+    const chunk = await reader?.read().catch(() => undefined);
     if (signal.aborted) return;
-    if (!piece?.value) return onEnd?.(response);
-    onText?.(decoder.decode(piece.value, { stream: true }), response);
+    if (!chunk?.value) return onEnd?.(response);
+    onText?.(decoder.decode(chunk.value, { stream: true }), response);
   }
 }
 
@@ -116,7 +116,7 @@ function isInsecurePage() {
 }
 
 /**
- * Opens a broadcast channel to the other tabs of the site. Where there is none, messages reach nobody.
+ * Opens a broadcast channel to the other tabs of the site. If the browser provides none, messages are discarded.
  * @param {string} name
  * @param {(message: any) => void} onMessage
  * @returns {{ post: (message: object) => void, close: () => void }}
@@ -140,15 +140,15 @@ function openChannel(name, onMessage) {
 }
 
 /**
- * @typedef {object} Tabs How the tabs that share a stream reach each other.
+ * @typedef {object} Tabs Messaging and leader election among the tabs that share a stream.
  * @property {(message: Wish | NumberedPost) => void} post
  * @property {() => void} close
  * @property {(steal: boolean, onOutcome: (outcome: 'granted' | 'ousted') => void) => () => void} requestTurn
  */
 
 /**
- * The turn to read the stream is a Web Lock, or the result of an election on plain HTTP. A sandbox rejects locks. There
- * each tab is alone, and always gets the turn.
+ * Connects to the other tabs. The leader is the tab that holds a Web Lock, or that wins an election on plain HTTP. A
+ * sandboxed frame cannot use locks, so it does not share a stream and is always its own leader.
  * @param {string} name
  * @param {(message: Wish | NumberedPost) => void} onMessage
  * @returns {Tabs}
@@ -161,7 +161,7 @@ function meetTabs(name, onMessage) {
   /**
    * @param {boolean} steal
    * @param {(outcome: 'granted' | 'ousted') => void} onOutcome
-   * @returns {() => void} Gives up the turn, or the place in line.
+   * @returns {() => void} Releases the lock, or stops waiting for it.
    */
   function requestTurn(steal, onOutcome) {
     const controller = new AbortController();
@@ -189,7 +189,7 @@ function meetTabs(name, onMessage) {
 
 /**
  * @param {(change: PageChange) => void} onChange
- * @returns {() => void} Stops it.
+ * @returns {() => void} Stops watching.
  */
 function watchPage(onChange) {
   const controller = new AbortController();

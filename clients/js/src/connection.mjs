@@ -8,15 +8,15 @@ import { parseVector } from './vector.mjs';
 /** @import { StreamEvent } from './parser.mjs' */
 /** @import { Vector } from './vector.mjs' */
 
-const ANSWER_MS = 20_000;
-const USUAL_HEARTBEAT_MS = 25_000; // of nodes that do not tell theirs
-const SHORTEST_HEARTBEAT_MS = 1000; // nodes count silence in whole seconds
+const RESPONSE_TIMEOUT_MS = 20_000;
+const DEFAULT_HEARTBEAT_MS = 25_000; // assumed if the node does not report its interval
+const SHORTEST_HEARTBEAT_MS = 1000; // nodes measure idle time in whole seconds
 const SILENT_HEARTBEATS = 2.5;
-const FIRST_BYTE_MS = 1000; // then a poll is tried beside the stream
-const HEAD_START_MS = 2000; // that the stream still gets when this poll has answered
+const FIRST_BYTE_MS = 1000; // after this, a poll is tried in parallel with the stream
+const HEAD_START_MS = 2000; // how much longer the stream may take after that poll's response
 const POLL_WAIT_MS = 20_000;
-const POLLING_MS = 300_000; // then a stream is tried again
-const VALUES_POLL_MS = 1000; // between polls for values, which do not wait
+const POLLING_MS = 300_000; // after this, streaming is tried again
+const VALUES_POLL_MS = 1000; // the interval between polls for values, which return at once
 const FRESH_TOKEN_MS = 500;
 const CONNECTION_LIMIT_HINT =
   '. Over HTTP/1.1, a browser opens at most six connections to a host; if they are all in use, switch to HTTP/2';
@@ -24,13 +24,14 @@ const CONNECTION_LIMIT_HINT =
 /** @typedef {{ reset: boolean, values: Record<string, string | null>, last_event_id: string }} ValuePoll */
 
 /**
- * What a connection reports. Each report also has the `id` to resume from.
+ * The reports of a connection. Each report also has the `id` to resume from.
  * - `open`: the node has accepted the credentials.
- * - `had`, `current`: the node's comments of these names. `current` says that the connection has caught up.
- * - `values`: the answer of a poll for values.
- * - `moved`: only the id is new.
- * - `broken`: it was open, and is over.
- * - `failed`: it did not open; or with status 204, all its channels have ended. `final`: the node refuses for good.
+ * - `had`, `current`: the node's comments with these names. `current` means that the connection has caught up.
+ * - `values`: the response to a poll for values.
+ * - `moved`: only the ID has changed.
+ * - `broken`: the connection was open, and has ended.
+ * - `failed`: the connection did not open, or (with status 204) all its channels have ended. `final` means that the
+ *   node has rejected the request permanently.
  * @typedef {{ type: 'open' }
  *   | { type: 'event', event: StreamEvent }
  *   | { type: 'had' | 'current', vector: Vector }
@@ -44,16 +45,16 @@ const CONNECTION_LIMIT_HINT =
 /**
  * @typedef {object} Query
  * @property {string[]} keys
- * @property {string} id Empty: it starts now, and a run at its beginning.
- * @property {number} [last] Without an id, it starts so many events back.
+ * @property {string} id The last event ID. If it is empty, reading starts now, or at the beginning of a run.
+ * @property {number} [last] The number of past events to start with if there is no ID.
  * @property {'read' | 'replay' | 'verify' | 'values' | 'verifyValues'} purpose A verification only reports `open` or
  *   `failed`.
  * @property {number} [pollMs] Unless it is 0, values are polled at this interval instead of streamed.
  */
 
 /**
- * Reads from the node until something goes wrong, and never reconnects. It reads a stream, or polls where a proxy holds
- * the stream back. Silence is a fault: every request has a deadline.
+ * Reads from the node until the first failure, and never reconnects. It uses a stream, or polls if a proxy buffers the
+ * stream. Every request has a timeout, so a silent connection counts as a failure.
  */
 export class Connection {
   /** True until the token function has returned, and also if it has failed. */
@@ -69,7 +70,7 @@ export class Connection {
   #id;
   #isOpen = false;
   #isClosed = false;
-  /** A stream of values has not come to its event `current` yet. */
+  /** True until a stream of values has delivered its `current` event. */
   #awaitsCurrent = false;
   #deadline;
   #fallback;
@@ -79,7 +80,7 @@ export class Connection {
   /**
    * @param {Endpoint} endpoint
    * @param {Query} query
-   * @param {(report: Report) => void} listener Is not called after `close`.
+   * @param {(report: Report) => void} listener It is not called after `close`.
    */
   constructor(endpoint, query, listener) {
     this.#endpoint = endpoint;
@@ -95,7 +96,7 @@ export class Connection {
     return this.#deadline.isOverdue;
   }
 
-  /** After the report `open`: until when the credentials count as accepted. */
+  /** The time until which the credentials are considered valid. Read it after the `open` report. */
   get acceptedUntil() {
     return this.#endpoint.acceptedUntil(this.#token, this.#requestedAt);
   }
@@ -113,7 +114,7 @@ export class Connection {
 
   async #start() {
     this.awaitsToken = true;
-    this.#expect(ANSWER_MS, 'no token');
+    this.#expect(RESPONSE_TIMEOUT_MS, 'no token');
     try {
       this.#token = await this.#endpoint.token();
     } catch (error) {
@@ -129,10 +130,10 @@ export class Connection {
     if (this.#isClosed) return;
     const { platform, route, options } = this.#endpoint;
     this.#requestedAt = platform.now();
-    this.#expect(ANSWER_MS + wait, 'no answer', CONNECTION_LIMIT_HINT);
+    this.#expect(RESPONSE_TIMEOUT_MS + wait, 'no response', CONNECTION_LIMIT_HINT);
     if (this.#query.purpose === 'verify') return this.#verify();
     if (this.#query.purpose === 'verifyValues') return this.#verifyValues();
-    // A poll cannot have a client id.
+    // Long polling does not support client IDs.
     if (options.client) return this.#stream();
     const mustPoll = this.#query.pollMs || platform.now() < route.pollUntil;
     if (mustPoll) return this.#poll(wait, (head, body) => this.#readPoll(head, body));
@@ -169,7 +170,8 @@ export class Connection {
     let refusal = '';
     this.#abortStream = this.#endpoint.request(url, init, {
       onHead: ({ headers }) => {
-        // If only the head gets through, polls go on from there. A replay needs a start without an id: only runs.
+        // If a proxy forwards only the headers, polling continues from this ID. A replay must keep its empty ID,
+        // because that is what makes the node send runs from their beginning.
         if (this.#query.purpose === 'read') this.#id ||= headers.get('Last-Event-ID') ?? '';
         if (this.#readsValues && headers.get('Last-Event-ID')) this.#failAsTooOld();
       },
@@ -177,7 +179,7 @@ export class Connection {
         if (!this.#isOpen) refusal += text;
         if (isStream(head)) this.#readStream(parser, text, head);
       },
-      // A stream may break right behind the end of one of its runs. Only a 204 says that all have ended.
+      // A stream may break right after one of its runs has ended. Only a 204 confirms that all runs have ended.
       onEnd: (head, error) => (parser.behindEnd ? this.#request(0) : this.#refused(head, refusal, error)),
     });
   }
@@ -195,19 +197,19 @@ export class Connection {
       if (this.#readsValues) return this.#checkValueId(value);
       this.#id = parser.lastId || this.#id;
       if (word === 'had' || word === 'current') return this.#report({ type: word, vector: parseVector(value) });
-      // A node that refuses for now answers 200, too, but sends no id.
+      // A node that is temporarily unavailable also responds with 200, but sends no ID.
       this.#id ||= value;
       this.#open();
     };
     parser.feed(text, (event) => this.#reportEvent(event), onNote);
     this.#endpoint.route.retry = parser.retry ?? this.#endpoint.route.retry;
     this.#moveTo(parser.lastId);
-    // A proxy may pass on its full buffers, and hold back the end of a snapshot.
+    // A proxy may forward only full buffers, and so withhold the end of a snapshot.
     if (this.#awaitsCurrent && !this.#isClosed) this.#fallback.set(FIRST_BYTE_MS, () => this.#tryPolling());
   }
 
   /**
-   * An older node ignores `latest`, and serves an ordinary stream. That has a plain id before its first event.
+   * Detects an older node, which ignores `latest` and serves an ordinary stream that begins with an ordinary ID.
    * @param {string} id
    */
   #checkValueId(id) {
@@ -215,12 +217,16 @@ export class Connection {
     else if (id) this.#failAsTooOld();
   }
 
-  /** As a refusal for now: behind a load balancer, the next node may be newer. */
+  /** The failure is temporary, because behind a load balancer the next request may reach a newer node. */
   #failAsTooOld() {
-    this.#fail(new Refusal(200, 'this node has no group with "latest": true, or is too old to keep values'));
+    const message = 'this node has no channel group with "latest": true, or is too old to store current values';
+    this.#fail(new Refusal(200, message));
   }
 
-  /** On a slow network the stream comes before the poll's answer, or soon after. Then the poll is dropped. */
+  /**
+   * Polls to test whether a proxy buffers the stream. If the network is merely slow, the stream starts before or soon
+   * after the response, and the poll is discarded.
+   */
   #tryPolling() {
     const { platform, route } = this.#endpoint;
     if (route.scout) return this.#pollOnce();
@@ -236,7 +242,7 @@ export class Connection {
     });
   }
 
-  /** Six streams that are held back would leave the browser no connection for a poll. So only the scout's stays. */
+  /** Six buffered streams would leave the browser no connection for a poll, so only the scout keeps its stream open. */
   #pollOnce() {
     this.#abortStream();
     this.#poll(0, (head, body) => (this.#parsePoll(head, body) ? this.#readPoll(head, body) : this.#stream()));
@@ -251,9 +257,9 @@ export class Connection {
 
   /**
    * @param {number} wait
-   * @param {(head: Head | undefined, body: string) => void} onAnswer
+   * @param {(head: Head | undefined, body: string) => void} onResponse
    */
-  #poll(wait, onAnswer) {
+  #poll(wait, onResponse) {
     const url = this.#completed(this.#endpoint.pollUrl(this.#readsValues ? 'values' : 'events', this.#query.keys));
     if (wait > 0) url.searchParams.set('wait', `${wait}ms`);
     let body = '';
@@ -261,10 +267,10 @@ export class Connection {
     this.#abortPoll = this.#endpoint.request(url, init, {
       onText: (text) => {
         body += text;
-        // All values are one answer, which may take long.
-        if (this.#readsValues) this.#expect(ANSWER_MS, 'no answer');
+        // A single response contains all values, so it can take long. Restart the timeout with each chunk.
+        if (this.#readsValues) this.#expect(RESPONSE_TIMEOUT_MS, 'no response');
       },
-      onEnd: (head) => onAnswer(head, body),
+      onEnd: (head) => onResponse(head, body),
     });
   }
 
@@ -296,7 +302,8 @@ export class Connection {
   }
 
   /**
-   * Undefined for a refusal, and for the answer of an older node, which does not tell the channels of its events.
+   * Returns undefined for a rejection, and for the response of an older node, which does not name the channels of its
+   * events.
    * @param {Head | undefined} head
    * @param {string} body
    */
@@ -349,22 +356,22 @@ export class Connection {
   }
 
   /**
-   * A request is over, and has brought nothing to go on with.
+   * Handles a request that has ended without a usable response.
    * @param {Head | undefined} head
    * @param {string} body
    * @param {Error} [error]
    */
   #refused(head, body, error) {
-    if (!head) return this.#fail(new Refusal(0, withoutToken(error?.message ?? 'no answer', this.#token)));
+    if (!head) return this.#fail(new Refusal(0, withoutToken(error?.message ?? 'no response', this.#token)));
     if (head.status === 401 && this.#mayReplaceToken()) return this.#replaceToken();
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
     if (head.status !== 200) return this.#fail(Refusal.of(head.status, body), isFinal(head));
-    if (this.#isOpen) return this.#fail(new Refusal(200, 'ended'));
-    if (!isStream(head)) return this.#fail(new Refusal(0, 'the answer is no event stream'));
-    this.#fail(new Refusal(200, body.match(/^: (.+)/)?.[1] ?? 'ended'));
+    if (this.#isOpen) return this.#fail(new Refusal(200, 'the stream has ended'));
+    if (!isStream(head)) return this.#fail(new Refusal(0, 'the response is not an event stream'));
+    this.#fail(new Refusal(200, body.match(/^: (.+)/)?.[1] ?? 'the stream has ended'));
   }
 
-  /** A token can expire between two polls or while the page hangs. Only an open stream is warned of that. */
+  /** A token can expire between two polls or while the page hangs, because only open streams receive a warning. */
   #mayReplaceToken() {
     const { platform, options } = this.#endpoint;
     const isFresh = platform.now() < this.#tokenAt + FRESH_TOKEN_MS;
@@ -387,14 +394,14 @@ export class Connection {
 }
 
 /**
- * Whether a status is about what was asked, and not about the moment.
+ * True if the status means that the request itself is wrong, as opposed to a temporary condition.
  * @param {number} status
  */
 export function blamesRequest(status) {
   return status >= 400 && status < 500 && status !== 408 && status !== 429;
 }
 
-/** @param {any} error What a function of the page has thrown. */
+/** @param {any} error A value that one of the application's callbacks has thrown. */
 export function messageOf(error) {
   return String(error?.message ?? error);
 }
@@ -409,7 +416,7 @@ function withoutToken(message, token) {
 }
 
 /**
- * Only the node's own refusals are final. A proxy may answer 404 or 521 while the node restarts.
+ * Only a rejection from the node itself is permanent. A proxy may return 404 or 521 while the node restarts.
  * @param {Head} head
  */
 function isFinal({ status, headers }) {
@@ -423,6 +430,6 @@ function isStream({ status, headers }) {
 
 /** @param {Head} head */
 function heartbeatOf({ headers }) {
-  const told = headers.get('Heartbeat-Interval');
-  return told === '0' ? Infinity : Math.max(Number(told) || USUAL_HEARTBEAT_MS, SHORTEST_HEARTBEAT_MS);
+  const interval = headers.get('Heartbeat-Interval');
+  return interval === '0' ? Infinity : Math.max(Number(interval) || DEFAULT_HEARTBEAT_MS, SHORTEST_HEARTBEAT_MS);
 }

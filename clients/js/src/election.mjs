@@ -24,8 +24,8 @@ export function meetWithoutLocks(platform, name, onMessage) {
 }
 
 /**
- * Replaces a Web Lock where the browser has none: the first tab in a queue has the turn. Two tabs can both have it
- * until they hear from each other, which feeds tolerate just as they do when a lock is stolen.
+ * Replaces a Web Lock where the browser has none: the first tab in a queue is the leader. Two tabs can both lead until
+ * they hear from each other. Feeds tolerate that, just as they do when a lock is stolen.
  */
 class Election {
   #platform;
@@ -48,7 +48,7 @@ class Election {
    * A tab makes one request at a time.
    * @param {boolean} steal Goes to the front of the queue instead of its end.
    * @param {(outcome: 'granted' | 'ousted') => void} onOutcome
-   * @returns {() => void} Gives up the turn, or the place in the queue.
+   * @returns {() => void} Gives up the leadership, or the place in the queue.
    */
   requestTurn(steal, onOutcome) {
     const now = this.#platform.now();

@@ -9,16 +9,16 @@ const LONGEST_TRUST_MS = 300_000;
 const SHORTEST_TRUST_MS = 2000;
 
 /**
- * What a page has learned about the way to a node.
+ * What a page has learned about the network path to a node.
  * @typedef {object} Route
- * @property {number} retry The node's pause before a reconnect, in milliseconds.
- * @property {number} pollUntil A proxy has held a stream back, so none is tried before this time.
+ * @property {number} retry The node's reconnection delay, in milliseconds.
+ * @property {number} pollUntil The page polls until this time, because a proxy has buffered a stream.
  * @property {string} newestValueId The ID of the newest state of the values that the page has received.
  * @property {boolean} [isMultiplexed] The last response came over HTTP/2 or HTTP/3.
- * @property {object} [scout] The connection that is finding out whether a proxy does so.
+ * @property {object} [scout] The connection that is testing whether a proxy buffers streams.
  */
 
-/** Makes requests to the node, with the credentials of one subscription. */
+/** Sends requests to the node with the credentials of one subscription. */
 export class Endpoint {
   #names;
 
@@ -53,15 +53,16 @@ export class Endpoint {
   }
 
   /**
-   * A node that answers 200 says itself when to come back. Otherwise the pause doubles.
+   * Returns the delay before a retry. After a 200 response it is the node's retry interval. Otherwise it doubles with
+   * each failure.
    * @param {number} status
-   * @param {number} failures Those before this one.
+   * @param {number} failures The number of earlier failures.
    */
   pauseAfter(status, failures) {
     return Math.min(this.route.retry * (status === 200 ? 1 : 2 ** failures) || SHORT_PAUSE_MS, LONGEST_PAUSE_MS);
   }
 
-  /** Empty if the subscription has none. */
+  /** Returns the subscription's token, or an empty string if it has none. */
   async token() {
     const { token } = this.options;
     return (typeof token === 'function' ? await token() : token) || '';
@@ -71,7 +72,7 @@ export class Endpoint {
    * @param {URL} url
    * @param {{ token: string, method?: string, headers?: Record<string, string>, body?: string }} init
    * @param {Receiver} receiver
-   * @returns {() => void} Aborts it.
+   * @returns {() => void} Aborts the request.
    */
   request(url, { token, ...init }, receiver) {
     const headers = { ...init.headers, ...(token && { Authorization: `Bearer ${token}` }) };
@@ -86,8 +87,8 @@ export class Endpoint {
   }
 
   /**
-   * Gives an open stream a new token.
-   * @param {string} body The data of the event `token-expiring`.
+   * Renews the token of an open stream.
+   * @param {string} body The data of the `token-expiring` event.
    */
   async renew(body) {
     const init = { token: await this.token(), method: 'POST', headers: { 'Content-Type': 'application/json' }, body };
@@ -95,8 +96,9 @@ export class Endpoint {
   }
 
   /**
-   * Returns until when the node's acceptance of `token` is trusted: at most until a JSON Web Token expires. If it had
-   * expired already, this device's clock is ahead, and the intervals grow by that much.
+   * Returns the time until which `token` is considered valid after the node has accepted it: at most until a JSON Web
+   * Token expires. If the token appears to have expired already, this device's clock is ahead, and the difference is
+   * used as the interval.
    * @param {string} token
    * @param {number} sentAt When the request was sent. A page that hangs may read the response much later.
    */

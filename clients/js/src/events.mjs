@@ -1,4 +1,4 @@
-// One event stream for a whole page, and for all tabs of a site. A node of sse-cluster serves this as /events.js.
+// One event stream for a whole page, and for all tabs of a site. Nodes serve this browser client as /events.js.
 //
 //   import { subscribe } from 'http://127.0.0.1:8080/events.js';
 //
@@ -15,14 +15,14 @@ import { PageValues } from './values.mjs';
 
 /**
  * @param {Channel | readonly Channel[]} channels
- * @param {Partial<Options>} [options] Without `node`, it reads from the node that has served the module.
+ * @param {Partial<Options>} [options] `node` defaults to the node that served this module.
  */
 export function subscribe(channels, options) {
   return new PageSubscription(browser, channels, optionsAmong('subscribe', options, arguments[2]));
 }
 
 /**
- * A Map that has the current value of each channel: see docs/values.md.
+ * Returns a Map with the current value of each channel; see docs/values.md.
  * @param {ValuesQuery} query
  * @param {Partial<ValuesOptions>} [options]
  */

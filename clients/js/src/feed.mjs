@@ -26,19 +26,19 @@ const PRESENCE_CHANGES = ['client-joined', 'client-left'];
  * @typedef {object} FeedListener
  * @property {() => void} onOpen
  * @property {(event: FeedEvent) => void} onEvent
- * @property {() => void} onMove The position is worth saving.
- * @property {() => void} onCurrent It has caught up.
- * @property {(message: string, code?: string) => void} onTrouble It will try again.
+ * @property {() => void} onMove The position has changed, and should be saved.
+ * @property {() => void} onCurrent The feed has caught up.
+ * @property {(message: string, code?: string) => void} onTrouble A request has failed, and the feed will retry.
  * @property {(end?: FeedEvent) => void} onFinish All its channels have ended.
- * @property {(refusal: Refusal) => void} onRefusal The node refuses for good.
+ * @property {(refusal: Refusal) => void} onRefusal The node has rejected the subscription permanently.
  */
 
 /**
- * The events of one subscription, each once and in order: see `STATES.feed`.
+ * Delivers the events of one subscription, once each and in order. Its states are in `STATES.feed`.
  *
- * Example: a feed is at event 3, and the leader offers the shared stream at 7. The feed reads 4 to 9 by
- * a request of its own, while 8 to 10 go into its backlog. It has come as far as the offer, so nothing lies between the
- * two. It drops 8 and 9 as repeats, and goes on with 10.
+ * Example: a feed is at event 3, and the leader offers the shared stream at event 7. The feed reads events 4 to 9 with
+ * its own request, and meanwhile buffers events 8 to 10 from the shared stream. It has now reached the offer, so no
+ * event is missing. It drops the buffered events 8 and 9 as duplicates, and continues with 10.
  */
 export class Feed {
   #machine = new Machine(STATES.feed, 'stopped', (state) => this.#enter(state));
@@ -48,21 +48,22 @@ export class Feed {
   #connection = null;
   #timer;
   /**
-   * Posts that it has not read yet. In `catchingUp`, the first one is the offer. Null: it does not follow the leader.
+   * The buffered posts from the leader, or null if the feed is not following the leader. In `catchingUp`, the first
+   * post is the offer.
    * @type {Post[] | null}
    */
   #backlog = null;
-  /** Whether the node has opened the shared stream for this feed's own credentials. */
+  /** Whether the shared stream was opened with this feed's own credentials. */
   #isOwner = false;
   #acceptedUntil = 0;
   /**
-   * The channels whose presence list came from the stream that it reads now. If that stream is on another relay
-   * node, nothing shows whether its list is older than the feed's position. The joins and leaves that follow the list
-   * are therefore delivered even if they are duplicates.
+   * The channels whose presence list came from the current stream. If that stream comes from another relay node, the
+   * feed cannot determine whether the list is older than its position. It therefore delivers the joins and leaves that
+   * follow the list even if they are duplicates.
    * @type {Set<string | undefined>}
    */
   #listedChannels = new Set();
-  /** Counted since it last joined the shared stream. */
+  /** These counters are reset when the feed joins the shared stream. */
   #setbacks = { failures: 0, refusals: 0, lags: 0 };
 
   /**
@@ -96,9 +97,10 @@ export class Feed {
 
   #startsAlone() {
     const { options } = this.endpoint;
-    // Once the shared stream has its client id, the node may refuse the request for the last events.
+    // Once the shared stream uses this client ID, the node may reject a second request for the past events.
     if (this.position.replay || (options.client && hasLast(options))) return true;
-    // The shared stream would take its token, and the others would wait for a function that may wait for a login.
+    // The shared stream would use this feed's token. The other feeds would then depend on a token function that may be
+    // waiting for a login.
     const others = this.#group.wantingFeeds();
     const isFirstToken = others.length > 0 && others.every((feed) => !feed.endpoint.options.token);
     return isFirstToken && typeof options.token === 'function';
@@ -134,7 +136,7 @@ export class Feed {
 
   /**
    * @param {Post} post
-   * @param {boolean} isNext False if a post before it is missing.
+   * @param {boolean} isNext False if an earlier post was missed.
    */
   receive(post, isNext) {
     const { keys } = this.selection;
@@ -154,7 +156,8 @@ export class Feed {
   }
 
   /**
-   * While the shared stream has a client id, the node may refuse a second one. So a new feed starts at the offer.
+   * Starts a new feed at the offer, because the node may reject a second request with the same client ID while the
+   * shared stream is open.
    * @param {string} id
    * @param {Vector} vector
    */
@@ -171,13 +174,14 @@ export class Feed {
     if (!isInStep && post.type === 'open') return;
     this.#backlog = [post];
     this.#machine.send(isInStep ? 'inStep' : 'offered');
-    // Only a new stream tells who is there.
+    // Only a new stream sends the presence list.
     if (isInStep && post.type === 'offer' && this.endpoint.options.presence) this.#group.wishSoon({ reopen: true });
   }
 
   /**
-   * True if the shared stream goes on just as a stream of its own would, so that there is nothing to catch up with.
-   * That is so if it opens from the feed's id, or if both start now. At an offer, it is so after `#placeClient`.
+   * True if the shared stream continues exactly as the feed's own stream would, so there is nothing to catch up with.
+   * That is the case if the stream opens at the feed's ID, or if both start at the present. For an offer, it is the
+   * case after `#placeClient`.
    * @param {Post & { type: 'open' | 'offer' }} post
    */
   #isInStep(post) {
@@ -199,7 +203,8 @@ export class Feed {
   }
 
   /**
-   * The page gets nothing by the credentials of another subscription, unless the node has accepted its own.
+   * A subscription must not receive events through another subscription's credentials until the node has accepted its
+   * own.
    * @param {Post} post
    */
   #needsVerifying(post) {
@@ -210,7 +215,8 @@ export class Feed {
   /** @param {Post} post */
   #readPost(post) {
     if (post.type === 'event') return this.#readSharedEvent(post.event);
-    // Either the stream lags, or the log has lost events that only this feed had. A request of its own finds out.
+    // Either the stream lags, or the event log has lost events that only this feed received. The feed's own request
+    // determines which.
     if (post.type === 'current' && this.position.isAheadOf(post.id)) return this.#loseTrack();
     if (isNodeId(post.id)) this.position.follow(post.id);
     if (post.type === 'had' || post.type === 'current') this.position.noteStart(post.type, post.vector);
@@ -226,13 +232,13 @@ export class Feed {
   /** @param {StreamEvent} event */
   #readSharedEvent(event) {
     const isSelected = this.selection.channelOf(event) !== undefined;
-    // An event for `news` and `user-ann` may be restricted to Ann. Only the node knows whether this feed may have it.
+    // An event for `news` and `user-ann` may be restricted to Ann. Only the node knows if this feed may receive it.
     const hasOtherChannel = event.channels?.some((name) => !this.selection.includes(name));
     const mayBeRestricted = !this.#isOwner && hasOtherChannel && event.restricted !== false;
     if (isSelected && mayBeRestricted) return this.#loseTrack();
-    // This presence list may be older than the one that the page has. A request of its own gets a new one.
+    // This presence list may be older than the one that the page has, so the feed requests a new one itself.
     if (isSelected && isPresenceList(event) && this.position.isAheadOf(event.id)) return this.#loseTrack();
-    // The node's own events only repeat the id before them, which may be a publisher's id in another channel.
+    // Events that the node generates repeat the previous ID, which may be a publisher's ID from another channel.
     const hasOwnId = isSelected && event.type !== 'gap' && event.type !== 'clients';
     if (isUnknownId(event) && isNodeId(event.id)) this.position.id = event.id;
     else if (isNodeId(event.id) || hasOwnId) this.position.follow(event.id);
@@ -242,12 +248,12 @@ export class Feed {
   /** @param {Post & { type: 'failed' }} failure */
   #onSharedFailure(failure) {
     if (!blamesRequest(failure.status) && failure.status !== 204) return this.#onTrouble(failure);
-    // The answer may be about another feed. A request of its own will tell, and the page hears only of that one.
+    // The rejection may concern another feed. This feed retries with its own request, and reports only that result.
     if (failure.status !== 204) this.#setbacks.refusals += 1;
     this.#rest(SHORT_PAUSE_MS * 2 ** this.#setbacks.failures);
   }
 
-  // Requests of its own.
+  // The feed's own requests.
 
   #verify() {
     this.#connect({ id: '', purpose: 'verify' }, ({ type }) => {
@@ -288,7 +294,8 @@ export class Feed {
   }
 
   /**
-   * A stream without an id has old events only of runs. Those that the page had before its reload are passed on.
+   * A stream without an ID sends past events only for runs. This delivers those that the page had received before it
+   * was reloaded.
    * @param {Report} report
    * @param {Position} replay
    */
@@ -313,13 +320,16 @@ export class Feed {
     if (!isInStep && this.#setbacks.refusals >= REFUSALS_TO_LEAVE) this.#moveToNextGroup();
     this.#listedChannels.clear();
     this.#machine.send(isInStep ? 'inStep' : 'caughtUp');
-    // Its own stream may have replaced the shared one, which has the same client id.
+    // The feed's own stream may have replaced the shared stream, which has the same client ID.
     if (this.endpoint.options.client) this.#group.wishSoon({ reopen: true });
     this.#readBacklog();
     this.listener.onCurrent();
   }
 
-  /** The node accepts it alone, but not on the shared stream: the tokens differ, or the list is too long. */
+  /**
+   * Used when the node accepts the feed alone but not on the shared stream, because the tokens differ or there are too
+   * many channels.
+   */
   #moveToNextGroup() {
     if (this.#groupNames.length === 1) return;
     this.#groupNames.shift();
@@ -328,7 +338,10 @@ export class Feed {
     this.#group = Group.join(this.endpoint.platform, this.#groupNames[0], this);
   }
 
-  /** If a pause has not helped, the offer may name events that no node knows any more. A new stream has a new one. */
+  /**
+   * If waiting has not helped, the offer may name events that no node has any more. Reopening the stream produces a new
+   * offer.
+   */
   #lag() {
     if (this.#setbacks.lags > 0) this.#group.wishSoon({ reopen: true });
     this.#timeoutAfter(SHORT_PAUSE_MS * 2 ** this.#setbacks.lags);
@@ -344,7 +357,7 @@ export class Feed {
     this.listener.onRefusal(Refusal.from(failure));
   }
 
-  // Both ways.
+  // Common to the shared stream and own requests.
 
   /** @param {StreamEvent} event */
   #deliver(event) {
@@ -393,14 +406,15 @@ function isPresenceList({ type, identity }) {
 }
 
 /**
- * With whom a feed tries to share, in this order: all tabs of its user, its own page, feeds with the same channels.
+ * Returns the groups that a feed tries to join, in order: all tabs of its user, its own page, and the feeds with the
+ * same channels.
  * @param {Endpoint} endpoint
  * @param {string[]} keys
  */
 function groupNamesOf(endpoint, keys) {
   const { user = '', withCredentials = false } = endpoint.options;
-  const site = endpoint.streamUrl([]); // has the client id, if there is one
+  const site = endpoint.streamUrl([]); // includes the client ID, if there is one
   const scopes = [site, `${site} ${endpoint.platform.pageName}`, endpoint.streamUrl(keys)];
-  // The number changes with the messages between tabs, as pages of two versions may be open at once.
+  // The number is the version of the messages between tabs, because pages of two releases may be open at once.
   return scopes.map((scope) => JSON.stringify(['sse-cluster', 2, withCredentials, user, scope]));
 }

@@ -6,14 +6,15 @@ import { Timer } from './timer.mjs';
 /** @import { Feed } from './feed.mjs' */
 /** @import { NumberedPost, Wish } from './leader.mjs' */
 
-const GATHER_MS = 20; // changes within this time become one wish
+const GATHER_MS = 20; // changes within this time are combined into one wish
 const WATCH_MS = 1500;
 const UNANSWERED_WISHES = 2;
 const REPEAT_WISH_MS = 30_000;
 
 /**
- * The feeds of this tab that share one stream, and the tab's part in it: see `STATES.tab`. Groups of the same name in
- * other tabs share it, too. The tab that has the turn is the leader. The others send it wishes, and get its posts.
+ * The feeds of this tab that share one stream, and the tab's role in that stream (see `STATES.tab`). Groups with the
+ * same name in other tabs share the same stream. The tab that holds the lock is the leader. The other tabs send it
+ * *wishes*, which list the channels that they need, and receive its *posts*, which carry the events.
  */
 export class Group {
   #platform;
@@ -75,7 +76,7 @@ export class Group {
     this.#platform.groups.delete(this.#name);
   }
 
-  /** Tells the leader what this tab's feeds want. It replies with an offer as soon as it has one. */
+  /** Schedules a wish with the channels that this tab needs. The leader replies with an offer once it has one. */
   wishSoon({ reopen = false } = {}) {
     this.#reopen ||= reopen;
     if (!this.#gather.isSet && this.#feeds.size > 0) this.#gather.set(GATHER_MS, () => this.#wish());
@@ -134,7 +135,7 @@ export class Group {
     this.#wish();
   }
 
-  /** It counts wishes and not seconds, as a hidden tab's own timers may be late. */
+  /** Counts unanswered wishes instead of seconds, because the timers of a hidden tab may fire late. */
   #watchLeader() {
     this.#watch.set(WATCH_MS, () => this.#watchLeader());
     const quiet = this.#quietWatches;
@@ -167,7 +168,7 @@ export class Group {
     if (change !== 'online') this.#machine.send(change);
     for (const feed of [...this.#feeds]) feed.onPageChange(change);
     this.#wish();
-    // A message would make the browser drop a page that it keeps for its "back" button.
+    // An incoming message would evict the page from the back/forward cache.
     if (change === 'frozen') this.#tabs.close();
   }
 }

@@ -11,26 +11,28 @@ import { raise } from './vector.mjs';
 /** @import { StreamEvent } from './parser.mjs' */
 /** @import { Vector } from './vector.mjs' */
 
-const FORGET_TAB_MS = 180_000; // a hidden tab may get to send its wish only once a minute
+const FORGET_TAB_MS = 180_000; // the timers of a hidden tab may fire only once a minute
 
 /**
- * What a tab wants of the leader. `reopen`: a new stream, also if the keys stay.
+ * A message from a tab to the leader, with the channels that the tab needs. `reopen` requests a new stream even if the
+ * keys are unchanged.
  * @typedef {{ type: 'wish', tab: string, keys: string[], reopen: boolean }} Wish
  */
 
 /**
- * What the leader posts to all tabs: each report of its connection, with these additions, and a reply to each wish.
- * - `open`: the stream reads `keys` from the id `from`. It has the very credentials of the feeds in `owners`.
- * - `offer`: a feed may join here, if it has the events of `vector`.
- * - `alive`: there is no offer yet.
- * - `failed`: the feeds of the keys in `suspects` have to find out by themselves why.
+ * A message from the leader to all tabs. The leader posts each report of its connection, and a reply to each wish.
+ * These types are new or have additional fields:
+ * - `open`: the stream reads `keys`, starting at the ID `from`. It uses the credentials of the feeds in `owners`.
+ * - `offer`: a feed can join the stream at this point if it has the events in `vector`.
+ * - `alive`: the leader is running, but has no offer yet.
+ * - `failed`: each feed with a key in `suspects` must find the cause with its own request.
  * @typedef {{ keys: string[], owners: string[], id: string }} Listing
  * @typedef {Exclude<Report, { type: 'open' | 'failed' }>
  *   | Listing & { type: 'open', from: string }
  *   | Listing & { type: 'offer', vector: Vector }
  *   | { type: 'alive', id: string }
  *   | Report & { type: 'failed', suspects: string[] }} Post
- * @typedef {Post & { series: string, number: number }} NumberedPost Posts of one series count up, and lack no event.
+ * @typedef {Post & { series: string, number: number }} NumberedPost Consecutive posts of a series omit no event.
  */
 
 /**
@@ -42,10 +44,12 @@ const FORGET_TAB_MS = 180_000; // a hidden tab may get to send its wish only onc
  * @property {string} from
  * @property {Vector} reached
  * @property {boolean} isCurrent
- * @property {boolean} canOffer False after a gap: `reached` does not include what the stream has passed over.
+ * @property {boolean} canOffer False after a gap, because `reached` does not include the events that were skipped.
  */
 
-/** Reads the shared stream during one turn of its tab. To change the channels, it reopens from the last id. */
+/**
+ * Reads the shared stream while its tab is the leader. To change the channels, it reconnects from the last event ID.
+ */
 export class Leader {
   #platform;
   #feeds;
@@ -65,7 +69,7 @@ export class Leader {
 
   /**
    * @param {Platform} platform
-   * @param {() => Feed[]} feeds Those of this tab that want the shared stream.
+   * @param {() => Feed[]} feeds Returns this tab's feeds that need the shared stream.
    * @param {(post: NumberedPost) => void} broadcast
    */
   constructor(platform, feeds, broadcast) {
@@ -79,7 +83,7 @@ export class Leader {
 
   /** @param {Wish} wish */
   receive({ tab, keys, reopen }) {
-    // Without timers it would not notice a dead stream. If it keeps quiet, another tab takes over.
+    // A leader whose timers are throttled cannot detect a dead stream. It stays silent, so that another tab takes over.
     if (this.#retry.isOverdue || this.#stream?.connection.isOverdue) return;
     this.#wishes.set(tab, { keys, at: this.#platform.now() });
     this.#mustReopen ||= reopen;
@@ -101,7 +105,10 @@ export class Leader {
     return sortedSet([...this.#wishes.values()].flatMap(({ keys }) => keys));
   }
 
-  /** A new stream is left alone until it is current. Else frequent changes on a slow network would starve all feeds. */
+  /**
+   * A new stream is not reopened until it has caught up. Otherwise frequent changes on a slow network would starve all
+   * feeds.
+   */
   #update() {
     const stream = this.#stream;
     if (stream && !stream.isCurrent) return;
@@ -168,7 +175,7 @@ export class Leader {
   #passEvent(stream, event) {
     if (event.type === 'token-expiring') return this.#renew(stream, event);
     if (!event.identity && !['gap', 'clients'].includes(event.type) && stream.keys.length > 1) {
-      const message = 'this node is too old to tell the channel of an event';
+      const message = 'this node is too old to report the channel of an event';
       return this.#passFailure(stream, { type: 'failed', message, status: 0, final: false, id: this.#id });
     }
     this.#id = event.id;
@@ -179,7 +186,8 @@ export class Leader {
   }
 
   /**
-   * If the node refuses a longer list, the new keys are the suspects, and the stream goes on without them.
+   * If the node rejects a request after keys were added, the new keys are the suspects, and the stream continues
+   * without them.
    * @param {SharedStream} stream
    * @param {Report & { type: 'failed' }} failure
    */

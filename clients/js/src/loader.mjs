@@ -17,8 +17,8 @@ const LONGEST_RELOAD_MS = 30_000;
  */
 
 /**
- * The option `load`. The feed takes its position first, and then the page loads its state, so nothing lies between the
- * two. Events are held back meanwhile. After a gap, all this is done again.
+ * Implements the `load` option. The feed records its position before the page loads its state, so no event can be
+ * missed in between. Events are buffered until the state has loaded. After a gap, the procedure starts over.
  */
 export class Loader {
   #load;
@@ -32,7 +32,7 @@ export class Loader {
   #loadedId = '';
   /** @type {Position | null} The position that started at `#loadedId`. */
   #loadedPosition = null;
-  /** How many of the held events came before the feed had its position. They are the earlier events of runs. */
+  /** The number of buffered events that arrived before the feed had its position. They are the past events of runs. */
   #replayed = 0;
 
   /**
@@ -50,7 +50,7 @@ export class Loader {
   receive(delivery) {
     const isGap = delivery.event?.type === 'gap';
     if (delivery.event && isUnknownId(delivery.event)) this.#onUnknownId(JSON.parse(delivery.event.data).last_event_id);
-    // The state will have what was lost before it is loaded.
+    // A gap before loading can be dropped, because the loaded state will include the lost events.
     if (this.#step === 'loading' || (this.#step === 'placing' && !isGap)) this.#held.push(delivery);
     if (this.#step !== 'loaded') return;
     if (isGap) this.#loadAgain();
@@ -58,7 +58,7 @@ export class Loader {
     this.#listener.deliver(delivery);
   }
 
-  /** The feed has its position. */
+  /** Called when the feed has caught up, and therefore knows its position. */
   onCurrent() {
     if (this.#step !== 'placing') return;
     this.#step = 'loading';
@@ -77,9 +77,9 @@ export class Loader {
   /** @param {string} id The event log may have lost the event with this ID. */
   #onUnknownId(id) {
     this.#loadedPosition = null;
-    // The node now sends these again, and the page does not get the gap that would announce duplicates.
+    // The node will send the buffered events again, and the page will not receive the gap that announces duplicates.
     if (this.#step === 'placing') this.#held = [];
-    // The state may return to the loaded ID, which is not to blame for this gap.
+    // The loaded ID did not cause this gap, so the next load may restart from it.
     if (this.#step === 'loaded' && id !== this.#loadedId) this.#loadedId = '';
   }
 
@@ -93,8 +93,8 @@ export class Loader {
       this.#loadedPosition = this.#listener.startAt(id);
       return;
     }
-    // The same ID again has just brought a gap. The state has not changed since, so of the held events it can have only
-    // the beginning of a run.
+    // If `load` has returned the same ID again, restarting from it has just caused a gap. The state has not changed
+    // since then, so the only buffered events that it can include are the beginning of a run.
     const start = id ? this.#loadedPosition : null;
     for (const [index, { event, isLast }] of held.entries()) {
       const isInState = index < this.#replayed && start?.startedAfter(event?.identity);

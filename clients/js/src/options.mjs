@@ -1,11 +1,11 @@
-// Checks what a page passes to `subscribe` and `values`.
+// Validates the arguments of `subscribe` and `values`.
 /** @import { Channel, Options, ValuesOptions, ValuesQuery } from './index.mjs' */
 
 const OPTION_NAMES = ['node', 'load', 'last', 'resume', 'token', 'user', 'client', 'presence', 'withCredentials'];
 export const VALUES_OPTION_NAMES = ['node', 'token', 'user', 'withCredentials'];
 
 /**
- * The package does not come from a node, so the caller must name one.
+ * Requires the `node` option. Unlike /events.js, the npm package cannot derive it from its own URL.
  * @param {Partial<Options>} options
  */
 export function withNode(options, caller = 'subscribe') {
@@ -14,7 +14,7 @@ export function withNode(options, caller = 'subscribe') {
 }
 
 /**
- * The channels and the options of a call of `values`, which may have both in one object.
+ * Returns the channels and the options of a `values` call, which may pass both in one object.
  * @param {ValuesQuery} query
  * @param {Partial<ValuesOptions>} [options]
  * @returns {[Channel[], Partial<ValuesOptions>]}
@@ -23,7 +23,7 @@ export function splitQuery(query, options) {
   const all = typeof query === 'string' || Array.isArray(query) ? { channel: query } : { ...query };
   const { channel = [], match = [], ...rest } = /** @type {{ channel?: Channel[], match?: string[] }} */ (all);
   const channels = [channel, [match].flat().map((pattern) => ({ match: pattern }))].flat();
-  if (channels.length === 0) throw new TypeError('values: expected a channel, { match }, or a list of these');
+  if (channels.length === 0) throw new TypeError('values: expected a channel name or { match } pattern, got none');
   return [channels, { ...rest, ...options }];
 }
 
@@ -33,7 +33,7 @@ export function hasLast({ last }) {
 }
 
 /**
- * Returns the options, and warns if the arguments after the channels are something else.
+ * Returns the options, and warns if the arguments after the channels are not one options object.
  * @template {object} T
  * @param {'subscribe' | 'values'} caller
  * @param {T | undefined} options
@@ -54,11 +54,11 @@ export function optionsAmong(caller, options, third) {
 
 /** @param {Channel} channel */
 function warnOfChannel(channel) {
-  if (channel === undefined) return warn('a channel is undefined, so the channel named "undefined" is read');
+  if (channel === undefined) return warn('a channel is undefined, so this subscribes to the channel named "undefined"');
   if (typeof channel === 'object') {
     const misplaced = Object.keys(channel).filter((key) => key !== 'match');
     if (misplaced.length > 0) {
-      warn(`{ ${misplaced.join(', ')} } is ignored: expected a name or { match }, and then the options`);
+      warn(`{ ${misplaced.join(', ')} } is ignored: expected a name or { match }; options are the second argument`);
     } else if (typeof channel.match !== 'string') {
       warn('match: expected one pattern as a string. For several, pass an array of { match }');
     }
@@ -66,12 +66,12 @@ function warnOfChannel(channel) {
   }
   const quoted = JSON.stringify(String(channel));
   if (quoted.includes('*')) {
-    warn(`${quoted} is one channel with a * in its name. For a pattern, write { match: ${quoted} }`);
+    warn(`${quoted} is treated as a channel name, not as a pattern. For a pattern, write { match: ${quoted} }`);
   }
 }
 
 /**
- * Warns about mistakes that would otherwise leave a subscription open and silent. It quotes no secrets.
+ * Warns about mistakes that would otherwise leave a subscription open but silent. The warnings contain no secrets.
  * @param {Channel | readonly Channel[]} channels
  * @param {Partial<Options>} options
  */
@@ -80,11 +80,11 @@ export function warnOfMistakes(channels, options, known = OPTION_NAMES) {
   const names = all.filter((each) => typeof each !== 'object');
   all.forEach(warnOfChannel);
   for (const name of Object.keys(options).filter((each) => !known.includes(each))) {
-    warn(`the option ${JSON.stringify(name)} is unknown, and ignored. There are: ${known.join(', ')}`);
+    warn(`the option ${JSON.stringify(name)} is unknown and ignored. The options are: ${known.join(', ')}`);
   }
-  if (options.client && names.length !== 1) warn(`the option client: expected one channel, got ${names.length}`);
+  if (options.client && names.length !== 1) warn(`client: expected exactly one channel, got ${names.length}`);
   if (options.last !== undefined && !hasLast(options)) {
-    warn(`the option last is ignored: expected a whole number, got ${options.last}`);
+    warn(`the last option is ignored: expected a whole number, got ${options.last}`);
   }
 }
 

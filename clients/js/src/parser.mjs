@@ -3,25 +3,25 @@ import { parseVector } from './vector.mjs';
 /** @import { Vector } from './vector.mjs' */
 
 /**
- * An event, with what the node's comments say about it. No publisher can write a comment.
+ * An event, with the metadata from the node's comments. Publishers cannot write comments, so the metadata is trusted.
  * @typedef {object} StreamEvent
  * @property {string} id
  * @property {string} type
  * @property {string} data
- * @property {boolean} [cut] The data was longer than the parser keeps.
+ * @property {boolean} [cut] The data was truncated.
  * @property {Ending} [reason] Only the end of a run has one.
- * @property {string[]} [channels] None for an event to all channels.
- * @property {boolean} [restricted] Of an event for several channels. Older nodes do not tell.
- * @property {Vector} [identity] None for the node's own events, such as `gap`.
+ * @property {string[]} [channels] Missing if the event applies to all channels.
+ * @property {boolean} [restricted] Set for an event with several channels. Older nodes do not send it.
+ * @property {Vector} [identity] Missing for events that the node generates, such as `gap`.
  */
 
-/** Parses an event stream (WHATWG HTML 9.2.6) from pieces of its text. */
+/** Parses an event stream (WHATWG HTML 9.2.6) from chunks of text. */
 export class EventParser {
-  /** The id to resume from. */
+  /** The ID to resume from. */
   lastId;
   /** @type {number | null} */
   retry = null;
-  /** True if nothing has come since the end of a run. */
+  /** True if nothing has arrived since the end of a run. */
   behindEnd = false;
   #most;
   #rest = '';
@@ -29,20 +29,20 @@ export class EventParser {
   /** @type {Partial<StreamEvent>} */
   #block = {};
 
-  /** `most`: how many characters of a line, and of an event's data, are kept. */
+  /** `most` is the maximum number of characters to keep of a line, and of an event's data. */
   constructor({ most = Infinity, lastId = '' } = {}) {
     this.#most = most;
     this.lastId = lastId;
   }
 
   /**
-   * @param {string} piece
+   * @param {string} chunk
    * @param {(event: StreamEvent) => void} onEvent
-   * @param {(word: string, text: string) => void} onNote Gets each line `id:`, and the comments `had` and `current`.
+   * @param {(word: string, text: string) => void} onNote Receives `id:` lines, and `had` and `current` comments.
    */
-  feed(piece, onEvent, onNote = () => {}) {
-    const text = this.#afterCr && piece.startsWith('\n') ? piece.slice(1) : piece;
-    if (piece) this.#afterCr = piece.endsWith('\r');
+  feed(chunk, onEvent, onNote = () => {}) {
+    const text = this.#afterCr && chunk.startsWith('\n') ? chunk.slice(1) : chunk;
+    if (chunk) this.#afterCr = chunk.endsWith('\r');
     const lines = text.split(/\r\n|\n|\r/);
     lines[0] = this.#rest + lines[0];
     const rest = lines.pop() ?? '';
@@ -54,7 +54,7 @@ export class EventParser {
     this.#rest = this.#shortened(rest);
   }
 
-  /** Forgets the unfinished event of a stream that broke. */
+  /** Discards the incomplete event of a broken stream. */
   broken() {
     this.#rest = '';
     this.#afterCr = false;
@@ -90,7 +90,7 @@ export class EventParser {
     if (word === 'channel') block.channels = [...(block.channels ?? []), text];
     if (word === 'restricted') block.restricted = text === 'true';
     if (word === 'identity') block.identity = parseVector(text);
-    // The id before this comment is a position, which some kinds of client get without an empty line.
+    // The ID before this comment is a position. For some kinds of client, no empty line follows it.
     if (word === 'current') this.lastId = block.id ?? this.lastId;
     if (word === 'had' || word === 'current') onNote(word, text);
   }

@@ -4,30 +4,30 @@ import { covers, parseVector, raise } from './vector.mjs';
 /** @import { StreamEvent } from './parser.mjs' */
 /** @import { Vector } from './vector.mjs' */
 
-/** How far a subscription has read. `id` says where to resume, and `seen` tells the events that then come again. */
+/** A subscription's position. `id` is where it resumes, and `seen` identifies the duplicates that may then arrive. */
 export class Position {
   /**
-   * The events that it has got, and those from before its start.
+   * The events that the subscription has received, and those that precede its start.
    * @type {Vector}
    */
   seen = {};
   /**
-   * A reload loses the text of a run. Until the page has it again, this says how far that replay has come.
+   * The progress of the replay that restores the text of a run after a page reload. Null if no replay is pending.
    * @type {Position | null}
    */
   replay = null;
-  /** @type {Vector} The events up to its first ID. */
+  /** @type {Vector} The events up to the position's first ID. */
   #had = {};
   #knowsStart = false;
   #hasEvents = false;
 
-  /** Without an id it starts now, and a run at its beginning. */
+  /** Without an ID, the subscription starts now, or at the beginning of a run. */
   constructor(id = '') {
     this.id = id;
   }
 
   /**
-   * Notes an event. False if it is a repeat.
+   * Records an event. Returns false if it is a duplicate.
    * @param {Vector} [identity]
    */
   add(identity) {
@@ -37,13 +37,13 @@ export class Position {
     return isNew;
   }
 
-  /** Call it after `isUnknownId`. From then on, no event counts as a duplicate of one that came before. */
+  /** Call it after an `unknown-id` gap. No later event is then treated as a duplicate of an earlier one. */
   forgetSeen() {
     this.seen = {};
   }
 
   /**
-   * True if both IDs count in the same sequence, and `id` comes before this position.
+   * True if both IDs belong to the same sequence, and `id` precedes this position.
    * @param {string} id
    */
   isAheadOf(id) {
@@ -61,8 +61,9 @@ export class Position {
   }
 
   /**
-   * Notes what lies before its start, which a node that lags may still send. Later vectors of a node do not count: they
-   * include pieces of a run that this node has left out, and that another one may send in place of its own.
+   * Records the events that precede the subscription's start, which a lagging node may still send. Later vectors are
+   * ignored: they include chunks of a run that this node has omitted, and that another node may send in place of its
+   * own.
    * @param {'had' | 'current'} comment
    * @param {Vector} vector
    */
@@ -74,7 +75,7 @@ export class Position {
   }
 
   /**
-   * True if the node has said that the event comes before this position's first ID.
+   * True if the node has reported that the event precedes this position's first ID.
    * @param {Vector} [identity]
    */
   startedAfter(identity) {
@@ -82,7 +83,7 @@ export class Position {
   }
 
   /**
-   * Keeps it for the page that this tab loads next.
+   * Saves the position for the next page that this tab loads.
    * @param {Platform['storage']} storage
    * @param {string} key
    */
@@ -109,7 +110,7 @@ export class Position {
 }
 
 /**
- * True for the gap by which a node reports that it does not know the last event ID. An event log may then have lost its
+ * True for the gap with which a node reports that it does not know the last event ID. The event log may have lost its
  * newest events, so new events can have lower numbers than old ones of the same epoch.
  * @param {StreamEvent} event
  */
@@ -118,8 +119,8 @@ export function isUnknownId({ type, data }) {
 }
 
 /**
- * An id that a node has made resumes any list of channels. A publisher's own id, such as `7`, does not: in another
- * channel it is unknown, or names another event.
+ * True for an ID that a node has generated, which can resume any list of channels. A publisher's own ID, such as `7`,
+ * cannot: in another channel it is unknown, or identifies a different event.
  * @param {string} id
  */
 export function isNodeId(id) {

@@ -8,39 +8,56 @@ import { PageValues } from './values.mjs';
 /** @import { Position } from './position.mjs' */
 
 /**
- * `on` has a function for each name of an event, such as `message` and `gap`.
+ * The options of `useSubscription`.
+ *
+ * - `on`: Maps event names, such as `message` and `gap`, to callbacks. The latest render's callbacks are used.
  * @typedef {Options & { on?: Record<string, (event: ChannelEvent) => void> }} HookOptions
  */
 
 /**
+ * The state that `useSubscription` returns.
  * @typedef {object} Status
- * @property {0 | 1 | 2} readyState 0: connecting, as on a server; 1: open; 2: closed.
- * @property {string | null} error What went wrong last, until the stream is open again.
+ * @property {0 | 1 | 2} readyState 0 while the subscription connects and during server-side rendering, 1 while it is
+ *   open, and 2 once it is closed.
+ * @property {string | null} error The most recent error message, or `null` once the stream is open again.
  * @property {string | null} errorCode The node's code for `error`, if it has sent one.
- * @property {Ending | null} ended
+ * @property {Ending | null} ended The last outcome once the runs on all channels have ended, and `null` until then.
  */
 
 /** @type {Status} */
 const FIRST_STATUS = { readyState: 0, error: null, errorCode: null, ended: null };
 
 /**
- * Subscribes while the component is mounted; with `null` to nothing. `reconnect` tries again, as after a login.
- * @param {Channel | readonly Channel[] | null} channels
- * @param {HookOptions} options
- * @returns {Status & { reconnect: () => void }}
+ * Subscribes to channels while the component is mounted. When `channels` changes, the subscription starts over. When
+ * `token` changes, it resumes where it left off.
+ * @param {Channel | readonly Channel[] | null} channels A channel name, a pattern such as `{ match: 'orders/*' }`, or
+ *   an array of them. Pass `null` to subscribe to nothing.
+ * @param {HookOptions} options The options of `subscribe`, and the callbacks in `on`.
+ * @returns {Status & { reconnect: () => void }} The subscription's state, including connection errors. `reconnect`
+ *   subscribes again, for example after a login. It has no effect once the run has ended.
+ * @throws `TypeError`, from the hook's effect, if `channels` is an empty array or `node` is missing or invalid.
+ * @example
+ * function News() {
+ *   const [headline, setHeadline] = useState('');
+ *   const { error } = useSubscription('news', {
+ *     node: 'https://events.example.org',
+ *     on: { message: (event) => setHeadline(event.data) },
+ *   });
+ *   return <p>{error ?? headline}</p>;
+ * }
  */
 export function useSubscription(channels, options) {
   const latest = useLatest(options);
   const [status, setStatus] = useState(FIRST_STATUS);
   const { attempt, reconnect } = useAttempts();
 
-  // The component keeps its state when the effect runs again. So while the subject stays, so does the position.
+  // The component keeps its state when the effect runs again, so the position is kept until `subject` changes.
   const { on = {}, load, token, ...plain } = options;
   const subject = JSON.stringify([channels, plain, Boolean(load)]);
   const progress = useRef(/** @type {{ subject?: string, position?: Position, ended?: Ending }} */ ({}));
 
   useEffect(() => {
-    // `load` replaces the component's state, and may fetch another one by another token.
+    // `load` replaces the component's state, and may fetch different data with a different token.
     if (progress.current.subject !== subject || load) progress.current = { subject };
     const kept = progress.current;
     setStatus(kept.ended ? { ...FIRST_STATUS, readyState: 2, ended: kept.ended } : FIRST_STATUS);
@@ -62,15 +79,19 @@ export function useSubscription(channels, options) {
 }
 
 /**
- * `initial` is shown on a server, and until the values are first current.
+ * The options of `useValues`.
+ *
+ * - `initial`: The values to return during server-side rendering, and until the first values arrive from the node.
  * @typedef {Partial<ValuesOptions> & { initial?: ReadonlyMap<string, string> }} ValuesHookOptions
  */
 
 /**
+ * The state that `useValues` returns.
  * @typedef {object} ValuesStatus
- * @property {ReadonlyMap<string, string>} values A new Map after each change.
- * @property {boolean} current
- * @property {string | null} error What went wrong last, until the values are current again.
+ * @property {ReadonlyMap<string, string>} values The data of each channel's latest event, by channel name. It is a new
+ *   `Map` after each change.
+ * @property {boolean} current Whether `values` is up to date.
+ * @property {string | null} error The most recent error message, or `null` once the values are up to date again.
  * @property {string | null} errorCode The node's code for `error`, if it has sent one.
  */
 
@@ -78,10 +99,18 @@ export function useSubscription(channels, options) {
 const NO_VALUES = new Map();
 
 /**
- * The current values while the component is mounted; with `null` none. `reconnect` tries again, as after a login.
- * @param {ValuesQuery | null} query
- * @param {ValuesHookOptions} [options]
- * @returns {ValuesStatus & { reconnect: () => void }}
+ * Returns the current value of each channel, and renders the component again when one changes. The channels must be in
+ * a channel group that has the `latest` option.
+ * @param {ValuesQuery | null} query The channel names or patterns. Pass `null` to read nothing.
+ * @param {ValuesHookOptions} [options] The `node` option is required, either here or in `query`.
+ * @returns {ValuesStatus & { reconnect: () => void }} The values and their state, including connection errors.
+ *   `reconnect` connects again, for example after a login.
+ * @throws `TypeError` if `query` selects no channel, or if `node` is missing or invalid.
+ * @example
+ * function Products() {
+ *   const { values } = useValues({ match: 'products/*' }, { node: 'https://events.example.org' });
+ *   return [...values].map(([channel, data]) => <p key={channel}>{JSON.parse(data).name}</p>);
+ * }
  */
 export function useValues(query, { initial = NO_VALUES, ...options } = {}) {
   const [channels, all] = query ? splitQuery(query, options) : [null, options];
@@ -92,7 +121,7 @@ export function useValues(query, { initial = NO_VALUES, ...options } = {}) {
   const [shown, setShown] = useState(/** @type {Partial<ValuesStatus> & { subject: string }} */ ({ subject }));
 
   useEffect(() => {
-    // While the subject stays, so do its values, until the next ones are whole.
+    // If the query is unchanged, keep showing its values until the next snapshot is complete.
     setShown((before) => ({ subject, values: before.subject === subject ? before.values : undefined }));
     if (!channels) return undefined;
     const map = new PageValues(browser, channels, withNode({ ...plain, token: functionsOf(latest).token }, 'values'));
@@ -114,7 +143,7 @@ function watchValues(map, onNews) {
   const showAll = () => onNews({ ...status(), values: new Map(map) });
   map.onchange = showAll;
   map.onerror = ({ code = null }) => onNews({ errorCode: code });
-  // A first snapshot without values is no change, but it replaces what was shown.
+  // An empty first snapshot does not trigger `onchange`, but must replace the values that were shown.
   map.onstatus = () => (map.current && map.size === 0 ? showAll() : onNews(status()));
 }
 
@@ -136,7 +165,7 @@ function useAttempts() {
 }
 
 /**
- * Each render brings new functions. These call the newest ones, so that no new subscription is needed.
+ * Wraps `load` and `token` so that they call the latest render's functions, which avoids subscribing on each render.
  * @param {{ current: Partial<Options> }} latest
  */
 function functionsOf(latest) {
@@ -158,7 +187,7 @@ function watch(subscription, latest, onStatus) {
   const show = (news) => onStatus({ ...FIRST_STATUS, readyState: subscription.readyState, ...news });
   subscription.onopen = () => show({});
   subscription.onerror = ({ message, code = null }) => show({ error: message, errorCode: code });
-  // A refusal has come to `onerror` already.
+  // A rejection has already been reported to `onerror`.
   subscription.finished.then((ended) => ended === 'closed' || show({ ended })).catch(() => {});
   for (const name of Object.keys(latest.current.on ?? {})) {
     subscription.addEventListener(name, (event) => latest.current.on?.[name]?.(event));

@@ -12,13 +12,13 @@ export class Refusal extends Error {
   }
 
   /**
-   * Creates one from a response, with the `detail` and `code` of its problem document if it has one.
+   * Creates the error for a response, using the `detail` and `code` of its problem document if it has one.
    * @param {number} status
    * @param {string} body
    */
   static of(status, body) {
     const { detail, code } = parseJson(body) ?? {};
-    const message = String(detail || `the node answered ${status}`).slice(0, 500);
+    const message = String(detail || `the request failed with status ${status}`).slice(0, 500);
     return new Refusal(status, message, typeof code === 'string' ? code : undefined);
   }
 
@@ -29,7 +29,7 @@ export class Refusal extends Error {
 }
 
 /**
- * Undefined for anything else, such as a proxy's page.
+ * Returns undefined if the text is not JSON, such as a proxy's error page.
  * @param {string} text
  */
 export function parseJson(text) {

@@ -13,10 +13,10 @@ export class ChannelSelection {
    */
   constructor(channels, presence) {
     const all = [channels].flat();
-    if (all.length === 0) throw new TypeError('subscribe: expected a channel, { match }, or a list of these');
+    if (all.length === 0) throw new TypeError('subscribe: expected a channel name or { match } pattern, got none');
     this.names = sortedSet(all.filter((each) => typeof each !== 'object').map(String));
     this.patterns = sortedSet(all.filter((each) => typeof each === 'object').map(({ match }) => String(match)));
-    /** Its parts of a stream's query, such as `channel=news`. The shared stream has the keys of all its feeds. */
+    /** The selection's query parameters, such as `channel=news`. A shared stream has the keys of all its feeds. */
     this.keys = [
       ...this.names.map((name) => `channel=${encodeURIComponent(name)}`),
       ...this.patterns.map((pattern) => `match=${encodeURIComponent(pattern)}`),
@@ -26,11 +26,12 @@ export class ChannelSelection {
 
   /** @param {string} name */
   includes(name) {
-    return this.names.includes(name) || this.patterns.some((pattern) => fits(pattern, name));
+    return this.names.includes(name) || this.patterns.some((pattern) => matches(pattern, name));
   }
 
   /**
-   * The first of the event's channels that is selected: empty for an event to all, undefined if there is none.
+   * Returns the first of the event's channels that is selected, or undefined if none is. Returns an empty string for an
+   * event that applies to all channels.
    * @param {StreamEvent} event
    * @returns {string | undefined}
    */
@@ -55,11 +56,11 @@ export function sortedSet(texts) {
 }
 
 /**
- * Each `*` stands for any characters. A regular expression could take minutes for a pattern with many of them.
+ * Each `*` matches any characters. A regular expression could take minutes for a pattern with many of them.
  * @param {string} pattern
  * @param {string} name
  */
-function fits(pattern, name) {
+function matches(pattern, name) {
   const [first, ...middle] = pattern.split('*');
   const last = middle.pop();
   if (last === undefined) return name === pattern;

@@ -13,7 +13,7 @@ const CONNECTING = 0;
 const OPEN = 1;
 const CLOSED = 2;
 
-/** What `subscribe` returns. It shows the page a feed in the form of an `EventSource`. */
+/** The object that `subscribe` returns. It presents a feed with the interface of an `EventSource`. */
 export class PageSubscription extends EventTarget {
   /** @type {0 | 1 | 2} */
   readyState = CONNECTING;
@@ -33,11 +33,11 @@ export class PageSubscription extends EventTarget {
    * @param {Platform} platform
    * @param {Channel | readonly Channel[]} channels
    * @param {Partial<Options>} options
-   * @param {Position} [position] That of an earlier subscription, which this one continues.
+   * @param {Position} [position] The position of an earlier subscription that this one continues.
    */
   constructor(platform, channels, options, position) {
     super();
-    // Few pages wait for it, and the others are not to see an unhandled rejection.
+    // Most pages never await this promise, and must not get an unhandled rejection.
     this.finished.catch(() => {});
     const selection = new ChannelSelection(channels, options.presence);
     const endpoint = new Endpoint(platform, selection.names, { ...options });
@@ -135,7 +135,7 @@ export class PageSubscription extends EventTarget {
   }
 
   /**
-   * An event `client-joined` goes to its listeners, and then to the callback `onclientjoined`.
+   * Dispatches an event to its listeners, and then to its callback, such as `onclientjoined` for `client-joined`.
    * @param {string} type
    * @param {Partial<FeedEvent> & { message?: string, code?: string }} fields
    */

@@ -2,7 +2,7 @@
 
 const GRACE_MS = 2000;
 
-/** At most one pending call. */
+/** A timer with at most one pending call. */
 export class Timer {
   #platform;
   #cancel = () => {};
@@ -17,13 +17,13 @@ export class Timer {
     return this.#due < Infinity;
   }
 
-  /** Browsers delay the timers of a hidden page by up to a minute. */
+  /** True if the call is late. Browsers delay the timers of a hidden page by up to a minute. */
   get isOverdue() {
     return this.#platform.now() > this.#due + GRACE_MS;
   }
 
   /**
-   * @param {number} ms `Infinity`: never.
+   * @param {number} ms With `Infinity`, the call never happens.
    * @param {() => void} call
    */
   set(ms, call) {

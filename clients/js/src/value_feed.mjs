@@ -12,7 +12,7 @@ import { ValueHub } from './value_hub.mjs';
  * @property {(changes: Map<string, string | null>, isSnapshot: boolean) => void} onChanges Null means removed. A
  *   snapshot replaces all values.
  * @property {() => void} onCurrent The listener has everything that the node has.
- * @property {() => void} onStale That is no longer known.
+ * @property {() => void} onStale The listener may no longer be up to date.
  * @property {(refusal: Refusal, isFinal: boolean) => void} onError
  */
 
@@ -23,7 +23,7 @@ import { ValueHub } from './value_hub.mjs';
  * Until then it buffers them, at most one for each channel.
  */
 export class ValueFeed {
-  /** The node has accepted a request of its own since the group's connection last opened. */
+  /** The node has accepted this feed's own request since the group's connection last opened. */
   hasPassedCheck = false;
   #machine = new Machine(STATES.values, 'reading', (state) => this.#enter(state));
   #listener;
@@ -64,7 +64,7 @@ export class ValueFeed {
     this.#machine.send('stop');
   }
 
-  // What the group's connection reports.
+  // Reports from the group's connection.
 
   /** @param {boolean} isOwner */
   onOpen(isOwner) {
@@ -102,7 +102,7 @@ export class ValueFeed {
     this.#listener.onError(refusal, false);
   }
 
-  // What the group asks of it.
+  // Commands from the group.
 
   verifyIfDue() {
     if (!this.isAccepted) this.#machine.send('unverified');

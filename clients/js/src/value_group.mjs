@@ -195,7 +195,7 @@ export class ValueGroup {
   }
 
   /**
-   * Until now nothing has changed, so that the other feeds can resume if a new one is rejected.
+   * The group's state changes only now, so that the other feeds can still resume if a new feed is rejected.
    * @param {Attempt} attempt
    */
   #onOpen(attempt) {

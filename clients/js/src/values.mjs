@@ -7,8 +7,8 @@ import { ValueFeed } from './value_feed.mjs';
 /** @import { Refusal } from './refusal.mjs' */
 
 /**
- * What `values` returns. It calls the page's callbacks in microtasks, so that all values of one network chunk are one
- * change, and a callback that throws breaks nothing.
+ * The object that `values` returns. It calls the page's callbacks in microtasks, so that all values of one network
+ * chunk are reported as one change, and an exception in a callback cannot corrupt its state.
  * @extends {Map<string, string>}
  */
 export class PageValues extends Map {
@@ -45,7 +45,7 @@ export class PageValues extends Map {
    */
   constructor(platform, channels, options) {
     super();
-    // A page that does not wait for it must not get an unhandled rejection.
+    // A page that never awaits this promise must not get an unhandled rejection.
     this.ready.catch(() => {});
     // Vue's `ref` and `reactive` call methods on a proxy, which has no private fields.
     this.close = this.close.bind(this);
@@ -67,7 +67,7 @@ export class PageValues extends Map {
   close() {
     this.#isClosedByPage = true;
     this.current = false;
-    this.#end(new Error('values: closed before they were current'));
+    this.#end(new Error('values: the map was closed before it was ready'));
   }
 
   /**

@@ -1,6 +1,6 @@
 /**
- * A version vector has the highest event number for each epoch, that is, each start of a node: `{ '0a1b2c3d': 42 }`.
- * The identity of an event is a vector with one entry. Unlike the event's id, it is the same on every node.
+ * A version vector maps each epoch (one start of a node) to its highest event number: `{ '0a1b2c3d': 42 }`. An event's
+ * identity is a vector with one entry. Unlike the event's ID, it is the same on every node.
  * @typedef {Record<string, number>} Vector
  */
 
@@ -22,7 +22,7 @@ export function covers(vector, other) {
 }
 
 /**
- * Lets `vector` include the events of `other`.
+ * Extends `vector` to include the events of `other`.
  * @param {Vector} vector
  * @param {Vector} other
  */

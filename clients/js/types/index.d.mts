@@ -1,96 +1,142 @@
 // Made by clients/js/declare.mjs.
 /**
- * All subscriptions of a page, and of the site's other tabs, share one stream.
- * @param {Channel | readonly Channel[]} channels
- * @param {Options} options
- * @returns {Subscription}
+ * Subscribes to channels. The subscription receives every event once, or a `gap` event if events were lost, and
+ * reconnects automatically. All subscriptions in all tabs of a site share one stream.
+ * @param {Channel | readonly Channel[]} channels A channel name, a pattern such as `{ match: 'orders/*' }`, or an array
+ *   of them.
+ * @param {Options} options The node's URL, and optional settings.
+ * @returns {Subscription} It works like an `EventSource`. Connection errors are reported to its `onerror`.
+ * @throws `TypeError` if `channels` is empty, or if `node` is missing, is not a URL or contains a password.
+ * @example
+ * const orders = subscribe({ match: 'orders/*' }, { node: 'https://events.example.org' });
+ * orders.onmessage = (event) => console.log(event.channel, event.data);
+ * orders.ongap = () => console.warn('Some events were lost');
  */
 export function subscribe(channels: Channel | readonly Channel[], options: Options, ...args: any[]): Subscription;
 /**
- * Returns a map with the current value of each channel, and keeps it up to date. The channels must be in groups with
- * `latest`. All calls of a page share one connection.
- * @param {ValuesQuery} query
- * @param {Partial<ValuesOptions>} [options] `node` is needed, here or in `query`.
- * @returns {Values}
+ * Returns a map with the current value of each channel, which is the data of its latest event, and keeps the map up to
+ * date. The channels must be in a channel group that has the `latest` option. All calls of a page share one connection.
+ * @param {ValuesQuery} query The channel names or patterns.
+ * @param {Partial<ValuesOptions>} [options] The `node` option is required, either here or in `query`.
+ * @returns {Values} The map is empty at first. Await its `ready` promise, or set its `onchange` callback.
+ * @throws `TypeError` if `query` is empty, or if `node` is missing, is not a URL or contains a password.
+ * @example
+ * const products = values({ match: 'products/*' }, { node: 'https://events.example.org' });
+ * products.onchange = (channels) => {
+ *   for (const channel of channels) console.log(channel, products.get(channel) ?? 'was removed');
+ * };
  */
 export function values(query: ValuesQuery, options?: Partial<ValuesOptions>, ...args: any[]): Values;
 /**
- * A channel by its name, or all channels that fit a pattern such as `news/*`.
+ * A channel name, or a pattern such as `{ match: 'news/*' }` that selects all matching channels.
  */
 export type Channel = string | {
     match: string;
 };
 /**
- * Why a run has ended. `unknown`: the node only says that it is over.
+ * The outcome of a run: `done` if it is complete, `lost` if its writer failed, or `stopped` if it was stopped. It is
+ * `unknown` if the node only reports that the run is over.
  */
 export type Ending = "done" | "lost" | "stopped" | "unknown";
+/**
+ * The options of `subscribe`.
+ */
 export interface Options {
     /**
-     * The address of the node.
+     * The URL of a node or load balancer.
      */
     node: string | URL;
     /**
-     * Fetches the state. Events wait for it, and it is called again
-     * after a gap. Events begin after its `lastEventId`.
+     * Fetches the initial state. Events are buffered until it finishes.
+     * It is called again after a gap, and retried if it throws.
      */
     load?: (() => Loaded | Promise<Loaded>) | undefined;
     /**
-     * Starts so many events back, also after a reload.
+     * The number of past events to start with, also after a reload. Without it, a new
+     * subscription starts with the next event.
      */
     last?: number | undefined;
     /**
-     * `false`: a page that is reloaded starts as a new tab does.
+     * Whether a reloaded page resumes where it left off. Default: `true` for `subscribe`, and
+     * `false` for `useSubscription`.
      */
     resume?: boolean | undefined;
     /**
-     * A function is called for each connection, and before
-     * the token expires.
+     * The token for the `Authorization` header, or a function
+     * that fetches one. The function is called for each connection, and before the token expires.
      */
     token?: string | (() => string | Promise<string>) | undefined;
     /**
-     * Tabs of different users share no stream.
+     * The user's name, if several users can be signed in to one browser. Tabs of different users
+     * never share a stream.
      */
     user?: string | undefined;
     /**
-     * A client id, for events to one client. Only with one channel.
+     * A client ID, for receiving events addressed to one client. The subscription must have
+     * exactly one channel, and gets its own stream.
      */
     client?: string | undefined;
     /**
-     * Adds the events `clients`, `client-joined` and `client-left`.
+     * Adds the events `clients`, `client-joined` and `client-left`. Default: `false`.
      */
     presence?: boolean | undefined;
     /**
-     * Sends cookies to a node of another origin.
+     * Sends cookies to a node on another origin. Default: `false`.
      */
     withCredentials?: boolean | undefined;
 }
+/**
+ * The result of the `load` option. If it has a `lastEventId`, delivery starts right after that event.
+ */
 export type Loaded = {
     lastEventId?: string | null;
 } | object | void;
 /**
- * An event to all channels has no `channel`. Only the end of a run has a `reason`.
+ * An event of a subscription. As in any `MessageEvent`, `type` is the event's name, `data` its text, and `lastEventId`
+ * its ID.
+ *
+ * - `channel`: The channel that the event was published to. It is missing if the event applies to all channels.
+ * - `reason`: The outcome of a run. Only the `end` event of a run has it.
  */
 export interface ChannelEvent extends MessageEvent<string> {
     readonly channel?: string;
     readonly reason?: Ending;
 }
 /**
- * `code` is the node's error code. It is undefined for network errors, proxies and 0.2.0 nodes.
+ * The event that a subscription's `onerror` receives.
+ *
+ * - `message`: What went wrong.
+ * - `code`: The node's error code. It is undefined for network errors, and for responses of proxies and 0.2.0 nodes.
  */
 export interface ProblemEvent extends Event {
     readonly message: string;
     readonly code?: string;
 }
 /**
- * A failed request. `status` is 0 if there was no response, and `code` is as in `ProblemEvent`.
+ * The error of a failed request.
+ *
+ * - `status`: The HTTP status, or 0 if there was no response.
+ * - `code`: The node's error code. It is undefined for network errors, and for responses of proxies and 0.2.0 nodes.
  */
 export interface RequestError extends Error {
     readonly status: number;
     readonly code?: string;
 }
 /**
- * `readyState` is 0 while it connects, 1 when it is open, and 2 when it is closed. `finished` settles when all channels
- * have ended, or after `close`. It is rejected if the node rejects the request permanently.
+ * The result of `subscribe`. You can set a callback for any event name: `ontick` receives the events named `tick`.
+ *
+ * - `readyState`: 0 while the subscription connects, 1 while it is open, and 2 once it is closed.
+ * - `lastEventId`: The subscription's position, from which it resumes.
+ * - `finished`: Resolves to the last outcome once the runs on all channels have ended, or to `closed` after `close()`.
+ *   It is rejected if the node permanently rejects the subscription.
+ * - `onopen`: Called when the subscription has connected or reconnected.
+ * - `onerror`: Called when a request, `token` or `load` fails. Unless `readyState` is 2, the client retries.
+ * - `onmessage`: Called for each event that has no name.
+ * - `ongap`: Called when events were lost.
+ * - `onend`: Called when a run ends, with its outcome in `event.reason`.
+ * - `addEventListener`: Adds a listener for the events with the name `type`.
+ * - `removeEventListener`: Removes a listener.
+ * - `close`: Ends the subscription, and forgets the position that a reload would resume from.
  */
 export interface Subscription {
     readonly readyState: 0 | 1 | 2;
@@ -106,49 +152,60 @@ export interface Subscription {
     removeEventListener(type: string, listener: (event: never) => void): void;
     close(): void;
 }
+/**
+ * The options of `values`. They have the same meaning as for `subscribe`.
+ */
 export type ValuesOptions = Pick<Options, "node" | "token" | "user" | "withCredentials">;
 /**
- * Channels as for `subscribe`, or one object with names, patterns and options.
+ * Selects the channels of `values`: a name, an array as for `subscribe`, or an object with names in `channel` and
+ * patterns in `match`. That object can also contain the options.
  */
 export type ValuesQuery = string | readonly Channel[] | ({
     channel?: string | readonly string[];
     match?: string | readonly string[];
 } & Partial<ValuesOptions>);
 /**
- * The data of each channel's newest event, by channel. It keeps its values while it is not `current`.
+ * The result of `values`: a map from channel name to the data of that channel's latest event. It keeps its contents
+ * while the connection is down.
  */
 export type Values = ReadonlyMap<string, string> & ValuesState;
+/**
+ * The members that the result of `values` has in addition to those of a `Map`.
+ */
 export interface ValuesState {
     /**
-     * Resolves when it is first `current`. It is rejected if it is `closed` before.
+     * Resolves when the map has first caught up with the node. It is rejected if the map is
+     * closed before that.
      */
     ready: Promise<void>;
     /**
-     * It has caught up with its node, and no fault was noticed since.
+     * Whether the map has caught up with the node, and no failure has been detected since.
      */
     current: boolean;
     /**
-     * What went wrong last, until it is `current` again.
+     * The most recent error message, or `null` once the map is up to date again.
      */
     error: string | null;
     /**
-     * Closed by `close`, or by a permanent rejection.
+     * Whether you have called `close()`, or the node has permanently rejected the request.
      */
     closed: boolean;
     /**
-     * Gets the channels that are new, different or removed.
+     * Called with the names of the channels that were added,
+     * changed or removed.
      */
     onchange: ((channels: string[]) => void) | null;
     /**
-     * `current`, `error` or `closed` has changed.
+     * Called when `current`, `error` or `closed` changes.
      */
     onstatus: (() => void) | null;
     /**
-     * Unless it is `closed`, it tries again.
+     * Called when a request fails. Unless `closed` is true, the
+     * client retries.
      */
     onerror: ((error: RequestError) => void) | null;
     /**
-     * No callback is called after it.
+     * Stops updating the map. No callback is called afterwards.
      */
     close: () => void;
 }

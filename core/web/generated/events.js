@@ -1,4 +1,4 @@
-// One event stream for a whole page, and for all tabs of a site. A node of sse-cluster serves this as /events.js.
+// One event stream for a whole page, and for all tabs of a site. Nodes serve this browser client as /events.js.
 //
 //   import { subscribe } from 'http://127.0.0.1:8080/events.js';
 //
@@ -159,10 +159,10 @@ async function readResponse(response, signal, { onHead, onText, onEnd }) {
   const decoder = new TextDecoder();
   if (!signal.aborted) onHead?.(response);
   for (; ; ) {
-    const piece = await reader?.read().catch(() => void 0);
+    const chunk = await reader?.read().catch(() => void 0);
     if (signal.aborted) return;
-    if (!piece?.value) return onEnd?.(response);
-    onText?.(decoder.decode(piece.value, { stream: true }), response);
+    if (!chunk?.value) return onEnd?.(response);
+    onText?.(decoder.decode(chunk.value, { stream: true }), response);
   }
 }
 function isInsecurePage() {
@@ -219,7 +219,7 @@ function splitQuery(query, options) {
   const all = typeof query === "string" || Array.isArray(query) ? { channel: query } : { ...query };
   const { channel = [], match = [], ...rest } = all;
   const channels = [channel, [match].flat().map((pattern) => ({ match: pattern }))].flat();
-  if (channels.length === 0) throw new TypeError("values: expected a channel, { match }, or a list of these");
+  if (channels.length === 0) throw new TypeError("values: expected a channel name or { match } pattern, got none");
   return [channels, { ...rest, ...options }];
 }
 function hasLast({ last }) {
@@ -234,11 +234,11 @@ function optionsAmong(caller, options, third) {
   return !isMisplaced && options || {};
 }
 function warnOfChannel(channel) {
-  if (channel === void 0) return warn('a channel is undefined, so the channel named "undefined" is read');
+  if (channel === void 0) return warn('a channel is undefined, so this subscribes to the channel named "undefined"');
   if (typeof channel === "object") {
     const misplaced = Object.keys(channel).filter((key) => key !== "match");
     if (misplaced.length > 0) {
-      warn(`{ ${misplaced.join(", ")} } is ignored: expected a name or { match }, and then the options`);
+      warn(`{ ${misplaced.join(", ")} } is ignored: expected a name or { match }; options are the second argument`);
     } else if (typeof channel.match !== "string") {
       warn("match: expected one pattern as a string. For several, pass an array of { match }");
     }
@@ -246,7 +246,7 @@ function warnOfChannel(channel) {
   }
   const quoted = JSON.stringify(String(channel));
   if (quoted.includes("*")) {
-    warn(`${quoted} is one channel with a * in its name. For a pattern, write { match: ${quoted} }`);
+    warn(`${quoted} is treated as a channel name, not as a pattern. For a pattern, write { match: ${quoted} }`);
   }
 }
 function warnOfMistakes(channels, options, known = OPTION_NAMES) {
@@ -254,11 +254,11 @@ function warnOfMistakes(channels, options, known = OPTION_NAMES) {
   const names = all.filter((each) => typeof each !== "object");
   all.forEach(warnOfChannel);
   for (const name of Object.keys(options).filter((each) => !known.includes(each))) {
-    warn(`the option ${JSON.stringify(name)} is unknown, and ignored. There are: ${known.join(", ")}`);
+    warn(`the option ${JSON.stringify(name)} is unknown and ignored. The options are: ${known.join(", ")}`);
   }
-  if (options.client && names.length !== 1) warn(`the option client: expected one channel, got ${names.length}`);
+  if (options.client && names.length !== 1) warn(`client: expected exactly one channel, got ${names.length}`);
   if (options.last !== void 0 && !hasLast(options)) {
-    warn(`the option last is ignored: expected a whole number, got ${options.last}`);
+    warn(`the last option is ignored: expected a whole number, got ${options.last}`);
   }
 }
 function warn(text) {
@@ -272,7 +272,7 @@ var Refusal = class _Refusal extends Error {
   }
   static of(status, body) {
     const { detail, code } = parseJson(body) ?? {};
-    const message = String(detail || `the node answered ${status}`).slice(0, 500);
+    const message = String(detail || `the request failed with status ${status}`).slice(0, 500);
     return new _Refusal(status, message, typeof code === "string" ? code : void 0);
   }
   static from({ status, message, code }) {
@@ -292,13 +292,13 @@ var MAX_QUERY_CHARS = 7e3;
 var ChannelSelection = class {
   constructor(channels, presence) {
     const all = [channels].flat();
-    if (all.length === 0) throw new TypeError("subscribe: expected a channel, { match }, or a list of these");
+    if (all.length === 0) throw new TypeError("subscribe: expected a channel name or { match } pattern, got none");
     this.names = sortedSet(all.filter((each) => typeof each !== "object").map(String));
     this.patterns = sortedSet(all.filter((each) => typeof each === "object").map(({ match }) => String(match)));
     this.keys = [...this.names.map((name) => `channel=${encodeURIComponent(name)}`), ...this.patterns.map((pattern) => `match=${encodeURIComponent(pattern)}`), ...presence ? [PRESENCE_KEY] : []];
   }
   includes(name) {
-    return this.names.includes(name) || this.patterns.some((pattern) => fits(pattern, name));
+    return this.names.includes(name) || this.patterns.some((pattern) => matches(pattern, name));
   }
   channelOf({ type, data, channels }) {
     if (type !== "gap") return channels ? channels.find((name) => this.includes(name)) : "";
@@ -312,7 +312,7 @@ function fitsOneRequest(keys) {
 function sortedSet(texts) {
   return [...new Set(texts)].sort();
 }
-function fits(pattern, name) {
+function matches(pattern, name) {
   const [first, ...middle] = pattern.split("*");
   const last = middle.pop();
   if (last === void 0) return name === pattern;
@@ -411,10 +411,10 @@ var EventParser = class {
     this.#most = most;
     this.lastId = lastId;
   }
-  feed(piece, onEvent, onNote = () => {
+  feed(chunk, onEvent, onNote = () => {
   }) {
-    const text = this.#afterCr && piece.startsWith("\n") ? piece.slice(1) : piece;
-    if (piece) this.#afterCr = piece.endsWith("\r");
+    const text = this.#afterCr && chunk.startsWith("\n") ? chunk.slice(1) : chunk;
+    if (chunk) this.#afterCr = chunk.endsWith("\r");
     const lines = text.split(/\r\n|\n|\r/);
     lines[0] = this.#rest + lines[0];
     const rest = lines.pop() ?? "";
@@ -482,8 +482,8 @@ function newerValueId(earlier, later) {
   if (!second) return earlier;
   return first?.epoch === second.epoch && BigInt(first.head) > BigInt(second.head) ? earlier : later;
 }
-var ANSWER_MS = 2e4;
-var USUAL_HEARTBEAT_MS = 25e3;
+var RESPONSE_TIMEOUT_MS = 2e4;
+var DEFAULT_HEARTBEAT_MS = 25e3;
 var SHORTEST_HEARTBEAT_MS = 1e3;
 var SILENT_HEARTBEATS = 2.5;
 var FIRST_BYTE_MS = 1e3;
@@ -538,7 +538,7 @@ var Connection = class {
   }
   async #start() {
     this.awaitsToken = true;
-    this.#expect(ANSWER_MS, "no token");
+    this.#expect(RESPONSE_TIMEOUT_MS, "no token");
     try {
       this.#token = await this.#endpoint.token();
     } catch (error) {
@@ -552,7 +552,7 @@ var Connection = class {
     if (this.#isClosed) return;
     const { platform, route, options } = this.#endpoint;
     this.#requestedAt = platform.now();
-    this.#expect(ANSWER_MS + wait, "no answer", CONNECTION_LIMIT_HINT);
+    this.#expect(RESPONSE_TIMEOUT_MS + wait, "no response", CONNECTION_LIMIT_HINT);
     if (this.#query.purpose === "verify") return this.#verify();
     if (this.#query.purpose === "verifyValues") return this.#verifyValues();
     if (options.client) return this.#stream();
@@ -611,7 +611,8 @@ var Connection = class {
     else if (id) this.#failAsTooOld();
   }
   #failAsTooOld() {
-    this.#fail(new Refusal(200, 'this node has no group with "latest": true, or is too old to keep values'));
+    const message = 'this node has no channel group with "latest": true, or is too old to store current values';
+    this.#fail(new Refusal(200, message));
   }
   #tryPolling() {
     const { platform, route } = this.#endpoint;
@@ -637,15 +638,15 @@ var Connection = class {
     this.#fallback.clear();
     this.#abortPoll();
   }
-  #poll(wait, onAnswer) {
+  #poll(wait, onResponse) {
     const url = this.#completed(this.#endpoint.pollUrl(this.#readsValues ? "values" : "events", this.#query.keys));
     if (wait > 0) url.searchParams.set("wait", `${wait}ms`);
     let body = "";
     const init = { token: this.#token };
     this.#abortPoll = this.#endpoint.request(url, init, { onText: (text) => {
       body += text;
-      if (this.#readsValues) this.#expect(ANSWER_MS, "no answer");
-    }, onEnd: (head) => onAnswer(head, body) });
+      if (this.#readsValues) this.#expect(RESPONSE_TIMEOUT_MS, "no response");
+    }, onEnd: (head) => onResponse(head, body) });
   }
   #readPoll(head, body) {
     const poll = this.#parsePoll(head, body);
@@ -701,13 +702,13 @@ var Connection = class {
     if (!this.#isClosed) this.#listener({ ...news, id: this.#id });
   }
   #refused(head, body, error) {
-    if (!head) return this.#fail(new Refusal(0, withoutToken(error?.message ?? "no answer", this.#token)));
+    if (!head) return this.#fail(new Refusal(0, withoutToken(error?.message ?? "no response", this.#token)));
     if (head.status === 401 && this.#mayReplaceToken()) return this.#replaceToken();
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
     if (head.status !== 200) return this.#fail(Refusal.of(head.status, body), isFinal(head));
-    if (this.#isOpen) return this.#fail(new Refusal(200, "ended"));
-    if (!isStream(head)) return this.#fail(new Refusal(0, "the answer is no event stream"));
-    this.#fail(new Refusal(200, body.match(/^: (.+)/)?.[1] ?? "ended"));
+    if (this.#isOpen) return this.#fail(new Refusal(200, "the stream has ended"));
+    if (!isStream(head)) return this.#fail(new Refusal(0, "the response is not an event stream"));
+    this.#fail(new Refusal(200, body.match(/^: (.+)/)?.[1] ?? "the stream has ended"));
   }
   #mayReplaceToken() {
     const { platform, options } = this.#endpoint;
@@ -742,8 +743,8 @@ function isStream({ status, headers }) {
   return status === 200 && /^text\/event-stream\b/.test(headers.get("Content-Type") ?? "");
 }
 function heartbeatOf({ headers }) {
-  const told = headers.get("Heartbeat-Interval");
-  return told === "0" ? Infinity : Math.max(Number(told) || USUAL_HEARTBEAT_MS, SHORTEST_HEARTBEAT_MS);
+  const interval = headers.get("Heartbeat-Interval");
+  return interval === "0" ? Infinity : Math.max(Number(interval) || DEFAULT_HEARTBEAT_MS, SHORTEST_HEARTBEAT_MS);
 }
 var Position = class _Position {
   seen = {};
@@ -896,7 +897,7 @@ var Leader = class {
   #passEvent(stream, event) {
     if (event.type === "token-expiring") return this.#renew(stream, event);
     if (!event.identity && !["gap", "clients"].includes(event.type) && stream.keys.length > 1) {
-      const message = "this node is too old to tell the channel of an event";
+      const message = "this node is too old to report the channel of an event";
       return this.#passFailure(stream, { type: "failed", message, status: 0, final: false, id: this.#id });
     }
     this.#id = event.id;
@@ -1904,7 +1905,7 @@ var PageValues = class extends Map {
   close() {
     this.#isClosedByPage = true;
     this.current = false;
-    this.#end(new Error("values: closed before they were current"));
+    this.#end(new Error("values: the map was closed before it was ready"));
   }
   #apply(changes, isSnapshot) {
     if (isSnapshot) {

@@ -80,6 +80,6 @@ test('a refusal for good ends it, with what the node says', async () => {
   const problem = JSON.stringify({ detail: 'token: unknown' });
   const refused = { status: 401, message: 'token: unknown' };
   await assert.rejects(followed([() => new Response(problem, { status: 401 })]), refused);
-  await assert.rejects(followed([() => new Response('<p>no</p>', { status: 404 })]), /the node answered 404/);
+  await assert.rejects(followed([() => new Response('<p>no</p>', { status: 404 })]), /status 404/);
   await assert.rejects(followed([() => new Response('<p>hi</p>')]), /no event stream/);
 });

@@ -43,8 +43,16 @@ class ClusterTransport {
   /** @type {Map<string, ChatSession>} */
   #sessions = /* @__PURE__ */ new Map();
   /**
-   * Sends no request, so it can run during server rendering. Throws a `TypeError` for a wrong option.
-   * @param {TransportOptions} options
+   * Create the transport once, not on every render. The constructor sends no request, so it can run during server-side
+   * rendering.
+   * @param {TransportOptions} options The node, the chat's channel and the credentials.
+   * @throws `TypeError` if an option is invalid.
+   * @example
+   * const transport = new ClusterTransport({
+   *   node: 'https://events.example.org',
+   *   channel: (chatId) => `chat/ann/${chatId}`,
+   *   token: async () => (await fetch('/api/token')).text(),
+   * });
    */
   constructor(options) {
     (0, import_validation.checkTransportOptions)(options);
@@ -58,7 +66,11 @@ class ClusterTransport {
    * Displays the responses that this page has not requested: after a reload, and from other tabs. Use it instead of
    * `resume: true`. Failures appear in `chat.error`.
    * @param {FollowedChat} chat The result of `useChat` in React or Vue, or a `Chat`.
-   * @returns {() => void} Stops following. Call it when the chat is unmounted.
+   * @returns {() => void} A function that stops following. Call it when the chat is unmounted.
+   * @throws `TypeError` if `chat` is not a chat.
+   * @example
+   * const chat = useChat({ id, messages, transport });
+   * useEffect(() => transport.follow(chat), [chat.id]);
    */
   follow(chat) {
     (0, import_validation.checkChat)(chat);
@@ -73,16 +85,18 @@ class ClusterTransport {
   }
   /**
    * Stops the model, for all tabs. `chat.stop()` only stops this page from reading.
-   * @param {FollowedChat['id']} chatId
-   * @returns {Promise<void>} Rejects with `Denied` if the token lacks the `end` permission or the page's origin is not
-   *   in `http.cors.origins`, and with `Unavailable` if no node responds.
+   * @param {FollowedChat['id']} chatId The chat's ID, or a Vue `ref` that contains it.
+   * @returns {Promise<void>}
+   * @throws `Denied` if the token lacks the `end` permission, or the page's origin is not in `http.cors.origins`.
+   * @throws `Unavailable` if no node responds.
    */
   async stop(chatId) {
     await this.#sessionOf((0, import_validation.checkChatId)((0, import_refs.unref)(chatId))).stop();
   }
   /**
-   * Call it in `onToolCall`, which runs in every tab, before a tool that must run only once.
-   * @param {FollowedChat['id']} chatId
+   * Selects the tab that runs a client-side tool. `onToolCall` runs in every tab, so call this method there before a
+   * tool that must run only once.
+   * @param {FollowedChat['id']} chatId The chat's ID, or a Vue `ref` that contains it.
    * @returns {Promise<boolean>} True in one tab of this browser for all tool calls of the current response, preferably
    *   in the tab that requested it. Always true where Web Locks are unavailable, as on plain HTTP.
    */
@@ -91,16 +105,16 @@ class ClusterTransport {
   }
   /**
    * Called by `useChat` to request a response.
-   * @param {Sending} sending
-   * @returns {Promise<Chunks>}
+   * @param {Sending} sending The chat's messages, and what triggered the request.
+   * @returns {Promise<Chunks>} The chunks of the response.
    */
   async sendMessages(sending) {
     return this.#sessionOf(sending.chatId).send(sending, (run) => this.#post(sending, run));
   }
   /**
    * Called by `useChat` to resume. Without `follow` the messages are unknown, so a complete response is not replayed.
-   * @param {{ chatId: string, abortSignal?: AbortSignal }} options
-   * @returns {Promise<Chunks | null>}
+   * @param {{ chatId: string, abortSignal?: AbortSignal }} options The chat's ID, and a signal that stops reading.
+   * @returns {Promise<Chunks | null>} The chunks of the response in progress, or `null` if there is none.
    */
   async reconnectToStream({ chatId, abortSignal }) {
     return this.#sessionOf(chatId).resume(abortSignal);

@@ -43,9 +43,12 @@ class Client {
   /** @type {{ token: string, until: number } | undefined} */
   #own;
   /**
-   * Throws a `TypeError` for an invalid URL. It does not contact a node.
-   * @param {string | URL | readonly (string | URL)[]} nodes The URLs of the nodes, or the URL of a load balancer.
-   * @param {ClientOptions} [options]
+   * The constructor does not contact a node.
+   * @param {string | URL | readonly (string | URL)[]} nodes The URL of a node or load balancer, or a list of node URLs.
+   * @param {ClientOptions} [options] Credentials and retry settings.
+   * @throws `TypeError` if a URL is invalid.
+   * @example
+   * const events = new Client('http://127.0.0.1:8080', { secret: process.env.JWT_SECRET });
    */
   constructor(nodes, options) {
     this.#options = (0, import_arguments.checkOptions)("Client", options, arguments.length);
@@ -63,11 +66,13 @@ class Client {
     return "Client";
   }
   /**
-   * Signs a token for a user's browser, without contacting a node. Throws a `TypeError` if the client has no `secret`,
-   * or if `user` or `expires` is invalid.
+   * Signs a token for a user's browser, without contacting a node. It requires the client's `secret` option.
    * @param {string | number | bigint | { toString(): string }} user The user's ID.
-   * @param {TokenOptions} [options]
-   * @returns {Promise<string>} A JSON Web Token.
+   * @param {TokenOptions} [options] The token's permissions and lifetime.
+   * @returns {Promise<string>} A JSON Web Token, signed with HS256.
+   * @throws `TypeError` if the client has no `secret`, if `user` is not an ID, or if `expires` is not a duration.
+   * @example
+   * const token = await events.token('ann', { subscribe: ['news', 'chat/ann/*'], expires: 900 });
    */
   async token(user, options) {
     const { secret, claims } = this.#options;
@@ -77,10 +82,14 @@ class Client {
   }
   /**
    * Publishes one event. Calls for one channel take effect in the order in which they were made.
-   * @param {string} channel
-   * @param {unknown} data It is published as JSON, unless `text` is set.
-   * @param {PublishOptions} [options]
+   * @param {string} channel The channel's name.
+   * @param {unknown} data The event's data. It is published as JSON, unless `text` is set.
+   * @param {PublishOptions} [options] The event's name, and other settings.
    * @returns {Promise<string>} The event's ID.
+   * @throws `Unavailable` if no node accepts the event within `retryTimeout`. It may still have been published.
+   * @throws `Refused` or `Denied` if a node rejects the event permanently.
+   * @example
+   * const id = await events.publish('orders/42', { total: 12 }, { event: 'paid' });
    */
   async publish(channel, data, options) {
     const { event, id, text = false, ...others } = callOptions("publish", options, arguments.length);
@@ -89,10 +98,17 @@ class Client {
     return result;
   }
   /**
-   * Publishes any number of events. Throws `BatchFailed` if any of them fails.
-   * @param {Iterable<Publication>} events
-   * @param {KeyOptions} [options]
+   * Publishes any number of events, up to 500 per request. An event that has to be retried is published after the other
+   * events of its request.
+   * @param {Iterable<Publication>} events The events to publish.
+   * @param {KeyOptions} [options] The idempotency key and the retry timeout.
    * @returns {Promise<string[]>} The ID of each event.
+   * @throws `BatchFailed` if any event fails. Its `results` has an ID or an error for each event.
+   * @example
+   * await events.publishMany([
+   *   { channel: 'orders/42', event: 'paid', data: { total: 12 } },
+   *   { channel: 'news', text: 'A new order has arrived' },
+   * ]);
    */
   async publishMany(events, options) {
     (0, import_arguments.checkEvents)(events);
@@ -105,53 +121,81 @@ class Client {
     );
   }
   /**
-   * Removes the current value of a channel in a group with `latest`.
-   * @param {string} channel
-   * @param {KeyOptions} [options]
+   * Removes a channel's current value. The channel must be in a channel group that has the `latest` option.
+   * @param {string} channel The channel's name.
+   * @param {KeyOptions} [options] The idempotency key and the retry timeout.
    * @returns {Promise<string>} The ID of the removal event.
+   * @throws `Unavailable` if no node accepts the request within `retryTimeout`.
+   * @throws `Refused` or `Denied` if a node rejects the request permanently.
    */
   async remove(channel, options) {
     return (0, import_values.removeValue)(this.#changes, channel, callOptions("remove", options, arguments.length));
   }
   /**
-   * Reads the current values of channels in groups with `latest`.
-   * @param {string | readonly string[]} channels
-   * @param {ValuesOptions} [options]
-   * @returns {Promise<Map<string, string>>} The data of each channel's latest event, by channel.
+   * Reads the current value of each channel, which is the data of its latest event. The channels must be in a channel
+   * group that has the `latest` option.
+   * @param {string | readonly string[]} channels A channel name or a list of names.
+   * @param {ValuesOptions} [options] Set `match` to select channels by pattern.
+   * @returns {Promise<Map<string, string>>} The values as text, by channel name.
+   * @throws `Unavailable` if no node accepts the request within `retryTimeout`.
+   * @throws `Refused` or `Denied` if a node rejects the request permanently.
+   * @example
+   * const sensors = await events.values('sensors/*', { match: true });
+   * for (const [channel, data] of sensors) console.log(channel, JSON.parse(data));
    */
   async values(channels, options) {
     const checked = callOptions("values", options, arguments.length);
     return (0, import_values.readValues)(this.#nodes, (0, import_arguments.checkChannels)("values", channels, checked.match), checked);
   }
   /**
-   * Streams the chunks of `source` to a channel as a run, such as an LLM response. A function is called only after a
-   * node has opened the run, and any other source is read at once. Throws `Stopped` if the run is stopped or replaced,
-   * and `Lost` if the writer was disconnected for too long. If the source throws, the run ends as `lost` and that error
-   * is rethrown.
-   * @param {string} channel
-   * @param {Source} source
-   * @param {WriteOptions} [options]
-   * @returns {Promise<Written>} It resolves when the run is complete.
+   * Streams the chunks of `source` to a channel as a run: a sequence of events with a beginning and an end, such as an
+   * LLM response. The call resolves when the run is complete.
+   * @param {string} channel The channel's name.
+   * @param {Source} source The chunks, or a function that returns them. A function is called only after a node has
+   *   opened the run, and any other source is read at once.
+   * @param {WriteOptions} [options] The format of the chunks, and the run's settings.
+   * @returns {Promise<Written>} The size of the run, and the ID of its last event.
+   * @throws `Stopped` if the run is stopped or replaced.
+   * @throws `Lost` if the writer was disconnected for longer than `writerTimeout`.
+   * @throws `Unavailable` if no node accepts the chunks in time, or if all nodes run version 0.2.0.
+   * @throws `Refused` or `Denied` if a node rejects the run or one of its chunks.
+   * @throws The source's own error, if it throws. The run then ends as `lost`.
+   * @example
+   * async function* modelTokens() {
+   *   yield 'Hello, ';
+   *   yield 'Ann';
+   * }
+   * await events.write('chat/ann/7', modelTokens, { new: true });
    */
   async write(channel, source, options) {
     return new import_writer.Writer(this.#nodes, channel, callOptions("write", options, arguments.length)).write(source);
   }
   /**
-   * Stops the channel's run.
-   * @param {string} channel
-   * @param {StopOptions} [options]
-   * @returns {Promise<boolean>} False if there is nothing to stop.
+   * Stops the channel's run. Its `write` call throws `Stopped`, and subscribers see the outcome `stopped`.
+   * @param {string} channel The channel's name.
+   * @param {StopOptions} [options] Set `run` to stop only one particular run.
+   * @returns {Promise<boolean>} False if the run has already ended with another outcome, or if you omit `run` and no
+   *   run has begun.
+   * @throws `Unavailable` if no node accepts the request within `retryTimeout`.
+   * @throws `Refused` or `Denied` if a node rejects the request permanently.
    */
   async stop(channel, options) {
     const { run, retryMs } = callOptions("stop", options, arguments.length);
     return (0, import_stop.stopRun)(this.#nodes, channel, run, retryMs);
   }
   /**
-   * Yields every event of the channels, or an event named `gap` if some were lost. The subscription starts with the
-   * first call of `next`. It ends when the runs of all its channels have ended, or when you call `return`.
-   * @param {string | readonly string[]} channels
-   * @param {SubscribeOptions} [options]
-   * @returns {AsyncGenerator<Event, void, void>}
+   * Yields every event of the channels, or an event named `gap` if some were lost. The subscription starts when the
+   * first event is requested, and then reconnects indefinitely. It ends when the runs of all its channels have ended,
+   * when you call `return()`, or when `signal` is aborted.
+   * @param {string | readonly string[]} channels A channel name or a list of names.
+   * @param {SubscribeOptions} [options] Where to start, and whether the names are patterns.
+   * @returns {AsyncGenerator<Event, void, void>} Iterate over it with `for await`.
+   * @throws `Unavailable`, from the loop, if the first connection does not succeed within `retryTimeout`.
+   * @throws `Refused` or `Denied`, from the loop, if a node rejects the subscription permanently.
+   * @example
+   * for await (const event of events.subscribe('orders/*', { match: true })) {
+   *   console.log(event.channel, event.event, event.data);
+   * }
    */
   subscribe(channels, options) {
     const checked = callOptions("subscribe", options, arguments.length);

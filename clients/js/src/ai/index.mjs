@@ -19,15 +19,24 @@ const kDefaultStartTimeout = 600;
 const kMethods = /** @type {const} */ (['follow', 'stop', 'claimTools', 'sendMessages', 'reconnectToStream']);
 
 /**
- * Writes the LLM response to a request from `ClusterTransport`. Respond to that request without waiting for this call.
- * @param {Client} client
+ * Writes the LLM response to a request from `ClusterTransport`. Call it in your backend, and respond to the request
+ * without waiting for the call to finish.
+ * @param {Client} client The server SDK's client.
  * @param {string} channel The chat's channel.
  * @param {ChatRequest} request The parsed JSON body of the request.
  * @param {AnswerSource} source Calls the model. It is not called if another tab has already sent the same tool results.
- * @param {AnswerOptions} options
+ * @param {AnswerOptions} options The run's settings.
  * @returns {Promise<'done' | 'stopped'>} `stopped` if the user stopped the response or another response took its place.
- *   Rejects with the source's error, with `Lost` after an `error` chunk, with a `TypeError` for a wrong argument, or
- *   with an error of `Client.write`.
+ * @throws `Lost` if the stream contains an `error` chunk.
+ * @throws `TypeError` if an argument is invalid.
+ * @throws The source's own error, or any other error of `Client.write`.
+ * @example
+ * // `events` is a Client, `model` is your language model, and `user` is the signed-in user's ID.
+ * const body = await request.json();
+ * const messages = await convertToModelMessages(body.messages);
+ * const source = (abortSignal) => streamText({ model, messages, abortSignal }).toUIMessageStream();
+ * writeAnswer(events, `chat/${user}/${body.id}`, body, source).catch(console.error);
+ * return new Response(null, { status: 202 });
  */
 export async function writeAnswer(client, channel, request, source, options = {}) {
   checkAnswerArguments(client, channel, request);
@@ -41,8 +50,16 @@ export class ClusterTransport {
   #sessions = new Map();
 
   /**
-   * Sends no request, so it can run during server rendering. Throws a `TypeError` for a wrong option.
-   * @param {TransportOptions} options
+   * Create the transport once, not on every render. The constructor sends no request, so it can run during server-side
+   * rendering.
+   * @param {TransportOptions} options The node, the chat's channel and the credentials.
+   * @throws `TypeError` if an option is invalid.
+   * @example
+   * const transport = new ClusterTransport({
+   *   node: 'https://events.example.org',
+   *   channel: (chatId) => `chat/ann/${chatId}`,
+   *   token: async () => (await fetch('/api/token')).text(),
+   * });
    */
   constructor(options) {
     checkTransportOptions(options);
@@ -58,7 +75,11 @@ export class ClusterTransport {
    * Displays the responses that this page has not requested: after a reload, and from other tabs. Use it instead of
    * `resume: true`. Failures appear in `chat.error`.
    * @param {FollowedChat} chat The result of `useChat` in React or Vue, or a `Chat`.
-   * @returns {() => void} Stops following. Call it when the chat is unmounted.
+   * @returns {() => void} A function that stops following. Call it when the chat is unmounted.
+   * @throws `TypeError` if `chat` is not a chat.
+   * @example
+   * const chat = useChat({ id, messages, transport });
+   * useEffect(() => transport.follow(chat), [chat.id]);
    */
   follow(chat) {
     checkChat(chat);
@@ -74,17 +95,19 @@ export class ClusterTransport {
 
   /**
    * Stops the model, for all tabs. `chat.stop()` only stops this page from reading.
-   * @param {FollowedChat['id']} chatId
-   * @returns {Promise<void>} Rejects with `Denied` if the token lacks the `end` permission or the page's origin is not
-   *   in `http.cors.origins`, and with `Unavailable` if no node responds.
+   * @param {FollowedChat['id']} chatId The chat's ID, or a Vue `ref` that contains it.
+   * @returns {Promise<void>}
+   * @throws `Denied` if the token lacks the `end` permission, or the page's origin is not in `http.cors.origins`.
+   * @throws `Unavailable` if no node responds.
    */
   async stop(chatId) {
     await this.#sessionOf(checkChatId(unref(chatId))).stop();
   }
 
   /**
-   * Call it in `onToolCall`, which runs in every tab, before a tool that must run only once.
-   * @param {FollowedChat['id']} chatId
+   * Selects the tab that runs a client-side tool. `onToolCall` runs in every tab, so call this method there before a
+   * tool that must run only once.
+   * @param {FollowedChat['id']} chatId The chat's ID, or a Vue `ref` that contains it.
    * @returns {Promise<boolean>} True in one tab of this browser for all tool calls of the current response, preferably
    *   in the tab that requested it. Always true where Web Locks are unavailable, as on plain HTTP.
    */
@@ -94,8 +117,8 @@ export class ClusterTransport {
 
   /**
    * Called by `useChat` to request a response.
-   * @param {Sending} sending
-   * @returns {Promise<Chunks>}
+   * @param {Sending} sending The chat's messages, and what triggered the request.
+   * @returns {Promise<Chunks>} The chunks of the response.
    */
   async sendMessages(sending) {
     return this.#sessionOf(sending.chatId).send(sending, (run) => this.#post(sending, run));
@@ -103,8 +126,8 @@ export class ClusterTransport {
 
   /**
    * Called by `useChat` to resume. Without `follow` the messages are unknown, so a complete response is not replayed.
-   * @param {{ chatId: string, abortSignal?: AbortSignal }} options
-   * @returns {Promise<Chunks | null>}
+   * @param {{ chatId: string, abortSignal?: AbortSignal }} options The chat's ID, and a signal that stops reading.
+   * @returns {Promise<Chunks | null>} The chunks of the response in progress, or `null` if there is none.
    */
   async reconnectToStream({ chatId, abortSignal }) {
     return this.#sessionOf(chatId).resume(abortSignal);
@@ -148,14 +171,16 @@ export class ClusterTransport {
 }
 
 /**
+ * The options of `ClusterTransport`.
  * @typedef {object} TransportOptions
  * @property {string | URL} node The URL of a node or of the load balancer.
  * @property {(chatId: string) => string} channel Returns a chat's channel. The backend must use the same name.
- * @property {string | (() => string | Promise<string>)} [token] Needs `subscribe` and `end` on the channel, and
- *   `subscribe` on `CHANNEL/answers`. A function's result is reused for up to a minute, or until it is rejected.
+ * @property {string | (() => string | Promise<string>)} [token] The user's token, or a function that fetches it. It
+ *   needs the `subscribe` and `end` permissions on the channel, and `subscribe` on `CHANNEL/answers`. A function's
+ *   result is reused for up to a minute, or until a node rejects it.
  * @property {boolean} [withCredentials] Whether to send cookies to a node on another origin. Default: false.
  * @property {string} [api] The URL to which prompts are posted. Default: `/api/chat`.
- * @property {typeof fetch} [fetch] Posts the prompts. Default: the global `fetch`.
+ * @property {typeof fetch} [fetch] A custom `fetch` function for posting prompts. Default: the global `fetch`.
  * @property {(chatId: string) => Promise<UIMessage[]>} [load] Fetches the saved messages. `follow` calls it at the
  *   start, and whenever the page may have missed messages.
  * @property {number} [startTimeout] Seconds to wait for a requested response to begin before `chat.error` is set.
@@ -163,42 +188,50 @@ export class ClusterTransport {
  */
 
 /**
+ * The members of a chat that `follow` uses. The result of `useChat` and the AI SDK's `Chat` class both have them.
  * @typedef {object} FollowedChat
- * @property {string | { value: string }} id
- * @property {(change: (messages: any[]) => any[]) => void} [setMessages]
- * @property {any[] | { value: any[] }} [messages] Used if there is no `setMessages`.
- * @property {() => Promise<void>} resumeStream
- * @property {() => Promise<void>} sendMessage
- * @property {() => Promise<void>} stop
- * @property {() => void} [clearError]
+ * @property {string | { value: string }} id The chat's ID.
+ * @property {(change: (messages: any[]) => any[]) => void} [setMessages] Updates the messages.
+ * @property {any[] | { value: any[] }} [messages] The messages. Used if there is no `setMessages`.
+ * @property {() => Promise<void>} resumeStream Starts reading a response that is in progress.
+ * @property {() => Promise<void>} sendMessage Requests a response.
+ * @property {() => Promise<void>} stop Stops reading the response.
+ * @property {() => void} [clearError] Resets `chat.error`.
  */
 
 /**
+ * The argument that `useChat` passes to `sendMessages`.
  * @typedef {object} Sending
- * @property {string} chatId
- * @property {UIMessage[]} messages
- * @property {string} trigger
- * @property {string} [messageId]
- * @property {AbortSignal} [abortSignal]
- * @property {object} [body]
- * @property {Record<string, string> | Headers} [headers]
+ * @property {string} chatId The chat's ID.
+ * @property {UIMessage[]} messages The conversation so far.
+ * @property {string} trigger `submit-message` or `regenerate-message`.
+ * @property {string} [messageId] The message to regenerate or continue.
+ * @property {AbortSignal} [abortSignal] Stops this page from reading the response.
+ * @property {object} [body] Additional fields for the request body.
+ * @property {Record<string, string> | Headers} [headers] Additional request headers.
  */
 
 /**
+ * The JSON body that `ClusterTransport` posts to your backend. It also has the chat's `id`.
  * @typedef {object} ChatRequest
- * @property {UIMessage[]} messages
+ * @property {UIMessage[]} messages The conversation so far, including the new prompt.
  * @property {string} [run] The name under which the page waits for the response. Pass it on unchanged.
  */
 
 /**
- * Options of `Client.write`, and `maxEventBytes`: a chunk above this size is split into several events. Set it if the
- * nodes' `limits.body` is below its default. Default: 4 KiB less than 1 MiB.
+ * The options of `writeAnswer`. All but `maxEventBytes` are passed to `Client.write`. Durations are in seconds.
+ *
+ * - `maxEventBytes`: A chunk above this size is split into several events. Set it if the nodes' `limits.body` is below
+ *   its default. Default: 4 KiB less than 1 MiB.
  * @typedef {Omit<WriteOptions, 'format' | 'new' | 'run'> & { maxEventBytes?: number }} AnswerOptions
  */
 
 /**
- * Calls the model. Pass the signal on to it: the signal is aborted when the response is stopped.
+ * A function that calls the model. Pass the signal on to the model: it is aborted when the response is stopped.
  * @typedef {(signal: AbortSignal) => Chunks | PromiseLike<Chunks>} AnswerSource
  */
 
-/** @typedef {ReadableStream<UIMessageChunk>} Chunks */
+/**
+ * A UI message stream of the AI SDK, as `toUIMessageStream()` returns it.
+ * @typedef {ReadableStream<UIMessageChunk>} Chunks
+ */

@@ -9,8 +9,11 @@ export class ClusterError extends Error {
    */
   constructor(detail, status = 0, code) {
     super(detail);
+    /** The node's error message, or a description of the network failure. */
     this.detail = detail;
+    /** The HTTP status, or 0 if no response arrived. */
     this.status = status;
+    /** The node's stable error code, such as `too-large`. Proxies and 0.2.0 nodes send none. */
     this.code = code;
   }
 }
@@ -35,7 +38,7 @@ export class Stopped extends ClusterError {
   name = 'Stopped';
 }
 
-/** The run has ended as `lost`. */
+/** The run has ended as `lost`, for example because its writer was disconnected for too long. */
 export class Lost extends ClusterError {
   name = 'Lost';
 }

@@ -7,8 +7,11 @@ export class ClusterError extends Error {
      * @param {string} [code] The node's error code, such as `too-large`. Proxies and 0.2.0 nodes send none.
      */
     constructor(detail: string, status?: number, code?: string);
+    /** The node's error message, or a description of the network failure. */
     detail: string;
+    /** The HTTP status, or 0 if no response arrived. */
     status: number;
+    /** The node's stable error code, such as `too-large`. Proxies and 0.2.0 nodes send none. */
     code: string | undefined;
 }
 /** No node accepted the request in time. It may still have taken effect, so use the same `key` if you retry it. */
@@ -23,7 +26,7 @@ export class Denied extends Refused {
 /** The run was stopped, or replaced by a new run. */
 export class Stopped extends ClusterError {
 }
-/** The run has ended as `lost`. */
+/** The run has ended as `lost`, for example because its writer was disconnected for too long. */
 export class Lost extends ClusterError {
 }
 /** Some events of a batch failed. `detail`, `status` and `code` are those of the first failure. */

@@ -56,20 +56,30 @@ class AsyncClient(BaseClient):
         key: str | None = None,
         retry_timeout: Duration | None = None,
     ) -> str:
-        """Publishes `data` as JSON and returns the event's ID. Calls for one channel take effect in call order.
+        """Publishes one event. Calls for one channel take effect in the order in which they were made.
 
         Args:
             channel: The channel's name.
-            data: A JSON value. It may contain dates, times, decimals, UUIDs, enums, dataclasses and pydantic models.
-            event: The event's name.
+            data: The event's data, which is published as JSON. Dates and times become ISO 8601 strings, decimals and
+                UUIDs become strings, enums become their values, and dataclasses and pydantic models become objects.
+            event: The event's name. Without one, subscribers receive it as `message`.
             id: An event ID of your own.
             text: Publishes `data`, which must be a string, without JSON quotes.
-            key: An idempotency key. Repeating the call with the same key publishes the event only once.
+            key: An idempotency key. Repeating the call with the same key publishes the event only once. By
+                default, the client generates a key for its own retries.
             retry_timeout: Overrides the client's option for this call.
+
+        Returns:
+            The event's ID.
 
         Raises:
             Unavailable: No node accepted the event in time. It may still have been published.
             Refused: The node rejected the event.
+
+        Examples:
+            ```python
+            await events.publish("orders/42", {"total": 12}, event="paid")
+            ```
         """
         return await self._dispatch(self._publish(channel, data, event, id, text, key, retry_timeout))
 
@@ -77,20 +87,44 @@ class AsyncClient(BaseClient):
     async def publish_many(
         self, events: Iterable[Mapping[str, object]], *, key: str | None = None, retry_timeout: Duration | None = None
     ) -> list[str]:
-        """Publishes events such as `{"channel": "news", "data": 1}`, and returns their IDs.
+        """Publishes any number of events, up to 500 per request.
 
-        `key` and `retry_timeout` work as in `publish`.
+        An event that has to be retried is published after the other events of its request.
+
+        Args:
+            events: Each event has either `channel` or `channels`, and either `data` (JSON) or `text`. It can also have
+                `event`, `id` and `restricted`.
+            key: An idempotency key. Repeating the call with the same key publishes the events only once.
+            retry_timeout: Overrides the client's option for this call.
+
+        Returns:
+            The ID of each event.
 
         Raises:
             BatchFailed: At least one event has failed. Its `results` has an ID or an error for each event.
+
+        Examples:
+            ```python
+            await events.publish_many({"channel": f"users/{name}", "data": "Hello"} for name in ["ann", "bob"])
+            ```
         """
         return await self._dispatch(self._publish_many(events, key, retry_timeout))
 
     @explain_misuse
     async def remove(self, channel: str, *, key: str | None = None, retry_timeout: Duration | None = None) -> str:
-        """Removes a channel's current value, and returns the ID of the removal event.
+        """Removes a channel's current value. The channel must be in a channel group that has the `latest` option.
 
-        The channel must be in a group with `latest`. The options and errors are those of `publish`.
+        Args:
+            channel: The channel's name.
+            key: An idempotency key. Repeating the call with the same key has no further effect.
+            retry_timeout: Overrides the client's option for this call.
+
+        Returns:
+            The ID of the removal event.
+
+        Raises:
+            Unavailable: No node accepted the request within `retry_timeout`.
+            Refused: A node rejected the request permanently.
         """
         return await self._dispatch(self._remove(channel, key, retry_timeout))
 
@@ -98,15 +132,26 @@ class AsyncClient(BaseClient):
     async def values(
         self, channels: Names, *, match: bool = False, retry_timeout: Duration | None = None
     ) -> dict[str, str]:
-        """Returns the current value of each channel as text. The channels must be in groups with `latest`.
+        """Reads the current value of each channel, which is the data of its latest event.
+
+        The channels must be in a channel group that has the `latest` option.
 
         Args:
             channels: A name or a list of names.
             match: Treats the names as patterns, such as `sensors/*`.
             retry_timeout: Overrides the client's option for this call.
 
+        Returns:
+            The values as text, by channel name.
+
         Raises:
-            Unavailable, Refused: As for `publish`.
+            Unavailable: No node accepted the request within `retry_timeout`.
+            Refused: A node rejected the request permanently.
+
+        Examples:
+            ```python
+            sensors = await events.values("sensors/*", match=True)
+            ```
         """
         names, retry_seconds = to_channels(channels, match), self._retry_seconds_for(retry_timeout)
         return await self._run(lambda session: session.queries.values(names, match, retry_seconds))
@@ -137,18 +182,31 @@ class AsyncClient(BaseClient):
             format: With `text`, subscribers concatenate the events. With `json`, each chunk is one event. With
                 `events`, the source is a model's event stream.
             new: Replaces the channel's previous run.
-            run: A name for the run, which `stop` can refer to.
+            run: A name for the run, which `stop` can refer to. By default, it is random.
             ttl: How long nodes retain the run after it ends. By default, the nodes decide.
             writer_timeout: How long nodes wait for a disconnected writer before the run ends as `lost`.
             window: How long each request streams chunks, at most a third of `writer_timeout`.
             explain: Converts an error of the source into a message for subscribers. By default they see its type.
             retry_timeout: Overrides the client's option for this call. It restarts whenever the run makes progress.
 
+        Returns:
+            The size of the run, and the ID of its last event.
+
         Raises:
             Stopped: The run was stopped or replaced.
             Lost: The nodes have ended the run, because the writer was disconnected for too long.
             Unavailable: No node accepted the chunks in time, or all nodes run version 0.2.0.
             Refused: The node rejected the run or one of its chunks.
+
+        Examples:
+            ```python
+            async def model_tokens():
+                yield "Hello, "
+                yield "Ann"
+
+
+            await events.write("chat/ann/7", model_tokens(), new=True)
+            ```
         """
         options = WriteOptions(format, new, run, ttl, writer_timeout, window, explain)
         retry_seconds, session = self._retry_seconds_for(retry_timeout), self._session()
@@ -157,15 +215,19 @@ class AsyncClient(BaseClient):
 
     @explain_misuse
     async def stop(self, channel: str, *, run: str | None = None, retry_timeout: Duration | None = None) -> bool:
-        """Stops the channel's run. Returns False if there is nothing to stop.
+        """Stops the channel's run. Its `write` call raises `Stopped`, and subscribers see the outcome `stopped`.
 
         Args:
             channel: The channel's name.
             run: Stops only the run of this name, even if it begins up to 30 seconds later.
             retry_timeout: Overrides the client's option for this call.
 
+        Returns:
+            False if the run has already ended with another outcome, or if you omit `run` and no run has begun.
+
         Raises:
-            Unavailable, Refused: As for `publish`.
+            Unavailable: No node accepted the request within `retry_timeout`.
+            Refused: A node rejected the request permanently.
         """
         retry_seconds = self._retry_seconds_for(retry_timeout)
         return await self._run(lambda session: session.queries.end_run(channel, "stopped", run, retry_seconds))
@@ -180,23 +242,40 @@ class AsyncClient(BaseClient):
         last: int | None = None,
         retry_timeout: Duration | None = None,
     ) -> AsyncSubscription:
-        """Returns an iterator of events, which contains one named `gap` wherever events were lost.
+        """Subscribes to channels, and yields every event, or an event named `gap` if some were lost.
 
         The subscription starts when its first event is requested, and ends when the runs of all its channels have
-        ended. Iterating raises `Refused` if a node rejects it, and `Unavailable` if the first connection fails.
+        ended. Errors are raised while you iterate.
 
         Args:
             channels: A name or a list of names.
             match: Treats the names as patterns, such as `orders/*`.
             last_event_id: Starts after this event, or at the oldest one with `earliest`.
-            last: Starts this many events in the past.
+            last: The number of past events to start with.
             retry_timeout: Overrides the client's option for the first connection. Reconnecting never gives up.
+
+        Returns:
+            An iterator of events.
+
+        Raises:
+            Unavailable: The first connection did not succeed within `retry_timeout`.
+            Refused: A node rejected the subscription permanently.
+
+        Examples:
+            ```python
+            async with events.subscribe("orders/*", match=True) as orders:
+                async for event in orders:
+                    print(event.channel, event.event, event.data)
+            ```
         """
         reader = self._reader(channels, match, last_event_id, last, retry_timeout)
         return AsyncSubscription(reader, AsyncDriver(Pool(httpcore.AsyncHTTPConnection, self._tls, max_idle=0)))
 
     async def aclose(self) -> None:
-        """Closes the idle connections of the running event loop. The client remains usable."""
+        """Closes the idle connections of the running event loop. The client remains usable.
+
+        Leaving an `async with` block calls this method.
+        """
         for connection in self._session().pool.drain():
             await connection.aclose()
 

@@ -30,14 +30,15 @@ class BaseClient:
         json_encoder: EncoderOption = None,
         patience: Duration | None = None,
     ) -> None:
-        """Creates a client. It does not connect until its first request.
+        """The constructor does not contact a node.
 
         Args:
             nodes: The URL of a node or load balancer, or a list of node URLs.
-            secret: The nodes' `jwt.secret`. It signs the tokens of users, and the client's own.
+            secret: The nodes' `jwt.secret`. It signs users' tokens, and a token for the client itself with the
+                `publish` and `subscribe` permissions on `*`.
             token: A token or API key for the client's own requests, or a function that returns one. The function is
-                called for every request. `AsyncClient` also accepts an async function.
-            identity: The user name in the token that the client signs for itself.
+                called for every request, so it should cache its result. `AsyncClient` also accepts an async function.
+            identity: The user name in the token that the client signs for itself. Per-user limits apply to this name.
             claims: Claims to add to every token, such as `aud` and `iss`.
             retry_timeout: How long to retry a failed request. Nodes remember idempotency keys for 120 seconds, so
                 longer retries can create duplicates.
@@ -47,7 +48,8 @@ class BaseClient:
             patience: The former name of `retry_timeout`.
 
         Raises:
-            TypeError, ValueError: An argument is invalid.
+            TypeError: An argument is unknown or has the wrong type.
+            ValueError: A URL or a duration is invalid.
         """
         addresses = [parse_address(url) for url in to_list("nodes", nodes)]
         if not addresses:
@@ -82,16 +84,30 @@ class BaseClient:
         expires: Duration = 3600,
         claims: Mapping[str, Any] | None = None,
     ) -> str:
-        """Returns a signed token for a user. It requires the option `secret`, and does not contact a node.
+        """Signs a token for a user's browser, without contacting a node. Call it without `await`.
+
+        It requires the client's `secret` option.
 
         Args:
             user: The user's ID: a string, an integer, a UUID, or another object that has a string form.
-            subscribe, publish, end, admin: The channel patterns for which the token grants that permission.
+            subscribe: The patterns of the channels that the user may subscribe to.
+            publish: The patterns of the channels that the user may publish to.
+            end: The patterns of the channels whose runs the user may end.
+            admin: The patterns of the channels that the user may administer.
             expires: How long the token is valid.
-            claims: Further claims.
+            claims: Additional claims for this token.
+
+        Returns:
+            A JSON Web Token, signed with HS256.
 
         Raises:
-            TypeError, ValueError: `user` is not an ID, `expires` is not a duration, or `secret` is unset.
+            TypeError: `user` is not an ID, or `expires` is not a duration.
+            ValueError: `user` is empty, `expires` is a timestamp, or the client has no `secret`.
+
+        Examples:
+            ```python
+            token = events.token("ann", subscribe=["news", "chat/ann/*"], expires=900)
+            ```
         """
         permissions = {"subscribe": subscribe, "publish": publish, "end": end, "admin": admin}
         return self._credentials.sign(user, permissions, expires, claims)

@@ -36,13 +36,14 @@ class Stopped(ClusterError):
 
 
 class Lost(ClusterError):
-    """The run has ended as `lost`."""
+    """The run has ended as `lost`, for example because its writer was disconnected for too long."""
 
 
 class BatchFailed(ClusterError):
-    """Some events of a batch have failed. `results` has an ID or an error for each event.
+    """Some events of a batch have failed. `detail`, `status` and `code` are those of the first failure.
 
-    The other attributes are those of the first error.
+    Attributes:
+        results: The ID or the error of each event.
     """
 
     def __init__(

@@ -11,8 +11,12 @@ OWN_EVENTS = ("sse-cluster-position", "token-expiring")
 class Event:
     """An event of a subscription.
 
-    `event` is its name, or `message` if it has none. The last event of a run has its outcome in `ended`: `done`, `lost`
-    or `stopped`.
+    Attributes:
+        id: The event's ID. Pass it as `last_event_id` to resume after this event.
+        event: The event's name, or `message` if it has none.
+        data: The event's data as text.
+        channel: The channel that the event was published to.
+        ended: The outcome of a run: `done`, `lost` or `stopped`. Only the run's final event has it.
     """
 
     id: str
@@ -22,6 +26,7 @@ class Event:
     ended: str | None = None
 
     def json(self) -> Any:
+        """Parses `data` as JSON."""
         return json.loads(self.data)
 
 

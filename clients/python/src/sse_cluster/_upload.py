@@ -22,7 +22,13 @@ UPGRADE_MESSAGE = "write needs a node that is newer than version 0.2.0; upgrade 
 
 @dataclass(frozen=True)
 class Written:
-    """The result of `write`: how many bytes and events the run has, and the ID of its last event."""
+    """The result of `write`.
+
+    Attributes:
+        bytes: The size of the run in bytes.
+        events: The number of events in the run.
+        id: The ID of the run's last event.
+    """
 
     bytes: int
     events: int

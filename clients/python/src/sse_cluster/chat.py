@@ -39,8 +39,8 @@ def write_answer(
             string, the ID of a new message is `request["run"]`. It is not started if another tab has already sent the
             same tool results, and it is closed when the response is stopped.
         max_event_bytes: A larger chunk is split into several events. Set it if the nodes' `limits.body` is below its
-            default. Default: 4 KiB less than 1 MiB.
-        options: `ttl`, `writer_timeout`, `window`, `explain` and `retry_timeout`, as for `Client.write`.
+            default of 1 MiB.
+        **options: `ttl`, `writer_timeout`, `window`, `explain` and `retry_timeout`, as for `Client.write`.
 
     Returns:
         "done", or "stopped" if the user stopped the response or another response took its place.
@@ -48,7 +48,14 @@ def write_answer(
     Raises:
         Lost: The source yielded an `error` or `abort` chunk. An exception in the source is raised unchanged.
         ClusterError: As for `Client.write`.
-        TypeError, ValueError: An argument or a chunk is wrong.
+        TypeError: An argument or a chunk has the wrong type.
+        ValueError: An argument or a chunk is invalid.
+
+    Examples:
+        ```python
+        def respond(user, body):  # a background task
+            write_answer(events, f"chat/{user}/{body['id']}", body, lambda: ["Hello, ", user])
+        ```
     """
     _check_client(client, Client, "write_answer_async")
     encoder = ResponseEncoder(request, max_event_bytes, client._json.encode)
@@ -76,7 +83,24 @@ async def write_answer_async(
 ) -> Outcome:
     """The same as `write_answer`, for an `AsyncClient`.
 
-    `source` is an async generator or a list, or a function or coroutine function that returns one.
+    Args:
+        client: The client that writes the response.
+        channel: The chat's channel.
+        request: The parsed JSON body of the request, with `messages` and `run`.
+        source: An async generator or a list, or a function or coroutine function that returns one. It yields the same
+            values as the source of `write_answer`.
+        max_event_bytes: A larger chunk is split into several events. Set it if the nodes' `limits.body` is below its
+            default of 1 MiB.
+        **options: `ttl`, `writer_timeout`, `window`, `explain` and `retry_timeout`, as for `AsyncClient.write`.
+
+    Returns:
+        "done", or "stopped" if the user stopped the response or another response took its place.
+
+    Raises:
+        Lost: The source yielded an `error` or `abort` chunk. An exception in the source is raised unchanged.
+        ClusterError: As for `AsyncClient.write`.
+        TypeError: An argument or a chunk has the wrong type.
+        ValueError: An argument or a chunk is invalid.
     """
     _check_client(client, AsyncClient, "write_answer")
     encoder = ResponseEncoder(request, max_event_bytes, client._json.encode)
