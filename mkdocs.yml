@@ -5,8 +5,8 @@ site_url: !ENV [SSE_SITE_URL, null]
 repo_url: !ENV [SSE_REPOSITORY, null]
 site_dir: build/site
 use_directory_urls: false
-hooks: [scripts/mkdocs/hooks.py]
-watch: [README.md, core/web/openapi.json]
+hooks: [scripts/mkdocs/hooks.py, scripts/mkdocs/sdk_reference.py]
+watch: [README.md, core/web/openapi.json, clients/js/types, clients/python/src]
 not_in_nav: /decisions/
 
 strict: true
@@ -93,7 +93,13 @@ nav:
           - subscribe.md
           - runs.md
           - All operations (OpenAPI): http-reference.md
-      - Server SDKs: backends.md
+      - SDKs:
+          - Server SDKs: backends.md
+          - Python: api-python.md
+          - JavaScript server: api-server.md
+          - JavaScript browser: api-browser.md
+          - React hooks: api-react.md
+          - AI SDK transport: api-ai.md
       - clients.md
       - access.md
       - commands.md

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import { createContext, runInContext } from 'node:vm';
-import { matching, root } from './sources.mjs';
+import { matching, read, root } from './sources.mjs';
 
 const build = (...options) => spawnSync(join(root, 'scripts/site'), ['build', ...options], { encoding: 'utf8' });
 
@@ -46,11 +46,31 @@ async function startSearch(site) {
   };
 }
 
+/** The public names of the SDKs, including methods, by the page that must describe them. */
+async function sdkExports() {
+  const namesIn = (text, pattern) => Array.from(text.matchAll(pattern), ([, name]) => name);
+  const python = (file) => read(`clients/python/src/sse_cluster/${file}.py`);
+  const listed = (file) => namesIn(python(file).match(/__all__ = \[[^\]]+/)[0], /"(\w+)"/g);
+  const methods = (file) => namesIn(python(file), /^ {4}(?:async )?def ([a-z]\w*)/gm);
+  const clientMethods = ['_base', '_client', '_async_client'].flatMap(methods);
+  const names = { 'api-python.html': [...listed('__init__'), ...listed('chat'), ...clientMethods] };
+  for (const [path, { default: files }] of Object.entries(JSON.parse(read('package.json')).exports)) {
+    const declared = namesIn(read(files.types), /^export (?:function|class|interface|type) (\w+)/gm);
+    // React is not installed here, and its entry point exports only what it declares.
+    const values = Object.entries(path === './react' ? {} : await import(join(root, files.default)));
+    const members = values.flatMap(([name, value]) => [name, ...Object.getOwnPropertyNames(value.prototype ?? {})]);
+    const page = `api-${path.slice(2) || 'browser'}.html`;
+    names[page] = [...declared, ...members.filter((name) => name !== 'constructor')];
+  }
+  return names;
+}
+
 test('the built site', async (t) => {
   const site = folder(t);
   const { status, stderr } = build('--site-dir', site);
   assert.equal(status, 0, stderr);
   const built = (name) => readFileSync(join(site, name), 'utf8');
+  const search = await startSearch(site);
 
   await t.test('has every page of the manual, in its search and in llms.txt', () => {
     const searched = JSON.parse(built('search/search_index.json')).docs.map(({ location }) => location);
@@ -67,7 +87,6 @@ test('the built site', async (t) => {
   });
 
   await t.test('ranks the right page first for common searches', async () => {
-    const search = await startSearch(site);
     const expected = {
       quickstart: 'start.html',
       permissions: 'access.html',
@@ -101,6 +120,37 @@ test('the built site', async (t) => {
         for (const code of Object.keys(responses)) assert.ok(section.includes(`<td>${code}</td>`), `${route}: ${code}`);
       }
     }
+  });
+
+  await t.test('describes every export of the SDKs, with its parameters and properties', async () => {
+    for (const [page, names] of Object.entries(await sdkExports())) {
+      const sections = built(page).split('<article')[1].split(/<h[2-4] /);
+      for (const name of names) {
+        const section = sections.find((html) => html.match(/^[^>]*>(\w+)</)?.[1] === name);
+        assert.match(section ?? '', /<p>(?!<strong>|Extends )/, `${page} describes ${name}`);
+      }
+      const rows = built(page).match(/<tr>\n<td>[^]*?<\/tr>/g);
+      assert.deepEqual(rows.filter((row) => row.includes('<td></td>')), [], `rows of ${page} without a description`);
+    }
+  });
+
+  await t.test('shows the types and defaults of SDK options', () => {
+    const text = (page) => built(page).replace(/<[^>]+>/g, '').replace(/\s+/g, ' ');
+    assert.ok(text('api-python.html').includes('writer_timeout: float | timedelta = 10,'));
+    assert.ok(text('api-server.html').includes('options.writerTimeout number 10 How many'));
+    assert.ok(text('api-ai.html').includes('options.maxEventBytes number 4 KiB less than 1 MiB'));
+  });
+
+  await t.test('finds the exports of the SDKs in its search', async () => {
+    const expected = {
+      publish_many: 'api-python.html',
+      write_answer_async: 'api-python.html',
+      publishMany: 'api-server.html',
+      ChannelEvent: 'api-browser.html',
+      useValues: 'api-react.html',
+      ClusterTransport: 'api-ai.html',
+    };
+    for (const [query, page] of Object.entries(expected)) assert.equal((await search(query))[0], page, query);
   });
 
   await t.test('loads no script, style or image from another host', () => {
