@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -66,13 +67,26 @@ Block BlockBuilder::encode(std::uint64_t upto) const {
   return {range, encodeBlock(hasher_, range, std::move(entries))};
 }
 
-void BlockBuilder::find(Hash hash, Range range, std::vector<Location>& locations) const {
+Range BlockBuilder::find(Hash hash, Range range, Direction direction, std::size_t limit,
+                         std::vector<Location>& locations) const {
+  std::vector<const Location*> newest_first;
   for (auto at = buckets_[hash & (buckets_.size() - 1)]; at > dropped_;) {
     const auto& [entry, previous] = nodes_[at - dropped_ - 1];
     if (entry.location.number <= range.after) break;
-    if (entry.hash == hash && entry.location.number <= range.upto) locations.push_back(entry.location);
+    if (entry.hash == hash && entry.location.number <= range.upto) newest_first.push_back(&entry.location);
+    if (direction == Direction::Backward && newest_first.size() > limit) break;
     at = previous;
   }
+  std::span found(newest_first);
+  if (found.size() > limit && direction == Direction::Forward) {
+    found = found.last(limit);
+    range.upto = found.front()->number;
+  } else if (found.size() > limit) {
+    found = found.first(limit);
+    range.after = found.back()->number - 1;
+  }
+  for (const auto* location : found) locations.push_back(*location);
+  return range;
 }
 
 std::size_t BlockBuilder::memoryUsage() const {

@@ -16,9 +16,10 @@ std::size_t estimatedLength(const Slice& slice) { return 1 + slice.size / (slice
 
 Candidates resolve(const Hasher& hasher, Plan plan, std::span<const std::string> bytes) {
   auto locations = std::move(plan.locations);
+  const auto start = plan.direction == Direction::Forward ? plan.range.after : plan.range.upto;
   for (std::size_t i = 0; i < plan.slices.size(); ++i) {
     if (i >= bytes.size() || !decodeSlice(hasher, plan.slices[i], bytes[i], locations))
-      return {{plan.range.after, plan.range.after}, {}, plan.slices[i].block};
+      return {{start, start}, {}, plan.slices[i].block};
   }
   std::erase_if(locations, [&](const Location& each) { return !plan.range.contains(each.number); });
   std::ranges::sort(locations, {}, &Location::number);
@@ -118,7 +119,7 @@ LogIndex::Segment LogIndex::segmentAt(std::uint64_t number) const {
 /// Adds what `segment` has in `range` to the plan. Returns the part of `range` for which the plan is now complete.
 Range LogIndex::collect(const Segment& segment, Range range, const Query& query, Plan& plan) const {
   for (const auto hash : query.hashes) {
-    if (segment.source == Source::Tail) tail_.find(hash, range, plan.locations);
+    if (segment.source == Source::Tail) range = tail_.find(hash, range, query.direction, query.limit, plan.locations);
     if (segment.source == Source::Block)
       range = segment.directory->select(hash, range, query.direction, query.limit, plan.slices);
   }
