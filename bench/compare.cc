@@ -62,7 +62,7 @@ HotPath pathNamed(const std::string& name) {
 
 Options parse(const std::vector<std::string>& arguments) {
   Options options;
-  if (arguments.size() < 2) usage("two builds are to be named");
+  if (arguments.size() < 2) usage("expected two build directories");
   std::copy_n(arguments.begin(), 2, options.builds.begin());
   for (size_t i = 2; i < arguments.size(); ++i) {
     const std::string& name = arguments[i];
@@ -87,7 +87,7 @@ Options parse(const std::vector<std::string>& arguments) {
   if (options.paths.empty()) options.paths = hotPaths();
   if (options.builds[0] != "floor") return options;
   std::erase_if(options.paths, [](const HotPath& path) { return !path.of_floor; });
-  if (options.paths.empty()) usage("--row: the floor cannot do this work");
+  if (options.paths.empty()) usage("--row: the floor does not support this row");
   return options;
 }
 

@@ -36,8 +36,14 @@ std::string_view nameOf(ServerKind kind) {
     case ServerKind::Durable: return "durable";
     case ServerKind::Reference: return "reference";
     case ServerKind::Electric: return "electric";
+    case ServerKind::Previous: return "previous";
   }
   return "?";
+}
+
+bool isSseCluster(ServerKind kind) {
+  using enum ServerKind;
+  return kind == Ours || kind == Hub || kind == Durable || kind == Previous;
 }
 
 std::string subscribeRequest(size_t channel, std::string_view last_event_id) {

@@ -5,15 +5,17 @@
 
 namespace sse::bench {
 
-/// Hub is ours as well, asked as Mercure is. The last three speak Durable Streams: Durable is ours, Reference is the
-/// protocol's own server for Node.js, and Electric is that company's server in Rust.
-enum class ServerKind { Floor, Nchan, Ours, Hub, Mercure, Centrifugo, Durable, Reference, Electric };
+/// Hub is ours as well, asked as Mercure is. Three kinds speak Durable Streams: Durable is ours, Reference is the
+/// protocol's own server for Node.js, and Electric is that company's server in Rust. Previous is an earlier
+/// build of ours.
+enum class ServerKind { Floor, Nchan, Ours, Hub, Mercure, Centrifugo, Durable, Reference, Electric, Previous };
 
-inline constexpr ServerKind kServerKinds[] = {ServerKind::Floor,   ServerKind::Nchan,     ServerKind::Ours,
-                                              ServerKind::Hub,     ServerKind::Mercure,   ServerKind::Centrifugo,
-                                              ServerKind::Durable, ServerKind::Reference, ServerKind::Electric};
+inline constexpr ServerKind kServerKinds[] = {
+    ServerKind::Floor,      ServerKind::Nchan,   ServerKind::Ours,      ServerKind::Hub,      ServerKind::Mercure,
+    ServerKind::Centrifugo, ServerKind::Durable, ServerKind::Reference, ServerKind::Electric, ServerKind::Previous};
 
 std::string_view nameOf(ServerKind kind);
+bool isSseCluster(ServerKind kind);
 
 /// What the marker of an event begins with; nothing else in a stream holds this character.
 inline constexpr char kMarker = '#';

@@ -33,13 +33,14 @@ bool listens(uint16_t port) {
 
 }  // namespace
 
-EngineServer::EngineServer(Engine engine, int cpu, const char* sync, const char* nats)
-    : engine_(engine),
-      port_(freePort()),
-      folder_(makeFolder()),
-      process_(std::make_unique<Process>(commandOf(engine, folder_, port_, sync, nats), cpu, folder_ + "/output")) {
+EngineServer::EngineServer(Engine engine, int cpu, const char* sync, const char* nats,
+                           const std::vector<std::string>& options)
+    : engine_(engine), port_(freePort()), folder_(makeFolder()) {
+  auto command = commandOf(engine, folder_, port_, sync, nats);
+  command.insert(command.end(), options.begin(), options.end());
+  process_ = std::make_unique<Process>(command, cpu, folder_ + "/output");
   for (int tries = 0; !listens(port_); ++tries) {
-    if (tries == 200) throw std::runtime_error("the engine's server does not answer; see " + folder_ + "/output");
+    if (tries == 200) throw std::runtime_error("the storage server did not start; see " + folder_ + "/output");
     usleep(50'000);
   }
   process_->refresh();

@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "bench/process.h"
 
@@ -12,9 +13,10 @@ enum class Engine : uint8_t { Nats, Redis };
 /// A server of NATS or Redis on a free port of 127.0.0.1. It and its data are gone with this object.
 class EngineServer {
  public:
-  /// Waits until it listens. `sync`: the appendfsync of Redis. `nats`: the program of NATS; null: that of PATH. Throws
-  /// std::runtime_error.
-  EngineServer(Engine engine, int cpu, const char* sync = "always", const char* nats = nullptr);
+  /// Waits until it listens. `sync`: the appendfsync of Redis. `nats`: the program of NATS; null: that of PATH.
+  /// `options` are added to the command line. Throws std::runtime_error.
+  EngineServer(Engine engine, int cpu, const char* sync = "always", const char* nats = nullptr,
+               const std::vector<std::string>& options = {});
   ~EngineServer();
   EngineServer(const EngineServer&) = delete;
   EngineServer& operator=(const EngineServer&) = delete;

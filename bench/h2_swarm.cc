@@ -69,7 +69,7 @@ void H2Swarm::connect(size_t connections, size_t streams, PathOf path_of) {
   const auto await = [&](size_t count) {
     const auto answered = [this] { return answered_; };
     if (!poller_.until([&] { return answered_ >= count * streams; }, answered)) {
-      throw std::runtime_error("streams: no answers for seconds, " + std::to_string(answered_) + " so far");
+      throw std::runtime_error("streams: timed out after " + std::to_string(answered_) + " responses");
     }
   };
   for (size_t i = 0; i < connections; ++i) {
@@ -153,7 +153,7 @@ void H2Swarm::Connection::ready(uint32_t) {
     const size_t begun = begun_.copy(buffer.data(), buffer.size());
     const ssize_t got = recv(fd_, buffer.data() + begun, buffer.size() - begun, MSG_DONTWAIT);
     if (got < 0 && errno == EAGAIN) return;
-    if (got <= 0) throw std::runtime_error("connection of HTTP/2: closed by the server");
+    if (got <= 0) throw std::runtime_error("HTTP/2 connection: closed by the server");
     const size_t size = begun + static_cast<size_t>(got);
     begun_ = take({buffer.data(), size});
     if (size < buffer.size()) return;
@@ -178,7 +178,7 @@ void H2Swarm::Connection::takeFrame(unsigned char type, size_t stream, std::stri
   } else if (type == kHeaders) {
     ++swarm_.answered_;
   } else if (type != kSettings && type != kWindow) {
-    throw std::runtime_error("connection of HTTP/2: got a frame of type " + std::to_string(type));
+    throw std::runtime_error("HTTP/2 connection: got a frame of type " + std::to_string(type));
   }
 }
 

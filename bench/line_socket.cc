@@ -8,7 +8,17 @@
 
 namespace sse::bench {
 
-LineSocket::LineSocket(uint16_t port) : fd_(connectTo(port)) {}
+namespace {
+
+/// Shorter than the default heartbeat interval, so that waiting for a missing event fails.
+constexpr int kReadTimeoutSeconds = 24;
+
+}  // namespace
+
+LineSocket::LineSocket(uint16_t port) : fd_(connectTo(port)) {
+  const timeval timeout{.tv_sec = kReadTimeoutSeconds, .tv_usec = 0};
+  setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+}
 
 LineSocket::~LineSocket() { closeHard(fd_); }
 
@@ -21,7 +31,7 @@ std::string_view LineSocket::line() {
     used_ = 0;
     std::array<char, size_t{64} * 1024> buffer;
     const ssize_t got = recv(fd_, buffer.data(), buffer.size(), 0);
-    if (got <= 0) throw std::runtime_error("expected a line, but the connection ended after: " + in_);
+    if (got <= 0) throw std::runtime_error("expected a line, but the connection ended or timed out after: " + in_);
     in_.append(buffer.data(), static_cast<size_t>(got));
     end = in_.find('\n');
   }

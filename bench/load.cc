@@ -9,6 +9,7 @@
 #include <stdexcept>
 #include <unistd.h>
 
+#include "bench/log_tables.h"
 #include "bench/page.h"
 #include "bench/report.h"
 #include "bench/row.h"
@@ -17,8 +18,8 @@ namespace {
 
 using namespace sse::bench;
 
-constexpr unsigned kRunLimitSeconds = 120;
-constexpr unsigned kSlowRunLimitSeconds = 600;
+constexpr unsigned kRunLimitSeconds = 300;
+constexpr unsigned kSlowRunLimitSeconds = 1'800;
 
 struct Options {
   std::vector<std::string> rows;
@@ -33,23 +34,27 @@ struct Options {
 };
 
 constexpr const char* kUsage = R"(usage: sse-bench-load [OPTION VALUE ...]
-  --row NAME           one row (may be repeated; default: all); --list tells them
-  --servers LIST       of floor,nchan,ours,mercure,centrifugo,durable,reference,electric (default: those that are there)
-  --runs N             alternating runs (3)
-  --slow-runs N        the same for values, million and tenfold (1, or --runs if rows are named)
+  --row NAME           run this row; may be repeated (default: all rows)
+  --list               list the rows
+  --servers LIST       any of floor,nchan,ours,hub,mercure,centrifugo,durable,reference,electric,previous
+                       (default: all that are available)
+  --runs N             number of alternating runs (3)
+  --slow-runs N        number of runs of values, million, tenfold and startup-* (1, or --runs if rows are named)
   --seconds S          how long a row publishes (2)
   --fanout N  --channels N  --idle N  --stuck N  --samples N  --readers N    sizes of the rows
-  --quick              small sizes, one run: a smoke test of the bench
-  --ours PATH          sse-cluster (default: beside this program)
-  --plugins PATH       folder of its plugins (default: ../plugins beside it)
-  --transport NAME     of ours: relay or disk (relay)
-  --redis HOST:PORT    ours and Centrifugo keep their events in this Redis
+  --log-mib N  --startup-log-mib N     size of the event log in the rows log-* (32) and startup-* (1024)
+  --quick              small sizes and one run, to test the benchmark itself
+  --ours PATH          the sse-cluster executable (default: next to this program)
+  --plugins PATH       its plugin directory (default: ../plugins)
+  --previous FOLDER    the build directory of an earlier version, for the rows log-* and startup-*
+  --transport NAME     the transport of sse-cluster: relay or disk (relay)
+  --redis HOST:PORT    sse-cluster and Centrifugo store their events in this Redis server
   --nginx PATH  --nchan-module PATH
-  --mercure PATH  --centrifugo PATH    (default: SSE_MERCURE and SSE_CENTRIFUGO of the environment; else not measured)
-  --reference FOLDER  --electric PATH  (the same by SSE_DURABLE_REFERENCE and SSE_DURABLE_ELECTRIC)
-  --json FILE          one line per run
-  --markdown FILE      the tables (default: standard output)
-  --chart FILE         the chart, as SVG
+  --mercure PATH  --centrifugo PATH    (default: $SSE_MERCURE and $SSE_CENTRIFUGO; not measured if unset)
+  --reference FOLDER  --electric PATH  (default: $SSE_DURABLE_REFERENCE and $SSE_DURABLE_ELECTRIC)
+  --json FILE          write one line of JSON per run
+  --markdown FILE      write the tables (default: standard output)
+  --chart FILE         write the chart as SVG
 )";
 
 [[noreturn]] void usage(const std::string& problem) {
@@ -61,7 +66,8 @@ ServerKind kindNamed(const std::string& name) {
   for (const ServerKind kind : kServerKinds) {
     if (nameOf(kind) == name) return kind;
   }
-  usage("--servers: expected floor, nchan, ours, mercure, centrifugo, durable, reference or electric, got " + name);
+  usage("--servers: expected floor, nchan, ours, mercure, centrifugo, durable, reference, electric or previous, got " +
+        name);
 }
 
 std::vector<ServerKind> kindsNamed(const std::string& list) {
@@ -107,10 +113,16 @@ void apply(Options& options, const std::string& name, const std::string& value) 
     options.sizes.samples = count();
   else if (name == "--readers")
     options.sizes.readers = count();
+  else if (name == "--log-mib")
+    options.sizes.log_bytes = count() * kMiB;
+  else if (name == "--startup-log-mib")
+    options.sizes.large_log_bytes = count() * kMiB;
   else if (name == "--ours")
     options.programs.ours = value;
   else if (name == "--plugins")
     options.programs.plugins = value;
+  else if (name == "--previous")
+    options.programs.previous = std::filesystem::absolute(value);
   else if (name == "--transport")
     options.programs.transport = value;
   else if (name == "--redis")
@@ -180,7 +192,7 @@ void print(const Record& record) {
   for (const auto& [name, value] : record.result.metrics) std::cerr << " " << name << "=" << value;
   const Tally& tally = record.result.tally;
   if (tally.wrong() > 0) {
-    std::cerr << " LOST=" << tally.lost << " REPEATED=" << tally.repeated << " DISORDERED=" << tally.disordered
+    std::cerr << " LOST=" << tally.lost << " DUPLICATED=" << tally.repeated << " REORDERED=" << tally.disordered
               << " ENDED=" << tally.ended;
   }
   std::cerr << "\n";
@@ -212,7 +224,7 @@ RowResults runOnce(const Row& row, const std::vector<ServerKind>& kinds, const O
     results = alone != nullptr ? RowResults{(*alone)(*servers.front(), options.sizes)}
                                : std::get<Row::Together>(row.run)(servers, options.sizes);
   } catch (const std::exception& problem) {
-    std::cerr << "  broke: " << problem.what() << "\n";
+    std::cerr << "  failed: " << problem.what() << "\n";
     for (const auto& server : servers) std::cerr << server->output();
   }
   alarm(0);
@@ -226,7 +238,7 @@ int main(int argc, char** argv) {
   raiseDescriptorLimit();
   killServersOnSignals();
   const std::vector<int> cpus = allowedCpus();
-  if (cpus.size() < 2) std::cerr << "warning: one CPU for client and server: figures will be poor\n";
+  if (cpus.size() < 2) std::cerr << "warning: the client and the server share one CPU, so the results are unreliable\n";
   pinTo(cpus.front());
 
   std::ofstream json;
@@ -250,7 +262,8 @@ int main(int argc, char** argv) {
       }
     }
   }
-  const std::string table = pageParts(records, options.runs) + "<!-- bench:goals -->\n\n" + goalsTable(records);
+  const std::string table = pageParts(records, options.runs) + "<!-- bench:goals -->\n\n" + goalsTable(records) + "\n" +
+                            logTargetsTable(records);
   if (!options.chart.empty()) std::ofstream(options.chart) << chartOf(records);
   if (options.markdown.empty())
     std::cout << table;

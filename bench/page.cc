@@ -6,6 +6,7 @@
 #include <sstream>
 #include <unistd.h>
 
+#include "bench/log_tables.h"
 #include "bench/rows/answers.h"
 
 namespace sse::bench {
@@ -33,59 +34,62 @@ struct Table {
 
 const std::vector<Column> kBrokers{
     {Ours, "sse-cluster"}, {Nchan, "Nchan"}, {Mercure, "Mercure"}, {Centrifugo, "Centrifugo with SSE"}};
-const Line kFanOut{{"fanout-64", "events_per_s"}, "one event for 10,000 subscribers: deliveries/s"};
-const Line kPublishes{{"publish-32x1", "acknowledged_per_s"}, "32 connections: publishes/s"};
-const Line kIdle{{"idle", "bytes_per_subscriber"}, "an idle subscriber, without the kernel: bytes"};
-const Line kLatency{{"latency", "p99_us"}, "delivery time, p99: µs"};
-const Line kAppends{{"durable", "many_cpu_us_per_publish"}, "an append to one of 64 Durable Streams: µs of CPU"};
-const Line kSynced{{"durable", "stored_acknowledged_per_s"}, "the same with a sync of the disk: appends/s"};
+const Line kFanOut{{"fanout-64", "events_per_s"}, "Fan-out to 10,000 subscribers (deliveries/s)"};
+const Line kPublishes{{"publish-32x1", "acknowledged_per_s"}, "Publishing over 32 connections (events/s)"};
+const Line kIdle{{"idle", "bytes_per_subscriber"}, "Memory per idle subscriber, excluding the kernel (bytes)"};
+const Line kLatency{{"latency", "p99_us"}, "Delivery latency, p99 (µs)"};
+const Line kAppends{{"durable", "many_cpu_us_per_publish"}, "CPU per append, 64 streams (µs)"};
+const Line kSynced{{"durable", "stored_acknowledged_per_s"}, "Appends synced to disk, 64 streams (appends/s)"};
 
 const std::vector<Table> kTables{
     {"headline", kBrokers, {kFanOut, kPublishes, kIdle, kLatency}},
-    {"headline-durable", {{Durable, "sse-cluster"}, {Electric, "Electric's server"}}, {kAppends, kSynced}},
+    {"headline-durable", {{Durable, "sse-cluster"}, {Electric, "Electric's server"}}, {kAppends}},
+    {"log-headline",
+     {{Ours, "sse-cluster"}, {Electric, "Electric's server"}},
+     {{{"log-durable", "per_s"}, kSynced.title}}},
     {"brokers",
-     {kBrokers[0], {Hub, "as a Mercure hub"}, kBrokers[1], kBrokers[2], kBrokers[3]},
+     {kBrokers[0], {Hub, "sse-cluster as a Mercure hub"}, kBrokers[1], kBrokers[2], kBrokers[3]},
      {kFanOut,
-      {{"burst-8", "events_per_s"}, "the same, 8 events in one write"},
-      {{"many", "deliveries_per_s"}, "10,000 channels of one subscriber: deliveries/s"},
+      {{"burst-8", "events_per_s"}, "Fan-out in bursts of 8 events (deliveries/s)"},
+      {{"many", "deliveries_per_s"}, "10,000 channels with one subscriber each (deliveries/s)"},
       kPublishes,
-      {{"publish-stored", "acknowledged_per_s"}, "64 connections, with a sync of the disk: publishes/s"},
+      {{"publish-stored", "acknowledged_per_s"}, "Publishing over 64 connections, synced to disk (events/s)"},
       kIdle,
-      {{"latency", "p50_us"}, "delivery time, p50: µs"},
+      {{"latency", "p50_us"}, "Delivery latency, p50 (µs)"},
       kLatency}},
     {"floor",
-     {kBrokers[0], {Floor, "floor"}, kBrokers[1]},
-     {{{"fanout-64", "cpu_us_per_event"}, "a delivery to one of 10,000 subscribers"},
-      {{"many", "cpu_us_per_delivery"}, "a publish and its delivery, 10,000 channels"},
-      {{"publish-1x1", "cpu_us_per_publish"}, "a publish, one at a time"},
-      {{"publish-4x32", "cpu_us_per_publish"}, "a publish, 128 on their way"},
-      {{"connect", "cpu_us_per_connect"}, "a connect, 400 in the queue"}}},
+     {kBrokers[0], {Floor, "Floor"}, kBrokers[1]},
+     {{{"fanout-64", "cpu_us_per_event"}, "Delivery, in a fan-out to 10,000 subscribers"},
+      {{"many", "cpu_us_per_delivery"}, "Publish and delivery, with 10,000 channels"},
+      {{"publish-1x1", "cpu_us_per_publish"}, "Publish, one request at a time"},
+      {{"publish-4x32", "cpu_us_per_publish"}, "Publish, 128 requests in flight"},
+      {{"connect", "cpu_us_per_connect"}, "New connection, 400 in the accept queue"}}},
     {"durable",
-     {{Durable, "sse-cluster"}, {Electric, "Electric's server"}, {Reference, "the server for Node.js"}},
-     {{{"durable", "one_cpu_us_per_publish"}, "an append, one at a time: µs of CPU"},
+     {{Durable, "sse-cluster"}, {Electric, "Electric's server"}, {Reference, "Node.js reference server"}},
+     {{{"durable", "one_cpu_us_per_publish"}, "CPU per append, one request at a time (µs)"},
       kAppends,
       kSynced,
-      {{"durable", "live_cpu_us_per_event"}, "a delivery to one of 1,000 readers: µs of CPU"}}},
+      {{"durable", "live_cpu_us_per_event"}, "CPU per delivery, 1,000 readers (µs)"}}},
     {"million",
-     {{Ours, "bytes of a stream"}},
-     {{{"million", "one_bytes"}, "one channel"},
-      {{"million", "shared_bytes"}, "three channels that all share"},
-      {{"million", "own_bytes"}, "three channels of its own"}}},
+     {{Ours, "Memory per stream (bytes)"}},
+     {{{"million", "one_bytes"}, "One channel"},
+      {{"million", "shared_bytes"}, "Three shared channels"},
+      {{"million", "own_bytes"}, "Three private channels"}}},
     {"values",
-     {kBrokers[0], {Ours, "NATS' key-value store", "nats_"}},
-     {{{"values", "bytes"}, "a value: bytes of memory"},
-      {{"values", "snapshot_cpu_s"}, "a snapshot of all: seconds of CPU"},
-      {{"values", "part_ms"}, "a thousand among them: ms until the reader has all"}}},
+     {kBrokers[0], {Ours, "NATS key-value store", "nats_"}},
+     {{{"values", "bytes"}, "Memory per value (bytes)"},
+      {{"values", "snapshot_cpu_s"}, "CPU time for a snapshot of all values (s)"},
+      {{"values", "part_ms"}, "Time to read 1,000 of the values (ms)"}}},
     {"features",
      {kBrokers[0]},
-     {{{"http2", "cpu_us_per_event"}, "HTTP/2, 200 streams a connection: µs of CPU for a delivery"},
-      {{"tls", "cpu_ratio"}, "TLS: CPU for a delivery, to that without"},
-      {{"tls", "bytes_per_subscriber"}, "TLS: bytes of an idle subscriber"},
-      {{"gzip", "cpu_ratio"}, "gzip: CPU, to that without"},
-      {{"gzip", "wire_ratio"}, "gzip: times fewer bytes on the wire"},
-      {{"publish-jwt", "cpu_ratio"}, "a known JWT: CPU for a publish, to that without"},
-      {{"relay", "reader_cpu_us"}, "the relay: µs of CPU for an event at each other node"},
-      {{"relay", "added_p50_us"}, "the relay: µs more until delivery, p50"}}},
+     {{{"http2", "cpu_us_per_event"}, "HTTP/2, 200 streams per connection: CPU per delivery (µs)"},
+      {{"tls", "cpu_ratio"}, "TLS: CPU per delivery (ratio)"},
+      {{"tls", "bytes_per_subscriber"}, "TLS: memory per idle subscriber (bytes)"},
+      {{"gzip", "cpu_ratio"}, "gzip: CPU per delivery (ratio)"},
+      {{"gzip", "wire_ratio"}, "gzip: compression factor on the wire"},
+      {{"publish-jwt", "cpu_ratio"}, "Cached JWT: CPU per publish (ratio)"},
+      {{"relay", "reader_cpu_us"}, "Relay: CPU per event on each receiving node (µs)"},
+      {{"relay", "added_p50_us"}, "Relay: added delivery latency, p50 (µs)"}}},
 };
 
 std::string partOf(const std::string& name, const std::string& text) {
@@ -115,11 +119,12 @@ std::string textOf(const Table& table, const std::vector<Record>& records) {
 std::string answersTable(const std::vector<Record>& records) {
   if (std::ranges::find(records, "answers", &Record::row) == records.end()) return {};
   std::string text =
-      "| | all nodes | control thread | engine | ten together: all nodes | control thread | engine |\n"
+      "| | All nodes | Control thread | Storage server | All nodes (×10) | Control thread (×10) | "
+      "Storage server (×10) |\n"
       "| --- | ---: | ---: | ---: | ---: | ---: | ---: |\n";
   for (const auto& setup : answerSetups()) {
     text.append("| ").append(setup.title());
-    for (const size_t together : kPiecesTogether) {
+    for (const size_t together : kChunksPerWrite) {
       for (const char* part : kAnswerParts) {
         text.append(" | ").append(show(medianOf(records, {"answers", setup.metric(together, part)}, Ours)));
       }
@@ -138,12 +143,22 @@ std::string processorName() {
   return "unknown processor";
 }
 
+std::string hardwareText() {
+  return "Machine: " + processorName() + ", " + std::to_string(sysconf(_SC_NPROCESSORS_ONLN)) + " CPUs.";
+}
+
 std::string machineText(const std::vector<Record>& records, size_t runs) {
+  if (std::ranges::all_of(records, isLogRow, &Record::row)) return {};
   double wrong = 0;
   for (const auto server : {Ours, Hub, Durable}) wrong += wrongOf(records, server).value_or(0);
-  return "Machine: " + processorName() + ", " + std::to_string(sysconf(_SC_NPROCESSORS_ONLN)) + " CPUs. Medians of " +
-         std::to_string(runs) +
-         " repeats. Events that sse-cluster lost, repeated or gave out of order: " + show(wrong) + ".\n";
+  return hardwareText() + " Results are medians of " + std::to_string(runs) +
+         " runs. Events that sse-cluster lost, duplicated or reordered: " + show(wrong) +
+         ".\nIn benchmarks with a persistent transport, the event log is full, with a size limit of " +
+         std::to_string(kSmallLogBytes / kMiB) + " MiB.\n";
+}
+
+std::string withCaption(const std::string& table, const std::string& caption) {
+  return table.empty() ? "" : table + "\n" + caption + "\n";
 }
 
 }  // namespace
@@ -151,7 +166,11 @@ std::string machineText(const std::vector<Record>& records, size_t runs) {
 std::string pageParts(const std::vector<Record>& records, size_t runs) {
   std::string text = partOf("machine", machineText(records, runs));
   for (const auto& table : kTables) text += partOf(table.name, textOf(table, records));
-  return text + partOf("answers", answersTable(records));
+  text += partOf("answers", answersTable(records));
+  const std::string medians = " Results and ratios are medians of " + std::to_string(runs) + " runs.";
+  text += partOf("log-publishing", withCaption(logTable(records), hardwareText() + medians));
+  text += partOf("log-capacity", logCapacityTable(records));
+  return text + partOf("log-startup", withCaption(startupTable(records), hardwareText()));
 }
 
 std::string chartOf(const std::vector<Record>& records) {

@@ -1,5 +1,5 @@
 #pragma once
-// The figures of docs/performance.md and of README.md, without goals.
+// The figures for docs/performance.md, docs/sizing.md and README.md, without targets.
 #include <string>
 #include <vector>
 
@@ -7,7 +7,7 @@
 
 namespace sse::bench {
 
-/// Markdown in parts, each behind a line `<!-- bench:NAME -->`. What was not measured is left out.
+/// Markdown in parts, each after a line `<!-- bench:NAME -->`. What was not measured is left out.
 std::string pageParts(const std::vector<Record>& records, size_t runs);
 
 /// Bars for the deliveries and publishes of each server, as SVG.

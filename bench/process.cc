@@ -158,6 +158,15 @@ int64_t Process::cpuNs(std::string_view thread) const {
   return total;
 }
 
+uint64_t Process::writtenBytes() const {
+  std::ifstream file("/proc/" + std::to_string(pid_) + "/io");
+  std::string key;
+  for (uint64_t value = 0; file >> key >> value;) {
+    if (key == "wchar:") return value;
+  }
+  return 0;
+}
+
 uint64_t Process::anonymousBytes() const {
   uint64_t total = 0;
   for (const pid_t pid : group_) {

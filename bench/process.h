@@ -13,6 +13,9 @@ void pinTo(int cpu);
 /// The CPUs this process may use, ascending.
 std::vector<int> allowedCpus();
 
+/// The CPU of the benchmark's clients, once this process is pinned.
+inline int clientCpu() { return allowedCpus().front(); }
+
 /// Lets this process open as many descriptors as the system grants.
 void raiseDescriptorLimit();
 
@@ -47,6 +50,9 @@ class Process {
 
   /// `Anonymous` of smaps_rollup, in bytes, over the group.
   uint64_t anonymousBytes() const;
+
+  /// Bytes that the process has passed to write calls: `wchar` of /proc/PID/io.
+  uint64_t writtenBytes() const;
 
  private:
   pid_t pid_;

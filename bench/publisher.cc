@@ -1,5 +1,6 @@
 #include "bench/publisher.h"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
@@ -22,7 +23,7 @@ size_t bodyLength(std::string_view head) {
     if (head.size() - at < kName.size() || strncasecmp(head.data() + at, kName.data(), kName.size()) != 0) continue;
     return std::strtoul(head.data() + at + kName.size(), nullptr, 10);
   }
-  throw std::runtime_error("publisher: an answer without Content-Length: " + std::string(head));
+  throw std::runtime_error("publisher: a response without Content-Length: " + std::string(head));
 }
 
 }  // namespace
@@ -47,7 +48,7 @@ void Publisher::send(std::string_view requests, uint64_t count) {
 void Publisher::drain() {
   const auto answered = [this] { return answered_; };
   if (!poller_.until([this] { return outstanding() == 0; }, answered)) {
-    throw std::runtime_error("publisher: " + std::to_string(outstanding()) + " publishes unanswered for seconds");
+    throw std::runtime_error("publisher: " + std::to_string(outstanding()) + " publishes timed out");
   }
 }
 
@@ -91,6 +92,10 @@ uint64_t Publisher::parse() {
     if (!head.starts_with("HTTP/1.1 2")) throw std::runtime_error("publisher: expected 2xx, got: " + std::string(head));
     const size_t size = end + 4 + bodyLength(head);
     if (rest.size() < size) break;
+    if (head.starts_with("HTTP/1.1 207")) {
+      const auto failed = rest.substr(std::min(rest.find(R"("status")"), size), 300);
+      throw std::runtime_error("publisher: a line of a batch was rejected: " + std::string(failed));
+    }
     used += size;
     ++count;
   }

@@ -11,6 +11,10 @@
 
 namespace sse::bench {
 
+inline constexpr uint64_t kMiB = uint64_t{1} << 20;
+/// The size limit of the event log in rows that are not about the log itself.
+inline constexpr uint64_t kSmallLogBytes = 4 * kMiB;
+
 /// How large and how long. `quick()` is a smoke test of the bench itself: its figures mean nothing.
 struct Sizes {
   size_t fanout = 10'000;
@@ -27,8 +31,13 @@ struct Sizes {
   size_t million = 5'000;   // connections of 200 streams
   size_t heartbeat_s = 25;  // of their node
   size_t values = 1'000'000;
+  size_t log_channels = 20'000;
+  uint64_t log_bytes = 32 * kMiB;
+  uint64_t large_log_bytes = 1'024 * kMiB;  // for measuring startup
 
-  static Sizes quick() { return {500, 500, 1'000, 200, 200, 10, 100, 100, 1, 0.2, 100, 25, 1, 5'000}; }
+  static Sizes quick() {
+    return {500, 500, 1'000, 200, 200, 10, 100, 100, 1, 0.2, 100, 25, 1, 5'000, 1'000, 8 * kMiB, 8 * kMiB};
+  }
 };
 
 struct RowResult {
@@ -84,6 +93,15 @@ RowResult runGossip(Server& server, const Sizes& sizes);
 RowResult runTenfold(Server& server, const Sizes& sizes);
 RowResult runFlood(Server& server, const Sizes& sizes);
 RowResults runDurable(const Servers& servers, const Sizes& sizes);
+RowResults runLogRedis(const Servers& servers, const Sizes& sizes);
+RowResults runLogRedisRate(const Servers& servers, const Sizes& sizes);
+RowResults runLogDisk(const Servers& servers, const Sizes& sizes);
+RowResults runLogDurable(const Servers& servers, const Sizes& sizes);
+RowResults runStartupDisk(const Servers& servers, const Sizes& sizes);
+RowResults runStartupRedis(const Servers& servers, const Sizes& sizes);
+
+/// Creates the Durable Streams 0 to `count - 1`. Throws std::runtime_error.
+void createDurableStreams(const Server& server, size_t count);
 
 /// Publisher i keeps `window` requests for channel i in flight, which nobody reads. The servers take turns.
 RowResults publishOnly(const Servers& servers, const Sizes& sizes, size_t publishers, size_t window);

@@ -35,7 +35,8 @@ double metricOf(uint16_t port, const std::string& name) {
 void awaitMetric(uint16_t port, const std::string& name, double least) {
   const int64_t limit = nowNs() + kPatienceNs;
   while (metricOf(port, name) < least) {
-    if (nowNs() > limit) throw std::runtime_error("waited in vain for " + name + " " + std::to_string(least));
+    if (nowNs() > limit)
+      throw std::runtime_error("timed out waiting for " + name + " to reach " + std::to_string(least));
     usleep(kLookUs);
   }
 }

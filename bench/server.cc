@@ -17,7 +17,7 @@ namespace sse::bench {
 
 namespace {
 
-constexpr int kStartSeconds = 15;
+constexpr int kStartSeconds = 300;  // a node may have to migrate a large event log
 
 std::string nginxConfig(const std::string& folder, uint16_t port, const std::string& module) {
   std::string text = "load_module " + module + ";\ndaemon off;\nworker_processes 1;\nworker_rlimit_nofile 20000;\n";
@@ -76,7 +76,7 @@ void makeCertificate(const std::string& certificate, const std::string& key) {
       "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=bench -addext "
       "subjectAltName=DNS:bench -out " +
       certificate + " -keyout " + key + " 2>/dev/null";
-  if (std::system(command.c_str()) != 0) throw std::runtime_error("tls: openssl made no certificate");
+  if (std::system(command.c_str()) != 0) throw std::runtime_error("tls: openssl failed to create a certificate");
 }
 
 bool answers(ServerKind kind, uint16_t port) {
@@ -109,6 +109,7 @@ bool Programs::has(ServerKind kind) const {
     case ServerKind::Centrifugo: return executable(centrifugo);
     case ServerKind::Reference: return !reference.empty();
     case ServerKind::Electric: return executable(electric);
+    case ServerKind::Previous: return !previous.empty();
   }
   return false;
 }
@@ -125,9 +126,16 @@ Server::Server(ServerKind kind, const Programs& programs, int cpu, Neighbours ne
       flags_(std::move(flags)),
       health_port_(front == Front::Tls ? freePort() : port_),
       folder_(makeFolder()) {
+  if (kind == ServerKind::Previous) {
+    programs_.ours = programs_.previous + "/bin/sse-cluster";
+    programs_.plugins = programs_.previous + "/plugins";
+  }
   try {
-    process_ = std::make_unique<Process>(prepare(), cpu, path("output"));
+    const auto command = prepare();
+    const int64_t started = nowNs();
+    process_ = std::make_unique<Process>(command, cpu, path("output"));
     awaitAnswer();
+    startup_seconds_ = static_cast<double>(nowNs() - started) / 1e9;
     process_->refresh();
   } catch (...) {
     process_.reset();
@@ -157,16 +165,18 @@ std::unique_ptr<Server> Server::secured() const {
   return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), Front::Tls));
 }
 
-std::unique_ptr<Server> Server::twin(std::vector<std::string> flags) const {
-  return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), Front::Plain, std::move(flags)));
+std::unique_ptr<Server> Server::twin(std::vector<std::string> flags) const { return twin(kind_, std::move(flags)); }
+
+std::unique_ptr<Server> Server::twin(ServerKind kind, std::vector<std::string> flags) const {
+  return std::unique_ptr<Server>(new Server(kind, programs_, cpu_, Neighbours(), Front::Plain, std::move(flags)));
 }
 
 std::unique_ptr<Server> Server::guarded() const {
   return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), Front::Jwt));
 }
 
-std::unique_ptr<Server> Server::storing() const {
-  return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), Front::Stored));
+std::unique_ptr<Server> Server::storing(std::vector<std::string> flags) const {
+  return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), Front::Stored, std::move(flags)));
 }
 
 std::unique_ptr<Server> Server::telling() const {
@@ -207,6 +217,7 @@ std::vector<std::string> Server::prepare() const {
       return {programs_.nginx, "-p", folder_, "-e", "stderr", "-c", path("nginx.conf")};
     case ServerKind::Ours:
     case ServerKind::Durable:
+    case ServerKind::Previous:
     case ServerKind::Hub: return ourCommand();
     case ServerKind::Mercure: return mercureCommand(programs_.mercure, folder_, port_, front_ == Front::Stored);
     case ServerKind::Centrifugo: return centrifugoCommand(programs_.centrifugo, folder_, port_, programs_.engine);
@@ -220,9 +231,9 @@ void Server::awaitAnswer() {
   const int64_t limit = nowNs() + int64_t{kStartSeconds} * 1'000'000'000;
   while (!answers(kind_, health_port_)) {
     if (!process_->alive() || nowNs() > limit) {
-      throw std::runtime_error(std::string(nameOf(kind_)) + ": does not answer; its output:\n" + output());
+      throw std::runtime_error(std::string(nameOf(kind_)) + ": did not become ready; its output:\n" + output());
     }
-    usleep(20'000);
+    usleep(5'000);
   }
 }
 

@@ -19,6 +19,7 @@ struct Programs {
   std::string nchan_module = "/usr/lib/nginx/modules/ngx_nchan_module.so";
   std::string ours;
   std::string plugins;
+  std::string previous;             ///< the build directory of an earlier version; empty: not measured
   std::string mercure;              ///< empty: not measured
   std::string centrifugo;           ///< the same
   std::string electric;             ///< the same
@@ -62,16 +63,21 @@ class Server {
   std::unique_ptr<Server> secured() const;
   /// Another node of ours on the same CPU, alone like this one. `flags` are added to its command line.
   std::unique_ptr<Server> twin(std::vector<std::string> flags = {}) const;
+  /// Like the above, but the new node of this build has the given kind: Ours, Hub or Durable.
+  std::unique_ptr<Server> twin(ServerKind kind, std::vector<std::string> flags) const;
   /// Another node of ours on the same CPU that asks for a token.
   std::unique_ptr<Server> guarded() const;
   /// Another server of the same kind on the same CPU that keeps its events in a file: ours, Mercure, or one of Durable
-  /// Streams.
-  std::unique_ptr<Server> storing() const;
+  /// Streams. Only a node of ours gets `flags`.
+  std::unique_ptr<Server> storing(std::vector<std::string> flags = {}) const;
 
   /// Another node of ours on the same CPU that tells who reads a channel.
   std::unique_ptr<Server> telling() const;
 
   ServerKind kind() const { return kind_; }
+  const Programs& programs() const { return programs_; }
+  /// The time from starting the process until it was ready.
+  double startupSeconds() const { return startup_seconds_; }
   int cpu() const { return cpu_; }
   uint16_t port() const { return port_; }
   uint16_t gossipPort() const { return gossip_port_; }
@@ -101,6 +107,7 @@ class Server {
   uint16_t health_port_;
   std::string folder_;
   std::unique_ptr<Process> process_;
+  double startup_seconds_ = 0;
 };
 
 }  // namespace sse::bench

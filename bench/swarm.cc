@@ -28,7 +28,7 @@ void Subscriber::ready(uint32_t) {
     if (got < 0 && errno == EAGAIN) return;
     if (got <= 0) {
       swarm_->poller_.remove(fd_);
-      if (!open_) throw std::runtime_error("subscriber: closed before it was answered");
+      if (!open_) throw std::runtime_error("subscriber: the connection closed before the response");
       ++swarm_->tally_.ended;
       return;
     }
@@ -106,7 +106,7 @@ void Swarm::open(size_t index, const std::string& request) {
 void Swarm::awaitAnswers(size_t count) {
   const auto answered = [this] { return static_cast<uint64_t>(answered_); };
   if (!poller_.until([&] { return answered_ >= count; }, answered)) {
-    throw std::runtime_error("subscribers: no answers for seconds, " + std::to_string(answered_) + " so far");
+    throw std::runtime_error("subscribers: timed out after " + std::to_string(answered_) + " responses");
   }
 }
 

@@ -98,7 +98,7 @@ class Delivery : public Workload {
     const uint64_t before = crowd_->answered();
     crowd_->run(window_, seconds);
     swarm_.await(crowd_->answered());
-    if (swarm_.tally().received != crowd_->answered()) throw std::runtime_error("events were lost or repeated");
+    if (swarm_.tally().received != crowd_->answered()) throw std::runtime_error("events were lost or duplicated");
     return crowd_->answered() - before;
   }
 

@@ -37,4 +37,4 @@ for await (const line of createInterface({ input: program.stdout })) {
   costs = [];
 }
 process.exitCode = await ended;
-if (process.exitCode === 0) console.log(`in sum: ${worst(verdicts)}`);
+if (process.exitCode === 0) console.log(`overall: ${worst(verdicts)}`);

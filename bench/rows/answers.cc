@@ -1,15 +1,17 @@
-// What a piece of an answer costs the nodes and their engine. In each round all writers send, and wait for all readers.
+// The CPU time per chunk of an LLM response, in the nodes and the storage server. In each round, all writers send and
+// then wait for all subscribers.
 #include "bench/rows/answers.h"
 
 #include <algorithm>
-#include <cstdio>
-#include <deque>
 #include <stdexcept>
 #include <sys/socket.h>
 
+#include "bench/batch_publisher.h"
 #include "bench/engine_server.h"
-#include "bench/publisher.h"
+#include "bench/log_cluster.h"
+#include "bench/redis_streams.h"
 #include "bench/row.h"
+#include "bench/run_clients.h"
 #include "bench/scrape.h"
 #include "bench/sockets.h"
 
@@ -18,16 +20,15 @@ namespace sse::bench {
 namespace {
 
 constexpr size_t kAnswers = 192;  // the same number at each of 1, 3 or 8 nodes
-constexpr size_t kPieceBytes = 150;
 
-/// The processes of a setup. The engine runs on the client's CPU.
+/// The processes of a setup. The storage server runs on the client's CPU.
 struct Cluster {
   Cluster(const Server& model, const AnswerSetup& setup) {
     const std::string& transport = setup.transport;
     if (transport == "disk") {
-      nodes.push_back(model.storing());
+      nodes.push_back(model.storing({"--disk.max_size", sizeOption(kSmallLogBytes)}));
     } else if (transport == "relay") {
-      // Each joins by all before it, as a rumour may miss a node for half a minute.
+      // Each node lists all earlier ones, because gossip can take half a minute to reach a node.
       for (std::string hosts; nodes.size() < setup.nodes;) {
         const auto port = std::to_string(freePort());
         hosts.append(hosts.empty() ? "" : ",").append("127.0.0.1:").append(port);
@@ -37,13 +38,21 @@ struct Cluster {
       for (const auto& node : nodes)
         awaitMetric(node->port(), "sse_relay_links", 2.0 * static_cast<double>(nodes.size() - 1));
     } else {
-      engine = std::make_unique<EngineServer>(transport == "nats" ? Engine::Nats : Engine::Redis, allowedCpus().front(),
-                                              "everysec");
+      engine =
+          std::make_unique<EngineServer>(transport == "nats" ? Engine::Nats : Engine::Redis, clientCpu(), "everysec");
       std::vector<std::string> flags{"--transport", transport, "--" + transport + ".servers",
                                      "127.0.0.1:" + std::to_string(engine->port())};
-      if (setup.packs) flags.push_back("--" + transport + ".pack=true");
+      flags.push_back("--" + transport + ".max_bytes=" + sizeOption(kSmallLogBytes));
+      if (!setup.option.empty()) flags.push_back("--" + transport + "." + setup.option + "=true");
       while (nodes.size() < setup.nodes) nodes.push_back(model.twin(flags));
     }
+  }
+
+  std::vector<uint16_t> ports() const {
+    std::vector<uint16_t> all;
+    all.reserve(nodes.size());
+    for (const auto& node : nodes) all.push_back(node->port());
+    return all;
   }
 
   /// CPU so far, in the order of kAnswerParts.
@@ -61,46 +70,7 @@ struct Cluster {
   std::vector<std::unique_ptr<Server>> nodes;
 };
 
-/// Open PUTs of lines. Each has its reader at the next node.
-class NodeClients {
- public:
-  explicit NodeClients(const Cluster& cluster) {
-    const size_t count = cluster.nodes.size();
-    for (size_t at = 0; at < count; ++at) {
-      auto& readers = readers_.emplace_back(poller_, cluster.nodes[(at + 1) % count]->port());
-      readers.connect(kAnswers / count, [&](size_t i) { return subscribeRequest(i * count + at); });
-    }
-    for (size_t channel = 0; channel < kAnswers; ++channel) {
-      auto& writer = writers_.emplace_back(poller_, cluster.nodes[channel % count]->port());
-      writer.send("PUT /publish/" + std::to_string(channel) +
-                      " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: "
-                      "chunked\r\n\r\n",
-                  0);
-    }
-  }
-
-  void round(size_t together) {
-    std::string lines;
-    for (size_t i = 0; i < together; ++i) lines.append(dataOf(sent_++, kPieceBytes)).append("\n");
-    std::array<char, 24> size{};
-    std::snprintf(size.data(), size.size(), "%zx\r\n", lines.size());
-    const std::string chunk = size.data() + lines + "\r\n";
-    for (auto& writer : writers_) writer.send(chunk, 0);
-    for (auto& readers : readers_) {
-      if (!readers.await(sent_ * readers.size()) || readers.tally().wrong() > 0) {
-        throw std::runtime_error("pieces were lost, repeated or out of order");
-      }
-    }
-  }
-
- private:
-  Poller poller_;
-  std::deque<Swarm> readers_;
-  std::deque<Publisher> writers_;
-  uint64_t sent_ = 0;
-};
-
-/// The baseline: a stream of Redis for each answer, an XADD for each piece, and a reader that waits in XREAD.
+/// The baseline: a Redis stream for each response, an XADD for each chunk, and a reader that waits in XREAD.
 class RedisClients {
  public:
   explicit RedisClients(uint16_t port) {
@@ -120,7 +90,7 @@ class RedisClients {
     for (size_t i = 0; i < together; ++i) {
       const auto before = std::to_string(sent_) + "-0";
       const auto id = std::to_string(++sent_) + "-0";
-      const auto data = dataOf(sent_, kPieceBytes);
+      const auto data = dataOf(sent_, kChunkBytes);
       for (const auto& pair : pairs_) sendCommand(pair.reader, {"XREAD", "BLOCK", "0", "STREAMS", pair.key, before});
       for (const auto& pair : pairs_) sendCommand(pair.writer, {"XADD", pair.key, id, "data", data});
       for (const auto& pair : pairs_) {
@@ -138,18 +108,14 @@ class RedisClients {
   };
 
   static void sendCommand(int fd, std::initializer_list<std::string_view> words) {
-    std::string command = "*";
-    command.append(std::to_string(words.size())).append("\r\n");
-    for (const auto word : words)
-      command.append("$").append(std::to_string(word.size())).append("\r\n").append(word).append("\r\n");
-    sendAll(fd, command);
+    sendAll(fd, encodeRedisCommand(words));
   }
 
   static void awaitReply(int fd, std::string_view end) {
     std::array<char, 512> buffer{};
     for (std::string reply; !reply.ends_with(end);) {
       const ssize_t got = reply.starts_with('-') ? 0 : recv(fd, buffer.data(), buffer.size(), 0);
-      if (got <= 0) throw std::runtime_error("redis: expected a piece or its id, got: " + reply);
+      if (got <= 0) throw std::runtime_error("redis: expected a chunk or its id, got: " + reply);
       reply.append(buffer.data(), static_cast<size_t>(got));
     }
   }
@@ -160,39 +126,44 @@ class RedisClients {
 
 template <typename Clients>
 void measure(const AnswerSetup& setup, const Cluster& cluster, Clients clients, double seconds, RowResult& result) {
-  for (const size_t together : kPiecesTogether) {
+  for (const size_t together : kChunksPerWrite) {
     if (setup.nodes == 0 && together > 1) continue;
-    clients.round(together);
+    // The log must be full of records of the measured kind, because evicting them is part of the cost.
+    const bool has_log = setup.nodes > 0 && setup.transport != "relay";
+    const size_t warm_up_rounds = 1 + (has_log ? kSmallLogBytes / (together * kAnswers * kChunkBytes) : 0);
+    for (size_t round = 0; round < warm_up_rounds; ++round) clients.round(together);
     const auto before = cluster.cpuNs();
     const int64_t end = nowNs() + static_cast<int64_t>(seconds * 1e9);
-    size_t pieces = 0;
-    for (; nowNs() < end; pieces += together * kAnswers) clients.round(together);
+    size_t chunks = 0;
+    for (; nowNs() < end; chunks += together * kAnswers) clients.round(together);
     const auto after = cluster.cpuNs();
     for (size_t part = 0; part < kAnswerParts.size(); ++part) {
       const auto us = static_cast<double>(after.at(part) - before.at(part)) / 1e3;
       if (after.at(part) > 0)
-        result.metrics[setup.metric(together, kAnswerParts.at(part))] = us / static_cast<double>(pieces);
+        result.metrics[setup.metric(together, kAnswerParts.at(part))] = us / static_cast<double>(chunks);
     }
-    result.tally.received += pieces;
+    result.tally.received += chunks;
   }
 }
 
 }  // namespace
 
 std::string AnswerSetup::title() const {
-  if (nodes == 0) return "Redis Streams by hand";
-  return transport + (packs ? " with packs, " : ", ") + std::to_string(nodes) + (nodes == 1 ? " node" : " nodes");
+  if (nodes == 0) return "Redis Streams used directly";
+  const std::string with = option.empty() ? "" : " with `" + transport + "." + option + "`";
+  return "`" + transport + "`" + with + ", " + std::to_string(nodes) + (nodes == 1 ? " node" : " nodes");
 }
 
 std::string AnswerSetup::metric(size_t together, const char* part) const {
-  return transport + (packs ? "_packs_" : "_") + std::to_string(nodes) + "_" + part + "_us_" + std::to_string(together);
+  const std::string name = option.empty() ? transport : transport + "_" + option;
+  return name + "_" + std::to_string(nodes) + "_" + part + "_us_" + std::to_string(together);
 }
 
 std::vector<AnswerSetup> answerSetups() {
   std::vector<AnswerSetup> setups{{"redis", 0}, {"disk", 1}};
-  for (const auto& [transport, packs] :
-       {std::pair("relay", false), {"nats", false}, {"nats", true}, {"redis", false}, {"redis", true}}) {
-    for (const size_t nodes : {1U, 3U, 8U}) setups.push_back({transport, nodes, packs});
+  for (const auto& [transport, option] :
+       {std::pair("relay", ""), {"nats", ""}, {"nats", "pack"}, {"redis", ""}, {"redis", "pack"}, {"redis", "batch"}}) {
+    for (const size_t nodes : {1U, 3U, 8U}) setups.push_back({transport, nodes, option});
   }
   return setups;
 }
@@ -200,11 +171,12 @@ std::vector<AnswerSetup> answerSetups() {
 RowResult runAnswers(Server& server, const Sizes& sizes) {
   RowResult result;
   for (const auto& setup : answerSetups()) {
+    if (setup.option == "batch" && !supportsRedisBatches(server)) continue;
     const Cluster cluster(server, setup);
     if (setup.nodes == 0) {
       measure(setup, cluster, RedisClients(cluster.engine->port()), sizes.seconds / 2, result);
     } else {
-      measure(setup, cluster, NodeClients(cluster), sizes.seconds / 2, result);
+      measure(setup, cluster, RunClients(cluster.ports(), kAnswers), sizes.seconds / 2, result);
     }
   }
   return result;

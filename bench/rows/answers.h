@@ -6,15 +6,15 @@
 
 namespace sse::bench {
 
-/// Pieces in one write of a writer. Ten have waited when a log lags by 200 ms.
-inline constexpr std::array<size_t, 2> kPiecesTogether{1, 10};
+/// Chunks in one write. Ten is the backlog when storage lags by 200 ms.
+inline constexpr std::array<size_t, 2> kChunksPerWrite{1, 10};
 /// Whose CPU is measured: all nodes together, the busiest control thread, NATS or Redis.
 inline constexpr std::array<const char*, 3> kAnswerParts{"nodes", "control", "engine"};
 
 struct AnswerSetup {
   std::string transport;
-  size_t nodes = 0;  ///< 0: clients talk to Redis themselves
-  bool packs = false;
+  size_t nodes = 0;         ///< 0: clients talk to Redis themselves
+  std::string option = {};  ///< a boolean option of the transport that is enabled: `pack` or `batch`
 
   std::string title() const;
   std::string metric(size_t together, const char* part) const;

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "bench/batch_publisher.h"
 #include "bench/rotation.h"
 #include "bench/row.h"
 #include "bench/side.h"
@@ -16,13 +17,6 @@ namespace {
 constexpr size_t kStreams = 64;
 constexpr size_t kAppendBytes = 64;
 constexpr int kCreateSeconds = 10;
-
-void createStreams(const Server& server) {
-  for (size_t stream = 0; stream < kStreams; ++stream) {
-    const std::string answer = askOnce(server.port(), createRequest(stream), kCreateSeconds);
-    if (!answer.starts_with("HTTP/1.1 201")) throw std::runtime_error("create: expected 201, got: " + answer);
-  }
-}
 
 RowResults readLive(const Servers& servers, const Sizes& sizes) {
   Poller poller;
@@ -48,6 +42,13 @@ RowResults readLive(const Servers& servers, const Sizes& sizes) {
 
 }  // namespace
 
+void createDurableStreams(const Server& server, size_t count) {
+  for (size_t stream = 0; stream < count; ++stream) {
+    const std::string response = askOnce(server.port(), createRequest(stream), kCreateSeconds);
+    if (!response.starts_with("HTTP/1.1 201")) throw std::runtime_error("create: expected 201, got: " + response);
+  }
+}
+
 RowResults runDurable(const Servers& servers, const Sizes& sizes) {
   RowResults results(servers.size());
   const auto add = [&results](const std::string& prefix, const RowResults& parts) {
@@ -55,7 +56,7 @@ RowResults runDurable(const Servers& servers, const Sizes& sizes) {
       for (const auto& [name, value] : parts[at].metrics) results[at].metrics[prefix + name] = value;
     }
   };
-  for (const auto& server : servers) createStreams(*server);
+  for (const auto& server : servers) createDurableStreams(*server, kStreams);
   const RowResults live = readLive(servers, sizes);  // first, while the stream is short
   add("live_", live);
   for (size_t at = 0; at < live.size(); ++at) results[at].tally = live[at].tally;
@@ -65,7 +66,7 @@ RowResults runDurable(const Servers& servers, const Sizes& sizes) {
   Servers storing;
   for (const auto& server : servers) {
     server->process().hold();
-    createStreams(*storing.emplace_back(server->storing()));
+    createDurableStreams(*storing.emplace_back(storingWithFullLog(*server, kSmallLogBytes, kStreams)), kStreams);
   }
   add("stored_", publishOnly(storing, sizes, kStreams, 1));
   return results;

@@ -110,7 +110,7 @@ struct OrderRequests {
 class OrderReader final : public Watcher {
  public:
   OrderReader(Poller& poller, uint16_t port, uint64_t& bytes) : fd_(connectTo(port)), bytes_(bytes) {
-    if (inflateInit2(&z_, 16 + MAX_WBITS) != Z_OK) throw std::runtime_error("gzip: zlib does not start");
+    if (inflateInit2(&z_, 16 + MAX_WBITS) != Z_OK) throw std::runtime_error("gzip: cannot initialize zlib");
     sendAll(fd_, "GET /subscribe/0 HTTP/1.1\r\nHost: localhost\r\nAccept-Encoding: gzip\r\n\r\n");
     poller.add(fd_, EPOLLIN, *this);
   }
@@ -124,7 +124,7 @@ class OrderReader final : public Watcher {
   void ready(uint32_t) override {
     static std::array<char, 65'536> buffer;
     const ssize_t got = recv(fd_, buffer.data(), buffer.size(), MSG_DONTWAIT);
-    if (got <= 0) throw std::runtime_error("gzip: a stream has ended");
+    if (got <= 0) throw std::runtime_error("gzip: a stream ended unexpectedly");
     bytes_ += static_cast<size_t>(got);
     own_bytes += static_cast<size_t>(got);
     if (!checks) return;
@@ -160,7 +160,8 @@ class OrderReader final : public Watcher {
     z_.avail_in = static_cast<uInt>(bytes.size());
     z_.next_out = reinterpret_cast<Bytef*>(out.data());
     z_.avail_out = static_cast<uInt>(out.size());
-    if (inflate(&z_, Z_SYNC_FLUSH) != Z_OK || z_.avail_in > 0) throw std::runtime_error("gzip: a stream is broken");
+    if (inflate(&z_, Z_SYNC_FLUSH) != Z_OK || z_.avail_in > 0)
+      throw std::runtime_error("gzip: a stream cannot be decompressed");
     return out.erase(out.size() - z_.avail_out);
   }
 

@@ -45,7 +45,7 @@ class Writer {
       for (size_t i = 0; i < together_; ++i)
         out.append(before_).append(dataOf(sequence_++, kEventBytes)).append(behind_);
       publisher_.send(out, by_ == By::Post ? together_ : 0);
-      if (!reader_.await(sequence_)) throw std::runtime_error("an event did not reach its reader");
+      if (!reader_.await(sequence_)) throw std::runtime_error("an event did not reach its subscriber");
       publisher_.drain();
     } while (nowNs() < end);
   }
@@ -61,7 +61,7 @@ class Writer {
 
   /// Ends the body, which the node has to accept, and returns the CPU for an event in microseconds.
   double finish() {
-    if (reader_.tally().wrong() > 0) throw std::runtime_error("events were lost, repeated or out of order");
+    if (reader_.tally().wrong() > 0) throw std::runtime_error("events were lost, duplicated or out of order");
     if (by_ == By::Put) publisher_.send("0\r\n\r\n", 1);
     publisher_.drain();
     return cpu_ * 1e6 / static_cast<double>(events_);

@@ -1,6 +1,7 @@
 // Publishers that keep a window of requests in flight: to many channels, to nobody, to one subscriber.
 #include <deque>
 
+#include "bench/batch_publisher.h"
 #include "bench/crowd.h"
 #include "bench/rotation.h"
 #include "bench/row.h"
@@ -57,7 +58,7 @@ RowResults runPublishAlone(const Servers& servers, const Sizes& sizes) { return 
 /// Each event is on the disk before its publisher gets an answer.
 RowResults runPublishStored(const Servers& servers, const Sizes& sizes) {
   Servers storing;
-  for (const auto& server : servers) storing.push_back(server->storing());
+  for (const auto& server : servers) storing.push_back(storingWithFullLog(*server, kSmallLogBytes, 64));
   return publishOnly(storing, sizes, 64, 1);
 }
 RowResult runFlood(Server& server, const Sizes& sizes) { return publishAndDeliver(server, 1, 1, 64, sizes.seconds); }

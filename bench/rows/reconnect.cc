@@ -26,7 +26,7 @@ void readUntil(int fd, std::string& text, std::string_view end) {
   char buffer[16 * 1024];
   while (text.find(end) == std::string::npos) {
     const ssize_t got = recv(fd, buffer, sizeof buffer, 0);
-    if (got <= 0) throw std::runtime_error("reconnect: the stream that learns ids ended early");
+    if (got <= 0) throw std::runtime_error("reconnect: the stream that collects event IDs ended early");
     text.append(buffer, static_cast<size_t>(got));
   }
 }

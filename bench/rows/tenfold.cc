@@ -68,7 +68,7 @@ class Events {
 /// Waits until the readers have `total` events, each once and in order. Throws std::runtime_error otherwise.
 template <typename Readers>
 void expect(Readers& readers, uint64_t total) {
-  if (!readers.await(total) || readers.tally().wrong() > 0) throw std::runtime_error("events were lost or repeated");
+  if (!readers.await(total) || readers.tally().wrong() > 0) throw std::runtime_error("events were lost or duplicated");
 }
 
 /// The position that a new stream is told first.

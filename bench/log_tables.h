@@ -1,0 +1,23 @@
+#pragma once
+// The tables of the rows that measure full event logs. Each function returns an empty string if its rows did not run.
+#include <string>
+#include <vector>
+
+#include "bench/figures.h"
+
+namespace sse::bench {
+
+/// Whether this row's results belong to the tables here, which are published separately from the others.
+bool isLogRow(const std::string& row);
+
+/// Measured results of the rows `log-*` and `startup-*`, for docs/performance.md.
+std::string logTable(const std::vector<Record>& records);
+std::string startupTable(const std::vector<Record>& records);
+
+/// Throughput derived from the measured CPU times, for docs/sizing.md.
+std::string logCapacityTable(const std::vector<Record>& records);
+
+/// The results that have a target, and whether they meet it.
+std::string logTargetsTable(const std::vector<Record>& records);
+
+}  // namespace sse::bench
