@@ -17,7 +17,7 @@ theme:
   font: false
   logo: images/logo.svg
   favicon: images/logo.svg
-  features: [navigation.sections, navigation.footer, toc.integrate, content.code.copy]
+  features: [navigation.sections, navigation.footer, toc.integrate, content.code.copy, content.tabs.link]
   palette:
     - media: "(prefers-color-scheme)"
       toggle: { icon: material/brightness-auto, name: Switch to light mode }
@@ -47,6 +47,7 @@ markdown_extensions:
       # The anchors that GitHub makes.
       slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } }
   - pymdownx.highlight
+  - pymdownx.tabbed: { alternate_style: true }
   - pymdownx.superfences:
       custom_fences:
         - name: mermaid
@@ -63,6 +64,8 @@ nav:
       - guarantees.md
       - Comparison with alternatives: compare.md
   - Guides:
+      - Next.js chat: nextjs.md
+      - Django notifications and live table: django.md
       - User notifications: signed-in-user.md
       - Browser client: pages.md
       - htmx, Datastar and Turbo: server-rendered.md

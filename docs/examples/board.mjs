@@ -1,4 +1,4 @@
-// The backend of board.html. To try it, start a node and this file, and open http://localhost:8000 in several windows:
+// The backend of board.html. Run these commands in two shells, and open http://localhost:8000 in several windows:
 //   sse-cluster start --presence.channels people --http.cors.enabled true
 //   node board.mjs
 import { readFileSync } from 'node:fs';
@@ -6,16 +6,16 @@ import { createServer } from 'node:http';
 
 const { NODE = 'http://localhost:8080', PORT = 8000 } = process.env;
 const page = readFileSync(new URL('board.html', import.meta.url), 'utf8').replace('http://localhost:8080', NODE);
-// Each list is a channel: `board` has the items, `item/0` the comments on the first of them.
+// Each list is a channel: `board` contains the items, and `item/0` contains the comments on the first item.
 const lists = new Map([['board', []]]);
 let lastEventId;
 let queue = Promise.resolve();
 
-/** State and id change together, so a page that loads them misses nothing and gets nothing twice. */
+/** Updates the list and `lastEventId` together, so a page that loads both neither misses nor repeats an entry. */
 async function add(channel, text) {
-  const answer = await fetch(`${NODE}/publish/${channel}`, { method: 'POST', body: text });
-  if (!answer.ok) throw new Error(await answer.text());
-  lastEventId = (await answer.json()).id;
+  const published = await fetch(`${NODE}/publish/${channel}`, { method: 'POST', body: text });
+  if (!published.ok) throw new Error(await published.text());
+  lastEventId = (await published.json()).id;
   const count = lists.get(channel).push(text);
   if (channel === 'board') lists.set(`item/${count - 1}`, []);
 }

@@ -34,7 +34,7 @@ const backends = {
   'AI SDK 6': withSdk6,
 };
 
-class Tab {
+export class Tab {
   /** With `user` it signs in first. */
   static async open(stage, port, user) {
     const page = await browsers.chromium.page();
@@ -116,18 +116,24 @@ async function chatOf(stage, name) {
 
 const options = { seconds: 180 };
 
+/** Runs `scripts/example` on free ports, and waits until it is ready. */
+export async function startExample(stage, name) {
+  const env = { ...process.env, SSE_BINARY: binary, PORT: await freePort(), HTTP_PORT: await freePort() };
+  const example = new Program([name], { program: join(root, 'scripts/example'), env });
+  stage.defer(() => example.signal('SIGTERM'));
+  await until('it is ready', () => example.stdout.includes('Ready: ') || example.ended, 150_000);
+  assert.ok(!example.ended, example.output);
+  return { example, port: env.PORT };
+}
+
 /** Starts an example as the manual does. Call this first, because it installs the example's dependencies. */
 export function exampleCase(name) {
   scenario(
     `scripts/example ${name} answers, and shows another user nothing of it`,
     async (stage) => {
-      const env = { ...process.env, SSE_BINARY: binary, PORT: await freePort(), HTTP_PORT: await freePort() };
-      const example = new Program([name], { program: join(root, 'scripts/example'), env });
-      stage.defer(() => example.signal('SIGTERM'));
-      await until('it is ready', () => example.stdout.includes('Ready: ') || example.ended, 150_000);
-      assert.ok(!example.ended, example.output);
+      const { example, port } = await startExample(stage, name);
       for (const user of ['ann', 'bob']) {
-        const tab = await Tab.open(stage, env.PORT, user);
+        const tab = await Tab.open(stage, port, user);
         await tab.send(`<i>${user} 3`);
         await tab.shows(`<i>${user} 3|1 2 3 `);
       }
@@ -163,11 +169,11 @@ function restartCase(name) {
         }
       }
       await other.stop();
-      await until('the model is stopped', () => backend.stdout.includes('the model rests'));
-      await tab.shows(/^to 99999\|[\d ]+(\|A part may.*page\.)?$/);
+      await until('the model is stopped', () => backend.stdout.includes('generation ended'));
+      await tab.shows(/^to 99999\|[\d ]+(\|Some text may.*page\.)?$/);
       await tab.page.reload();
       await tab.send('to 2');
-      for (const each of [tab, other]) await each.shows(/^to 99999\|[\d ]+(\|A part may.*)?\|to 2\|1 2 $/);
+      for (const each of [tab, other]) await each.shows(/^to 99999\|[\d ]+(\|Some text may.*)?\|to 2\|1 2 $/);
     },
     options,
   );
@@ -181,7 +187,7 @@ function reloadCase(name) {
       await tab.send('to 40');
       await tab.shows(/\|1 /);
       // The page gets its messages during the answer, and reaches a node after it.
-      await tab.page.exposeFunction('answerEnds', () => until('its end', () => backend.stdout.includes('rests')));
+      await tab.page.exposeFunction('answerEnds', () => until('its end', () => backend.stdout.includes('ended')));
       await tab.page.evaluateOnNewDocument(() => {
         const plain = fetch;
         window.fetch = (...asked) => plain(...asked).finally(window.answerEnds);
@@ -203,7 +209,7 @@ function crashCase(name) {
       await tab.send('to 99999');
       await tab.countsOn();
       backend.signal('SIGKILL');
-      const part = await tab.shows(/^to 99999\|[\d ]+\|The answer broke off\.$/);
+      const part = await tab.shows(/^to 99999\|[\d ]+\|The response failed\.$/);
       // The other example has its questions in the backend's memory alone.
       if (name === 'FastAPI') return;
       await start();

@@ -81,7 +81,7 @@ export class List {
 }
 
 /** A backend whose login is a cookie with the user's name. Like most frameworks, it gives each answer a type. */
-async function startBackend(stage) {
+export async function startBackend(stage) {
   const { live } = await import(scriptUrl(code('function live')));
   const backend = createServer((request, response) => {
     response.setHeader('content-type', 'text/html');

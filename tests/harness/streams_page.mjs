@@ -33,7 +33,7 @@ export class Desk {
 
   /** Starts `script` in bash. `crash()` of the result kills it with all that it has started. */
   type(script) {
-    const shell = new Program(['bash', '-c', script], { program: 'setsid', cwd: this.path, env: this.env });
+    const shell = new Program(['bash', '--norc', '-c', script], { program: 'setsid', cwd: this.path, env: this.env });
     shell.crash = () => shell.ended || process.kill(-shell.child.pid, 'SIGKILL');
     this.stage.defer(shell.crash);
     return shell;

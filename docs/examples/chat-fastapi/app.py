@@ -1,4 +1,4 @@
-"""A chat whose responses survive reloads and restarts of nodes. To run it: scripts/example chat-fastapi"""
+"""A chat whose responses survive reloads and node restarts. To run it: scripts/example chat-fastapi"""
 
 import os
 import secrets
@@ -22,8 +22,8 @@ app.add_middleware(SessionMiddleware, secret_key=os.environ["SESSION_SECRET"])
 @dataclass
 class Turn:
     id: str
-    question: str
-    answer: str = ""
+    prompt: str
+    response: str = ""
     ended: str | None = None
 
 
@@ -55,18 +55,18 @@ async def chat(user: User) -> dict[str, object]:
     return {"node": NODE, "user": user, "token": token, "turns": chats[user]}
 
 
-@app.post("/ask")
-async def ask(user: User, text: Annotated[str, Body(embed=True)], tasks: BackgroundTasks) -> None:
+@app.post("/prompt")
+async def prompt(user: User, text: Annotated[str, Body(embed=True)], tasks: BackgroundTasks) -> None:
     turn = Turn(secrets.token_hex(8), text)
     chats[user].append(turn)
     await events.publish(f"chat/{user}", vars(turn))
-    tasks.add_task(answer, f"chat/{user}/{turn.id}", turn)
+    tasks.add_task(respond, f"chat/{user}/{turn.id}", turn)
 
 
-async def answer(channel: str, turn: Turn) -> None:
+async def respond(channel: str, turn: Turn) -> None:
     async def saved_tokens() -> AsyncIterator[str]:
-        async for token in model_tokens(turn.question):
-            turn.answer += token
+        async for token in model_tokens(turn.prompt):
+            turn.response += token
             yield token
 
     try:

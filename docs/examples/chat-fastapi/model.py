@@ -12,4 +12,4 @@ async def model_tokens(prompt: str) -> AsyncIterator[str]:
             await asyncio.sleep(0.05)
             yield f"{count} "
     finally:
-        print("the model rests", flush=True)
+        print("generation ended", flush=True)

@@ -13,7 +13,7 @@ async function* count({ prompt, abortSignal }) {
     yield { type: 'text-end', id: 't' };
     yield { type: 'finish', finishReason: { unified: 'stop' }, usage: { inputTokens: {}, outputTokens: {} } };
   } finally {
-    console.log('the model rests');
+    console.log('generation ended');
   }
 }
 

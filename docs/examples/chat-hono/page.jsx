@@ -22,7 +22,7 @@ function Chat() {
           {parts.map((part) => part.text).join('')}
         </p>
       ))}
-      {chat.error && <div role="alert">The answer broke off.</div>}
+      {chat.error && <div role="alert">The response failed.</div>}
       <input name="text" placeholder="Count to 200" required autoFocus autoComplete="off" disabled={busy} />
       {busy && (
         <button type="button" onClick={() => transport.stop(chat.id)}>

@@ -1,4 +1,4 @@
-// A chat whose responses survive reloads and restarts of nodes. To run it: scripts/example chat-hono
+// A chat whose responses survive reloads and node restarts. To run it: scripts/example chat-hono
 import { serve } from '@hono/node-server';
 import { convertToModelMessages, generateId, streamText } from 'ai';
 import { build } from 'esbuild';

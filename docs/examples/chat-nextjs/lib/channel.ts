@@ -1,0 +1,3 @@
+export function chatChannel(user: string, chatId: string): string {
+  return `chat/${user}/${chatId}`;
+}
