@@ -7,10 +7,12 @@ repository beside it. A *path* is from the repository's root, a *uri* from the s
 import json
 import posixpath
 import re
+import textwrap
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import http_reference
+from mkdocs.exceptions import PluginError
 from mkdocs.structure import StructureItem
 from mkdocs.structure.files import File, InclusionLevel
 from mkdocs.structure.nav import Section
@@ -19,6 +21,8 @@ from mkdocs.structure.pages import Page
 FENCED = re.compile(r"(^ *```.*?^ *```+$)", re.M | re.S)
 LINK = re.compile(r'(?:(?<=\]\()|(?<=<img src="))(?![a-z]+:)[^)#"\s]+')
 ITEM = re.compile(r"( *)(?:[-*]|\d+\.) +")
+TABS = re.compile(r"^<!-- tabs -->\n(.*?)^<!-- end tabs -->$", re.M | re.S)
+TAB_LABEL = re.compile(r"^\*\*([\w.]+)\*\*$", re.M)
 MERMAID = Path(__file__).parent / "node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js"
 OPENAPI = "core/web/openapi.json"
 HTTP_REFERENCE = "http-reference.md"  # generated from OPENAPI; links to that file lead here
@@ -109,6 +113,15 @@ def with_wide_lists(markdown):
     return "\n".join(lines)
 
 
+def as_tabs(group: str, page: Page) -> str:
+    """Converts the text between two tab markers to tabs. A line with only a bold word starts a tab with that label."""
+    before, *parts = TAB_LABEL.split(group)
+    if before.strip() or len(parts) < 4:
+        raise PluginError(f"{page.file.src_uri}: expected two or more tabs, each starting with a line like **Python**")
+    tabs = zip(parts[::2], parts[1::2], strict=True)
+    return "".join(f'=== "{label}"{textwrap.indent(content, "    ")}' for label, content in tabs)
+
+
 def on_page_markdown(markdown, page, **_):
     if page.file.src_uri.startswith("source/"):
         page.meta["search"] = {"exclude": True}
@@ -116,7 +129,7 @@ def on_page_markdown(markdown, page, **_):
         page.meta["search"] = {"boost": 0.2}
     elif "/" in page.file.src_uri or page.file.src_uri in LONG_LISTS:  # plugins and the chart have a folder
         page.meta["search"] = {"boost": 0.5}
-    return with_wide_lists(markdown)
+    return TABS.sub(lambda group: as_tabs(group[1], page), with_wide_lists(markdown))
 
 
 def on_page_content(html, page, files, **_):

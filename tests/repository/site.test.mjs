@@ -86,12 +86,21 @@ test('the built site', async (t) => {
     assert.equal(steps.match(/<li>[^]*?<pre>/g).length, 5);
   });
 
+  await t.test('shows a step in Python and JavaScript as tabs, with its code inside them', () => {
+    const html = built('signed-in-user.html');
+    const labels = [...html.matchAll(/<label for="__tabbed_\w+">(\w+)</g)].map(([, label]) => label);
+    assert.deepEqual(labels, ['Python', 'JavaScript', 'Python', 'JavaScript']);
+    assert.equal(html.match(/<div class="tabbed-block">\s*<div class="highlight">/g).length, 4);
+  });
+
   await t.test('ranks the right page first for common searches', async () => {
     const expected = {
       quickstart: 'start.html',
       permissions: 'access.html',
       authentication: 'access.html',
       mobile: 'phones.html',
+      django: 'django.html',
+      'next.js': 'nextjs.html',
       monitoring: 'watch.html',
       backup: 'history.html',
       guarantees: 'guarantees.html',

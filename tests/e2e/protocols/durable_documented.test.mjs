@@ -1,6 +1,6 @@
 // docs/durable-streams.md does what it says, with the official packages.
 import assert from 'node:assert/strict';
-import { symlinkSync } from 'node:fs';
+import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { libraries } from '../../harness/clients.mjs';
 import { call } from '../../harness/http.mjs';
@@ -46,7 +46,11 @@ const create = (node, name, headers) => call(node, 'PUT', `/v1/stream/${name}`, 
 
 /** Runs main.mjs of `files` beside the packages. */
 function script(node, files) {
-  symlinkSync(join(root, 'tests/node_modules'), join(node.desk.path, 'node_modules'));
+  const modules = join(node.desk.path, 'node_modules');
+  mkdirSync(modules);
+  symlinkSync(root, join(modules, 'sse-cluster'));
+  for (const name of ['ai', '@durable-streams'])
+    symlinkSync(join(root, 'tests/node_modules', name), join(modules, name));
   node.desk.save('package.json', '{"type": "module"}');
   for (const [name, text] of Object.entries(files)) node.desk.save(name, text);
   return printed(node.desk.type(`${process.execPath} main.mjs`));
@@ -99,11 +103,6 @@ const secret = 's'.repeat(32);
 /** What the page leaves to its reader. The model goes on only when its first word has been read. */
 const app = `
 import { MockLanguageModelV3 } from 'ai/test';
-import { SignJWT } from 'jose';
-
-const key = Buffer.from('${secret}');
-export const tokenFor = (sse) =>
-  new SignJWT({ sub: 'app', sse }).setProtectedHeader({ alg: 'HS256' }).setExpirationTime('1h').sign(key);
 
 let parts;
 const stream = new ReadableStream({ start: (controller) => (parts = controller) });
@@ -141,6 +140,7 @@ console.log((await Promise.all(tries)).map(({ status }) => status).join());`;
 
 scenario('the transport of the AI SDK gets an answer live, by a token that can only read it', async (stage) => {
   const node = await start(stage, `--auth jwt --jwt.secret ${secret}`);
+  node.desk.env.JWT_SECRET = secret;
   const files = { 'app.js': app, 'route.js': code('toDurableStreamResponse', node), 'main.mjs': chat };
   assert.equal(await script(node, files), 'Hel\nlo\n401,403,403\n');
 });

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { documented } from '../../harness/documented.mjs';
 import { missing } from '../../harness/fronts.mjs';
+import { GuideProject } from '../../harness/guide_project.mjs';
 import { put } from '../../harness/runs.mjs';
 import { call, publish } from '../../harness/http.mjs';
-import { startSite } from '../../harness/server_rendered.mjs';
+import { startBackend, startSite } from '../../harness/server_rendered.mjs';
 import { scenario } from '../../harness/stage.mjs';
 
 const browser = { 'user-agent': 'Mozilla/5.0', 'accept-encoding': 'gzip', pragma: '' };
@@ -56,6 +57,29 @@ scenario("at the site's own address, the backend alone chooses who reads what", 
   await publish(nodes[0], `/publish/user-${encodeURIComponent(user)}`, { data: 2 });
   assert.deepEqual(await reader.take(1), ['2']);
 }, { skip: missing });
+
+const flaskApp = `
+from flask import Flask, request
+from live import live
+
+app = Flask(__name__)
+app.get("/live")(lambda: live(request.cookies.get("user")))`;
+
+scenario('the Python handler returns the same status and redirect as the JavaScript handler', async (stage) => {
+  const guide = await GuideProject.create(stage, 'docs/server-rendered.md');
+  await guide.installPython();
+  guide.save('live.py', guide.code('def live'));
+  guide.save('app.py', flaskApp);
+  await guide.startSite(`flask run --port ${new URL(guide.site).port}`);
+  const javascript = `http://127.0.0.1:${(await startBackend(stage)).address().port}`;
+  for (const headers of [{}, { cookie: 'user=anna&channel=user-bob' }]) {
+    const resultOf = async (site) => {
+      const response = await fetch(`${site}/live`, { headers });
+      return [response.status, response.headers.get('x-accel-redirect')];
+    };
+    assert.deepEqual(await resultOf(guide.site), await resultOf(javascript));
+  }
+}, { seconds: 180 });
 
 scenario("the site's own address closes the connection while all nodes are down", async (stage) => {
   const { front, nodes } = await startSite(stage);
