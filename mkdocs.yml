@@ -83,6 +83,7 @@ nav:
       - Security: security.md
       - proxies.md
       - history.md
+      - redis-cluster.md
       - Kubernetes: kubernetes.md
       - upgrade.md
       - watch.md

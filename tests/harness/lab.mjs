@@ -9,6 +9,7 @@ import { checkHistory, report } from './history_checker.mjs';
 import { makeHosts, missing, nodeOn } from './net.mjs';
 import { NatsServer, missing as noNats } from './nats.mjs';
 import { Redis, readyToFailOver, redisServer, safe, sentinel } from './redis.mjs';
+import { RedisCluster } from './redis_cluster.mjs';
 import { linked, scenario } from './stage.mjs';
 import { patient } from './traffic.mjs';
 import { stretched, until } from './wait.mjs';
@@ -54,6 +55,11 @@ const engines = {
     nodes: 3,
     servers: 1,
     async start(lab, hosts) {
+      if (lab.scene.redisCluster) {
+        lab.cluster = await RedisCluster.start(lab.stage, { on: hosts[0] });
+        lab.servers = lab.cluster.servers;
+        return { redis: { servers: lab.servers.slice(0, 2).map(({ address }) => address) } };
+      }
       const options = [...safe, ...(lab.scene.options ?? [])];
       const master = await redisServer(lab.stage, options, hosts[0], lab.newStore());
       lab.servers = [master];

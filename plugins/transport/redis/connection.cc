@@ -11,11 +11,12 @@ constexpr std::size_t kMostTaken = 1 << 20;  ///< bytes that were written and ar
 
 /// Which code an error has, by its first word.
 constexpr std::pair<std::string_view, Code> kCodes[] = {
-    {"OOM", Code::LimitReached},        {"NOAUTH", Code::Unauthenticated}, {"WRONGPASS", Code::Unauthenticated},
-    {"NOPERM", Code::PermissionDenied}, {"OTHERLOG", Code::Conflict},      {"NEWER", Code::Unsupported},
-    {"READONLY", Code::Unavailable},    {"LOADING", Code::Unavailable},    {"MASTERDOWN", Code::Unavailable},
-    {"NOSCRIPT", Code::Unavailable},    {"BUSY", Code::Unavailable},       {"UNBLOCKED", Code::Unavailable},
-    {"NOREPLICAS", Code::Unavailable},
+    {"OOM", Code::LimitReached},        {"NOAUTH", Code::Unauthenticated},  {"WRONGPASS", Code::Unauthenticated},
+    {"NOPERM", Code::PermissionDenied}, {"OTHERLOG", Code::Conflict},       {"NEWER", Code::Unsupported},
+    {"READONLY", Code::Unavailable},    {"LOADING", Code::Unavailable},     {"MASTERDOWN", Code::Unavailable},
+    {"NOSCRIPT", Code::Unavailable},    {"BUSY", Code::Unavailable},        {"UNBLOCKED", Code::Unavailable},
+    {"NOREPLICAS", Code::Unavailable},  {"MOVED", Code::Unavailable},       {"ASK", Code::Unavailable},
+    {"TRYAGAIN", Code::Unavailable},    {"CLUSTERDOWN", Code::Unavailable},
 };
 
 }  // namespace

@@ -25,7 +25,7 @@ namespace sse::redis {
 /// - A broken connection stays broken. Its owner makes a new one.
 /// - Replies have no time limit here. The owner sets one and calls `fail`.
 ///
-/// Owned by a Session or by the Sentinels. [control]
+/// Owned by a Session, a ServerQuery or the Sentinels. [control]
 class Connection {
  public:
   /// The answer, or why there is none. Codes of errors that the server answered with: see errorOf. Where the connection
@@ -54,6 +54,10 @@ class Connection {
   }
   /// Ends it as if it had broken. [control]
   void fail(const Error& error);
+  /// False once it has broken. [control]
+  [[nodiscard]] bool isOpen() const { return broken_ != nullptr; }
+  /// Whether a command has not received its reply yet. [control]
+  [[nodiscard]] bool isBusy() const { return !commands_.empty(); }
 
  private:
   struct Command {

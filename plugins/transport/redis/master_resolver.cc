@@ -12,6 +12,7 @@
 
 #include "sse/host.h"
 #include "transport/redis/connection.h"
+#include "transport/redis/slot_locator.h"
 #include "transport/redis/terms.h"
 
 namespace sse::redis {
@@ -182,7 +183,14 @@ MasterResolver::MasterResolver(Host& host, const Terms& terms)
 
 MasterResolver::~MasterResolver() = default;
 
+void MasterResolver::useCluster() {
+  rest_.clear();
+  locator_ = std::make_unique<SlotLocator>(host_, terms_, place_.endpoint);
+}
+
 void MasterResolver::find(Done done) {
+  if (locator_ && !locator_->isCluster()) locator_.reset();
+  if (locator_) return locator_->find(std::move(done));
   done_ = std::move(done);
   if (!rest_.empty()) return offer();
   if (terms_.sentinels.empty()) return resolve(terms_.servers[next_++ % terms_.servers.size()]);
@@ -221,7 +229,7 @@ void MasterResolver::settle() {
 
 bool MasterResolver::leave() {
   left_ = true;
-  return terms_.sentinels.empty() && (terms_.servers.size() > 1 || addresses_ > 1);
+  return !locator_ && terms_.sentinels.empty() && (terms_.servers.size() > 1 || addresses_ > 1);
 }
 
 void MasterResolver::check(std::function<void(const Endpoint& master)> moved) {

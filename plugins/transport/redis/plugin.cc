@@ -7,7 +7,8 @@ constexpr sse::Option kOptions[] = {
     {.key = "redis.servers",
      .type = sse::OptionType::List,
      .default_text = "127.0.0.1:6379",
-     .help = "Redis server, as host:port; if several are listed, the first that responds as a master is used"},
+     .help = "Redis server, as host:port; if several are listed, the first that responds as a master is used; for a "
+             "Redis Cluster, any of its servers or its configuration endpoint"},
     {.key = "redis.sentinels",
      .type = sse::OptionType::List,
      .default_text = nullptr,

@@ -419,7 +419,8 @@ void Redis::poll() {
                                std::to_string(terms_->max_bytes),
                                kNewest,
                                session_->info().was_replica ? "1" : "0",
-                               problem_.empty() ? kSign : "0"};
+                               problem_.empty() ? kSign : "0",
+                               session_->predecessors()};
   const std::vector<std::string_view> views(std::begin(words), std::end(words));
   session_->call(Script::Poll, views, [this, session = std::weak_ptr<Session>(session_)](const Result<Reply>& reply) {
     if (session.expired() || session.lock() != session_) return;
@@ -486,8 +487,13 @@ void Redis::current() {
 void Redis::openAppender() { appender_->open(writes_ ? session_ : nullptr, feed_->log()); }
 
 void Redis::fail(const Error& error) {
+  const bool found_cluster = session_ && session_->foundCluster();
   // It is on the stack.
   host_->loop().post([old = std::exchange(session_, nullptr)] {});
+  if (found_cluster) {
+    resolver_->useCluster();
+    return connect();
+  }
   warn(error.text);
   up_->set(0);
   appender_->close(error.text);

@@ -230,6 +230,8 @@ end
 -- itself has to tell if it was filled so late that they do not.
 local signer, signed_tag, signed_last, signed_at = string.match(state.signed or '', '^(%S*) (%S*) (%d+) (%d+)$')
 local took_over = signer and (state.own ~= state.signed or (signer ~= run and ARGV[9] == '1'))
+-- In a Redis Cluster, the node lists the servers that have handed over all their writes. That counts as a restart.
+if took_over and signer ~= run and string.find(ARGV[11] or '', signer, 1, true) then took_over = false end
 local function sign()
   local text = string.format('%s %s %d %d', run, state.tag, last, now())
   pcall(redis.set_repl, redis.REPL_AOF)  -- other servers may not offer it

@@ -14,6 +14,12 @@ int majorOf(std::string_view version) {
   return major;
 }
 
+std::int64_t offsetOf(std::string_view digits) {
+  std::int64_t offset = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), offset);
+  return offset;
+}
+
 }  // namespace
 
 ServerInfo ServerInfo::of(std::string_view text) {
@@ -35,13 +41,15 @@ ServerInfo ServerInfo::of(std::string_view text) {
     if (name == "loading") info.loading = value != "0";
     if (name == "maxmemory") std::from_chars(value.data(), value.data() + value.size(), info.max_memory);
     if (name == "maxmemory_policy") info.eviction = value;
+    if (name == "master_replid") info.history.id = value;
+    if (name == "master_repl_offset") info.history.length = offsetOf(value);
+    if (name == "master_replid2") info.previous_history.id = value;
+    if (name == "second_repl_offset") info.previous_history.length = offsetOf(value) - 1;  // the first byte after it
   }
   return info;
 }
 
 Result<void> ServerInfo::isFit() const {
-  if (mode == "cluster")
-    return Error{Code::Unsupported, "expected a single server or one with Sentinel, got a node of a Redis Cluster"};
   if (mode == "sentinel")
     return Error{Code::Unsupported, "expected a server, got a sentinel; name it in redis.sentinels"};
   if (majorOf(version) < kOldest)
@@ -51,42 +59,50 @@ Result<void> ServerInfo::isFit() const {
   return {};
 }
 
-namespace {
-
-constexpr Duration kToConnect{2'000};
-
-}  // namespace
-
-Session::Session(Host& host, const Terms& terms, Place place, Events events)
-    : host_(host), terms_(terms), place_(std::move(place)), events_(std::move(events)) {
-  const auto broken = [this](const Error& error) { fail(error); };
-  commands_ = std::make_unique<Connection>(host_, place_.endpoint, place_.address, terms_.tls, broken);
-  feed_ = std::make_unique<Connection>(host_, place_.endpoint, place_.address, terms_.tls, broken);
-}
-
-void Session::open() {
-  timer_ = host_.loop().after(kToConnect, [this] { fail({Code::Timeout, "no answer in time"}); });
-  commands_->open();
-  greet(*commands_, [this](const ServerInfo& info) {
-    info_ = info;
-    if (const auto fit = info_.isFit(); !fit) return commands_->fail(fit.error());
-    for (std::size_t i = 0; i < kScripts; ++i) load(static_cast<Script>(i));
-  });
-}
-
-void Session::greet(Connection& connection, std::function<void(const ServerInfo& info)> done) {
+void logIn(Connection& connection, const Terms& terms, std::function<void(const ServerInfo& info)> done) {
   const auto must = [&connection](const Result<Reply>& reply) {
     if (!reply) connection.fail(reply.error());
   };
-  if (!terms_.user.empty()) {
-    connection.send({"AUTH", terms_.user, terms_.password}, must);
-  } else if (!terms_.password.empty()) {
-    connection.send({"AUTH", terms_.password}, must);
+  if (!terms.user.empty()) {
+    connection.send({"AUTH", terms.user, terms.password}, must);
+  } else if (!terms.password.empty()) {
+    connection.send({"AUTH", terms.password}, must);
   }
   connection.send({"INFO"}, [&connection, done = std::move(done)](const Result<Reply>& reply) {
     if (!reply) return connection.fail(reply.error());
     done(ServerInfo::of(textOf(**reply)));
   });
+}
+
+namespace {
+
+constexpr Duration kToConnect{2'000};
+constexpr Duration kDrainTimeout{2'000};
+
+}  // namespace
+
+Session::Session(Host& host, const Terms& terms, Place place, Events events)
+    : host_(host), terms_(terms), place_(std::move(place)), events_(std::move(events)) {
+  const auto broken = [this](const Error& error) { end(error); };
+  const Endpoint certified{place_.tls_name.empty() ? place_.endpoint.host : place_.tls_name, place_.endpoint.port};
+  commands_ = std::make_unique<Connection>(host_, certified, place_.address, terms_.tls, broken);
+  feed_ = std::make_unique<Connection>(host_, certified, place_.address, terms_.tls, broken);
+}
+
+void Session::open() {
+  timer_ = host_.loop().after(kToConnect, [this] { fail({Code::Timeout, "no answer in time"}); });
+  commands_->open();
+  logIn(*commands_, terms_, [this](const ServerInfo& info) {
+    info_ = info;
+    if (const auto fit = checkServer(); !fit) return commands_->fail(fit.error());
+    for (std::size_t i = 0; i < kScripts; ++i) load(static_cast<Script>(i));
+  });
+}
+
+Result<void> Session::checkServer() const {
+  if (foundCluster()) return Error{Code::Unavailable, "the server is a member of a Redis Cluster"};
+  if (isInCluster() && info_.run != place_.cluster_run) return Error{Code::Unavailable, "the server has restarted"};
+  return info_.isFit();
 }
 
 void Session::load(Script script) {
@@ -102,7 +118,7 @@ void Session::load(Script script) {
 /// A balancer may lead to another server the second time.
 void Session::openFeed() {
   feed_->open();
-  greet(*feed_, [this](const ServerInfo& info) {
+  logIn(*feed_, terms_, [this](const ServerInfo& info) {
     if (info.run != info_.run) return feed_->fail({Code::Unavailable, "two connections reached two servers"});
     timer_.cancel();
     events_.ready();
@@ -112,27 +128,48 @@ void Session::openFeed() {
 void Session::call(Script script, std::span<const std::string_view> words, Connection::Done done) {
   std::vector<std::string_view> all{"EVALSHA", scripts_[static_cast<std::size_t>(script)], "2", terms_.log,
                                     terms_.head};
+  if (isInCluster()) {
+    // Redis redirects a command during a migration only if a declared key is missing, and this one always is.
+    all[2] = "3";
+    all.push_back(terms_.guard);
+  }
   all.insert(all.end(), words.begin(), words.end());
-  commands_->send(all, std::move(done));
+  commands_->send(all, tracked(std::move(done)));
+}
+
+/// Wraps a callback so that the last outstanding reply ends a session that is waiting for it.
+Connection::Done Session::tracked(Connection::Done done) {
+  if (!isInCluster()) return done;
+  return [this, done = std::move(done)](const Result<Reply>& reply) {
+    done(reply);
+    if (ending_ && !commands_->isBusy()) end(*ending_);
+  };
 }
 
 void Session::refresh(std::function<void()> done) {
-  commands_->send({"INFO"}, [this, done = std::move(done)](const Result<Reply>& reply) {
+  command({"INFO"}, [this, done = std::move(done)](const Result<Reply>& reply) {
     if (!reply) return;
     info_ = ServerInfo::of(textOf(**reply));
     done();
   });
 }
 
-/// What is under way on the other connection is told first.
 void Session::fail(const Error& error) {
+  if (!events_.broken) return;
+  if (!isInCluster() || error.code != Code::Unavailable || !commands_->isBusy()) return end(error);
+  if (ending_) return;
+  ending_ = error;
+  timer_ = host_.loop().after(kDrainTimeout, [this] { end(*ending_); });
+}
+
+/// Outstanding commands of both connections fail before the owner is notified.
+void Session::end(const Error& error) {
   if (!events_.broken) return;
   const auto broken = std::exchange(events_.broken, nullptr);
   commands_->fail(error);
   feed_->fail(error);
-  const auto& [endpoint, address] = place_;
-  const auto where = endpoint.host == address ? "" : " (" + address + ")";
-  broken({error.code, endpoint.text() + where + ": " + error.text});
+  const auto where = place_.endpoint.host == place_.address ? "" : " (" + place_.address + ")";
+  broken({error.code, place_.endpoint.text() + where + ": " + error.text});
 }
 
 }  // namespace sse::redis

@@ -5,6 +5,7 @@
 #include <functional>
 #include <initializer_list>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,6 +20,12 @@
 
 namespace sse::redis {
 
+/// A sequence of writes that a master sends to its replicas. A promoted replica starts a new one.
+struct ReplicationHistory {
+  std::string id;
+  std::int64_t length = 0;  ///< how many of its bytes the server has
+};
+
 /// What a server says about itself by INFO.
 struct ServerInfo {
   std::string version;
@@ -29,6 +36,8 @@ struct ServerInfo {
   bool loading = false;
   std::uint64_t max_memory = 0;  ///< 0: no limit
   std::string eviction;          ///< what it does at that limit
+  ReplicationHistory history;
+  ReplicationHistory previous_history;  ///< the one before the last failover
 
   static ServerInfo of(std::string_view text);
 
@@ -38,14 +47,20 @@ struct ServerInfo {
   [[nodiscard]] bool evicts() const { return max_memory > 0 && !eviction.empty() && eviction != "noeviction"; }
 };
 
+/// Authenticates and reads INFO. If either fails, it ends the connection instead of calling `done`. [control]
+void logIn(Connection& connection, const Terms& terms, std::function<void(const ServerInfo& info)> done);
+
 /// What this node has with one run of one server: a connection for commands, and one for the feed, which waits for
 /// events. They begin and end together, so nothing that was read is newer than what commands see. Owned by the plugin,
 /// lives on the control thread.
+///
+/// In a Redis Cluster, a redirect is an error like any other, after which the plugin looks for the slot's master again.
+/// The session never sends ASKING, so the target of a migration serves it only when it has all keys.
 class Session {
  public:
   struct Events {
     std::function<void()> ready;                     ///< both connections take commands
-    std::function<void(const Error& error)> broken;  ///< told once; may destroy the session
+    std::function<void(const Error& error)> broken;  ///< told once; must not destroy the session before it returns
   };
 
   Session(Host& host, const Terms& terms, Place place, Events events);
@@ -54,11 +69,12 @@ class Session {
 
   /// Begins to connect. It breaks if that takes longer than two seconds, so that another address is tried. [control]
   void open();
-  /// Runs a script. `words` are its arguments. [control]
+  /// Runs a script. `words` are its arguments. While the hash slot is being migrated, Redis rejects the call with
+  /// Code::Unavailable before the script starts, so a script sees either all keys or none. [control]
   void call(Script script, std::span<const std::string_view> words, Connection::Done done);
   /// Sends another command on the same connection. [control]
   void command(std::initializer_list<std::string_view> words, Connection::Done done) {
-    commands_->send(words, std::move(done));
+    commands_->send(words, tracked(std::move(done)));
   }
   /// Sends a command on the feed's connection. [control]
   void ask(std::span<const std::string_view> words, Connection::Done done,
@@ -70,14 +86,22 @@ class Session {
   }
   /// Asks again what `info` says, and calls `done` if it came. [control]
   void refresh(std::function<void()> done);
-  /// Ends the session as if it had broken. [control]
+  /// Ends the session as if it had broken. In a Redis Cluster, Code::Unavailable first waits up to two seconds for the
+  /// outstanding replies, so that redirected publishes are known not to be stored and can be retried. [control]
   void fail(const Error& error);
 
   [[nodiscard]] const ServerInfo& info() const { return info_; }
   [[nodiscard]] const Endpoint& endpoint() const { return place_.endpoint; }
+  /// See Place::predecessors.
+  [[nodiscard]] const std::string& predecessors() const { return place_.predecessors; }
+  /// Whether it has ended because a configured server turned out to be a member of a Redis Cluster.
+  [[nodiscard]] bool foundCluster() const { return info_.mode == "cluster" && !isInCluster(); }
 
  private:
-  void greet(Connection& connection, std::function<void(const ServerInfo& info)> done);
+  [[nodiscard]] bool isInCluster() const { return !place_.cluster_run.empty(); }
+  [[nodiscard]] Result<void> checkServer() const;
+  [[nodiscard]] Connection::Done tracked(Connection::Done done);
+  void end(const Error& error);
   void load(Script script);
   void openFeed();
 
@@ -89,6 +113,7 @@ class Session {
   std::array<std::string, kScripts> scripts_;  ///< their names on the server, by Script
   std::unique_ptr<Connection> commands_;
   std::unique_ptr<Connection> feed_;
+  std::optional<Error> ending_;  ///< why it will end once `commands_` is idle
   Registration timer_;
 };
 

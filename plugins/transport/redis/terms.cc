@@ -14,6 +14,11 @@ std::string Endpoint::text() const {
 }
 
 Result<Endpoint> Endpoint::of(std::string_view text, std::uint16_t usual_port) {
+  if (text.find('/') != std::string_view::npos) {
+    return invalid(
+        "expected host:port, got a URL or a database number; only database 0 is supported, so use "
+        "redis.prefix to share a server");
+  }
   Url url;
   url.port = usual_port;
   if (!takeHostAndPort(text, url)) {
@@ -74,6 +79,7 @@ Result<Terms> Terms::of(const Settings& settings, Host& host) {
   terms.head = "{" + prefix + "}:head";
   terms.notices = "{" + prefix + "}:presence";
   terms.values = "{" + prefix + "}:values";
+  terms.guard = "{" + prefix + "}:absent";
   terms.timeout = settings.duration("redis.timeout");
   terms.max_age = settings.duration("redis.max_age");
   terms.max_bytes = settings.size("redis.max_bytes");

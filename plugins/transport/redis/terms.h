@@ -39,6 +39,7 @@ struct Terms {
   std::string head;                      ///< the key of what is known about the log
   std::string notices;                   ///< the key of notices between nodes
   std::string values;                    ///< the key of the saved current values
+  std::string guard;                     ///< a key that never exists, which detects a slot migration
   Duration timeout{};                    ///< for a publish
   Duration max_age{};
   std::uint64_t max_bytes = 0;

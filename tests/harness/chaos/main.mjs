@@ -42,7 +42,7 @@ function parseCommandLine() {
 }
 
 function planNamed(name) {
-  const [, transport, seed, released] = name.match(/^(\w+):(\d+)(:released)?$/) ?? [];
+  const [, transport, seed, released] = name.match(/^([\w-]+):(\d+)(:released)?$/) ?? [];
   if (transports.includes(transport)) return planOf(transport, Number(seed), Boolean(released));
   return scenarios.find((row) => row.name === name) ?? exitWith(`no seed or scenario is named "${name}"\n\n${usage}`);
 }

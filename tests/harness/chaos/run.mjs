@@ -8,6 +8,7 @@ import { PythonProcess } from './clients.mjs';
 import { nodeFaults } from './faults.mjs';
 import { features as allFeatures } from './features/index.mjs';
 import { recover } from './processes.mjs';
+import { redisClusterFaults } from './redis_cluster_faults.mjs';
 import { storageFaults } from './storage_faults.mjs';
 import { World, now } from './world.mjs';
 
@@ -18,7 +19,7 @@ const world = new World(new Stage(), plan);
 function inject({ kind, node: index, ms }) {
   const node = index === undefined ? undefined : world.node(index);
   world.timeline.faults.push({ kind, node: node?.name, ms, from: now() });
-  return { ...nodeFaults, ...storageFaults }[kind](world, { node, ms });
+  return { ...nodeFaults, ...storageFaults, ...redisClusterFaults }[kind](world, { node, ms });
 }
 
 async function injectGroup(group) {

@@ -15,13 +15,14 @@ import { pick, randomOf } from '../chaos.mjs';
  * @property {Fault[][]} groups The cluster recovers after each group of faults.
  * @property {number} [seed] For the choices of the workload.
  * @property {number} [nodes] The size of the cluster.
+ * @property {boolean} [redisCluster] Whether Redis runs in cluster mode.
  * @property {boolean} [released] Whether the last node runs an earlier release.
  * @property {boolean} [waitsForPeers] False selects the relay's default, `publish.wait: journal`.
  * @property {object} [config] Added to the configuration of the nodes.
  * @property {boolean} [evicts] Whether `config` lets events be evicted during the run.
  */
 
-export const transports = ['relay', 'disk', 'redis', 'nats'];
+export const transports = ['relay', 'disk', 'redis', 'nats', 'redis-cluster'];
 
 /** The timeouts are 2, 3, 5, 10, 15 and 20 seconds. Short faults are more frequent, to keep runs short. */
 const durations = [300, 1500, 1500, 2500, 2500, 4000, 4000, 6000, 6000, 8000, 11_000, 13_000, 17_000, 23_000];
@@ -29,11 +30,13 @@ const durations = [300, 1500, 1500, 2500, 2500, 4000, 4000, 6000, 6000, 8000, 11
 const ofNode = ['kill', 'stop', 'pause', 'disconnect', 'stuckReaders'];
 const ofCluster = [...ofNode, 'kill', 'pause', 'partition', 'partition', 'rollingUpgrade'];
 const ofServer = ['killAll', 'killStorage', 'pauseStorage', 'fullStorage', 'loseTail', 'powerFailure', 'restore'];
+const ofRedisCluster = ['migrateSlot', 'migrateSlot', 'cancelMigration', 'plannedFailover', 'killMaster'];
 const kindsByTransport = {
   relay: ofCluster,
   disk: [...ofNode, 'kill', 'fullStorage', 'restore'],
   redis: [...ofCluster, ...ofServer, 'failover', 'returningMaster', 'deleteSavedValues'],
   nats: [...ofCluster, ...ofServer],
+  'redis-cluster': [...ofCluster, 'killAll', ...ofRedisCluster, ...ofRedisCluster, ...ofRedisCluster],
 };
 
 /** These need a healthy cluster to begin with, so they come first in their pair, and the other fault follows them. */
@@ -49,6 +52,7 @@ function randomPair(random, kinds, nodes) {
     const kind = pick(random, choices);
     const [node, ms] = [Math.floor(random() * nodes), pick(random, durations)];
     if (kind === 'rollingUpgrade' || kind === 'deleteSavedValues') return { kind };
+    if (ofRedisCluster.includes(kind)) return { kind, ms };
     if (procedures.includes(kind)) return { kind, ms: Math.min(ms, 4000) };
     return ofServer.includes(kind) ? { kind, ms } : { kind, node, ms };
   };
@@ -68,7 +72,9 @@ export function planOf(transport, seed, released = false) {
   const history = random() < 0.25 ? { config: smallHistory, evicts: transport === 'relay' } : {};
   const waitsForPeers = transport !== 'relay' || random() < 0.5;
   const name = `${transport}:${seed}${released ? ':released' : ''}`;
-  return { name, transport, seed, released, groups, waitsForPeers, ...history };
+  const plan = { name, transport, seed, released, groups, waitsForPeers, ...history };
+  // Earlier releases do not support cluster mode.
+  return transport === 'redis-cluster' ? { ...plan, transport: 'redis', redisCluster: true, released: false } : plan;
 }
 
 /** For example "pause n1 6s, at 2s kill n2 1.5s | restore 4s, then stop n3 0.3s". */

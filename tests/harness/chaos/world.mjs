@@ -82,6 +82,7 @@ export class World {
     config.channels = featureConfigs.flatMap(({ channels = [] }) => channels);
     if (plan.waitsForPeers === false) config.publish = { wait: 'journal' };
     const storage = transport === 'redis' ? { servers: 2, standby: true } : { disk: '64m' };
+    if (plan.redisCluster) Object.assign(storage, { servers: 1, redisCluster: true });
     this.lab = new Lab(this.stage, { engine: transport, nodes: plan.nodes, config, ...storage });
     await this.lab.prepare();
     this.nodes = this.lab.nodes;

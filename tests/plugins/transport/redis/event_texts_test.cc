@@ -11,7 +11,7 @@ using sse::test::replyOf;
 namespace {
 
 /// An entry of the log as the server sends it.
-Reply entryOf(std::string_view id, const std::vector<std::string_view>& texts) {
+redis::Reply entryOf(std::string_view id, const std::vector<std::string_view>& texts) {
   return replyOf("*2\r\n" + test::bulk(id) + test::array(texts));
 }
 

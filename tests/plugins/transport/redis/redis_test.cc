@@ -218,9 +218,9 @@ TEST_CASE("a server that says nothing is left, and the publisher told in time") 
 
 TEST_CASE("a server that cannot keep the log is not used, and the reason is told") {
   for (const auto& [line, reason] :
-       {std::pair{"redis_mode:cluster", "Redis Cluster"}, std::pair{"server_mode:cluster", "Redis Cluster"},
-        std::pair{"redis_mode:sentinel", "redis.sentinels"}, std::pair{"redis_version:6.2.7", "Redis 7 or newer"},
-        std::pair{"role:slave", "a replica"}, std::pair{"loading:1", "loading"}}) {
+       {std::pair{"redis_mode:sentinel", "redis.sentinels"}, std::pair{"server_mode:sentinel", "redis.sentinels"},
+        std::pair{"redis_version:6.2.7", "Redis 7 or newer"}, std::pair{"role:slave", "a replica"},
+        std::pair{"loading:1", "loading"}}) {
     World world;
     world.server.info += std::string(line) + "\r\n";
     REQUIRE(world.loop.runUntil([&] { return world.plugin.ready().reason.find(reason) != std::string::npos; }));

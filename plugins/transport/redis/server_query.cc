@@ -1,0 +1,71 @@
+#include "transport/redis/server_query.h"
+
+#include <string_view>
+#include <utility>
+
+namespace sse::redis {
+namespace {
+
+constexpr Duration kQueryTimeout{3'000};
+
+}  // namespace
+
+ServerQuery::ServerQuery(Host& host, const Terms& terms, Request request, Done done)
+    : host_(host), terms_(terms), request_(std::move(request)), done_(std::move(done)) {
+  lookUpName(host_, terms_.names, request_.endpoint.host, [this, alive = std::weak_ptr(alive_)](const auto& addresses) {
+    if (alive.expired()) return;
+    if (!addresses) return finish(addresses.error());
+    for (const auto& address : *addresses) {
+      for (const auto& name : request_.tls_names) untried_.push_back({request_.endpoint, address, name});
+    }
+    tryNextPlace();
+  });
+}
+
+void ServerQuery::tryNextPlace() {
+  if (untried_.empty()) return finish(Error{error_.code, request_.endpoint.text() + ": " + error_.text});
+  response_ = {.place = std::move(untried_.front()), .info = {}, .replies = {}};
+  untried_.pop_front();
+  const auto& place = response_.place;
+  connection_ = std::make_unique<Connection>(host_, Endpoint{place.tls_name, place.endpoint.port}, place.address,
+                                             terms_.tls, [this](const Error& error) { onBroken(error); });
+  timer_ = host_.loop().after(kQueryTimeout, [this] { connection_->fail({Code::Timeout, "no response in time"}); });
+  connection_->open();
+  logIn(*connection_, terms_, [this](const ServerInfo& info) {
+    response_.info = info;
+    sendCommands();
+  });
+}
+
+void ServerQuery::sendCommands() {
+  for (const auto& command : request_.commands) {
+    const std::vector<std::string_view> words(command.begin(), command.end());
+    connection_->send(words, [this](const Result<Reply>& reply) {
+      if (!connection_->isOpen()) return;
+      response_.replies.push_back(reply);
+      if (response_.replies.size() == request_.commands.size()) finish(response_);
+    });
+  }
+}
+
+void ServerQuery::onBroken(const Error& error) {
+  if (response_.replies.size() == request_.commands.size()) return;
+  if (error_.text.empty()) error_ = error;
+  // Another name can only help if the certificate was rejected.
+  if (error.code != Code::Unauthenticated) {
+    std::erase_if(untried_, [this](const Place& place) { return place.address == response_.place.address; });
+  }
+  timer_ = host_.loop().after(Duration(0), [this] { tryNextPlace(); });
+}
+
+/// Deferred, because the connection or the constructor may be on the stack.
+void ServerQuery::finish(Result<Response> result) {
+  timer_.cancel();
+  host_.loop().post([this, result = std::move(result), alive = std::weak_ptr(alive_)] {
+    if (alive.expired()) return;
+    connection_.reset();
+    std::exchange(done_, nullptr)(result);
+  });
+}
+
+}  // namespace sse::redis

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sse/host.h"
+#include "transport/redis/connection.h"
+#include "transport/redis/master_resolver.h"
+#include "transport/redis/session.h"
+#include "transport/redis/terms.h"
+
+namespace sse::redis {
+
+/// Sends INFO and a few other commands to one server, on a connection of its own. It tries each address of the server's
+/// host name for up to three seconds. Owned by the SlotLocator; destroying it cancels the query. [control]
+class ServerQuery {
+ public:
+  struct Request {
+    Endpoint endpoint;
+    std::vector<std::string> tls_names;  ///< the certificate must contain one of them; not empty
+    std::vector<std::vector<std::string>> commands;
+  };
+  struct Response {
+    Place place;  ///< the address and the certificate name that worked
+    ServerInfo info;
+    std::vector<Result<Reply>> replies;  ///< one for each command
+  };
+  using Done = std::function<void(const Result<Response>& response)>;
+
+  /// Starts the query. `done` is called once, from the event loop, and may destroy this object. An error begins with
+  /// the server's address.
+  ServerQuery(Host& host, const Terms& terms, Request request, Done done);
+  ServerQuery(const ServerQuery&) = delete;
+  ServerQuery& operator=(const ServerQuery&) = delete;
+
+ private:
+  void tryNextPlace();
+  void sendCommands();
+  void onBroken(const Error& error);
+  void finish(Result<Response> result);
+
+  Host& host_;
+  const Terms& terms_;
+  const Request request_;
+  Done done_;
+  std::deque<Place> untried_;
+  Response response_;
+  Error error_;  ///< the first one
+  std::unique_ptr<Connection> connection_;
+  Registration timer_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace sse::redis

@@ -1,0 +1,177 @@
+#include "transport/redis/slot_locator.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <utility>
+
+namespace sse::redis {
+namespace {
+
+constexpr std::size_t kMaxParallelQueries = 16;
+
+/// The replies of a survey: to EXISTS of the guard key, and to CLUSTER COUNTKEYSINSLOT.
+const Result<Reply>& guardReply(const ServerQuery::Response& response) { return response.replies[0]; }
+const Result<Reply>& keyCountReply(const ServerQuery::Response& response) { return response.replies[1]; }
+
+Error withServerName(const ServerQuery::Response& response, const Error& error) {
+  const auto* const advice = error.code == Code::PermissionDenied
+                                 ? "; in a Redis Cluster, redis.user also needs +cluster|shards and "
+                                   "+cluster|countkeysinslot"
+                                 : "";
+  return {error.code, response.place.endpoint.text() + ": " + error.text + advice};
+}
+
+/// Whether `master` has received every write that `other` accepted while that was the slot's master.
+bool hasAllWritesOf(const ServerInfo& master, const ServerQuery::Response& other) {
+  // A server that is still a master can have lost its keys only in a migration.
+  if (other.info.role == "master") return keyCountReply(other) && (*keyCountReply(other))->integer == 0;
+  // After a failover, both servers record where the old replication history ended for them. A former master that had
+  // got further needs a full resynchronization, which erases that record.
+  const auto& inherited = master.previous_history;
+  const auto ends_in_time = [&inherited](const ReplicationHistory& history) {
+    return history.id == inherited.id && history.length <= inherited.length;
+  };
+  return inherited.length > 0 && (ends_in_time(other.info.history) || ends_in_time(other.info.previous_history));
+}
+
+}  // namespace
+
+SlotLocator::SlotLocator(Host& host, const Terms& terms, const Endpoint& seed)
+    : host_(host),
+      terms_(terms),
+      slot_(std::to_string(hashSlotOf(terms.log))),
+      seed_host_(seed.host),
+      first_source_(static_cast<std::size_t>(std::ranges::find(terms.servers, seed) - terms.servers.begin())) {}
+
+void SlotLocator::find(MasterResolver::Done done) {
+  done_ = std::move(done);
+  for (const auto& seed : terms_.servers) pending_.push_back({.endpoint = seed, .hostname = ""});
+  for (const auto& member : members_) {
+    if (std::ranges::count(terms_.servers, member.endpoint) == 0) pending_.push_back(member);
+  }
+  first_source_ %= pending_.size();
+  std::rotate(pending_.begin(), pending_.begin() + static_cast<std::ptrdiff_t>(first_source_), pending_.end());
+  readTopology();
+}
+
+/// Managed services often announce IP addresses, while their certificates contain only the configuration endpoint.
+void SlotLocator::query(const ClusterMember& member, std::vector<std::vector<std::string>> commands,
+                        ServerQuery::Done done) {
+  std::vector<std::string> names{member.endpoint.host};
+  for (const auto& name : {member.hostname, seed_host_}) {
+    if (terms_.tls && !name.empty() && std::ranges::count(names, name) == 0) names.push_back(name);
+  }
+  ServerQuery::Request request{member.endpoint, std::move(names), std::move(commands)};
+  queries_.push_back(std::make_unique<ServerQuery>(host_, terms_, std::move(request), std::move(done)));
+}
+
+void SlotLocator::readTopology() {
+  if (pending_.empty()) return finish(*topology_error_);
+  const auto source = std::move(pending_.front());
+  pending_.pop_front();
+  query(source, {{"CLUSTER", "SHARDS"}}, [this](const Result<Response>& response) {
+    if (response && response->replies[0]) return useTopology(*response);
+    if (response && response->info.mode != "cluster") {
+      is_cluster_ = false;
+      return finish(withServerName(*response, {Code::Unavailable, "the server is no longer in cluster mode"}));
+    }
+    // An error reply explains more than a server that is down.
+    if (response) topology_error_ = withServerName(*response, response->replies[0].error());
+    if (!topology_error_) topology_error_ = response.error();
+    ++first_source_;
+    readTopology();
+  });
+}
+
+void SlotLocator::useTopology(const Response& response) {
+  const auto& source = response.place.endpoint;
+  const bool is_seed = std::ranges::count(terms_.servers, source) > 0;
+  if (is_seed && response.place.tls_name == source.host) seed_host_ = source.host;
+  members_ = clusterMembersOf(**response.replies[0], source.host, terms_.tls != nullptr);
+  pending_.clear();
+  survey([](const ClusterMember& member) { return member.is_master; }, [this] { chooseMaster(); });
+}
+
+/// Adds the reports of some members to `reports_`.
+void SlotLocator::survey(const std::function<bool(const ClusterMember&)>& is_wanted, std::function<void()> done) {
+  std::ranges::copy_if(members_, std::back_inserter(pending_), is_wanted);
+  survey_done_ = std::move(done);
+  continueSurvey();
+}
+
+void SlotLocator::continueSurvey() {
+  for (; !pending_.empty() && running_ < kMaxParallelQueries; pending_.pop_front()) {
+    ++running_;
+    query(pending_.front(), {{"EXISTS", terms_.guard}, {"CLUSTER", "COUNTKEYSINSLOT", slot_}},
+          [this, shard = pending_.front().shard](const Result<Response>& response) {
+            --running_;
+            reports_.push_back({shard, response});
+            continueSurvey();
+          });
+  }
+  if (running_ == 0) std::exchange(survey_done_, nullptr)();
+}
+
+void SlotLocator::chooseMaster() {
+  const auto found = std::ranges::find_if(
+      reports_, [](const Report& report) { return report.response && guardReply(*report.response); });
+  if (found == reports_.end()) return finish(whyNoMaster());
+  const auto master = *found->response;
+  if (const auto error = findStrayKeys(master)) return finish(*error);
+  // After a failover, the former master is among the replicas.
+  survey([shard = found->shard](const ClusterMember& member) { return member.shard == shard && !member.is_master; },
+         [this, master] { finish(placeOf(master)); });
+}
+
+Error SlotLocator::whyNoMaster() const {
+  // Sorted, so that the message does not change with the order of the responses.
+  std::vector<std::string> reasons;
+  for (const auto& [shard, response] : reports_) {
+    const auto& error = response ? guardReply(*response).error() : response.error();
+    if (error.text.starts_with("ASK ")) {
+      return {Code::Unavailable, "hash slot " + slot_ + " is being migrated from " + response->place.endpoint.text() +
+                                     "; if the migration was interrupted, run redis-cli --cluster fix"};
+    }
+    if (error.text.starts_with("MOVED ")) continue;
+    reasons.push_back(response ? response->place.endpoint.text() + ": " + error.text : error.text);
+  }
+  const auto reason = reasons.empty() ? "" : ": " + std::ranges::min(reasons);
+  return {Code::Unavailable, "no master of the Redis Cluster serves hash slot " + slot_ + reason};
+}
+
+std::optional<Error> SlotLocator::findStrayKeys(const Response& master) const {
+  for (const auto& [shard, response] : reports_) {
+    if (!response) continue;
+    const auto& count = keyCountReply(*response);
+    if (!count && count.error().code == Code::PermissionDenied) return withServerName(*response, count.error());
+    const bool is_other_master = response->info.role == "master" && response->info.run != master.info.run;
+    if (!is_other_master || !count || (*count)->integer == 0) continue;
+    return Error{Code::Unavailable, "hash slot " + slot_ + " belongs to " + master.place.endpoint.text() + ", but " +
+                                        response->place.endpoint.text() +
+                                        " also has keys in it; if a migration was interrupted, run redis-cli "
+                                        "--cluster fix --cluster-search-multiple-owners"};
+  }
+  return std::nullopt;
+}
+
+Place SlotLocator::placeOf(const Response& master) const {
+  auto place = master.place;
+  place.cluster_run = master.info.run;
+  for (const auto& [shard, response] : reports_) {
+    if (!response || response->info.run == master.info.run) continue;
+    if (hasAllWritesOf(master.info, *response)) place.predecessors += response->info.run + " ";
+  }
+  return place;
+}
+
+void SlotLocator::finish(const Result<Place>& result) {
+  if (!result) ++first_source_;
+  pending_.clear();
+  reports_.clear();
+  queries_.clear();
+  topology_error_.reset();
+  std::exchange(done_, nullptr)(result);
+}
+
+}  // namespace sse::redis

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sse/host.h"
+#include "transport/redis/cluster_topology.h"
+#include "transport/redis/master_resolver.h"
+#include "transport/redis/server_query.h"
+#include "transport/redis/terms.h"
+
+namespace sse::redis {
+
+/// Finds the master that serves the log's hash slot in a Redis Cluster.
+///
+/// It reads the list of servers from a configured or previously seen server, and then queries every master. A master is
+/// returned only if it serves the slot and no other master has keys in it. Otherwise a script could mistake a key on
+/// another shard for a missing one: Redis forgets an unfinished migration if it is cancelled or its source fails over.
+///
+/// Owned by the MasterResolver. [control]
+class SlotLocator {
+ public:
+  /// `seed` is a configured server that is known to be in cluster mode.
+  SlotLocator(Host& host, const Terms& terms, const Endpoint& seed);
+  SlotLocator(const SlotLocator&) = delete;
+  SlotLocator& operator=(const SlotLocator&) = delete;
+
+  /// Calls `done` once, after it has returned. Only one search may run at a time.
+  void find(MasterResolver::Done done);
+  /// False if the last search has reached a server that is not in cluster mode.
+  [[nodiscard]] bool isCluster() const { return is_cluster_; }
+
+ private:
+  using Response = ServerQuery::Response;
+  struct Report {
+    std::size_t shard = 0;
+    Result<Response> response;
+  };
+
+  void query(const ClusterMember& member, std::vector<std::vector<std::string>> commands, ServerQuery::Done done);
+  void readTopology();
+  void useTopology(const Response& response);
+  void survey(const std::function<bool(const ClusterMember&)>& is_wanted, std::function<void()> done);
+  void continueSurvey();
+  void chooseMaster();
+  [[nodiscard]] Error whyNoMaster() const;
+  [[nodiscard]] std::optional<Error> findStrayKeys(const Response& master) const;
+  [[nodiscard]] Place placeOf(const Response& master) const;
+  void finish(const Result<Place>& result);
+
+  Host& host_;
+  const Terms& terms_;
+  const std::string slot_;
+  std::string seed_host_;  ///< the configured name through which the cluster was last reached
+  bool is_cluster_ = true;
+  std::vector<ClusterMember> members_;  ///< from the last topology
+  std::size_t first_source_ = 0;        ///< advances after a failed search, because a server's view may be outdated
+
+  // The state of the current search.
+  MasterResolver::Done done_;
+  std::deque<ClusterMember> pending_;  ///< not queried yet
+  std::size_t running_ = 0;
+  std::function<void()> survey_done_;
+  std::vector<Report> reports_;
+  std::optional<Error> topology_error_;
+  std::vector<std::unique_ptr<ServerQuery>> queries_;
+};
+
+}  // namespace sse::redis

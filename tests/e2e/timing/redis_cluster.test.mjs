@@ -1,0 +1,186 @@
+// `transport: redis` on a Redis Cluster: crashes, interrupted migrations and resharding.
+import assert from 'node:assert/strict';
+import { Authority } from '../../harness/certificates.mjs';
+import { assertOnceInOrder } from '../../harness/checker.mjs';
+import { assertProblem, call, publish } from '../../harness/http.mjs';
+import { freePort } from '../../harness/node.mjs';
+import { redisNodes } from '../../harness/redis.mjs';
+import { RedisCluster, infoField } from '../../harness/redis_cluster.mjs';
+import { allLog, startLoad } from '../../harness/redis_cluster_load.mjs';
+import { scenario } from '../../harness/stage.mjs';
+import { batch } from '../../harness/values.mjs';
+import { until } from '../../harness/wait.mjs';
+
+const slow = { seconds: 240 };
+const isUndeclared = (key) => !/:(log|head)$/.test(key);
+
+async function assertOneGap({ more, finish, watchers, publishers }) {
+  await more(10);
+  await finish();
+  for (const watcher of watchers) {
+    assert.equal(watcher.gaps, 1, watcher.name);
+    for (const publisher of publishers) assertOnceInOrder(watcher, publisher);
+    const ids = watcher.seen.filter(({ p }) => p).map(({ id }) => id);
+    assert.equal(new Set(ids).size, ids.length, 'an ID was used twice');
+  }
+}
+
+/** Starts a node without waiting until it is ready. */
+async function spawnNode(stage, redis) {
+  const node = stage.prepare({ transport: 'redis', redis, http: { port: await freePort() } });
+  node.spawn();
+  await until('the node listens', () => node.findPort());
+  return node;
+}
+
+scenario(
+  'readers receive one gap when the master dies with unreplicated writes, although it was the only configured server',
+  async (stage) => {
+    const cluster = await RedisCluster.start(stage);
+    const load = await startLoad(stage, cluster, { servers: [(await cluster.masterOf()).address] });
+    await cluster.killMaster(() => load.more(10));
+    await assertOneGap(load);
+  },
+  slow,
+);
+
+scenario(
+  'readers receive one gap after a forced failover that loses writes, although the old master keeps running',
+  async (stage) => {
+    const cluster = await RedisCluster.start(stage);
+    const load = await startLoad(stage, cluster);
+    const master = await cluster.masterOf();
+    const replica = await cluster.replicaOf(master);
+    await replica.cli('CONFIG', 'SET', 'masteruser', 'nobody', 'masterauth', 'wrong');
+    await master.cli('CLIENT', 'KILL', 'TYPE', 'replica');
+    await load.more(10);
+    await replica.cli('CLUSTER', 'FAILOVER', 'TAKEOVER');
+    await until('the old master is a replica', async () => (await infoField(master, 'role')) === 'slave');
+    await assertOneGap(load);
+  },
+  slow,
+);
+
+scenario(
+  'a planned failover causes no gap even if no node was running',
+  async (stage) => {
+    const cluster = await RedisCluster.start(stage);
+    const [node] = await redisNodes(stage, 1, { redis: { servers: [cluster.servers[0].address] } });
+    const { id } = await publish(node, '/publish/c', { data: 1 });
+    await node.stop();
+    await cluster.failOver();
+    await cluster.healthy();
+    await node.start();
+    await publish(node, '/publish/c', { data: 2 });
+    const reader = await stage.subscribe(node, '/subscribe/c', { lastEventId: id });
+    assert.deepEqual(await reader.take(1), ['2']);
+  },
+  slow,
+);
+
+scenario(
+  'redis-cli reshards a slot with 20,000 keys under load, and nothing is lost',
+  async (stage) => {
+    const cluster = await RedisCluster.start(stage);
+    // Resharding begins with the source's lowest slot, and this prefix has slot 0.
+    const prefix = '06S';
+    const load = await startLoad(stage, cluster, { prefix });
+    for (let first = 0; first < 20_000; first += 500) {
+      const lines = Array.from({ length: 500 }, (_, i) => ({ channel: `many/${first + i}`, data: 1 }));
+      assert.equal((await batch(load.nodes[0], lines)).status, 200);
+    }
+    const [source, target] = cluster.servers;
+    assert.equal(await cluster.masterOf(prefix), source);
+    await cluster.manage('reshard', '--cluster-from', source.id, '--cluster-to', target.id, '--cluster-slots', '20');
+    assert.equal(await cluster.masterOf(prefix), target);
+    await load.assertNothingLost();
+  },
+  slow,
+);
+
+/** Each leaves some keys on the target. The pattern is what nodes report. */
+const interruptions = {
+  'is left half done': [/is being migrated/, async () => {}],
+  'is cancelled half done': [/also has keys in it/, (cluster, migration) => migration.cancel()],
+  // Valkey's replicas know about a migration, and those of Redis do not.
+  'loses its source in a failover': [/also has keys in it|is being migrated/, (cluster) => cluster.failOver()],
+};
+
+for (const [name, [reason, interrupt]] of Object.entries(interruptions)) {
+  scenario(
+    `nodes wait for the repair of a migration that ${name}, and nothing is lost`,
+    async (stage) => {
+      const cluster = await RedisCluster.start(stage);
+      const load = await startLoad(stage, cluster);
+      const migration = await cluster.beginMigration();
+      await migration.moveKeys(isUndeclared);
+      await allLog(load.nodes, /is being migrated/);
+      await interrupt(cluster, migration);
+      const late = await spawnNode(stage, { ...load.config.redis, timeout: '1s' });
+      await allLog([...load.nodes, late], reason);
+      assert.equal(await late.probe('/readyz'), 503);
+      assertProblem(await call(late, 'POST', '/publish/c', { body: '1' }), 503);
+      await cluster.healthy();
+      await cluster.fix();
+      await load.assertNothingLost();
+    },
+    slow,
+  );
+}
+
+/** What the cluster announces, the names in its certificate, and the configured host. */
+const announcements = {
+  'host names': [{ 'cluster-preferred-endpoint-type': 'hostname' }, 'DNS:localhost', 'localhost'],
+  'IP addresses that the certificate contains': [{}, 'IP:127.0.0.1', '127.0.0.1'],
+  'no addresses': [{ 'cluster-preferred-endpoint-type': 'unknown-endpoint' }, 'DNS:localhost', 'localhost'],
+};
+
+for (const [name, [settings, names, host]] of Object.entries(announcements)) {
+  scenario(
+    `nodes follow a failover over TLS in a cluster that announces ${name}`,
+    async (stage) => {
+      const authority = new Authority(stage);
+      const certificate = { ...authority.issue(names), authority: authority.file };
+      const options = { 'cluster-announce-hostname': 'localhost', ...settings };
+      const cluster = await RedisCluster.start(stage, { certificate, options });
+      const servers = [`${host}:${cluster.servers[0].clientPort}`];
+      const load = await startLoad(stage, cluster, { servers, tls: true, ca_file: authority.file });
+      await cluster.failOver();
+      await load.assertNothingLost();
+    },
+    slow,
+  );
+}
+
+scenario(
+  'a master whose certificate contains neither its address nor the configured name is rejected',
+  async (stage) => {
+    const authority = new Authority(stage);
+    const certificate = { ...authority.issue('DNS:localhost'), authority: authority.file };
+    const cluster = await RedisCluster.start(stage, { certificate, replicas: false });
+    const master = await cluster.masterOf();
+    const wrong = authority.issue('DNS:other.example');
+    await master.cli('CONFIG', 'SET', 'tls-cert-file', wrong.certificate, 'tls-key-file', wrong.key);
+    const servers = [`localhost:${cluster.servers.find((server) => server !== master).clientPort}`];
+    const node = await spawnNode(stage, { servers, tls: true, ca_file: authority.file });
+    await allLog([node], /no master of the Redis Cluster serves hash slot.*certificate/);
+    assert.equal(await master.cli('DBSIZE'), '0');
+  },
+  slow,
+);
+
+scenario(
+  'a node reloads its scripts, and warns about the eviction policy of the shard that it moves to',
+  async (stage) => {
+    const cluster = await RedisCluster.start(stage, { replicas: false });
+    const load = await startLoad(stage, cluster);
+    await (await cluster.masterOf()).cli('SCRIPT', 'FLUSH');
+    await load.more(10);
+    const migration = await cluster.beginMigration();
+    await migration.target.cli('CONFIG', 'SET', 'maxmemory', '1gb', 'maxmemory-policy', 'allkeys-lru');
+    await migration.finish();
+    await allLog(load.nodes, /redis-evicts/);
+    await load.assertNothingLost();
+  },
+  slow,
+);
