@@ -77,7 +77,8 @@ page(ConsolePage "${html}" "${style}" "${script}")
 joined(html start/page.html)
 joined(style colors.css start/page.css)
 if(manual)
-  string(REPLACE "<b>Manual</b> It is in <code>docs/</code> of the source." "<a href=\"${manual}\">Manual</a>" html "${html}")
+  string(REPLACE "<b>Manual</b> The manual is in the <code>docs/</code> folder of the source."
+    "<a href=\"${manual}\">Manual</a> Guides and reference." html "${html}")
 endif()
 foreach(name StartPage StartPageWithConsole)
   # Of two paragraphs the one that holds.

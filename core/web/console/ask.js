@@ -16,7 +16,7 @@ async function fetched(path, how, options = {}) {
     answer = await request(path, { signal: AbortSignal.timeout(10_000), ...options });
     if (answer.ok) return await answer[how]();
   } catch {
-    throw new Refusal(0, 'no answer from the node');
+    throw new Refusal(0, 'the node did not respond');
   }
   throw await refusal(answer);
 }

@@ -2,15 +2,16 @@
 import { Refusal } from '../../../clients/js/src/refusal.mjs';
 /** @import { EventParser, StreamEvent } from '../../../clients/js/src/parser.mjs' */
 
-const kForNow = [429, 502, 503, 504];
+const kTemporaryStatuses = [429, 502, 503, 504];
 const kFirstRetry = 2000;
-const kMostRetry = 30_000;
+const kMaxRetry = 30_000;
 
-/** Follows a stream as EventSource does: opens it, and again after `retry` from the last id, until `signal` aborts or
- *  the node refuses for good, which is thrown. `ask(lastId)` makes the request. `tell` hears "connecting", "open", and
- *  before each wait "ended" or "no answer", with the milliseconds and what went wrong; `each` hears the events.
- *  Returns true when all channels have ended. Unless the stream is of a `single` channel, only a 204 says so: it may
- *  have broken behind the end of one of them.
+/** Reads a stream as EventSource does, reconnecting from the last ID until `signal` is aborted. Throws if the node
+ *  rejects the request permanently. Returns true when the runs of all channels have ended. Unless the stream has a
+ *  `single` channel, only a 204 confirms that, because the stream may have broken right after one run ended.
+ *
+ *  `ask(lastId)` sends the request, and `each` receives the events. `tell` receives the state: "connecting", "open",
+ *  or, before each retry, "ended" or "no response" with the delay in milliseconds and the error.
  *  @param {object} options
  *  @param {EventParser} options.parser
  *  @param {AbortSignal} options.signal
@@ -22,47 +23,47 @@ export async function follow({ parser, signal, ask, tell, each, single = false }
   for (let failures = 0; !signal.aborted;) {
     tell('connecting');
     let problem;
-    const answer = await streamOf(ask(parser.lastId)).catch((error) => {
-      if (error instanceof Refusal && !kForNow.includes(error.status)) throw error;
+    const response = await streamOf(ask(parser.lastId)).catch((error) => {
+      if (error instanceof Refusal && !kTemporaryStatuses.includes(error.status)) throw error;
       problem = error;
     });
-    if (answer === null) return !signal.aborted;
-    failures = answer ? 0 : failures + 1;
-    if (answer) {
-      // A browser throws away what a page has not read when the connection breaks, the first position too.
-      parser.lastId ||= answer.headers.get('Last-Event-ID') ?? '';
+    if (response === null) return !signal.aborted;
+    failures = response ? 0 : failures + 1;
+    if (response) {
+      // When a connection breaks, the browser discards unread data, which may include the initial position.
+      parser.lastId ||= response.headers.get('Last-Event-ID') ?? '';
       tell('open');
-      await readAll(answer.body, (text) => parser.feed(text, each));
+      await readAll(response.body, (text) => parser.feed(text, each));
       const { behindEnd } = parser;
       parser.broken();
       if (behindEnd && single) return true;
       if (behindEnd) continue;
     }
     if (signal.aborted) return;
-    const wait = Math.min(kMostRetry, (parser.retry ?? kFirstRetry) * 2 ** Math.max(0, failures - 1));
-    tell(answer ? 'ended' : 'no answer', wait, problem);
+    const wait = Math.min(kMaxRetry, (parser.retry ?? kFirstRetry) * 2 ** Math.max(0, failures - 1));
+    tell(response ? 'ended' : 'no response', wait, problem);
     if (!signal.aborted) await pause(wait, signal);
   }
 }
 
 /**
- * What a problem document says, or else the status.
- * @param {Response} answer
+ * Returns the error for a response, with the detail of its problem document if it has one.
+ * @param {Response} response
  */
-export async function refusal(answer) {
-  return Refusal.of(answer.status, await answer.text().catch(() => ''));
+export async function refusal(response) {
+  return Refusal.of(response.status, await response.text().catch(() => ''));
 }
 
 /**
- * The answer that `asked` brings, if it is a stream; null for 204.
- * @param {Promise<Response>} asked
+ * Returns the response if it is an event stream, or null for 204. Throws otherwise.
+ * @param {Promise<Response>} request
  */
-async function streamOf(asked) {
-  const answer = await asked;
-  if (answer.status === 204) return null;
-  if (answer.status !== 200) throw await refusal(answer);
-  if (/^text\/event-stream\b/.test(answer.headers.get('Content-Type') ?? '')) return answer;
-  throw new Refusal(200, 'the answer is no event stream');
+async function streamOf(request) {
+  const response = await request;
+  if (response.status === 204) return null;
+  if (response.status !== 200) throw await refusal(response);
+  if (/^text\/event-stream\b/.test(response.headers.get('Content-Type') ?? '')) return response;
+  throw new Refusal(200, 'the response is not an event stream');
 }
 
 /**
@@ -73,7 +74,7 @@ async function readAll(body, take) {
   if (!body) return;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   for (;;) {
-    // Broken or stopped: what follows is the same as after an orderly end.
+    // A broken or aborted stream is handled like one that ended normally.
     const chunk = await reader.read().catch(() => null);
     if (!chunk || chunk.done) return;
     take(chunk.value);

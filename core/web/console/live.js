@@ -54,8 +54,8 @@ const live = {
 
   /** What the name alone tells. */
   remark() {
-    if (live.pattern) return 'All channels that fit.';
-    return live.channel.includes(',') ? 'This is one channel: the comma is part of its name.' : '';
+    if (live.pattern) return 'Showing all channels that match this pattern.';
+    return live.channel.includes(',') ? 'This is a single channel. The comma is part of its name.' : '';
   },
 
   async follow() {
@@ -78,8 +78,8 @@ const live = {
       if (over) tell(live.ended ? `ended: ${live.ended}` : 'ended', kGrowthKinds[live.ended] ?? 'none');
       else tell(signal.reason === kHidden ? 'paused' : 'stopped', 'none');
     } catch (error) {
-      const hint = error.status === 401 && !token ? ' · enter an access token at the top' : '';
-      tell(`refused: ${error.message}${hint}`, 'bad');
+      const hint = error.status === 401 && !token ? ' · enter an access token at the top of the page' : '';
+      tell(`rejected: ${error.message}${hint}`, 'bad');
     }
     if (live.stop !== stop || signal.reason === kHidden) return;
     const focused = document.activeElement === $('live-stop');
@@ -90,7 +90,7 @@ const live = {
 
   words(state, wait) {
     if (wait === undefined) return [state, state === 'open' ? 'good' : 'warn'];
-    return [`${state === 'ended' ? 'ended by the node' : state}, again in ${seconds(wait / 1000)}`, 'warn'];
+    return [`${state === 'ended' ? 'closed by the node' : state}, retrying in ${seconds(wait / 1000)}`, 'warn'];
   },
 
   /** What the node knows of the channel. If that is a run or has values, the view changes to fit. */
@@ -158,7 +158,7 @@ const live = {
 
   draw() {
     live.frame = 0;
-    if (live.paused) return say($('live-count'), `paused · ${count(live.total)} so far`);
+    if (live.paused) return say($('live-count'), `paused · ${plural(live.total, 'event')} received`);
     if (live.view === 'values') return valuesView.draw();
     if (live.view === 'text') runView.draw();
     const log = $('log');
@@ -166,18 +166,18 @@ const live = {
     const before = log.scrollHeight;
     const named = live.waiting.findLast((event) => event.type !== 'message' && !live.special(event));
     if (named)
-      say($('named'), `onmessage misses named events: use addEventListener(${JSON.stringify(named.type)}, …).`);
+      say($('named'), `onmessage ignores named events. Use addEventListener(${JSON.stringify(named.type)}, …).`);
     $('events').prepend(...live.waiting.reverse().map(live.row));
     live.waiting = [];
     // Who has scrolled down to read keeps the place.
     if (fromTop > 0) log.scrollTop = fromTop + log.scrollHeight - before;
     while ($('events').children.length > kShown) $('events').lastElementChild.remove();
     const more = live.view === 'events' ? live.shownText() : '';
-    say($('live-count'), live.total ? `${count(live.total)} ${live.total === 1 ? 'event' : 'events'}${more}` : '');
+    say($('live-count'), live.total ? `${plural(live.total, 'event')}${more}` : '');
   },
 
   shownText() {
-    if (filterText()) return `, ${$('events').querySelectorAll('li:not([hidden])').length} shown by the filter`;
+    if (filterText()) return `, ${$('events').querySelectorAll('li:not([hidden])').length} matching the filter`;
     const { length } = $('events').children;
     return live.total > length ? `, ${length === kShown ? 'the last ' : ''}${length} shown` : '';
   },
@@ -188,10 +188,10 @@ const live = {
   row(event) {
     const { id, type, at, reason } = event;
     const special = live.special(event);
-    const name = type === 'gap' ? 'gap: events are missing here' : `${type}${reason ? `: ${reason}` : ''}`;
-    const head = make('div', null, make('b', null, name), make('span', null, id || 'no id'));
+    const name = type === 'gap' ? 'gap: events were lost' : `${type}${reason ? `: ${reason}` : ''}`;
+    const head = make('div', null, make('b', null, name), make('span', null, id || 'no ID'));
     if (event.channels && !special) head.prepend(make('strong', null, event.channels.join(', ')));
-    if (at) head.append(make('time', { datetime: at.toISOString(), title: 'came to this node at' }, clock(at)));
+    if (at) head.append(make('time', { datetime: at.toISOString(), title: 'Arrival time on this node' }, clock(at)));
     const row = make('li', special ? { class: special } : null, head, dataBlock(event));
     return Object.assign(row, { event, hidden: !live.passes(event) });
   },
@@ -217,7 +217,7 @@ async function showClients(told = []) {
   if (told.some(fits)) {
     const { clients, total } = await fetched(`channels/${encodeURIComponent(channel)}/clients`, 'json');
     const names = clients.slice(0, kShownClients).map(({ client }) => client);
-    text = `${count(total)} here: ${names.join(', ')}${total > kShownClients ? ', …' : ''}`;
+    text = `${plural(total, 'client')} present: ${names.join(', ')}${total > kShownClients ? ', …' : ''}`;
   }
   if (channel === live.channel) say($('here'), text);
 }
@@ -246,8 +246,8 @@ async function publish() {
     const channel = $('publish-channel').value;
     const path = `publish/${encodeURIComponent(channel)}?subscribers=true`;
     const { id, subscribers } = await fetched(path, 'json', publishing());
-    const readers = `${count(subscribers)} ${subscribers === 1 ? 'subscriber' : 'subscribers'} on this node`;
-    const hint = channel.includes('*') ? ' · a * is no pattern here' : '';
+    const readers = `${plural(subscribers, 'subscriber')} on this node`;
+    const hint = channel.includes('*') ? ' · the * is part of the channel name, not a pattern' : '';
     say(output, `Published as ${id} · ${readers}${hint}`, 'good');
   } catch (error) {
     say(output, error.message, 'bad');

@@ -4,8 +4,8 @@ const kFilling = 10_000;
 const kManyChannels = 10_000;
 
 const charts = {
-  published: new Chart({ title: 'Published', text: (value) => `${short(value)}/s` }),
-  delivered: new Chart({ title: 'Delivered', text: (value) => `${short(value)}/s` }),
+  published: new Chart({ title: 'Events published', text: (value) => `${short(value)}/s` }),
+  delivered: new Chart({ title: 'Events delivered', text: (value) => `${short(value)}/s` }),
   subscribers: new Chart({ title: 'Subscribers', text: short }),
   latency: new Chart({ title: 'Delivery latency', keys: ['p50', 'p99'], text: seconds, scale: decades }),
 };
@@ -43,12 +43,14 @@ const poll = {
     document.body.classList.toggle('stale', problem !== undefined);
     document.body.classList.toggle('refused', refused);
     if (!problem) return say($('banner'), '');
-    if (problem.status === 0) say($('ready'), 'no answer', 'bad');
-    if (!refused) return say($('banner'), `${problem.message}; trying again`);
+    if (problem.status === 0) say($('ready'), 'unreachable', 'bad');
+    if (!refused) return say($('banner'), `${problem.message}; retrying`);
     for (const id of ['nodes', 'channels', 'warnings', 'refused']) $(id).replaceChildren();
     for (const id of ['status-problem', 'channels-empty']) show($(id), true);
-    for (const id of ['status-problem', 'channels-empty', 'ready']) say($(id), 'not shown', 'none');
-    say($('banner'), `Status, channels and metrics are not shown: ${problem.message}. They need the right admin on *.`);
+    for (const id of ['status-problem', 'channels-empty', 'ready']) say($(id), 'unavailable', 'none');
+    for (const id of ['warnings-section', 'refused-section']) show($(id), false);
+    const needed = 'To see status, channels and metrics, enter a token that has the admin permission on *.';
+    say($('banner'), `${needed} The node responded: ${problem.message}`);
     if (!token) $('access').open = true;
   },
 
@@ -65,7 +67,7 @@ const poll = {
       const path = pathNow();
       shown(await fetched(path, how), path);
     } catch (error) {
-      return error instanceof Refusal ? error : new Refusal(-1, `the answer cannot be shown: ${error.message}`);
+      return error instanceof Refusal ? error : new Refusal(-1, `unexpected response: ${error.message}`);
     }
   },
 

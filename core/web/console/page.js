@@ -37,6 +37,8 @@ function fill(body, items, keyOf, build, update) {
 
 const count = (value) => new Intl.NumberFormat('en').format(value);
 
+const plural = (value, noun) => `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
+
 /** 3 significant digits: 0.5, 12.3, 45.6k. */
 function short(value) {
   return new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 }).format(value);

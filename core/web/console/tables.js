@@ -1,4 +1,4 @@
-const kUnread = 'does not read this node';
+const kUnread = 'not receiving from this node';
 const kNodeKinds = {
   alive: 'good',
   suspect: 'warn',
@@ -39,7 +39,7 @@ function showNodes({ node, cluster, totals, warnings }) {
   const build = () =>
     rowOf(
       $('nodes'),
-      make('td', null, make('a', { title: 'Its console', rel: 'noreferrer' }), make('small')),
+      make('td', null, make('a', { title: "Open this node's console", rel: 'noreferrer' }), make('small')),
       state(),
       state(),
       make('td', { class: 'number' }),
@@ -56,11 +56,11 @@ function showNodes({ node, cluster, totals, warnings }) {
       if (at) named.firstChild.href = `${poll.scheme}//${at}/console`;
       say(
         named.lastChild,
-        where ?? [at, known_by.length && `known by ${known_by.join(', ')}`].filter(Boolean).join(' · '),
+        where ?? [at, known_by.length && `via ${known_by.join(', ')}`].filter(Boolean).join(' · '),
       );
       tell(stated, state);
       if (where) stated.firstChild.dataset.kind = state === 'ready' ? 'good' : 'warn';
-      const lag = lag_events > 0 && `${count(lag_events)} events behind`;
+      const lag = lag_events > 0 && `${plural(lag_events, 'event')} behind`;
       const told = link === 'connected' && unread.includes(name) ? kUnread : link || '–';
       tell(linked, told, [reason, lag].filter(Boolean).join(' · '));
       if (where) linked.firstChild.className = '';
@@ -86,8 +86,6 @@ function showTroubles(id, rows) {
   );
 }
 
-const kMostRefused = 10;
-
 /** Whether all requests of this row came from this page, as before somebody has typed a token. */
 function isOwn({ status, path, count: times }) {
   return times === refusedHere.get(status) && /^\/(status|metrics|channels.*|subscribe)$/.test(path);
@@ -100,9 +98,11 @@ function showRefused(all) {
     const text = status === 200 ? reason : `${status}: ${reason}`;
     return { ...row, key: method + text, text, details: [`${method} ${path}`] };
   });
-  showTroubles('refused', rows.slice(0, kMostRefused));
-  const more = refused.length - kMostRefused;
-  say($('refused-more'), more > 0 ? `${more} other reasons are in the status.` : '');
+  showTroubles('refused', rows);
+  if (rows.length === 0) return;
+  const total = rows.reduce((sum, row) => sum + row.count, 0);
+  const latest = ago(Math.min(...rows.map((row) => row.seconds_ago)));
+  say($('refused-count'), `${plural(total, 'request')} · ${plural(rows.length, 'reason')} · latest: ${latest}`);
 }
 
 function showStatus(status) {
@@ -117,12 +117,12 @@ function showStatus(status) {
   const counted = cluster.totals.nodes;
   say($('share'), nodes > 1 ? ` · one of ${count(nodes)} nodes` : '');
   const of = counted === nodes ? `all ${count(nodes)} nodes` : `${count(counted)} of ${count(nodes)} nodes`;
-  say($('share-hint'), nodes > 1 ? `Sums of ${of}. Latency is of this one.` : '');
+  say($('share-hint'), nodes > 1 ? `Totals for ${of}. Latency is for this node only.` : '');
   show($('refused-hint'), nodes > 1);
   say($('total-subscribers'), count(cluster.totals.subscribers));
   say($('total-channels'), count(status.channels_total));
   const kept = [count(totals.events_kept), size(totals.bytes_kept)];
-  if (log) kept.push(`all in ${plugins.find(({ kind }) => kind === 'transport').name}`);
+  if (log) kept.push(`persisted to ${plugins.find(({ kind }) => kind === 'transport').name}`);
   say($('total-kept'), kept.join(' · '));
   const admin = node.asked_on === 'admin.port';
   if (admin) live.stop?.abort();
@@ -140,13 +140,13 @@ function showStatus(status) {
   showRefused(status.refused ?? []);
 }
 
-/** "growing · written by ann from 10.0.0.7 at n1", or "ended: lost". */
+/** "streaming · written by ann from 10.0.0.7 on n1", or "ended: lost". */
 function growthText({ state: now, writer }) {
   if (now !== 'growing') return `ended: ${now}`;
-  if (!writer) return now;
+  if (!writer) return 'streaming';
   const { connected, identity, address, node } = writer;
-  const who = [identity && `by ${identity}`, address && `from ${address}`, node && `at ${node}`].filter(Boolean);
-  const parts = [now, who.length && `written ${who.join(' ')}`, !connected && 'the writer is away'];
+  const who = [identity && `by ${identity}`, address && `from ${address}`, node && `on ${node}`].filter(Boolean);
+  const parts = ['streaming', who.length && `written ${who.join(' ')}`, !connected && 'writer disconnected'];
   return parts.filter(Boolean).join(' · ');
 }
 
@@ -182,10 +182,10 @@ const channels = {
     const sort = $('sort').value;
     if (sort === 'subscribers') rows.sort((a, b) => b.cluster_subscribers - a.cluster_subscribers);
     const cut = sort !== 'name' && rows.length === kPage;
-    say($('sort-hint'), cut ? `The first ${kPage} by this node's counts. Sort by name to page through all.` : '');
+    say($('sort-hint'), cut ? `Showing this node's top ${kPage} channels. Sort by name to see all of them.` : '');
     fill($('channels'), rows, ({ channel }) => channel, channels.build, channels.update);
     show($('channels-empty'), rows.length === 0);
-    say($('channels-empty'), prefix ? 'No channel starts with that.' : 'No channels now.');
+    say($('channels-empty'), prefix ? 'No channel has this prefix.' : 'There are no channels.');
     show($('pages'), more || channels.after !== '');
     for (const id of ['first', 'previous']) $(id).disabled = channels.after === '';
     $('next').disabled = !more;

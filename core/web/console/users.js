@@ -1,5 +1,5 @@
 // @ts-check
-/* global $, age, count, fetched, make, rowOf, say, show, showTroubles */
+/* global $, age, count, fetched, make, plural, rowOf, say, show, showTroubles */
 /* exported forgetAnswers, lookUp, tryToken */
 
 /**
@@ -29,14 +29,16 @@
 
 const kMostBacklog = 1000;
 const kNoAnswer = {
-  silent: 'did not answer: it is away or slow, or its version cannot look up users',
-  searching: 'did not finish in time',
-  busy: 'is busy with other look-ups: try again',
+  silent: 'did not respond. It is unreachable or slow, or its version does not support user lookups',
+  searching: 'did not finish its search in time',
+  busy: 'is busy with other lookups. Try again',
 };
-const kNoReach = 'Other nodes could not be asked: the log is away, or its login lacks a right (NATS: STREAM-lookup).';
+const kNoReach =
+  'The other nodes could not be queried. The storage server is unreachable, or the login lacks a permission ' +
+  '(with NATS, on the subject STREAM-lookup).';
 
 /**
- * Asks the node, and lets `shown` tell the answer in `output`, unless a newer question has followed.
+ * Sends a request and displays its response in `output` with `shown`, unless a newer request has been sent since.
  * @template T
  * @param {PageElement} output
  * @param {string} path
@@ -46,13 +48,13 @@ const kNoReach = 'Other nodes could not be asked: the log is away, or its login 
 async function answerIn(output, path, options, shown) {
   const asked = fetched(path, 'json', options);
   output.asked = asked;
-  say(output, 'Asking…', 'none');
+  say(output, 'Loading…', 'none');
   try {
     const answer = await asked;
     if (output.asked === asked) shown(answer);
   } catch (error) {
     const { message } = /** @type {Error} */ (error);
-    if (output.asked === asked) say(output, `The console could not ask: ${message}`, 'bad');
+    if (output.asked === asked) say(output, `The request failed: ${message}`, 'bad');
   }
 }
 
@@ -72,7 +74,7 @@ function streamRow(node, stream) {
     cell(node),
     cell(stream.client, stream.identity),
     cell(age(stream.age_s)),
-    cell(behind, stream.blocked && 'the client does not read'),
+    cell(behind, stream.blocked && 'the client is not reading'),
     cell(left === undefined ? 'never' : `in ${age(left)}`),
   );
 }
@@ -84,7 +86,7 @@ function showUserRefusals(nodes) {
       ...row,
       key: `${node} ${i}`,
       text: row.status === 200 ? row.reason : `${row.status}: ${row.reason}`,
-      details: [`${row.method} ${row.path}`, `at ${node}`],
+      details: [`${row.method} ${row.path}`, `on ${node}`],
     })),
   );
   rows.sort((a, b) => a.seconds_ago - b.seconds_ago);
@@ -105,10 +107,10 @@ function showUser({ nodes, reach }) {
   const total = answered.reduce((sum, row) => sum + row.streams_total, 0);
   show($('user-hint'), answered.length > 0 && total === 0);
   const parts = [
-    `${count(total)} ${total === 1 ? 'stream' : 'streams'}`,
+    plural(total, 'stream'),
     total > rows.length && `${count(rows.length)} shown`,
-    `answered by ${answered.map(({ node }) => node).join(', ') || 'no node'}`,
-    reach === 'listeners' && 'nodes of older versions stay unseen',
+    `searched on ${answered.map(({ node }) => node).join(', ') || 'no node'}`,
+    reach === 'listeners' && 'nodes that run older versions are not included',
   ];
   say($('user-answer'), parts.filter(Boolean).join(' · '), total > 0 ? 'good' : 'warn');
 }
@@ -118,7 +120,7 @@ function lookUp() {
   return answerIn($('user-answer'), `users/${encodeURIComponent($('user').value)}`, {}, showUser);
 }
 
-/** Also those that are still on their way. */
+/** Clears the results, and discards the responses that are still in flight. */
 function forgetAnswers() {
   showUser({ nodes: [] });
   for (const output of [$('user-answer'), $('try-answer')]) {
@@ -130,9 +132,9 @@ function forgetAnswers() {
 /** @param {TokenTrial} trial */
 function showTrial({ status, reason, identity, expires_in_s: left }) {
   const parts = [
-    `${status === 200 ? 'Allowed' : `Refused with ${status}`}: ${reason}`,
+    `${status === 200 ? 'Allowed' : `Rejected with status ${status}`}: ${reason}`,
     identity && `identity ${identity}`,
-    left !== undefined && left >= 0 && `ends in ${age(left)}`,
+    left !== undefined && left >= 0 && `expires in ${age(left)}`,
   ];
   say($('try-answer'), parts.filter(Boolean).join(' · '), status === 200 ? 'good' : 'bad');
 }

@@ -5,7 +5,7 @@ const kMostValues = 10_000;
 const byName = new Intl.Collator('en', { numeric: true }).compare;
 
 /**
- * JSON with a line for each member. It moves only white space, as numbers beyond 2^53 would not survive parsing.
+ * Indents JSON. It changes only white space, because parsing would round numbers above 2^53.
  * @param {string} json
  */
 function formatted(json) {
@@ -22,7 +22,7 @@ function formatted(json) {
 }
 
 /**
- * The object or array that `data` is the JSON of; null for all other data.
+ * Parses `data` if it is a JSON object or array, and returns null otherwise.
  * @param {string} data
  */
 function objectIn(data) {
@@ -34,14 +34,14 @@ function objectIn(data) {
 }
 
 /**
- * The data of an event. A click formats JSON.
+ * Returns the element for the data of an event. Clicking it formats JSON.
  * @param {StreamEvent} event
  */
 function dataBlock({ data, cut }, expanded = false) {
-  const brief = cut || data.length > kShownText ? `${data.slice(0, kShownText)}… (longer)` : data;
+  const brief = cut || data.length > kShownText ? `${data.slice(0, kShownText)}… (truncated)` : data;
   if (!objectIn(data)) return make('pre', null, brief);
   /** @type {HTMLElement} */
-  const block = make('pre', { role: 'button', tabindex: 0, title: 'Format the JSON' });
+  const block = make('pre', { role: 'button', tabindex: 0, title: 'Click to format the JSON' });
   /** @param {boolean} wanted */
   const expand = (wanted) => {
     expanded = wanted;
@@ -61,11 +61,11 @@ function passesFilter({ channels: names = [], type, data }, wanted = filterText(
   return !wanted || [...names, type, data].some((text) => text.toLowerCase().includes(wanted));
 }
 
-/** A run as the text that grows. */
+/** Displays a run as one growing text. */
 const runView = {
   text: '',
   inLine: false, // the text ends within a line
-  detail: '', // what its end tells beside the reason
+  detail: '', // the explanation in the run's `end` event
 
   clear() {
     runView.text = '';
@@ -77,14 +77,14 @@ const runView = {
   lineOf: (data) => `${runView.inLine ? '\n' : ''}${data}\n`,
 
   /**
-   * Of a model's chunk its words; of other JSON a line.
+   * Returns the text of an LLM chunk. Other JSON is returned as a line of its own.
    * @param {StreamEvent} event
    * @returns {string}
    */
-  pieceOf({ type, data, cut }) {
-    if (type === 'gap') return '\n[events are missing here]\n';
+  textOf({ type, data, cut }) {
+    if (type === 'gap') return '\n[events were lost]\n';
     const chunk = objectIn(data);
-    if (!chunk) return cut ? `${data}… (longer)\n` : data;
+    if (!chunk) return cut ? `${data}… (truncated)\n` : data;
     const words = [chunk.choices?.[0]?.delta?.content, chunk.delta?.text, chunk.delta];
     return words.find((each) => typeof each === 'string') ?? runView.lineOf(data);
   },
@@ -93,13 +93,13 @@ const runView = {
   take(event) {
     if (event.reason) runView.detail = objectIn(event.data)?.detail ?? '';
     if (event.reason || event.type === 'token-expiring') return;
-    const piece = runView.pieceOf(event);
-    if (piece) runView.inLine = !piece.endsWith('\n');
-    runView.text += piece;
+    const text = runView.textOf(event);
+    if (text) runView.inLine = !text.endsWith('\n');
+    runView.text += text;
     if (runView.text.length > 2 * kMostRunText) runView.text = `…${runView.text.slice(-kMostRunText)}`;
   },
 
-  /** In blocks of 100 lines, as a browser lays out all of a block that has changed. */
+  /** Renders blocks of 100 lines, because the browser lays out a whole block again when it changes. */
   drawText() {
     const blocks = runView.text.match(/(?:[^\n]*\n){100}|[^]+/g) ?? [];
     /** @type {(block: { firstChild: Text }, i: number) => void} */
@@ -116,19 +116,19 @@ const runView = {
     runView.drawText();
     const end = [`ended: ${live.ended}`, runView.detail].filter(Boolean).join(' · ');
     if (live.ended) say($('run-end'), end, kGrowthKinds[/** @type {keyof typeof kGrowthKinds} */ (live.ended)]);
-    else if ($('live-stop').disabled) say($('run-end'), 'no longer followed', 'none');
-    else say($('run-end'), 'growing', kGrowthKinds.growing);
+    else if ($('live-stop').disabled) say($('run-end'), 'not subscribed', 'none');
+    else say($('run-end'), 'streaming', kGrowthKinds.growing);
     if (atEnd) box.scrollTop = box.scrollHeight;
   },
 };
 
-/** The current values of a group with `latest`, as a table. */
+/** Displays the current values of a channel group with `latest` as a table. */
 const valuesView = {
   /** @type {Map<string, StreamEvent>} */
   all: new Map(),
   /** @type {string[]} */
-  names: [], // in order, as of the last drawing
-  sorted: true, // no channel has come or gone since
+  names: [], // sorted, as of the last render
+  sorted: true, // no channel has been added or removed since then
 
   clear() {
     valuesView.all.clear();
@@ -146,7 +146,7 @@ const valuesView = {
     if (all.size !== before) valuesView.sorted = false;
   },
 
-  /** Begins with the last order, as sorting 10,000 names from scratch takes many frames of the screen. */
+  /** Starts from the previous order, because sorting 10,000 names from scratch takes many frames. */
   sort() {
     const { all, names } = valuesView;
     valuesView.names = [...new Set([...names, ...all.keys()])].filter((name) => all.has(name)).sort(byName);

@@ -19,70 +19,72 @@ if(text.length>this.#most)this.#block.cut=true;return text.slice(0,this.#most)}}
 super(detail);this.status=status;this.code=code}static of(status,body){const{detail,code}=parseJson(body)??{};const message=String(
 detail||`the request failed with status ${status}`).slice(0,500);return new _Refusal(status,message,typeof code==="strin\
 g"?code:void 0)}static from({status,message,code}){return new _Refusal(status,message,code)}};function parseJson(text){try{
-return JSON.parse(text)}catch{return void 0}}var kForNow=[429,502,503,504];var kFirstRetry=2e3;var kMostRetry=3e4;async function follow2({
-parser,signal,ask,tell:tell2,each,single=false}){for(let failures=0;!signal.aborted;){tell2("connecting");let problem;const answer=await streamOf(
-ask(parser.lastId)).catch(error=>{if(error instanceof Refusal2&&!kForNow.includes(error.status))throw error;problem=error});
-if(answer===null)return!signal.aborted;failures=answer?0:failures+1;if(answer){parser.lastId||=answer.headers.get("Last-\
-Event-ID")??"";tell2("open");await readAll(answer.body,text=>parser.feed(text,each));const{behindEnd}=parser;parser.broken();
-if(behindEnd&&single)return true;if(behindEnd)continue}if(signal.aborted)return;const wait=Math.min(kMostRetry,(parser.retry??
-kFirstRetry)*2**Math.max(0,failures-1));tell2(answer?"ended":"no answer",wait,problem);if(!signal.aborted)await pause(wait,
-signal)}}async function refusal2(answer){return Refusal2.of(answer.status,await answer.text().catch(()=>""))}async function streamOf(asked){
-const answer=await asked;if(answer.status===204)return null;if(answer.status!==200)throw await refusal2(answer);if(/^text\/event-stream\b/.
-test(answer.headers.get("Content-Type")??""))return answer;throw new Refusal2(200,"the answer is no event stream")}async function readAll(body,take){
-if(!body)return;const reader=body.pipeThrough(new TextDecoderStream).getReader();for(;;){const chunk=await reader.read().
-catch(()=>null);if(!chunk||chunk.done)return;take(chunk.value)}}function pause(ms,signal){return new Promise(resolve=>{setTimeout(
-resolve,ms);signal.addEventListener("abort",resolve,{once:true})})}Object.assign(globalThis,{EventParser:EventParser2,Refusal:Refusal2,
-follow:follow2,refusal:refusal2})})();const $=id=>document.getElementById(id);function make(tag,attributes,...children){
-const made=document.createElement(tag);for(const[name,value]of Object.entries(attributes??{}))made.setAttribute(name,value);
-made.append(...children);return made}function say(element,text,kind){if(element.textContent!==text)element.textContent=text;
-if(kind!==void 0&&element.dataset.kind!==kind)element.dataset.kind=kind}function show(element,shown){element.hidden=!shown}
-function fill(body,items,keyOf,build,update){const keys=new Set(items.map(keyOf));const old=new Map;for(const row of[...body.
-children])keys.has(row.key)?old.set(row.key,row):row.remove();let at=body.firstElementChild;for(const item of items){const key=keyOf(
-item);const row=old.get(key)??build(item);old.delete(key);row.key=key;update(row,item);if(row===at)at=at.nextElementSibling;else
-body.insertBefore(row,at)}}const count=value=>new Intl.NumberFormat("en").format(value);function short(value){return new Intl.
-NumberFormat("en",{notation:"compact",maximumSignificantDigits:3}).format(value)}function size(bytes){const step=Math.min(
-3,bytes>0?Math.floor(Math.log2(bytes)/10):0);const value=bytes/1024**step;return`${value<999.5?short(value):count(Math.round(
-value))} ${["B","KiB","MiB","GiB"][step]}`}function seconds(value){const[factor,unit]=value<.001?[1e6,"µs"]:value<1?[1e3,
-"ms"]:[1,"s"];return`${Number((value*factor).toPrecision(3))} ${unit}`}function clock(at){const date=Date.now()-at>432e5&&
-{dateStyle:"short"};return at.toLocaleString("en-GB",{...date,timeStyle:"medium"})}const ago=s=>s<5?"now":`${age(Math.floor(
-s))} ago`;function age(s){const[days,hours,minutes]=[Math.floor(s/86400),Math.floor(s/3600)%24,Math.floor(s/60)%60];if(days>
-0)return`${days} d ${hours} h`;if(hours>0)return`${hours} h ${minutes} min`;return minutes>0?`${minutes} min ${s%60} s`:
-`${s} s`}let token="";const refusedHere=new Map;async function request(path,options={}){const headers={...options.headers,
-...token&&{Authorization:`Bearer ${token}`}};const answer=await fetch(path,{cache:"no-store",redirect:"error",...options,
-headers});if(!answer.ok)refusedHere.set(answer.status,(refusedHere.get(answer.status)??0)+1);return answer}async function fetched(path,how,options={}){
-let answer;try{answer=await request(path,{signal:AbortSignal.timeout(1e4),...options});if(answer.ok)return await answer[how]()}catch{
-throw new Refusal(0,"no answer from the node")}throw await refusal(answer)}const kLatency="sse_stream_delivery_seconds_b\
-ucket";function latencyBuckets(text){const buckets=new Map;for(const line of text.split("\n")){const[,name,labels,value]=line.
-match(/^(\w+)(\{.*\})? (\S+)/)??[];if(name!==kLatency)continue;const le=Number(labels.match(/le="([^"]*)"/)[1].replace("\
-+Inf","Infinity"));buckets.set(le,(buckets.get(le)??0)+Number(value))}return buckets}function quantile(before,after,share){
-const bounds=[...after.keys()].sort((a,b)=>a-b);const counts=bounds.map(le=>after.get(le)-(before.get(le)??0));const total=counts.
-at(-1)??0;if(total<=0)return null;const at=counts.findIndex(each=>each>=share*total);const[low,below]=at>0?[bounds[at-1],
-counts[at-1]]:[0,0];if(bounds[at]===Infinity)return low;return low+(bounds[at]-low)*(share*total-below)/Math.max(counts[at]-
-below,1)}function ratesOf(before,after){const elapsed=(after.at-before.at)/1e3;const same=after.nodes===before.nodes;const rate=key=>same&&
-after[key]>=before[key]?(after[key]-before[key])/elapsed:null;return{published:rate("published"),delivered:rate("deliver\
-ed")}}const kSamples=150;const kFewest=30;const[kWidth,kHeight]=[300,60];function roundUp(value){const power=10**Math.floor(
-Math.log10(value));return[1,2,5,10].find(step=>step*power>=value*.999999)*power}function linear(values){const top=roundUp(
-Math.max(1,...values));return{ends:[top,0],at:value=>value/top}}function decades(values){const low=Math.floor(Math.log10(
-Math.max(1e-6,Math.min(...values,1e-4))));const high=Math.max(low+1,Math.ceil(Math.log10(Math.max(...values,.001))));return{
-ends:[10**high,10**low],at:value=>(Math.log10(Math.max(value,10**low))-low)/(high-low)}}class Chart{#samples=[];#lines;#area;#values;#ends=[
-make("span"),make("span")];constructor({title,keys=[""],text,scale=linear}){Object.assign(this,{title,keys,text,scale});
-const svg=this.#svg("svg",{viewBox:`0 0 ${kWidth} ${kHeight}`,preserveAspectRatio:"none","aria-hidden":"true"});for(const y of[
-0,kHeight/2,kHeight])svg.append(this.#svg("path",{class:"rule",d:`M0 ${y}H${kWidth}`}));this.#area=this.#svg("path",{class:"\
-area"});this.#lines=keys.map((_,i)=>this.#svg("path",{class:i?"second":"first"}));svg.append(this.#area,...this.#lines);
-this.#values=keys.map(()=>make("span",null,"–"));const now=keys.map((key,i)=>make("span",null,...this.#label(key,i),this.#values[i]));
-const axis=make("div",{class:"axis"},...this.#ends);const plot=make("div",{class:"plot"},svg,axis);const caption=make("f\
-igcaption",null,title);this.figure=make("figure",{class:"panel"},caption,make("div",{class:"now"},...now),plot)}add(values){
-this.#samples.push(values);if(this.#samples.length>kSamples)this.#samples.shift();this.#draw()}#svg(tag,attributes){const made=document.
-createElementNS("http://www.w3.org/2000/svg",tag);for(const[name,value]of Object.entries(attributes))made.setAttribute(name,
-value);return made}#label(key,i){return key?[make("i",{class:i?"key second":"key"}),make("small",null,key)]:[]}#draw(){const known=this.#samples.
-flat().filter(value=>value!==null);const scale=this.scale(known);this.#ends.forEach((end,i)=>say(end,this.text(scale.ends[i])));
-this.#lines.forEach((line,i)=>{const runs=this.#runs(i,scale);line.setAttribute("d",runs.map(run=>`M${run.join("L")}${run.
-length===1?"h0.01":""}`).join(""));const closed=([...run])=>`M${run[0].split(" ")[0]} ${kHeight}L${run.join("L")}V${kHeight}\
-Z`;if(this.keys.length===1)this.#area.setAttribute("d",runs.map(closed).join(""));const now=this.#samples.at(-1)[i];say(
-this.#values[i],now===null?"–":this.text(now))})}#runs(i,scale){const runs=[[]];this.#samples.forEach((sample,n)=>{if(sample[i]===
-null)return runs.at(-1).length&&runs.push([]);const x=kWidth*(1-(this.#samples.length-1-n)/(Math.max(this.#samples.length,
-kFewest)-1));runs.at(-1).push(`${x.toFixed(1)} ${(kHeight*(1-scale.at(sample[i]))).toFixed(1)}`)});return runs.filter(run=>run.
-length)}}const kShown=200;const kShownText=4096;const kMostText=16384;const kShownClients=20;const kHidden="hidden";const kUnknown=[
+return JSON.parse(text)}catch{return void 0}}var kTemporaryStatuses=[429,502,503,504];var kFirstRetry=2e3;var kMaxRetry=3e4;
+async function follow2({parser,signal,ask,tell:tell2,each,single=false}){for(let failures=0;!signal.aborted;){tell2("con\
+necting");let problem;const response=await streamOf(ask(parser.lastId)).catch(error=>{if(error instanceof Refusal2&&!kTemporaryStatuses.
+includes(error.status))throw error;problem=error});if(response===null)return!signal.aborted;failures=response?0:failures+
+1;if(response){parser.lastId||=response.headers.get("Last-Event-ID")??"";tell2("open");await readAll(response.body,text=>parser.
+feed(text,each));const{behindEnd}=parser;parser.broken();if(behindEnd&&single)return true;if(behindEnd)continue}if(signal.
+aborted)return;const wait=Math.min(kMaxRetry,(parser.retry??kFirstRetry)*2**Math.max(0,failures-1));tell2(response?"ende\
+d":"no response",wait,problem);if(!signal.aborted)await pause(wait,signal)}}async function refusal2(response){return Refusal2.
+of(response.status,await response.text().catch(()=>""))}async function streamOf(request2){const response=await request2;
+if(response.status===204)return null;if(response.status!==200)throw await refusal2(response);if(/^text\/event-stream\b/.
+test(response.headers.get("Content-Type")??""))return response;throw new Refusal2(200,"the response is not an event stre\
+am")}async function readAll(body,take){if(!body)return;const reader=body.pipeThrough(new TextDecoderStream).getReader();
+for(;;){const chunk=await reader.read().catch(()=>null);if(!chunk||chunk.done)return;take(chunk.value)}}function pause(ms,signal){
+return new Promise(resolve=>{setTimeout(resolve,ms);signal.addEventListener("abort",resolve,{once:true})})}Object.assign(
+globalThis,{EventParser:EventParser2,Refusal:Refusal2,follow:follow2,refusal:refusal2})})();const $=id=>document.getElementById(
+id);function make(tag,attributes,...children){const made=document.createElement(tag);for(const[name,value]of Object.entries(
+attributes??{}))made.setAttribute(name,value);made.append(...children);return made}function say(element,text,kind){if(element.
+textContent!==text)element.textContent=text;if(kind!==void 0&&element.dataset.kind!==kind)element.dataset.kind=kind}function show(element,shown){
+element.hidden=!shown}function fill(body,items,keyOf,build,update){const keys=new Set(items.map(keyOf));const old=new Map;
+for(const row of[...body.children])keys.has(row.key)?old.set(row.key,row):row.remove();let at=body.firstElementChild;for(const item of items){
+const key=keyOf(item);const row=old.get(key)??build(item);old.delete(key);row.key=key;update(row,item);if(row===at)at=at.
+nextElementSibling;else body.insertBefore(row,at)}}const count=value=>new Intl.NumberFormat("en").format(value);const plural=(value,noun)=>`${count(
+value)} ${noun}${value===1?"":"s"}`;function short(value){return new Intl.NumberFormat("en",{notation:"compact",maximumSignificantDigits:3}).
+format(value)}function size(bytes){const step=Math.min(3,bytes>0?Math.floor(Math.log2(bytes)/10):0);const value=bytes/1024**
+step;return`${value<999.5?short(value):count(Math.round(value))} ${["B","KiB","MiB","GiB"][step]}`}function seconds(value){
+const[factor,unit]=value<.001?[1e6,"µs"]:value<1?[1e3,"ms"]:[1,"s"];return`${Number((value*factor).toPrecision(3))} ${unit}`}
+function clock(at){const date=Date.now()-at>432e5&&{dateStyle:"short"};return at.toLocaleString("en-GB",{...date,timeStyle:"\
+medium"})}const ago=s=>s<5?"now":`${age(Math.floor(s))} ago`;function age(s){const[days,hours,minutes]=[Math.floor(s/86400),
+Math.floor(s/3600)%24,Math.floor(s/60)%60];if(days>0)return`${days} d ${hours} h`;if(hours>0)return`${hours} h ${minutes}\
+ min`;return minutes>0?`${minutes} min ${s%60} s`:`${s} s`}let token="";const refusedHere=new Map;async function request(path,options={}){
+const headers={...options.headers,...token&&{Authorization:`Bearer ${token}`}};const answer=await fetch(path,{cache:"no-\
+store",redirect:"error",...options,headers});if(!answer.ok)refusedHere.set(answer.status,(refusedHere.get(answer.status)??
+0)+1);return answer}async function fetched(path,how,options={}){let answer;try{answer=await request(path,{signal:AbortSignal.
+timeout(1e4),...options});if(answer.ok)return await answer[how]()}catch{throw new Refusal(0,"the node did not respond")}
+throw await refusal(answer)}const kLatency="sse_stream_delivery_seconds_bucket";function latencyBuckets(text){const buckets=new Map;
+for(const line of text.split("\n")){const[,name,labels,value]=line.match(/^(\w+)(\{.*\})? (\S+)/)??[];if(name!==kLatency)
+continue;const le=Number(labels.match(/le="([^"]*)"/)[1].replace("+Inf","Infinity"));buckets.set(le,(buckets.get(le)??0)+
+Number(value))}return buckets}function quantile(before,after,share){const bounds=[...after.keys()].sort((a,b)=>a-b);const counts=bounds.
+map(le=>after.get(le)-(before.get(le)??0));const total=counts.at(-1)??0;if(total<=0)return null;const at=counts.findIndex(
+each=>each>=share*total);const[low,below]=at>0?[bounds[at-1],counts[at-1]]:[0,0];if(bounds[at]===Infinity)return low;return low+
+(bounds[at]-low)*(share*total-below)/Math.max(counts[at]-below,1)}function ratesOf(before,after){const elapsed=(after.at-
+before.at)/1e3;const same=after.nodes===before.nodes;const rate=key=>same&&after[key]>=before[key]?(after[key]-before[key])/
+elapsed:null;return{published:rate("published"),delivered:rate("delivered")}}const kSamples=150;const kFewest=30;const[kWidth,
+kHeight]=[300,60];function roundUp(value){const power=10**Math.floor(Math.log10(value));return[1,2,5,10].find(step=>step*
+power>=value*.999999)*power}function linear(values){const top=roundUp(Math.max(1,...values));return{ends:[top,0],at:value=>value/
+top}}function decades(values){const low=Math.floor(Math.log10(Math.max(1e-6,Math.min(...values,1e-4))));const high=Math.
+max(low+1,Math.ceil(Math.log10(Math.max(...values,.001))));return{ends:[10**high,10**low],at:value=>(Math.log10(Math.max(
+value,10**low))-low)/(high-low)}}class Chart{#samples=[];#lines;#area;#values;#ends=[make("span"),make("span")];constructor({
+title,keys=[""],text,scale=linear}){Object.assign(this,{title,keys,text,scale});const svg=this.#svg("svg",{viewBox:`0 0 ${kWidth}\
+ ${kHeight}`,preserveAspectRatio:"none","aria-hidden":"true"});for(const y of[0,kHeight/2,kHeight])svg.append(this.#svg(
+"path",{class:"rule",d:`M0 ${y}H${kWidth}`}));this.#area=this.#svg("path",{class:"area"});this.#lines=keys.map((_,i)=>this.#svg(
+"path",{class:i?"second":"first"}));svg.append(this.#area,...this.#lines);this.#values=keys.map(()=>make("span",null,"–"));
+const now=keys.map((key,i)=>make("span",null,...this.#label(key,i),this.#values[i]));const axis=make("div",{class:"axis"},
+...this.#ends);const plot=make("div",{class:"plot"},svg,axis);const caption=make("figcaption",null,title);this.figure=make(
+"figure",{class:"panel"},caption,make("div",{class:"now"},...now),plot)}add(values){this.#samples.push(values);if(this.#samples.
+length>kSamples)this.#samples.shift();this.#draw()}#svg(tag,attributes){const made=document.createElementNS("http://www.\
+w3.org/2000/svg",tag);for(const[name,value]of Object.entries(attributes))made.setAttribute(name,value);return made}#label(key,i){
+return key?[make("i",{class:i?"key second":"key"}),make("small",null,key)]:[]}#draw(){const known=this.#samples.flat().filter(
+value=>value!==null);const scale=this.scale(known);this.#ends.forEach((end,i)=>say(end,this.text(scale.ends[i])));this.#lines.
+forEach((line,i)=>{const runs=this.#runs(i,scale);line.setAttribute("d",runs.map(run=>`M${run.join("L")}${run.length===1?
+"h0.01":""}`).join(""));const closed=([...run])=>`M${run[0].split(" ")[0]} ${kHeight}L${run.join("L")}V${kHeight}Z`;if(this.
+keys.length===1)this.#area.setAttribute("d",runs.map(closed).join(""));const now=this.#samples.at(-1)[i];say(this.#values[i],
+now===null?"–":this.text(now))})}#runs(i,scale){const runs=[[]];this.#samples.forEach((sample,n)=>{if(sample[i]===null)
+return runs.at(-1).length&&runs.push([]);const x=kWidth*(1-(this.#samples.length-1-n)/(Math.max(this.#samples.length,kFewest)-
+1));runs.at(-1).push(`${x.toFixed(1)} ${(kHeight*(1-scale.at(sample[i]))).toFixed(1)}`)});return runs.filter(run=>run.length)}}
+const kShown=200;const kShownText=4096;const kMostText=16384;const kShownClients=20;const kHidden="hidden";const kUnknown=[
 {}];const kPause=1e3;const kGrowthKinds={growing:"good",done:"none",stopped:"warn",lost:"bad"};const live={stop:null,channel:void 0,
 exact:void 0,pattern:false,from:"",waiting:[],total:0,seen:[],past:[],heard:0,ended:"",view:"events",paused:false,frame:0,
 start(){live.channel=$("live-channel").value;live.pause(false);return live.open($("live-as").value||"events")},open(view){
@@ -91,112 +93,113 @@ live-from").value;live.seen=[];live.ended="";show($("log"),view==="events");show
 table"),view==="values");$("live-filter").disabled=view==="text";live.pattern=live.channel.includes("*")&&live.channel!==
 live.exact;say($("here"),live.remark());const query=[`${live.pattern?"match":"channel"}=${encodeURIComponent(live.channel)}`,
 live.from];if(view==="events")query.push("names=true");live.path=`subscribe?${query.filter(Boolean).join("&")}`;live.parser=
-new EventParser({most:view==="text"?kMostRunText:kMostText});return live.follow()},remark(){if(live.pattern)return"All c\
-hannels that fit.";return live.channel.includes(",")?"This is one channel: the comma is part of its name.":""},async follow(){
-const stop=live.stop=new AbortController;const{signal}=stop;const tell2=(text,kind)=>live.stop===stop&&say($("live-state"),
-text,kind);const ask=async id=>{const headers={Accept:"text/event-stream",...id&&{"Last-Event-ID":id}};const answer=await request(
-live.path,{headers,signal});const known=answer.ok?await live.describe(id?"":live.from):{};const past=answer.ok&&(id||live.
-from)?live.told(known):[];if(live.stop===stop)[live.past,live.heard]=[past,Date.now()];return answer};[$("live-start").textContent,
-$("live-stop").disabled]=["Restart",false];try{const each=event=>live.stop===stop&&live.take(event);const how={parser:live.
-parser,signal,single:!live.pattern,ask,each};const over=await follow({...how,tell:(...state2)=>tell2(...live.words(...state2))});
-if(over)tell2(live.ended?`ended: ${live.ended}`:"ended",kGrowthKinds[live.ended]??"none");else tell2(signal.reason===kHidden?
-"paused":"stopped","none")}catch(error){const hint=error.status===401&&!token?" · enter an access token at the top":"";
-tell2(`refused: ${error.message}${hint}`,"bad")}if(live.stop!==stop||signal.reason===kHidden)return;const focused=document.
-activeElement===$("live-stop");[$("live-start").textContent,$("live-stop").disabled]=["Start",true];if(focused)$("live-s\
-tart").focus();if(live.view==="text"&&live.total)live.draw()},words(state2,wait){if(wait===void 0)return[state2,state2===
-"open"?"good":"warn"];return[`${state2==="ended"?"ended by the node":state2}, again in ${seconds(wait/1e3)}`,"warn"]},async describe(from){
-const{stop}=live;if(live.view!=="events")return{};const query=`${from.startsWith("last=")?from:"last=1000"}${live.pattern?
-"&match=true":""}`;const path=`channels/${encodeURIComponent(live.channel)}?${query}`;const known=await fetched(path,"js\
-on").catch(()=>({}));const fitting=known.latest?"values":known.growth&&"text";if(fitting&&!$("live-as").value&&!stop.signal.
-aborted)live.open(fitting);return known},told({last=[]}){if(!last.length)return kUnknown;const next=last.findLastIndex(({
-id})=>live.seen.includes(id))+1;return last.slice(next).map(({id,seconds_ago:age2})=>({id,at:poll.timeOf(age2)}))},timeOf({
-id}){const pause=Date.now()-live.heard;live.heard+=pause;if(live.past===kUnknown&&pause>kPause)live.past=[];if(!live.past.
-length)return new Date;const i=live.past.findIndex(event=>event.id===id);return i<0?null:live.past.splice(0,i+1).at(-1).
-at},turn(){if(document.hidden&&!$("live-stop").disabled)live.stop.abort(kHidden);else if(!document.hidden&&live.stop?.signal.
-reason===kHidden)live.follow()},take(event){live.total+=1;live.ended=event.reason??live.ended;const at=live.timeOf(event);
-if(live.total===1&&!live.pattern)live.describe("last=1");if(live.view==="text")runView.take(event);else if(live.view==="\
-values")valuesView.take(event);else if(live.passes(event)&&live.waiting.push({...event,at})>kShown)live.waiting.shift();
-if(live.seen.push(event.id)>kShown)live.seen.shift();live.frame||=requestAnimationFrame(live.draw)},passes:event=>event.
-type==="gap"||passesFilter(event),filter(){for(const row of[...$("events").children,...$("values").children])show(row,live.
-passes(row.event));live.draw()},pause(paused){live.paused=paused;say($("live-pause"),paused?"Resume":"Pause");live.draw()},
-draw(){live.frame=0;if(live.paused)return say($("live-count"),`paused · ${count(live.total)} so far`);if(live.view==="v\
-alues")return valuesView.draw();if(live.view==="text")runView.draw();const log=$("log");const fromTop=log.scrollTop;const before=log.
-scrollHeight;const named=live.waiting.findLast(event=>event.type!=="message"&&!live.special(event));if(named)say($("name\
-d"),`onmessage misses named events: use addEventListener(${JSON.stringify(named.type)}, …).`);$("events").prepend(...live.
-waiting.reverse().map(live.row));live.waiting=[];if(fromTop>0)log.scrollTop=fromTop+log.scrollHeight-before;while($("eve\
-nts").children.length>kShown)$("events").lastElementChild.remove();const more=live.view==="events"?live.shownText():"";say(
-$("live-count"),live.total?`${count(live.total)} ${live.total===1?"event":"events"}${more}`:"")},shownText(){if(filterText())
-return`, ${$("events").querySelectorAll("li:not([hidden])").length} shown by the filter`;const{length}=$("events").children;
-return live.total>length?`, ${length===kShown?"the last ":""}${length} shown`:""},special:({type,reason})=>reason||type===
-"token-expiring"?"notice":type==="gap"&&"gap",row(event){const{id,type,at,reason}=event;const special=live.special(event);
-const name=type==="gap"?"gap: events are missing here":`${type}${reason?`: ${reason}`:""}`;const head=make("div",null,make(
-"b",null,name),make("span",null,id||"no id"));if(event.channels&&!special)head.prepend(make("strong",null,event.channels.
-join(", ")));if(at)head.append(make("time",{datetime:at.toISOString(),title:"came to this node at"},clock(at)));const row=make(
-"li",special?{class:special}:null,head,dataBlock(event));return Object.assign(row,{event,hidden:!live.passes(event)})},clear(){
-[live.waiting,live.total]=[[],0];runView.clear();valuesView.clear();for(const id of["events","named","values","run-text",
-"run-end"])$(id).replaceChildren();say($("live-count"),"")}};async function showClients(told=[]){const{channel,pattern:many}=live;
-if(many||channel===void 0)return;const fits=pattern=>{const texts=pattern.split("*").map(text2=>text2.replace(/[^\w/]/g,
-"\\$&"));return new RegExp(`^${texts.join(".*")}$`,"s").test(channel)};let text=live.remark();if(told.some(fits)){const{
-clients,total}=await fetched(`channels/${encodeURIComponent(channel)}/clients`,"json");const names=clients.slice(0,kShownClients).
-map(({client})=>client);text=`${count(total)} here: ${names.join(", ")}${total>kShownClients?", …":""}`}if(channel===live.
-channel)say($("here"),text)}function publishing(){const[data,name,type]=[$("publish-data").value,$("publish-event").value,
-$("publish-type").value];const post=(contentType,body)=>({method:"POST",headers:{"Content-Type":contentType},body});if(type===
-"text"&&!name)return post("text/plain; charset=utf-8",data);if(type==="text"&&data)return{method:"POST",body:new URLSearchParams(
-{event:name,data})};const value=type==="text"?'""':data;try{JSON.parse(value)}catch(error){throw new Refusal(0,`data: ex\
-pected JSON: ${error.message}`)}return post("application/json",`{${name?`"event":${JSON.stringify(name)},`:""}"data":${value}\
-}`)}async function publish(){const output=$("publish-answer");say(output,"","none");try{const channel=$("publish-channel").
-value;const path=`publish/${encodeURIComponent(channel)}?subscribers=true`;const{id,subscribers}=await fetched(path,"jso\
-n",publishing());const readers=`${count(subscribers)} ${subscribers===1?"subscriber":"subscribers"} on this node`;const hint=channel.
-includes("*")?" · a * is no pattern here":"";say(output,`Published as ${id} · ${readers}${hint}`,"good")}catch(error){
-say(output,error.message,"bad")}}const kUnread="does not read this node";const kNodeKinds={alive:"good",suspect:"warn",dead:"\
-bad",left:"none",connected:"good",connecting:"warn",broken:"bad",[kUnread]:"bad"};const state=()=>make("td",null,make("s\
-pan",{class:"state"}),make("small"));function tell(cell,text,detail){say(cell.firstChild,text,kNodeKinds[text]??"none");
-say(cell.lastChild,detail??"")}function rowOf(body,...cells){const heads=body.previousElementSibling.querySelectorAll("t\
-h");cells.forEach((cell,i)=>cell.dataset.head=heads[i].textContent);return make("tr",null,...cells)}function showNodes({
+new EventParser({most:view==="text"?kMostRunText:kMostText});return live.follow()},remark(){if(live.pattern)return"Showi\
+ng all channels that match this pattern.";return live.channel.includes(",")?"This is a single channel. The comma is part\
+ of its name.":""},async follow(){const stop=live.stop=new AbortController;const{signal}=stop;const tell2=(text,kind)=>live.
+stop===stop&&say($("live-state"),text,kind);const ask=async id=>{const headers={Accept:"text/event-stream",...id&&{"Last\
+-Event-ID":id}};const answer=await request(live.path,{headers,signal});const known=answer.ok?await live.describe(id?"":live.
+from):{};const past=answer.ok&&(id||live.from)?live.told(known):[];if(live.stop===stop)[live.past,live.heard]=[past,Date.
+now()];return answer};[$("live-start").textContent,$("live-stop").disabled]=["Restart",false];try{const each=event=>live.
+stop===stop&&live.take(event);const how={parser:live.parser,signal,single:!live.pattern,ask,each};const over=await follow(
+{...how,tell:(...state2)=>tell2(...live.words(...state2))});if(over)tell2(live.ended?`ended: ${live.ended}`:"ended",kGrowthKinds[live.
+ended]??"none");else tell2(signal.reason===kHidden?"paused":"stopped","none")}catch(error){const hint=error.status===401&&
+!token?" · enter an access token at the top of the page":"";tell2(`rejected: ${error.message}${hint}`,"bad")}if(live.stop!==
+stop||signal.reason===kHidden)return;const focused=document.activeElement===$("live-stop");[$("live-start").textContent,
+$("live-stop").disabled]=["Start",true];if(focused)$("live-start").focus();if(live.view==="text"&&live.total)live.draw()},
+words(state2,wait){if(wait===void 0)return[state2,state2==="open"?"good":"warn"];return[`${state2==="ended"?"closed by t\
+he node":state2}, retrying in ${seconds(wait/1e3)}`,"warn"]},async describe(from){const{stop}=live;if(live.view!=="event\
+s")return{};const query=`${from.startsWith("last=")?from:"last=1000"}${live.pattern?"&match=true":""}`;const path=`chann\
+els/${encodeURIComponent(live.channel)}?${query}`;const known=await fetched(path,"json").catch(()=>({}));const fitting=known.
+latest?"values":known.growth&&"text";if(fitting&&!$("live-as").value&&!stop.signal.aborted)live.open(fitting);return known},
+told({last=[]}){if(!last.length)return kUnknown;const next=last.findLastIndex(({id})=>live.seen.includes(id))+1;return last.
+slice(next).map(({id,seconds_ago:age2})=>({id,at:poll.timeOf(age2)}))},timeOf({id}){const pause=Date.now()-live.heard;live.
+heard+=pause;if(live.past===kUnknown&&pause>kPause)live.past=[];if(!live.past.length)return new Date;const i=live.past.findIndex(
+event=>event.id===id);return i<0?null:live.past.splice(0,i+1).at(-1).at},turn(){if(document.hidden&&!$("live-stop").disabled)
+live.stop.abort(kHidden);else if(!document.hidden&&live.stop?.signal.reason===kHidden)live.follow()},take(event){live.total+=
+1;live.ended=event.reason??live.ended;const at=live.timeOf(event);if(live.total===1&&!live.pattern)live.describe("last=1");
+if(live.view==="text")runView.take(event);else if(live.view==="values")valuesView.take(event);else if(live.passes(event)&&
+live.waiting.push({...event,at})>kShown)live.waiting.shift();if(live.seen.push(event.id)>kShown)live.seen.shift();live.frame||=
+requestAnimationFrame(live.draw)},passes:event=>event.type==="gap"||passesFilter(event),filter(){for(const row of[...$("\
+events").children,...$("values").children])show(row,live.passes(row.event));live.draw()},pause(paused){live.paused=paused;
+say($("live-pause"),paused?"Resume":"Pause");live.draw()},draw(){live.frame=0;if(live.paused)return say($("live-count"),
+`paused · ${plural(live.total,"event")} received`);if(live.view==="values")return valuesView.draw();if(live.view==="tex\
+t")runView.draw();const log=$("log");const fromTop=log.scrollTop;const before=log.scrollHeight;const named=live.waiting.
+findLast(event=>event.type!=="message"&&!live.special(event));if(named)say($("named"),`onmessage ignores named events. U\
+se addEventListener(${JSON.stringify(named.type)}, …).`);$("events").prepend(...live.waiting.reverse().map(live.row));
+live.waiting=[];if(fromTop>0)log.scrollTop=fromTop+log.scrollHeight-before;while($("events").children.length>kShown)$("e\
+vents").lastElementChild.remove();const more=live.view==="events"?live.shownText():"";say($("live-count"),live.total?`${plural(
+live.total,"event")}${more}`:"")},shownText(){if(filterText())return`, ${$("events").querySelectorAll("li:not([hidden])").
+length} matching the filter`;const{length}=$("events").children;return live.total>length?`, ${length===kShown?"the last ":
+""}${length} shown`:""},special:({type,reason})=>reason||type==="token-expiring"?"notice":type==="gap"&&"gap",row(event){
+const{id,type,at,reason}=event;const special=live.special(event);const name=type==="gap"?"gap: events were lost":`${type}${reason?
+`: ${reason}`:""}`;const head=make("div",null,make("b",null,name),make("span",null,id||"no ID"));if(event.channels&&!special)
+head.prepend(make("strong",null,event.channels.join(", ")));if(at)head.append(make("time",{datetime:at.toISOString(),title:"\
+Arrival time on this node"},clock(at)));const row=make("li",special?{class:special}:null,head,dataBlock(event));return Object.
+assign(row,{event,hidden:!live.passes(event)})},clear(){[live.waiting,live.total]=[[],0];runView.clear();valuesView.clear();
+for(const id of["events","named","values","run-text","run-end"])$(id).replaceChildren();say($("live-count"),"")}};async function showClients(told=[]){
+const{channel,pattern:many}=live;if(many||channel===void 0)return;const fits=pattern=>{const texts=pattern.split("*").map(
+text2=>text2.replace(/[^\w/]/g,"\\$&"));return new RegExp(`^${texts.join(".*")}$`,"s").test(channel)};let text=live.remark();
+if(told.some(fits)){const{clients,total}=await fetched(`channels/${encodeURIComponent(channel)}/clients`,"json");const names=clients.
+slice(0,kShownClients).map(({client})=>client);text=`${plural(total,"client")} present: ${names.join(", ")}${total>kShownClients?
+", …":""}`}if(channel===live.channel)say($("here"),text)}function publishing(){const[data,name,type]=[$("publish-data").
+value,$("publish-event").value,$("publish-type").value];const post=(contentType,body)=>({method:"POST",headers:{"Content\
+-Type":contentType},body});if(type==="text"&&!name)return post("text/plain; charset=utf-8",data);if(type==="text"&&data)
+return{method:"POST",body:new URLSearchParams({event:name,data})};const value=type==="text"?'""':data;try{JSON.parse(value)}catch(error){
+throw new Refusal(0,`data: expected JSON: ${error.message}`)}return post("application/json",`{${name?`"event":${JSON.stringify(
+name)},`:""}"data":${value}}`)}async function publish(){const output=$("publish-answer");say(output,"","none");try{const channel=$(
+"publish-channel").value;const path=`publish/${encodeURIComponent(channel)}?subscribers=true`;const{id,subscribers}=await fetched(
+path,"json",publishing());const readers=`${plural(subscribers,"subscriber")} on this node`;const hint=channel.includes("\
+*")?" · the * is part of the channel name, not a pattern":"";say(output,`Published as ${id} · ${readers}${hint}`,"good")}catch(error){
+say(output,error.message,"bad")}}const kUnread="not receiving from this node";const kNodeKinds={alive:"good",suspect:"wa\
+rn",dead:"bad",left:"none",connected:"good",connecting:"warn",broken:"bad",[kUnread]:"bad"};const state=()=>make("td",null,
+make("span",{class:"state"}),make("small"));function tell(cell,text,detail){say(cell.firstChild,text,kNodeKinds[text]??"\
+none");say(cell.lastChild,detail??"")}function rowOf(body,...cells){const heads=body.previousElementSibling.querySelectorAll(
+"th");cells.forEach((cell,i)=>cell.dataset.head=heads[i].textContent);return make("tr",null,...cells)}function showNodes({
 node,cluster,totals,warnings}){const unread=warnings.filter(({id})=>id==="relay-unread").map(({about})=>about);const self={
 subscribers:totals.subscribers,name:node.name,where:"this node",state:node.ready?"ready":"not ready",link:"",lag_events:0,
-known_by:[]};const build=()=>rowOf($("nodes"),make("td",null,make("a",{title:"Its console",rel:"noreferrer"}),make("smal\
-l")),state(),state(),make("td",{class:"number"}));fill($("nodes"),[self,...cluster.nodes],row=>`${row.where??""} ${row.address}\
-:${row.http_port} ${row.name}`,build,(row,{name,where,address,http_port,state:state2,link,reason,subscribers,lag_events,
-known_by})=>{const[named,stated,linked,reads]=row.children;const at=address&&`${address.includes(":")?`[${address}]`:address}\
-:${http_port}`;say(named.firstChild,name||"unnamed");if(at)named.firstChild.href=`${poll.scheme}//${at}/console`;say(named.
-lastChild,where??[at,known_by.length&&`known by ${known_by.join(", ")}`].filter(Boolean).join(" · "));tell(stated,state2);
-if(where)stated.firstChild.dataset.kind=state2==="ready"?"good":"warn";const lag=lag_events>0&&`${count(lag_events)} eve\
-nts behind`;const told=link==="connected"&&unread.includes(name)?kUnread:link||"–";tell(linked,told,[reason,lag].filter(
-Boolean).join(" · "));if(where)linked.firstChild.className="";say(reads,subscribers===void 0?"–":count(subscribers))})}
+known_by:[]};const build=()=>rowOf($("nodes"),make("td",null,make("a",{title:"Open this node's console",rel:"noreferrer"}),
+make("small")),state(),state(),make("td",{class:"number"}));fill($("nodes"),[self,...cluster.nodes],row=>`${row.where??""}\
+ ${row.address}:${row.http_port} ${row.name}`,build,(row,{name,where,address,http_port,state:state2,link,reason,subscribers,
+lag_events,known_by})=>{const[named,stated,linked,reads]=row.children;const at=address&&`${address.includes(":")?`[${address}\
+]`:address}:${http_port}`;say(named.firstChild,name||"unnamed");if(at)named.firstChild.href=`${poll.scheme}//${at}/conso\
+le`;say(named.lastChild,where??[at,known_by.length&&`via ${known_by.join(", ")}`].filter(Boolean).join(" · "));tell(stated,
+state2);if(where)stated.firstChild.dataset.kind=state2==="ready"?"good":"warn";const lag=lag_events>0&&`${plural(lag_events,
+"event")} behind`;const told=link==="connected"&&unread.includes(name)?kUnread:link||"–";tell(linked,told,[reason,lag].
+filter(Boolean).join(" · "));if(where)linked.firstChild.className="";say(reads,subscribers===void 0?"–":count(subscribers))})}
 function showTroubles(id,rows){show($(`${id}-section`),rows.length>0);fill($(id),rows,({key})=>key,()=>make("li",null,make(
 "span"),make("small")),(row,{text,details,count:times,seconds_ago})=>{say(row.firstChild,text);const told=[...details,times>
-1?`${count(times)} times`:"",ago(seconds_ago)];say(row.lastChild,told.filter(Boolean).join(" · "))})}const kMostRefused=10;
-function isOwn({status,path,count:times}){return times===refusedHere.get(status)&&/^\/(status|metrics|channels.*|subscribe)$/.
-test(path)}function showRefused(all){const refused=all.filter(row=>!isOwn(row));const rows=refused.map(({status,reason,method,
-path,...row})=>{const text=status===200?reason:`${status}: ${reason}`;return{...row,key:method+text,text,details:[`${method}\
- ${path}`]}});showTroubles("refused",rows.slice(0,kMostRefused));const more=refused.length-kMostRefused;say($("refused-m\
-ore"),more>0?`${more} other reasons are in the status.`:"")}function showStatus(status){const{node,cluster,totals,log,plugins}=status;
-say($("name"),node.name);document.title=`${node.name} · sse-cluster`;say($("ready"),node.ready?"ready":"not ready",node.
-ready?"good":"warn");say($("not-ready"),node.not_ready??"");say($("version"),node.version);say($("uptime"),age(node.uptime_s));
-const nodes=cluster.nodes.length+1;const counted=cluster.totals.nodes;say($("share"),nodes>1?` · one of ${count(nodes)}\
- nodes`:"");const of=counted===nodes?`all ${count(nodes)} nodes`:`${count(counted)} of ${count(nodes)} nodes`;say($("sha\
-re-hint"),nodes>1?`Sums of ${of}. Latency is of this one.`:"");show($("refused-hint"),nodes>1);say($("total-subscribers"),
-count(cluster.totals.subscribers));say($("total-channels"),count(status.channels_total));const kept=[count(totals.events_kept),
-size(totals.bytes_kept)];if(log)kept.push(`all in ${plugins.find(({kind})=>kind==="transport").name}`);say($("total-kept"),
-kept.join(" · "));const admin=node.asked_on==="admin.port";if(admin)live.stop?.abort();show($("client"),!admin);show($(
-"to-live"),!admin);show($("no-client"),admin);if(admin)$("own-console").href=`${poll.scheme}//${location.hostname}:${node.
-http_port}/console`;showNodes(status);const warnings=status.warnings.map(row=>({...row,key:`${row.id} ${row.about}`,details:[
-row.id,row.about]}));showTroubles("warnings",warnings);showRefused(status.refused??[])}function growthText({state:now,writer}){
-if(now!=="growing")return`ended: ${now}`;if(!writer)return now;const{connected,identity,address,node}=writer;const who=[
-identity&&`by ${identity}`,address&&`from ${address}`,node&&`at ${node}`].filter(Boolean);const parts=[now,who.length&&`\
-written ${who.join(" ")}`,!connected&&"the writer is away"];return parts.filter(Boolean).join(" · ")}const kPage=25;const channels={
-after:"",past:[],before(prefix){const last=[...prefix].at(-1);if(last===void 0)return"";const code=last.codePointAt(0)===
-57344?55295:last.codePointAt(0)-1;return code<32?prefix.slice(0,-1):`${prefix.slice(0,-last.length)}${String.fromCodePoint(
-code,1114111)}`},path(){const sort=$("sort").value;const prefix=encodeURIComponent($("filter").value);if(sort!=="name")return`\
-channels?cluster=true&limit=${kPage}&sort=${sort}&prefix=${prefix}`;const after=channels.after||channels.before($("filte\
-r").value);return`channels?cluster=true&limit=${kPage}${after&&`&after=${encodeURIComponent(after)}`}`},show({channels:listed,
-next}){const prefix=$("filter").value;const rows=listed.filter(({channel})=>channel.startsWith(prefix));const more=next!==
-null&&rows.length===listed.length;const sort=$("sort").value;if(sort==="subscribers")rows.sort((a,b)=>b.cluster_subscribers-
-a.cluster_subscribers);const cut=sort!=="name"&&rows.length===kPage;say($("sort-hint"),cut?`The first ${kPage} by this n\
-ode's counts. Sort by name to page through all.`:"");fill($("channels"),rows,({channel})=>channel,channels.build,channels.
-update);show($("channels-empty"),rows.length===0);say($("channels-empty"),prefix?"No channel starts with that.":"No chan\
-nels now.");show($("pages"),more||channels.after!=="");for(const id of["first","previous"])$(id).disabled=channels.after===
+1?`${count(times)} times`:"",ago(seconds_ago)];say(row.lastChild,told.filter(Boolean).join(" · "))})}function isOwn({status,
+path,count:times}){return times===refusedHere.get(status)&&/^\/(status|metrics|channels.*|subscribe)$/.test(path)}function showRefused(all){
+const refused=all.filter(row=>!isOwn(row));const rows=refused.map(({status,reason,method,path,...row})=>{const text=status===
+200?reason:`${status}: ${reason}`;return{...row,key:method+text,text,details:[`${method} ${path}`]}});showTroubles("refu\
+sed",rows);if(rows.length===0)return;const total=rows.reduce((sum,row)=>sum+row.count,0);const latest=ago(Math.min(...rows.
+map(row=>row.seconds_ago)));say($("refused-count"),`${plural(total,"request")} · ${plural(rows.length,"reason")} · late\
+st: ${latest}`)}function showStatus(status){const{node,cluster,totals,log,plugins}=status;say($("name"),node.name);document.
+title=`${node.name} · sse-cluster`;say($("ready"),node.ready?"ready":"not ready",node.ready?"good":"warn");say($("not-r\
+eady"),node.not_ready??"");say($("version"),node.version);say($("uptime"),age(node.uptime_s));const nodes=cluster.nodes.
+length+1;const counted=cluster.totals.nodes;say($("share"),nodes>1?` · one of ${count(nodes)} nodes`:"");const of=counted===
+nodes?`all ${count(nodes)} nodes`:`${count(counted)} of ${count(nodes)} nodes`;say($("share-hint"),nodes>1?`Totals for ${of}\
+. Latency is for this node only.`:"");show($("refused-hint"),nodes>1);say($("total-subscribers"),count(cluster.totals.subscribers));
+say($("total-channels"),count(status.channels_total));const kept=[count(totals.events_kept),size(totals.bytes_kept)];if(log)
+kept.push(`persisted to ${plugins.find(({kind})=>kind==="transport").name}`);say($("total-kept"),kept.join(" · "));const admin=node.
+asked_on==="admin.port";if(admin)live.stop?.abort();show($("client"),!admin);show($("to-live"),!admin);show($("no-client"),
+admin);if(admin)$("own-console").href=`${poll.scheme}//${location.hostname}:${node.http_port}/console`;showNodes(status);
+const warnings=status.warnings.map(row=>({...row,key:`${row.id} ${row.about}`,details:[row.id,row.about]}));showTroubles(
+"warnings",warnings);showRefused(status.refused??[])}function growthText({state:now,writer}){if(now!=="growing")return`e\
+nded: ${now}`;if(!writer)return"streaming";const{connected,identity,address,node}=writer;const who=[identity&&`by ${identity}`,
+address&&`from ${address}`,node&&`on ${node}`].filter(Boolean);const parts=["streaming",who.length&&`written ${who.join(
+" ")}`,!connected&&"writer disconnected"];return parts.filter(Boolean).join(" · ")}const kPage=25;const channels={after:"",
+past:[],before(prefix){const last=[...prefix].at(-1);if(last===void 0)return"";const code=last.codePointAt(0)===57344?55295:
+last.codePointAt(0)-1;return code<32?prefix.slice(0,-1):`${prefix.slice(0,-last.length)}${String.fromCodePoint(code,1114111)}`},
+path(){const sort=$("sort").value;const prefix=encodeURIComponent($("filter").value);if(sort!=="name")return`channels?cl\
+uster=true&limit=${kPage}&sort=${sort}&prefix=${prefix}`;const after=channels.after||channels.before($("filter").value);
+return`channels?cluster=true&limit=${kPage}${after&&`&after=${encodeURIComponent(after)}`}`},show({channels:listed,next}){
+const prefix=$("filter").value;const rows=listed.filter(({channel})=>channel.startsWith(prefix));const more=next!==null&&
+rows.length===listed.length;const sort=$("sort").value;if(sort==="subscribers")rows.sort((a,b)=>b.cluster_subscribers-a.
+cluster_subscribers);const cut=sort!=="name"&&rows.length===kPage;say($("sort-hint"),cut?`Showing this node's top ${kPage}\
+ channels. Sort by name to see all of them.`:"");fill($("channels"),rows,({channel})=>channel,channels.build,channels.update);
+show($("channels-empty"),rows.length===0);say($("channels-empty"),prefix?"No channel has this prefix.":"There are no cha\
+nnels.");show($("pages"),more||channels.after!=="");for(const id of["first","previous"])$(id).disabled=channels.after===
 "";$("next").disabled=!more;channels.next=next},build({channel}){const open=make("button",{type:"button",class:"plain",title:"\
 Show in the live view"},channel);open.addEventListener("click",()=>choose(channel));const numbers=[1,2,3,4].map(()=>make(
 "td",{class:"number"}));return rowOf($("channels"),make("td",null,open,make("small",{class:"growth"})),...numbers)},update(row,{
@@ -212,26 +215,26 @@ ${"  ".repeat(Math.min(depth,20))}`;return json.replace(/"(?:[^"\\]|\\.)*"|\{\}|
 "{"||part==="[";const closes=part==="}"||part==="]";depth+=Number(opens)-Number(closes);if(opens||part===",")return part+
 line();if(closes)return line()+part;return part===":"?": ":part.trim()})}function objectIn(data){try{return/^\s*[{[]/.test(
 data)?JSON.parse(data):null}catch{return null}}function dataBlock({data,cut},expanded=false){const brief=cut||data.length>
-kShownText?`${data.slice(0,kShownText)}… (longer)`:data;if(!objectIn(data))return make("pre",null,brief);const block=make(
-"pre",{role:"button",tabindex:0,title:"Format the JSON"});const expand=wanted=>{expanded=wanted;block.setAttribute("aria\
--expanded",String(wanted));say(block,wanted?formatted(data):brief)};block.addEventListener("click",()=>getSelection()?.isCollapsed&&
-expand(!expanded));block.addEventListener("keydown",({key})=>key==="Enter"&&expand(!expanded));expand(expanded);return block}
-const filterText=()=>$("live-filter").value.toLowerCase();function passesFilter({channels:names=[],type,data},wanted=filterText()){
+kShownText?`${data.slice(0,kShownText)}… (truncated)`:data;if(!objectIn(data))return make("pre",null,brief);const block=make(
+"pre",{role:"button",tabindex:0,title:"Click to format the JSON"});const expand=wanted=>{expanded=wanted;block.setAttribute(
+"aria-expanded",String(wanted));say(block,wanted?formatted(data):brief)};block.addEventListener("click",()=>getSelection()?.
+isCollapsed&&expand(!expanded));block.addEventListener("keydown",({key})=>key==="Enter"&&expand(!expanded));expand(expanded);
+return block}const filterText=()=>$("live-filter").value.toLowerCase();function passesFilter({channels:names=[],type,data},wanted=filterText()){
 return!wanted||[...names,type,data].some(text=>text.toLowerCase().includes(wanted))}const runView={text:"",inLine:false,
 detail:"",clear(){runView.text="";runView.inLine=false;runView.detail=""},lineOf:data=>`${runView.inLine?"\n":""}${data}\
 
-`,pieceOf({type,data,cut}){if(type==="gap")return"\n[events are missing here]\n";const chunk=objectIn(data);if(!chunk)return cut?
-`${data}… (longer)
+`,textOf({type,data,cut}){if(type==="gap")return"\n[events were lost]\n";const chunk=objectIn(data);if(!chunk)return cut?
+`${data}… (truncated)
 `:data;const words=[chunk.choices?.[0]?.delta?.content,chunk.delta?.text,chunk.delta];return words.find(each=>typeof each===
 "string")??runView.lineOf(data)},take(event){if(event.reason)runView.detail=objectIn(event.data)?.detail??"";if(event.reason||
-event.type==="token-expiring")return;const piece=runView.pieceOf(event);if(piece)runView.inLine=!piece.endsWith("\n");runView.
-text+=piece;if(runView.text.length>2*kMostRunText)runView.text=`…${runView.text.slice(-kMostRunText)}`},drawText(){const blocks=runView.
+event.type==="token-expiring")return;const text=runView.textOf(event);if(text)runView.inLine=!text.endsWith("\n");runView.
+text+=text;if(runView.text.length>2*kMostRunText)runView.text=`…${runView.text.slice(-kMostRunText)}`},drawText(){const blocks=runView.
 text.match(/(?:[^\n]*\n){100}|[^]+/g)??[];const update=({firstChild:text},i)=>{if(!blocks[i].startsWith(text.data))text.
 data=blocks[i];else if(blocks[i].length>text.length)text.appendData(blocks[i].slice(text.length))};fill($("run-text"),[...blocks.
 keys()],String,()=>make("span",null,""),update)},draw(){const box=$("run");const atEnd=box.scrollHeight-box.scrollTop-box.
 clientHeight<8;runView.drawText();const end=[`ended: ${live.ended}`,runView.detail].filter(Boolean).join(" · ");if(live.
-ended)say($("run-end"),end,kGrowthKinds[live.ended]);else if($("live-stop").disabled)say($("run-end"),"no longer followe\
-d","none");else say($("run-end"),"growing",kGrowthKinds.growing);if(atEnd)box.scrollTop=box.scrollHeight}};const valuesView={
+ended)say($("run-end"),end,kGrowthKinds[live.ended]);else if($("live-stop").disabled)say($("run-end"),"not subscribed","\
+none");else say($("run-end"),"streaming",kGrowthKinds.growing);if(atEnd)box.scrollTop=box.scrollHeight}};const valuesView={
 all:new Map,names:[],sorted:true,clear(){valuesView.all.clear();valuesView.names=[]},take(event){const{all}=valuesView;const before=all.
 size;const[channel]=event.channels??[];if(event.type==="reset")all.clear();else if(event.type==="removed")all.delete(objectIn(
 event.data)?.channel);else if(channel&&(all.size<kMostValues||all.has(channel)))all.set(channel,event);if(all.size!==before)
@@ -242,63 +245,65 @@ $("values"),make("td",null,name),make("td"));fill($("values"),names.slice(0,kSho
 min(names.length,kShown);say($("live-count"),`${count(shown)} of ${count(all.size)}${all.size===kMostValues?" or more":""}\
  values`)},update(row,name){const event=valuesView.all.get(name);show(row,true);if(row.event===event)return;row.event=event;
 row.lastChild.replaceChildren(dataBlock(event,row.querySelector("[aria-expanded=true]")!==null))}};const kMostBacklog=1e3;
-const kNoAnswer={silent:"did not answer: it is away or slow, or its version cannot look up users",searching:"did not fin\
-ish in time",busy:"is busy with other look-ups: try again"};const kNoReach="Other nodes could not be asked: the log is a\
-way, or its login lacks a right (NATS: STREAM-lookup).";async function answerIn(output,path,options,shown){const asked=fetched(
-path,"json",options);output.asked=asked;say(output,"Asking…","none");try{const answer=await asked;if(output.asked===asked)
-shown(answer)}catch(error){const{message}=error;if(output.asked===asked)say(output,`The console could not ask: ${message}`,
-"bad")}}function streamRow(node,stream){const{backlog,expires_in_s:left}=stream;const cell=(text,detail)=>make("td",null,
-text,make("small",null,detail||""));const more=stream.channels_total-stream.channels.length;const behind=backlog===void 0?
-"–":`${count(backlog)}${backlog>=kMostBacklog?" or more":""}`;return rowOf($("user-streams"),cell(stream.channels.join(
-", "),more>0&&`and ${count(more)} more`),cell(node),cell(stream.client,stream.identity),cell(age(stream.age_s)),cell(behind,
-stream.blocked&&"the client does not read"),cell(left===void 0?"never":`in ${age(left)}`))}function showUserRefusals(nodes){
-const rows=nodes.flatMap(({node,refused})=>refused.map((row,i)=>({...row,key:`${node} ${i}`,text:row.status===200?row.reason:
-`${row.status}: ${row.reason}`,details:[`${row.method} ${row.path}`,`at ${node}`]})));rows.sort((a,b)=>a.seconds_ago-b.seconds_ago);
-showTroubles("user-refused",rows)}function showUser({nodes,reach}){const answered=nodes.filter(row=>row.state==="answere\
-d");const rows=answered.flatMap(({node,streams})=>streams.map(stream=>streamRow(node,stream)));$("user-streams").replaceChildren(
-...rows);show($("user-table"),rows.length>0);show($("user-next"),rows.length>0);showUserRefusals(answered);const missing=nodes.
-filter(row=>row.state!=="answered").map(row=>`${row.node} ${kNoAnswer[row.state]}.`);if(reach==="none")missing.push(kNoReach);
-$("user-missing").replaceChildren(...missing.map(text=>make("li",null,text)));const total=answered.reduce((sum,row)=>sum+
-row.streams_total,0);show($("user-hint"),answered.length>0&&total===0);const parts=[`${count(total)} ${total===1?"stream":
-"streams"}`,total>rows.length&&`${count(rows.length)} shown`,`answered by ${answered.map(({node})=>node).join(", ")||"no\
- node"}`,reach==="listeners"&&"nodes of older versions stay unseen"];say($("user-answer"),parts.filter(Boolean).join(" ·\
- "),total>0?"good":"warn")}function lookUp(){showUser({nodes:[]});return answerIn($("user-answer"),`users/${encodeURIComponent(
-$("user").value)}`,{},showUser)}function forgetAnswers(){showUser({nodes:[]});for(const output of[$("user-answer"),$("tr\
-y-answer")]){output.asked=null;say(output,"")}}function showTrial({status,reason,identity,expires_in_s:left}){const parts=[
-`${status===200?"Allowed":`Refused with ${status}`}: ${reason}`,identity&&`identity ${identity}`,left!==void 0&&left>=0&&
-`ends in ${age(left)}`];say($("try-answer"),parts.filter(Boolean).join(" · "),status===200?"good":"bad")}function tryToken(){
-const action=$("try-action").value;const channel=$("try-channel").value;const kind=action==="subscribe"&&channel.includes(
-"*")?"match":"channel";const path=`auth/try?action=${action}&${kind}=${encodeURIComponent(channel)}`;return answerIn($("\
-try-answer"),path,{headers:{"Try-Token":$("try-token").value.trim()}},showTrial)}const kEvery=2e3;const kFilling=1e4;const kManyChannels=1e4;
-const charts={published:new Chart({title:"Published",text:value=>`${short(value)}/s`}),delivered:new Chart({title:"Deliv\
-ered",text:value=>`${short(value)}/s`}),subscribers:new Chart({title:"Subscribers",text:short}),latency:new Chart({title:"\
-Delivery latency",keys:["p50","p99"],text:seconds,scale:decades})};$("charts").append(...Object.values(charts).map(({figure})=>figure));
-const poll={timer:0,running:false,turn:0,many:false,last:null,sums:null,scheme:location.protocol,filled:0,async run(){clearTimeout(
-poll.timer);if(poll.running||document.hidden)return;poll.running=true;const used=token;const problems=(await Promise.all(
-[poll.status(),poll.metrics(),poll.channels()])).filter(Boolean);poll.running=false;poll.turn+=1;if(poll.turn===1&&!live.
-stop&&!$("client").hidden)live.start();if(used!==token)return poll.run();const refused=problems.find(({status})=>status===
-401||status===403);poll.tell(refused??problems.find(({status})=>status===0)??problems[0],refused!==void 0);if(!refused)poll.
-timer=setTimeout(poll.run,kEvery)},tell(problem,refused){document.body.classList.toggle("stale",problem!==void 0);document.
-body.classList.toggle("refused",refused);if(!problem)return say($("banner"),"");if(problem.status===0)say($("ready"),"no\
- answer","bad");if(!refused)return say($("banner"),`${problem.message}; trying again`);for(const id of["nodes","channels",
-"warnings","refused"])$(id).replaceChildren();for(const id of["status-problem","channels-empty"])show($(id),true);for(const id of[
-"status-problem","channels-empty","ready"])say($(id),"not shown","none");say($("banner"),`Status, channels and metrics a\
-re not shown: ${problem.message}. They need the right admin on *.`);if(!token)$("access").open=true},timeOf(age2){const at=new Date(
+const kNoAnswer={silent:"did not respond. It is unreachable or slow, or its version does not support user lookups",searching:"\
+did not finish its search in time",busy:"is busy with other lookups. Try again"};const kNoReach="The other nodes could n\
+ot be queried. The storage server is unreachable, or the login lacks a permission (with NATS, on the subject STREAM-look\
+up).";async function answerIn(output,path,options,shown){const asked=fetched(path,"json",options);output.asked=asked;say(
+output,"Loading…","none");try{const answer=await asked;if(output.asked===asked)shown(answer)}catch(error){const{message}=error;
+if(output.asked===asked)say(output,`The request failed: ${message}`,"bad")}}function streamRow(node,stream){const{backlog,
+expires_in_s:left}=stream;const cell=(text,detail)=>make("td",null,text,make("small",null,detail||""));const more=stream.
+channels_total-stream.channels.length;const behind=backlog===void 0?"–":`${count(backlog)}${backlog>=kMostBacklog?" or\
+ more":""}`;return rowOf($("user-streams"),cell(stream.channels.join(", "),more>0&&`and ${count(more)} more`),cell(node),
+cell(stream.client,stream.identity),cell(age(stream.age_s)),cell(behind,stream.blocked&&"the client is not reading"),cell(
+left===void 0?"never":`in ${age(left)}`))}function showUserRefusals(nodes){const rows=nodes.flatMap(({node,refused})=>refused.
+map((row,i)=>({...row,key:`${node} ${i}`,text:row.status===200?row.reason:`${row.status}: ${row.reason}`,details:[`${row.
+method} ${row.path}`,`on ${node}`]})));rows.sort((a,b)=>a.seconds_ago-b.seconds_ago);showTroubles("user-refused",rows)}function showUser({
+nodes,reach}){const answered=nodes.filter(row=>row.state==="answered");const rows=answered.flatMap(({node,streams})=>streams.
+map(stream=>streamRow(node,stream)));$("user-streams").replaceChildren(...rows);show($("user-table"),rows.length>0);show(
+$("user-next"),rows.length>0);showUserRefusals(answered);const missing=nodes.filter(row=>row.state!=="answered").map(row=>`${row.
+node} ${kNoAnswer[row.state]}.`);if(reach==="none")missing.push(kNoReach);$("user-missing").replaceChildren(...missing.map(
+text=>make("li",null,text)));const total=answered.reduce((sum,row)=>sum+row.streams_total,0);show($("user-hint"),answered.
+length>0&&total===0);const parts=[plural(total,"stream"),total>rows.length&&`${count(rows.length)} shown`,`searched on ${answered.
+map(({node})=>node).join(", ")||"no node"}`,reach==="listeners"&&"nodes that run older versions are not included"];say($(
+"user-answer"),parts.filter(Boolean).join(" · "),total>0?"good":"warn")}function lookUp(){showUser({nodes:[]});return answerIn(
+$("user-answer"),`users/${encodeURIComponent($("user").value)}`,{},showUser)}function forgetAnswers(){showUser({nodes:[]});
+for(const output of[$("user-answer"),$("try-answer")]){output.asked=null;say(output,"")}}function showTrial({status,reason,
+identity,expires_in_s:left}){const parts=[`${status===200?"Allowed":`Rejected with status ${status}`}: ${reason}`,identity&&
+`identity ${identity}`,left!==void 0&&left>=0&&`expires in ${age(left)}`];say($("try-answer"),parts.filter(Boolean).join(
+" · "),status===200?"good":"bad")}function tryToken(){const action=$("try-action").value;const channel=$("try-channel").
+value;const kind=action==="subscribe"&&channel.includes("*")?"match":"channel";const path=`auth/try?action=${action}&${kind}\
+=${encodeURIComponent(channel)}`;return answerIn($("try-answer"),path,{headers:{"Try-Token":$("try-token").value.trim()}},
+showTrial)}const kEvery=2e3;const kFilling=1e4;const kManyChannels=1e4;const charts={published:new Chart({title:"Events \
+published",text:value=>`${short(value)}/s`}),delivered:new Chart({title:"Events delivered",text:value=>`${short(value)}/\
+s`}),subscribers:new Chart({title:"Subscribers",text:short}),latency:new Chart({title:"Delivery latency",keys:["p50","p9\
+9"],text:seconds,scale:decades})};$("charts").append(...Object.values(charts).map(({figure})=>figure));const poll={timer:0,
+running:false,turn:0,many:false,last:null,sums:null,scheme:location.protocol,filled:0,async run(){clearTimeout(poll.timer);
+if(poll.running||document.hidden)return;poll.running=true;const used=token;const problems=(await Promise.all([poll.status(),
+poll.metrics(),poll.channels()])).filter(Boolean);poll.running=false;poll.turn+=1;if(poll.turn===1&&!live.stop&&!$("clie\
+nt").hidden)live.start();if(used!==token)return poll.run();const refused=problems.find(({status})=>status===401||status===
+403);poll.tell(refused??problems.find(({status})=>status===0)??problems[0],refused!==void 0);if(!refused)poll.timer=setTimeout(
+poll.run,kEvery)},tell(problem,refused){document.body.classList.toggle("stale",problem!==void 0);document.body.classList.
+toggle("refused",refused);if(!problem)return say($("banner"),"");if(problem.status===0)say($("ready"),"unreachable","bad");
+if(!refused)return say($("banner"),`${problem.message}; retrying`);for(const id of["nodes","channels","warnings","refuse\
+d"])$(id).replaceChildren();for(const id of["status-problem","channels-empty"])show($(id),true);for(const id of["status-\
+problem","channels-empty","ready"])say($(id),"unavailable","none");for(const id of["warnings-section","refused-section"])
+show($(id),false);const needed="To see status, channels and metrics, enter a token that has the admin permission on *.";
+say($("banner"),`${needed} The node responded: ${problem.message}`);if(!token)$("access").open=true},timeOf(age2){const at=new Date(
 Date.now()-age2*1e3);return Number.isFinite(age2)&&at>poll.filled?at:null},async part(pathNow,how,shown){try{const path=pathNow();
-shown(await fetched(path,how),path)}catch(error){return error instanceof Refusal?error:new Refusal(-1,`the answer cannot\
- be shown: ${error.message}`)}},status(){return poll.part(()=>"status?channels=none&cluster=true","json",status=>{show($(
-"status-problem"),false);poll.many=status.channels_total>kManyChannels;if(status.log)poll.filled=Date.now()-status.node.
-uptime_s*1e3+kFilling;showStatus(status);showClients(status.presence).catch(()=>say($("here"),""));const now={at:performance.
-now(),...status.cluster.totals};const rates=poll.sums?ratesOf(poll.sums,now):{published:null,delivered:null};poll.sums=now;
-for(const[name,rate]of Object.entries(rates))charts[name].add([rate]);charts.subscribers.add([now.subscribers])})},metrics(){
-return poll.part(()=>"metrics","text",text=>{const now=latencyBuckets(text);charts.latency.add([.5,.99].map(share=>poll.
-last&&quantile(poll.last,now,share)));poll.last=now;if(/^sse_node_tls_expiry_seconds /m.test(text))poll.scheme="https:"})},
-channels(){return poll.many&&poll.turn%5!==0?void 0:poll.list(channels.after)},list(after){channels.after=after;return poll.
-part(channels.path,"json",(list,path)=>path===channels.path()&&channels.show(list))}};function closeAccess(){$("access").
-open=false;$("access").firstElementChild.focus()}function useToken(text){token=text.trim();$("token").value="";if(!token)
-$("try-token").value="";forgetAnswers();say($("access").firstElementChild,token?"Access token: in use":"Access token");closeAccess();
-say($("banner"),"");show($("links"),!token);if(!token)live.stop?.abort();else if($("live-stop").disabled&&!$("client").hidden)
-live.start();poll.run()}function on(id,type,handle){$(id).addEventListener(type,event=>{if(type==="submit")event.preventDefault();
+shown(await fetched(path,how),path)}catch(error){return error instanceof Refusal?error:new Refusal(-1,`unexpected respon\
+se: ${error.message}`)}},status(){return poll.part(()=>"status?channels=none&cluster=true","json",status=>{show($("statu\
+s-problem"),false);poll.many=status.channels_total>kManyChannels;if(status.log)poll.filled=Date.now()-status.node.uptime_s*
+1e3+kFilling;showStatus(status);showClients(status.presence).catch(()=>say($("here"),""));const now={at:performance.now(),
+...status.cluster.totals};const rates=poll.sums?ratesOf(poll.sums,now):{published:null,delivered:null};poll.sums=now;for(const[
+name,rate]of Object.entries(rates))charts[name].add([rate]);charts.subscribers.add([now.subscribers])})},metrics(){return poll.
+part(()=>"metrics","text",text=>{const now=latencyBuckets(text);charts.latency.add([.5,.99].map(share=>poll.last&&quantile(
+poll.last,now,share)));poll.last=now;if(/^sse_node_tls_expiry_seconds /m.test(text))poll.scheme="https:"})},channels(){return poll.
+many&&poll.turn%5!==0?void 0:poll.list(channels.after)},list(after){channels.after=after;return poll.part(channels.path,
+"json",(list,path)=>path===channels.path()&&channels.show(list))}};function closeAccess(){$("access").open=false;$("acce\
+ss").firstElementChild.focus()}function useToken(text){token=text.trim();$("token").value="";if(!token)$("try-token").value=
+"";forgetAnswers();say($("access").firstElementChild,token?"Access token: in use":"Access token");closeAccess();say($("b\
+anner"),"");show($("links"),!token);if(!token)live.stop?.abort();else if($("live-stop").disabled&&!$("client").hidden)live.
+start();poll.run()}function on(id,type,handle){$(id).addEventListener(type,event=>{if(type==="submit")event.preventDefault();
 handle(event)})}function firstPage(){channels.past=[];return poll.list("")}on("access-form","submit",()=>useToken($("tok\
 en").value));on("forget","click",()=>useToken(""));on("access","keydown",({key})=>key==="Escape"&&closeAccess());on("liv\
 e-form","submit",live.start);on("live-stop","click",()=>live.stop?.abort());on("live-clear","click",live.clear);on("live\

@@ -28,9 +28,9 @@ scenario(
     await shown.says('#nodes tr:nth-child(1)', /^athis nodeready/);
     await shown.says(
       '#nodes tr:nth-child(2)',
-      new RegExp(`^b127\\.0\\.0\\.1:${b.port} · known by hostsaliveconnected1$`),
+      new RegExp(`^b127\\.0\\.0\\.1:${b.port} · via hostsaliveconnected1$`),
     );
-    await shown.says('#share-hint', /^Sums of all 2 nodes\. /);
+    await shown.says('#share-hint', /^Totals for all 2 nodes\. /);
     await shown.says('.brand', /^sse-cluster · one of 2 nodes$/);
     await shown.says('#channels tr', /^news3–0/);
     await shown.says('#total-subscribers', /^3$/);
@@ -119,7 +119,7 @@ scenario(
     const a = await stage.node({ ...on, node: { name: 'a' }, http: { port: await freePort() }, hosts: { peers } });
     const shown = await ConsolePage.open(stage, a);
     await shown.says('#nodes tr:nth-child(2)', /^b.*aliveconnected/);
-    await until('it is told', async () => /does not read/.test(await shown.text('#nodes tr:nth-child(2)')), 30000);
+    await until('it is told', async () => /not receiving from this node/.test(await shown.text('#nodes tr:nth-child(2)')), 30000);
     const kind = await shown.page.$eval('#nodes tr:nth-child(2) td:nth-child(3) span', (link) => link.dataset.kind);
     assert.equal(kind, 'bad');
     assert.match(await shown.text('#warnings li:first-child'), /relay-unread · b/);
@@ -132,7 +132,7 @@ scenario(
 );
 
 scenario(
-  'refused requests are shown with reason, path and count',
+  'rejected requests are collapsed below the charts, and show their reason, path and count',
   async (stage) => {
     const file = new TokenFile(stage, await newToken({ publish: '*' }));
     const admin = await freePort();
@@ -143,6 +143,15 @@ scenario(
     for (let i = 0; i < 3; i += 1) await call(node, 'POST', '/publish/%3Cb%3E?x=1', { body: 'x' });
     await shown.says('#refused li', /^401: .*Bearer.*\/publish\/%3Cb%3E · 3 times · now$/);
     assert.equal((await shown.texts('#refused li')).length, 1);
+    await shown.says('#refused-count', /^3 requests · 1 reason · latest: /);
+    const isVisible = () => shown.page.$eval('#refused li', (row) => row.checkVisibility());
+    assert.equal(await isVisible(), false, 'the list starts collapsed');
+    await shown.page.click('#refused-section summary');
+    await call(node, 'GET', '/nowhere');
+    await shown.says('#refused-count', /^4 requests · 2 reasons/);
+    assert.equal(await isVisible(), true, 'the list stays open when it is updated');
+    const top = (selector) => shown.page.$eval(selector, (element) => element.getBoundingClientRect().top);
+    assert.ok((await top('#charts')) < (await top('#refused-section')), 'the charts come first');
     shown.clean();
   },
   options,
@@ -240,13 +249,13 @@ scenario(
       await keyboard.press('Tab');
       assert.equal(await focused(), wanted);
     };
-    await tab('Skip to the content');
+    await tab('Skip to content');
     await tab('Access token');
     await keyboard.press('Enter');
     for (const id of ['token', 'Use', 'forget']) await tab(id);
     await keyboard.press('Escape');
     assert.equal(await focused(), 'Access token');
-    for (const id of ['to-live', 'Channels', 'User', 'Token']) await tab(id);
+    for (const id of ['to-live', 'Channels', 'Users', 'Tokens']) await tab(id);
     for (const id of ['nodes-title', 'sort', 'filter', 'channels-title', 'news']) await tab(id);
     await tab('live-channel');
     await keyboard.type('news');
@@ -295,13 +304,13 @@ scenario(
     await shown.page.click('#access summary');
     await shown.page.type('#token', key.token);
     await shown.page.click('#access-form button');
-    await shown.says('#banner', /^Status, channels and metrics are not shown: /);
+    await shown.says('#banner', /^To see status, channels and metrics, .* The node responded: ./);
     await shown.follow('news');
     await publish(node, '/publish/news', { data: 1 });
     await until('the event', async () => (await shown.datas()).join() === '1', slow);
     await shown.put('#live-channel', 'other');
     await shown.page.click('#live-start');
-    await shown.says('#live-state', /^refused: ./);
+    await shown.says('#live-state', /^rejected: ./);
     assert.equal(await shown.page.$eval('#live-stop', (button) => button.disabled), true);
     await shown.publish('news', 'x');
     await shown.says('#publish-answer', /./);
@@ -319,7 +328,7 @@ scenario(
     const proxy = await Proxy.to(node);
     stage.defer(() => proxy.close());
     const shown = await ConsolePage.open(stage, node, { at: proxy.port });
-    await shown.says('#banner', /right admin/);
+    await shown.says('#banner', /admin permission/);
     const asked = () => shown.requests.filter(({ path }) => path.startsWith('/status')).length;
     await until('it has had its turn', () => shown.page.evaluate(() => !poll.running), slow);
     assert.equal(await shown.page.evaluate(() => poll.timer), 0, 'there is to be no other');
@@ -337,7 +346,7 @@ scenario(
     await say(1);
     await until('the first event', async () => (await shown.datas()).length === 1, slow);
     proxy.cut();
-    await shown.says('#live-state', /again in \d+/);
+    await shown.says('#live-state', /retrying in \d+/);
     for (const data of [2, 3]) await say(data);
     proxy.restore();
     await until('what was missed', async () => (await shown.datas()).length === 3, slow);
@@ -357,7 +366,7 @@ scenario(
     assert.ok(!node.log.includes(key.token));
     await shown.page.click('#access summary');
     await shown.page.click('#forget');
-    await shown.says('#banner', /right admin/);
+    await shown.says('#banner', /admin permission/);
     await shown.says('#live-state', /^stopped$/);
     assert.deepEqual([await shown.text('#nodes'), await shown.text('#channels')], ['', '']);
   },

@@ -50,7 +50,7 @@ scenario(
     ]);
     assert.equal(rows, 200);
     assert.ok(longest < 5000, `${longest} characters`);
-    assert.match(await shown.text('#log li:first-child pre'), /^"x+… \(longer\)$/);
+    assert.match(await shown.text('#log li:first-child pre'), /^"x+… \(truncated\)$/);
     assert.equal(await shown.text('#log li:nth-child(2) pre'), '9999');
     const points = await shown.page.evaluate(() => {
       for (let n = 0; n < 1000; n += 1) charts.subscribers.add([n]);
@@ -71,7 +71,7 @@ scenario(
       globalThis.whole = showStatus;
       globalThis.showStatus = () => whole({});
     });
-    await shown.says('#banner', /^the answer cannot be shown: .*; trying again$/);
+    await shown.says('#banner', /^unexpected response: .*; retrying$/);
     await shown.page.evaluate(() => (globalThis.showStatus = whole));
     await shown.says('#banner', /^$/);
     shown.clean();
@@ -88,7 +88,7 @@ scenario(
     await publish(node, '/publish/news', { data: 1 });
     await until('the event', async () => (await shown.datas()).length === 1, slow);
     await node.restart();
-    await shown.says('#log .gap', /^gap: events are missing here.*unknown-position/);
+    await shown.says('#log .gap', /^gap: events were lost.*unknown-position/);
     await shown.says('#live-state', /^open$/);
     await shown.says('#ready', /^ready$/);
     await shown.says('#banner', /^$/);
@@ -125,7 +125,7 @@ scenario(
       await shown.put('#filter', prefix);
       await list(wanted);
     }
-    await shown.says('#channels-empty', /^No channel starts with that\.$/);
+    await shown.says('#channels-empty', /^No channel has this prefix\.$/);
     shown.clean();
   },
   options,
@@ -226,11 +226,29 @@ scenario(
 );
 
 scenario(
+  'the token form fits the window and does not cover its button, at any width',
+  async (stage) => {
+    const shown = await ConsolePage.open(stage, await stage.node(on));
+    await shown.says('#ready', /^ready$/);
+    await shown.page.click('#access summary');
+    const boxOf = (selector) => shown.page.$eval(selector, (element) => element.getBoundingClientRect().toJSON());
+    for (let width = 320; width <= 1280; width += 80) {
+      await shown.page.setViewport({ width, height: 900 });
+      const [button, form] = [await boxOf('#access summary'), await boxOf('#access-form')];
+      assert.ok(form.left >= 0 && form.right <= width, `${form.left} to ${form.right} of ${width} px`);
+      assert.ok(form.top >= button.bottom + 4, `no room for the button's focus ring at ${width} px`);
+    }
+  },
+  options,
+);
+
+scenario(
   'axe finds nothing, dark and light, wide and narrow',
   async (stage) => {
     const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
     const [node, other] = await stage.pair(on);
     await publish(node, '/publish/news', { data: 'text' });
+    await call(node, 'GET', '/nowhere');
     await other.kill();
     for (const scheme of ['light', 'dark']) {
       for (const width of [1280, 360]) {
@@ -241,7 +259,7 @@ scenario(
         await shown.page.evaluate(() => live.take({ id: '1', type: 'gap', data: '{}' }));
         await shown.publish('news', '');
         await shown.says('#publish-answer', /./);
-        await shown.page.evaluate(() => (document.getElementById('access').open = true));
+        await shown.page.$$eval('details', (all) => all.forEach((details) => (details.open = true)));
         await shown.page.evaluate(axe);
         const { violations, passes } = await shown.page.evaluate(() => axe.run());
         assert.ok(passes.length > 20, `${passes.length} rules`);

@@ -23,13 +23,13 @@ scenario(
     await stage.subscribe(node, '/channel/room%2F1/client/ann');
     const shown = await ConsolePage.open(stage, node);
     await shown.follow('room/1');
-    await shown.says('#here', /^2 here: .*ann/);
+    await shown.says('#here', /^2 clients present: .*ann/);
     await shown.follow('news');
     await shown.says('#here', /^$/);
     await shown.follow('a,b');
-    await shown.says('#here', /^This is one channel/);
+    await shown.says('#here', /^This is a single channel/);
     await until('it stays', () => shown.page.evaluate('poll.turn > 2'), slow);
-    assert.match(await shown.text('#here'), /^This is one channel/);
+    assert.match(await shown.text('#here'), /^This is a single channel/);
     shown.clean();
   },
   options,
@@ -104,7 +104,7 @@ scenario(
     await datas('a channel of that name', 'fits');
     await shown.page.click('#live-start');
     await datas('a channel of that name', 'fits');
-    await shown.says('#here', /^All channels that fit\.$/);
+    await shown.says('#here', /^Showing all channels that match this pattern\.$/);
     assert.equal((await shown.texts('#log time')).length, 2);
     await shown.page.select('#sort', 'name');
     // Until the next poll, the table begins with the channel that the page followed at first.
@@ -113,7 +113,7 @@ scenario(
     await datas('a channel of that name');
     await shown.says('#here', /^$/);
     await shown.publish('news/*', 'to it');
-    await shown.says('#publish-answer', / · 1 subscriber on this node · a \* is no pattern here$/);
+    await shown.says('#publish-answer', / · 1 subscriber on this node · the \* is part of the channel name/);
     shown.clean();
   },
   options,

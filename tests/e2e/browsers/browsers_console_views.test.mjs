@@ -61,7 +61,7 @@ async function user(node, shown) {
   await shown.put('#user', `${markup}\n`);
   await shown.says('#user-streams', /^zoon1<img src=x>.*never$/);
   await shown.says('#user-refused', /^409: /);
-  await shown.says('#user-next:not([hidden])', /^Connected, but/);
+  await shown.says('#user-next:not([hidden])', /^If the user is connected but/);
   await shown.put('#try-token', 'tried-token\n');
   await shown.says('#try-answer', /^Allowed: /);
   assert.ok(!shown.requests.some(({ url }) => url.includes('tried-token')));
@@ -127,11 +127,11 @@ inConsole('a run grows at its end, so what is selected in it stays', async (node
 
 inConsole('a run is said to grow only while it is followed', async (node, shown, stage) => {
   new Put(stage, node, '/publish/news', { 'content-type': 'text/plain' }).request.write('Hello');
-  await shown.says('#run', /^Hellogrowing$/);
+  await shown.says('#run', /^Hellostreaming$/);
   await shown.page.click('#live-stop');
-  await shown.says('#run', /^Hellono longer followed$/);
+  await shown.says('#run', /^Hellonot subscribed$/);
   await shown.page.click('#live-start');
-  await shown.says('#run', /^Hellogrowing$/);
+  await shown.says('#run', /^Hellostreaming$/);
 });
 
 inConsole('the filter does not end the pause of a table', async (node, shown) => {
@@ -178,7 +178,7 @@ inConsole('a full list keeps the place of its reader, and counts what the filter
   await shown.says('#live-count', /^205 events/);
   assert.ok(Math.abs((await placeOf(row)) - place) < 10);
   await shown.put('#live-filter', '199');
-  await shown.says('#live-count', /^205 events, 1 shown by the filter$/);
+  await shown.says('#live-count', /^205 events, 1 matching the filter$/);
 });
 
 inConsole('a look-up without streams says what that may mean', async (node, shown) => {
@@ -212,7 +212,7 @@ scenario(
   async (stage) => {
     const [node] = await stage.pair({ console: { enabled: true } });
     const shown = await ConsolePage.open(stage, node);
-    await shown.says('#refused-hint:not([hidden])', /^By this node only/);
+    await shown.says('#refused-hint:not([hidden])', /only this node/);
   },
   { seconds: 60 },
 );
@@ -223,7 +223,7 @@ scenario(
     const file = new TokenFile(stage, await newToken({ subscribe: '*' }));
     const node = await stage.node({ console: { enabled: true }, auth: ['token'], token: { file: file.path } });
     const shown = await ConsolePage.open(stage, node);
-    await shown.says('#live-state', /^refused: .* · enter an access token at the top$/);
+    await shown.says('#live-state', /^rejected: .* · enter an access token at the top of the page$/);
   },
   { seconds: 60 },
 );

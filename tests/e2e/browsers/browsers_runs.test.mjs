@@ -90,7 +90,7 @@ test('the console shows who writes a channel and why it ended, and its live view
   const shown = await ConsolePage.open(stage, node);
   await shown.page.select('#sort', 'name');
   await shown.page.select('#live-as', 'events');
-  await shown.says('#channels td', /^<img src=x>growing · written from 127\.0\.0\.1 at n1$/);
+  await shown.says('#channels td', /^<img src=x>streaming · written from 127\.0\.0\.1 on n1$/);
   await shown.page.click('#channels button');
   await shown.says('#log pre', /^<b>one<\/b>$/);
   writer.signal('SIGKILL');

@@ -55,7 +55,7 @@ test('a stream is opened again from the last id, also after a refusal for now', 
   ]);
   assert.deepEqual(seen.datas, ['a', 'b']);
   assert.deepEqual(seen.asked, ['', '1', '1', '1']);
-  const states = ['open', 'ended', 'no answer', 'no answer', 'open', 'ended'];
+  const states = ['open', 'ended', 'no response', 'no response', 'open', 'ended'];
   assert.deepEqual(seen.told.filter((state) => state !== 'connecting'), states);
 });
 
@@ -81,5 +81,5 @@ test('a refusal for good ends it, with what the node says', async () => {
   const refused = { status: 401, message: 'token: unknown' };
   await assert.rejects(followed([() => new Response(problem, { status: 401 })]), refused);
   await assert.rejects(followed([() => new Response('<p>no</p>', { status: 404 })]), /status 404/);
-  await assert.rejects(followed([() => new Response('<p>hi</p>')]), /no event stream/);
+  await assert.rejects(followed([() => new Response('<p>hi</p>')]), /not an event stream/);
 });
