@@ -55,21 +55,21 @@ set(CPACK_DEBIAN_RUNTIME_PACKAGE_RECOMMENDS ca-certificates)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "sse-cluster (= ${SSE_DEB_VERSION}), nlohmann-json3-dev")
 set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "g++, cmake")
 set(CPACK_COMPONENT_RUNTIME_DESCRIPTION
-  "Publishers post events over HTTP; browsers and services subscribe with the
-standard EventSource; nodes find each other and carry the events between
-them, so that a subscriber may be connected to any of them.")
+  "Applications publish events over HTTP, and browsers and services subscribe
+with the standard EventSource. Nodes discover each other and replicate the
+events, so a subscriber can connect to any node.")
 set(CPACK_COMPONENT_DEV_DESCRIPTION
-  "Publishers post events over HTTP; browsers and services subscribe.
+  "Applications publish events over HTTP, and browsers and services subscribe.
 
-This package has headers, CMake package, conformance suite and an example,
- to build plugins for discovery, transport and access.")
+This package contains the headers, CMake package, conformance suite and
+example for building discovery, transport and authentication plugins.")
 set(CPACK_DEBIAN_POSTGRES_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_POSTGRES_PACKAGE_DEPENDS "sse-cluster (= ${SSE_DEB_VERSION})")
 set(CPACK_COMPONENT_POSTGRES_DESCRIPTION
-  "Publishers post events over HTTP; browsers and services subscribe.
+  "Applications publish events over HTTP, and browsers and services subscribe.
 
-This package has the plugin that publishes what transactions of PostgreSQL
-have committed, and the SQL file for the database.")
+This package contains the plugin that publishes events from committed
+PostgreSQL transactions, and the SQL file that sets up the database.")
 foreach(script postinst prerm postrm conffiles)
   list(APPEND CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA ${CMAKE_SOURCE_DIR}/packaging/deb/${script})
 endforeach()

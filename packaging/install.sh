@@ -1,10 +1,10 @@
 #!/bin/sh
-# Installs sse-cluster for this user. scripts/release fills in the words between at-signs.
+# Installs sse-cluster for the current user. scripts/release replaces the placeholders between at signs.
 #
 #   curl -fsSL URL/install.sh | sh -s -- [--prefix FOLDER] [--from URL|FOLDER]
 #
-# The tarball for this processor goes to FOLDER/opt/sse-cluster, and a link to its program to FOLDER/bin. FOLDER is
-# ~/.local unless given. An installation that is there stays until the new one is checked and runs.
+# The script unpacks the tarball for this processor into FOLDER/opt/sse-cluster, and links the executable into
+# FOLDER/bin. FOLDER defaults to ~/.local. An existing installation stays until the new one has been verified.
 set -eu
 
 fail() {
@@ -34,8 +34,8 @@ parse_arguments() {
     esac
     shift 2
   done
-  [ -n "$from" ] || fail "expected the address of a release's files; name it by --from URL"
-  [ -n "$prefix" ] || fail "expected a folder to install into; name it by --prefix FOLDER"
+  [ -n "$from" ] || fail "expected the URL of the release files; pass it with --from URL"
+  [ -n "$prefix" ] || fail "expected a folder to install into; pass it with --prefix FOLDER"
 }
 
 # download NAME
@@ -49,18 +49,20 @@ download() {
   fi || fail "could not download ${from%/}/$1"
 }
 
-# Leaves a program that runs here in $work/new.
+# Unpacks the release into $work/new, and checks that it runs on this system.
 unpack() {
   download SHA256SUMS
-  grep -Eq '^[0-9a-f]{64}  ' "$work/SHA256SUMS" || fail "${from%/}/SHA256SUMS: expected sums, got something else"
+  grep -Eq '^[0-9a-f]{64}  ' "$work/SHA256SUMS" || fail "${from%/}/SHA256SUMS: expected SHA-256 checksums"
   row=$(grep -E -m 1 "^[0-9a-f]{64}  sse-cluster-[0-9.]+-linux-$(uname -m)\.tar\.gz\$" "$work/SHA256SUMS") || no_build
   name=${row##* }
   download "$name"
   sum=$(sha256sum <"$work/$name")
-  [ "${sum%% *}" = "${row%% *}" ] || fail "$name: expected the SHA-256 ${row%% *}, got ${sum%% *}; nothing is installed"
+  [ "${sum%% *}" = "${row%% *}" ] ||
+    fail "$name: expected the SHA-256 ${row%% *}, got ${sum%% *}; nothing was installed"
   mkdir "$work/new"
   (cd "$work/new" && tar --no-same-owner --strip-components=1 -xzf "../$name")
-  [ -x "$work/new/bin/sse-cluster" ] || fail "$prefix: programs may not run there; name another folder by --prefix"
+  [ -x "$work/new/bin/sse-cluster" ] ||
+    fail "$prefix: programs cannot be executed there; choose another folder with --prefix"
   version=$("$work/new/bin/sse-cluster" --version) || no_build
 }
 
@@ -71,11 +73,11 @@ replace() {
 }
 
 report() {
-  printf '%s is in %s.\n' "$version" "$folder"
+  printf '%s is installed in %s.\n' "$version" "$folder"
   if [ "$(command -v sse-cluster)" = "$link" ]; then
     printf 'Try it:\n\n  sse-cluster dev\n\n'
   else
-    printf 'Put %s at the front of your PATH, or try it as:\n\n  "%s" dev\n\n' "$prefix/bin" "$link"
+    printf 'Add %s to the front of your PATH, or run:\n\n  "%s" dev\n\n' "$prefix/bin" "$link"
   fi
 }
 
@@ -83,16 +85,17 @@ main() {
   [ "$(uname -s)" = Linux ] || no_build
   parse_arguments "$@"
   for tool in tar gzip sha256sum; do
-    command -v $tool >/dev/null || fail "needs the program $tool; install it"
+    command -v $tool >/dev/null || fail "$tool is required; install it and try again"
   done
   mkdir -p "$prefix/opt" "$prefix/bin" && [ -w "$prefix/opt" ] && [ -w "$prefix/bin" ] ||
-    fail "$prefix: expected a folder that you may write to; name another by --prefix"
+    fail "$prefix: expected a writable folder; choose another one with --prefix"
   prefix=$(CDPATH='' cd "$prefix" && pwd)
   folder=$prefix/opt/sse-cluster
-  [ ! -e "$folder" ] || [ -e "$folder/bin/sse-cluster" ] || fail "$folder is there, and is no installation; move it away"
+  [ ! -e "$folder" ] || [ -e "$folder/bin/sse-cluster" ] ||
+    fail "$folder exists but is not an sse-cluster installation; move or remove it"
   link=$prefix/bin/sse-cluster
   [ ! -e "$link" ] || [ "$(readlink -f "$link")" = "$(readlink -f "$folder/bin/sse-cluster")" ] ||
-    fail "$link was installed in another way; remove it, or name another folder by --prefix"
+    fail "$link was installed in another way; remove it, or choose another folder with --prefix"
   work=$(mktemp -d "$folder.XXXXXX")
   trap 'rm -rf "$work"' EXIT
   trap 'exit 1' INT TERM HUP PIPE
@@ -102,5 +105,5 @@ main() {
   report
 }
 
-# In braces, so that a script whose download broke off does nothing.
+# The braces prevent a partially downloaded script from running.
 { main "$@"; }

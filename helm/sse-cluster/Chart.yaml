@@ -1,6 +1,6 @@
 apiVersion: v2
 name: sse-cluster
-description: A broker for Server-Sent Events whose nodes find each other and carry events between them
+description: A clustered Server-Sent Events broker. Clients resume on any node and are notified if events were lost.
 type: application
 version: 0.2.0
 appVersion: "0.2.0"

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The command: runs the program, forwards signals to it, and ends as it does.
+// The sse-cluster command: runs the executable, forwards signals to it, and exits with its status.
 const { spawn } = require('node:child_process');
 const { constants } = require('node:os');
 const { findProgram } = require('./program.js');
@@ -8,7 +8,7 @@ const { findProgram } = require('./program.js');
 function run(words) {
   // SIGKILL cannot be forwarded.
   const tie = ['start', 'dev'].includes(words[0]) ? { SSE_CLUSTER_NODE_STOP_WITH_PARENT: 'true' } : {};
-  // SSE_BINARY may name this command.
+  // SSE_BINARY may point to this script, which would then start itself again.
   const env = { ...tie, ...process.env, SSE_BINARY: undefined };
   const child = spawn(findProgram(), words, { stdio: 'inherit', env });
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, (signal) => child.kill(signal));
@@ -19,7 +19,7 @@ function run(words) {
 }
 
 /**
- * npx runs this by sh, and sends its signals there. Debian's sh ends by them, and forwards none.
+ * npx runs this script through sh, and sends signals to that shell. Debian's sh exits without forwarding them.
  * @param {() => void} then
  */
 function whenOrphaned(then) {

@@ -1,14 +1,14 @@
-// A node for tests. CommonJS, so that Jest loads it as it is; `import` works too.
+// Starts nodes for tests. This file is CommonJS, so that Jest loads it without configuration; `import` works too.
 const { spawn } = require('node:child_process');
 const { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
-// Not the global ones, which tests replace by fake timers.
+// Tests may replace the global timer functions with fake timers.
 const { clearInterval, clearTimeout, setInterval, setTimeout } = require('node:timers');
 const { findProgram } = require('./program.js');
 
 const defaults = { 'http.port': 0, 'drain.window': '0s', 'node.stop_with_parent': true };
-// No others: an application's LOG_LEVEL or HTTP_PORT would configure the node.
+// The node inherits only these variables, because an application's LOG_LEVEL or HTTP_PORT would configure it.
 const variables = ['PATH', 'HOME', 'TMPDIR', 'SSL_CERT_FILE', 'SSL_CERT_DIR'];
 const stopTimeout = 15_000;
 
@@ -23,7 +23,7 @@ async function startNode(options = {}, { timeout = 30_000 } = {}) {
 }
 
 /**
- * A file that a node can read again when it reloads, and that is gone with the node.
+ * Opens an unlinked file, which the node can read again on reload, and which disappears when the node exits.
  * @param {string} text
  */
 function openUnnamed(text) {

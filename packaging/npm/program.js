@@ -1,4 +1,4 @@
-// Where the program is.
+// Locates the sse-cluster executable.
 const { spawnSync } = require('node:child_process');
 const { readFileSync } = require('node:fs');
 const { machine, type } = require('node:os');
@@ -8,7 +8,7 @@ const { join } = require('node:path');
 exports.findProgram = () => {
   if (process.env.SSE_BINARY) return process.env.SSE_BINARY;
   const program = join(__dirname, 'programs', `${process.platform}-${machine()}`, 'bin/sse-cluster');
-  // Only the loader knows whether this system's libc will do.
+  // Running the executable is the only reliable test of whether this system's libc is compatible.
   const { status, stderr, error } = spawnSync(program, ['--version'], { encoding: 'utf8' });
   if (status === 0) return program;
   if (error && !error.message.endsWith('ENOENT')) throw error;

@@ -1,20 +1,25 @@
 /// <reference lib="esnext.disposable" />
 
-/** A running node. It ends by `stop`, with its `await using` block, or with this process. */
+/** A running node. It stops when you call `stop`, when its `await using` block ends, or when this process exits. */
 export interface TestNode extends AsyncDisposable {
-  /** For example `http://127.0.0.1:41234`. */
+  /** The node's base URL, such as `http://127.0.0.1:41234`. */
   readonly url: string;
-  /** All that the node has printed so far. */
+  /** The node's output so far. */
   readonly log: string;
-  /** Ends the node and its streams. It may be called again, and passed on: `t.after(node.stop)`. */
+  /** Stops the node and closes its streams. You can call it repeatedly, or pass it on as in `t.after(node.stop)`. */
   readonly stop: () => Promise<void>;
 }
 
 /**
- * Starts `sse-cluster dev` on a free port. Rejects with the node's log if it is not ready after `timeout` ms (30,000).
- * `options` are those of a configuration file: `{ history: { max_events: 2 } }` or `{ 'history.max_events': 2 }`.
+ * Starts `sse-cluster dev` on a free port, and resolves when the node is ready.
+ * @param options The node's configuration, as `{ history: { max_events: 2 } }` or `{ 'history.max_events': 2 }`.
+ * @param settings `timeout` is how long to wait for the node, in milliseconds. The default is 30,000.
+ * @throws An error with the node's log if the node exits or is not ready in time.
  */
 export function startNode(options?: object, settings?: { timeout?: number }): Promise<TestNode>;
 
-/** The path of sse-cluster: what the variable SSE_BINARY names, else the one in this package. Throws if none runs here. */
+/**
+ * Returns the path of the sse-cluster executable: the environment variable `SSE_BINARY` if it is set, and otherwise the
+ * executable in this package. Throws if the package has no build for this system.
+ */
 export function findProgram(): string;

@@ -59,7 +59,7 @@ scenario('after a download that is wrong, the old installation is as it was', as
   for (const [name, change, message] of [
     [basename(tarball()), (bytes) => bytes.subarray(0, -1), /expected the SHA-256/],
     [basename(tarball()), () => undefined, /could not download/],
-    ['SHA256SUMS', () => '<html>Sign in</html>', /expected sums/],
+    ['SHA256SUMS', () => '<html>Sign in</html>', /expected SHA-256 checksums/],
     ['install.sh', (bytes) => bytes.subarray(0, -9), /syntax error/i],
   ]) {
     user.changes = { [name]: change };
@@ -73,10 +73,10 @@ scenario('after a download that is wrong, the old installation is as it was', as
 
 scenario('it refuses a folder that is not its own to change', async (stage) => {
   const user = await newUser(stage);
-  assert.match((await user.install('--prefix', '/usr')).stderr, /expected a folder that you may write to/);
+  assert.match((await user.install('--prefix', '/usr')).stderr, /expected a writable folder/);
   mkdirSync(join(user.home, 'opt/sse-cluster'), { recursive: true });
   chmodSync(join(user.home, 'opt'), 0o777);
-  assert.match((await user.install('--prefix', '.')).stderr, /is no installation/);
+  assert.match((await user.install('--prefix', '.')).stderr, /is not an sse-cluster installation/);
 });
 
 scenario('it leaves a command alone that was installed in another way', async (stage) => {

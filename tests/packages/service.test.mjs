@@ -133,7 +133,7 @@ packageTest('an upgrade restarts the service, and leaves it alone where it would
   configure({ ...local, gone: { option: 1 } });
   const refused = run('dpkg', '--install', '/newer.deb');
   assert.equal(refused.status, 0, refused.output);
-  assert.match(refused.output, /gone.*\n.*runs on as it was/);
+  assert.match(refused.output, /gone.*\n.*was not restarted/);
   assert.equal(show('MainPID'), first);
   configure(local);
   const taken = run('dpkg', '--install', '/newer.deb');

@@ -1,4 +1,4 @@
-"""The program sse-cluster, and a node for tests."""
+"""The sse-cluster executable, and helpers that start a node in tests."""
 
 from ._node import Node, StartFailed, start_node
 from ._program import NoBuild, find_program

@@ -1,4 +1,4 @@
-"""The command: the program takes the place of this process, with its signals and its exit status."""
+"""The sse-cluster command. The executable replaces this process, so it gets the signals and sets the exit status."""
 
 import os
 import signal
@@ -12,7 +12,7 @@ def main() -> None:
         program = find_program()
     except NoBuild as error:
         sys.exit(str(error))
-    os.environ.pop("SSE_BINARY", None)  # it may name this command
+    os.environ.pop("SSE_BINARY", None)  # it may point to this command
     # Python ignores these, and the program would inherit that.
     for ignored in (signal.SIGPIPE, signal.SIGXFSZ):
         signal.signal(ignored, signal.SIG_DFL)

@@ -1,4 +1,4 @@
-"""A node for tests."""
+"""Starts nodes for tests."""
 
 from __future__ import annotations
 
@@ -13,20 +13,20 @@ from collections.abc import Iterator, Mapping
 from ._program import find_program
 
 _DEFAULTS = {"http.port": 0, "drain.window": "0s", "node.stop_with_parent": True}
-# No others: an application's LOG_LEVEL or HTTP_PORT would configure the node.
+# The node inherits only these variables, because an application's LOG_LEVEL or HTTP_PORT would configure it.
 _VARIABLES = ("PATH", "HOME", "TMPDIR", "SSL_CERT_FILE", "SSL_CERT_DIR")
 _READY = re.compile(r"Ready\. The node is at (\S+)")
 _STOP_SECONDS = 15
 
 
 class StartFailed(RuntimeError):
-    """The node did not become ready. The message has its log."""
+    """The node did not become ready. The message contains its log."""
 
 
 def start_node(options: Mapping[str, object] | None = None, *, timeout: float = 30) -> Node:
     """Starts `sse-cluster dev` on a free port, and waits at most `timeout` seconds until it is ready.
 
-    `options` are those of a configuration file: `{"history": {"max_events": 2}}` or `{"history.max_events": 2}`.
+    `options` is the node's configuration, as `{"history": {"max_events": 2}}` or `{"history.max_events": 2}`.
     """
     node = Node({**_DEFAULTS, **dict(_dotted(options or {}))})
     try:
@@ -41,12 +41,12 @@ def start_node(options: Mapping[str, object] | None = None, *, timeout: float = 
 
 
 class Node:
-    """A node at `url`, made by `start_node`. It ends by `stop`, with its `with` block, or with this process."""
+    """A node at `url`. It stops when you call `stop`, when its `with` block ends, or when this process exits."""
 
     def __init__(self, options: Mapping[str, object]) -> None:
         self.url = ""
         self._lines: list[str] = []
-        self._settled = threading.Event()  # it is ready, or has ended
+        self._settled = threading.Event()  # set when the node is ready or has exited
         with tempfile.TemporaryFile("w+") as file:
             json.dump(options, file, default=_text_of_path)
             file.seek(0)
@@ -64,11 +64,11 @@ class Node:
 
     @property
     def log(self) -> str:
-        """All that the node has printed so far."""
+        """The node's output so far."""
         return "".join(self._lines)
 
     def stop(self) -> None:
-        """Ends the node and its streams, and waits for that. It may be called again."""
+        """Stops the node, which closes its streams, and waits for it to exit. You can call it repeatedly."""
         self._process.terminate()
         try:
             self._process.wait(_STOP_SECONDS)
@@ -96,7 +96,7 @@ class Node:
 
 def _text_of_path(value: object) -> str:
     if not isinstance(value, os.PathLike):
-        raise TypeError(f'options: expected a value of a configuration file, such as "30s", got {value!r}')
+        raise TypeError(f'options: expected a JSON value or a path, such as "30s", got {value!r}')
     return os.fsdecode(value)
 
 

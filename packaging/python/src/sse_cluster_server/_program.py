@@ -1,4 +1,4 @@
-"""Where the program is."""
+"""Locates the sse-cluster executable."""
 
 import os
 import platform
@@ -6,11 +6,11 @@ from pathlib import Path
 
 
 class NoBuild(RuntimeError):
-    """The package has no program for this system. The message says what to do."""
+    """The package has no executable for this system. The message lists the alternatives."""
 
 
 def find_program() -> str:
-    """The path of sse-cluster: what the variable SSE_BINARY names, else the one in this package."""
+    """Returns the environment variable `SSE_BINARY` if it is set, or else the path of this package's executable."""
     if chosen := os.environ.get("SSE_BINARY"):
         return chosen
     package = Path(__file__).parent
@@ -18,5 +18,5 @@ def find_program() -> str:
     if program.exists():
         return str(program)
     advice = (package / "no-build.txt").read_text(encoding="utf-8").rstrip()
-    where = 'The wheels with "manylinux" in their names have the builds.'
+    where = 'Only the wheels with "manylinux" in their names contain one.'
     raise NoBuild(f"sse-cluster: this wheel has no build for {platform.platform()}. {where}\n{advice}")
