@@ -1,5 +1,5 @@
-// scripts/screenshot.mjs: makes docs/images/console.png, the console of a cluster of three with some traffic. It needs
-// what the end-to-end tests need, and the program of build/test or SSE_BINARY.
+// node scripts/screenshot.mjs: renews docs/images/console.png, which shows the console of a three-node cluster with
+// some traffic. It needs the dependencies of the end-to-end tests, and the executable in build/test or SSE_BINARY.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ const seconds = Number(process.env.SSE_SCREENSHOT_SECONDS ?? 130);
 const url = (name, path) => `http://127.0.0.1:${ports[name]}${path}`;
 const pick = (list) => list[Math.floor(Math.random() * list.length)];
 
-/** What a shop may publish: channel, name and data of an event. */
+/** Generators of sample events for a shop. Each returns a channel, an event name and data. */
 const events = [
   () => ['news', undefined, pick(['The winter sale has begun', 'New: bicycles for children', 'Free delivery today'])],
   () => ['prices', 'price', { item: pick(['bicycle', 'helmet', 'lamp']), euro: 10 + Math.floor(Math.random() * 400) }],
@@ -52,7 +52,7 @@ async function openConsole() {
   const page = await browsers.chromium.page();
   await page.setViewport({ width: 1240, height: 860 });
   await page.goto(url('a', '/console'));
-  await page.waitForSelector('#access[open]'); // as soon as the node has refused
+  await page.waitForSelector('#access[open]'); // it opens when the node rejects the first request
   await page.type('#token', token);
   await page.click('#access-form button.main');
   await page.$eval('#access', (details) => (details.open = false));
@@ -65,7 +65,9 @@ try {
   while (!(await fetch(url('c', '/readyz')).catch(() => ({}))).ok) await sleep(100);
   const streams = [];
   for (const [channel, count] of Object.entries(subscribers)) {
-    for (let i = 0; i < count; i++) streams.push(await fetch(url('a', `/subscribe/${channel}`), { headers }));
+    for (let i = 0; i < count; i++) {
+      streams.push(await fetch(url(pick(['a', 'b', 'c']), `/subscribe/${channel}`), { headers }));
+    }
   }
   const page = await openConsole();
   for (let i = 0; i < seconds * 10; i++) {
