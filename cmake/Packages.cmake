@@ -20,7 +20,7 @@ function(sse_install_manuals folder)
   install(FILES README.md SECURITY.md CONTRIBUTING.md DESTINATION ${folder} COMPONENT runtime)
   install(DIRECTORY docs plugins config DESTINATION ${folder} COMPONENT runtime
     FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN "*.svg" PATTERN "*.html" PATTERN "*.mjs" PATTERN "*.jsx" PATTERN "*.py"
-    REGEX "/(node_modules|__pycache__|\\.?venv)$" EXCLUDE)
+    REGEX "/(node_modules|__pycache__|\\.?venv|\\.next|AGENTS\\.md)$" EXCLUDE)
   install(FILES bench/README.md DESTINATION ${folder}/bench COMPONENT runtime)
   install(FILES clients/js/README.md DESTINATION ${folder}/clients/js COMPONENT runtime)
   install(FILES helm/sse-cluster/README.md DESTINATION ${folder}/helm/sse-cluster COMPONENT runtime)

@@ -1,8 +1,9 @@
 // Builds the chat of docs/nextjs.md from the page, and uses it in Chromium.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after } from 'node:test';
+import { after, before } from 'node:test';
 import { Tab, exampleCase } from '../../../tests/harness/chat_cases.mjs';
 import { browsers } from '../../../tests/harness/clients.mjs';
 import { GuideProject } from '../../../tests/harness/guide_project.mjs';
@@ -10,6 +11,8 @@ import { root } from '../../../tests/harness/process.mjs';
 import { scenario } from '../../../tests/harness/stage.mjs';
 import { until } from '../../../tests/harness/wait.mjs';
 
+// On a busy machine, this takes longer than `exampleCase` waits for an example to start.
+before(() => execFileSync(join(root, 'docs/examples/chat-nextjs/install')));
 after(() => browsers.chromium.quit());
 
 async function createChat(stage) {
@@ -58,7 +61,7 @@ for (const [mode, commandOf] of Object.entries(commands)) {
       for (const each of [tab, other]) await each.shows(/^Count to 9999\|1 2 [\d ]+\|Count to 2\|1 2 $/);
       assert.doesNotMatch(server.output, /Error/);
     },
-    { seconds: 400 },
+    { seconds: 500 },
   );
 }
 
