@@ -26,7 +26,7 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
       publishes_({authorizer_, errors_, publisher_, *node.counters, *node.info, appender_, node.publish_rates,
                   node.transport, node.original_nodes, node.trusted_proxies, loop}),
       grows_({node, authorizer_, errors_, publishes_, publisher_, appender_, waiting_, loop}),
-      stream_admission_({node.state, *node.clients, node.loops, streamer, *node.counters, number}),
+      stream_admission_({node.state, node.can_read_log, *node.clients, node.loops, streamer, *node.counters, number}),
       views_(*node.journal, waiting_, loop),
       starts_(*node.journal, *node.others, node.publishing->log, *node.counters, loop),
       subscribes_({errors_, authorizer_, waiting_, stream_admission_, views_, starts_, streamer, *node.presence,

@@ -143,6 +143,7 @@ struct Node {
   access::AddressSet original_nodes;  ///< from where `been_to` counts
 
   std::atomic<publish::NodeState> state{publish::NodeState::Starting};
+  std::atomic<bool> can_read_log{true};   ///< see LogCompatibilityChanged
   std::atomic<bool> accepts_edits{true};  ///< false with a peer and no shared log: Edits need one order
 
   base::Places pages{64};        ///< for pages that are being made

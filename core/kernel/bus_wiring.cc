@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "sse/log_status.h"
 #include "sse/messages.h"
 
 namespace sse::kernel {
@@ -15,6 +16,13 @@ void wireWarnings(Bus& bus, const Subscribers& parts, std::vector<Registration>&
       bus.subscribe<WarningEnded>([&board = parts.warnings](const WarningEnded& ended) { board.end(ended); }));
 }
 
+void setLogCompatible(api::Node& api, HttpLoops& loops, bool compatible) {
+  api.can_read_log = compatible;
+  // A node that is shutting down already ends its streams, and waits for that to finish.
+  if (compatible || api.state.load() >= publish::NodeState::Closing) return;
+  loops.onEach([](NodeLoop& each) { each.streamer.drain([](std::uint64_t /*position*/) {}, nullptr); });
+}
+
 }  // namespace
 
 std::vector<Registration> wireBus(Bus& bus, const Subscribers& parts) {
@@ -26,6 +34,10 @@ std::vector<Registration> wireBus(Bus& bus, const Subscribers& parts) {
     const auto revoked = std::make_shared<const std::vector<std::uint64_t>>(message.credentials);
     loops.onEach([revoked](NodeLoop& each) { each.api.revoke(*revoked); });
   }));
+  wired.push_back(bus.subscribe<LogCompatibilityChanged>(
+      [&api = parts.api, &loops = parts.loops](const LogCompatibilityChanged& message) {
+        setLogCompatible(api, loops, message.compatible);
+      }));
   return wired;
 }
 

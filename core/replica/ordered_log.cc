@@ -22,6 +22,7 @@ OrderedLog::OrderedLog(Parts parts)
       pages_(parts_.journal.names(), parts_.bus, parts_.control, parts_.metrics),
       catch_ups_(parts_.journal, pages_, parts_.bus, parts_.control),
       run_recovery_(parts_.journal, pages_, parts_.bus, parts_.control),
+      run_evictions_(parts_.journal, parts_.bus, parts_.control, parts_.log, parts_.metrics),
       on_changed_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { onLogChanged(message); })),
       on_skipped_(
           parts_.bus.subscribe<LogRangesSkipped>([this](const LogRangesSkipped& message) { onSkipped(message); })) {

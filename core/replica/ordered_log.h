@@ -13,6 +13,7 @@
 #include "replica/log_appends.h"
 #include "replica/log_availability.h"
 #include "replica/log_pages.h"
+#include "replica/run_eviction_monitor.h"
 #include "replica/run_recovery.h"
 #include "sse/log.h"
 
@@ -73,6 +74,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   LogPages pages_;
   CatchUps catch_ups_;
   RunRecovery run_recovery_;
+  RunEvictionMonitor run_evictions_;
   std::unique_ptr<SavedValues> values_;  ///< null unless a channel group has `latest` enabled
   bool filled_ = false;                  ///< the journal has been filled at startup
   bool current_ = false;

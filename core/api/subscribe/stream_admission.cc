@@ -43,8 +43,9 @@ bool StreamAdmission::isOpen(const Request& request) const {
   const auto state = parts_.state.load(std::memory_order_acquire);
   const char* why = state == publish::NodeState::Starting  ? "node: starting"
                     : state >= publish::NodeState::Closing ? "node: draining"
-                    : request.connection.overload()        ? "connections: a limit is reached"
-                                                           : nullptr;
+                    : !parts_.can_read_log          ? "node: the event log has a newer format; retry at another node"
+                    : request.connection.overload() ? "connections: a limit is reached"
+                                                    : nullptr;
   if (why != nullptr) refuse(request, why);
   return why == nullptr;
 }

@@ -23,6 +23,7 @@ class StreamAdmission {
   /// Its dependencies, which outlive it.
   struct Parts {
     const std::atomic<publish::NodeState>& state;
+    const std::atomic<bool>& can_read_log;
     stream::ClientRegistry& clients;
     const std::vector<LoopHandle>& loops;  ///< complete before the first request
     const stream::Streamer& streamer;

@@ -17,6 +17,22 @@ struct LogAvailabilityChanged {
   bool available = false;
 };
 
+/// The event log has a newer format than this version supports, or is readable again. The node cannot deliver further
+/// events meanwhile, so it ends its streams and rejects new ones, and clients move to other nodes. The transport also
+/// reports that it is not ready. Published by: transports with a log, on each change. For: kernel.
+struct LogCompatibilityChanged {
+  static constexpr std::string_view kTopic = "transport.log_compatibility/1";
+  bool compatible = false;
+};
+
+/// The age and size limits of the event log have evicted the events up to `upto`, whose number may be 0. Published by:
+/// transports with a log, optionally, before their first PeerEvents and then about once a second. For: replica, which
+/// warns if that affects an open run.
+struct LogEventsEvicted {
+  static constexpr std::string_view kTopic = "transport.log_events_evicted/1";
+  Identity upto;
+};
+
 /// The event numbers between `after` and `before`, excluding both.
 struct NumberRange {
   std::uint64_t after = 0;
