@@ -31,4 +31,9 @@ foreach(plugin ${plugins})
   add_test(NAME conformance_${name}
     COMMAND ${server} $<TARGET_FILE:sse-plugin-check> $<TARGET_FILE:${plugin}> ${arguments})
   set_tests_properties(conformance_${name} PROPERTIES SKIP_RETURN_CODE 77)
+  if(name STREQUAL "transport-redis")
+    add_test(NAME conformance_${name}_batches COMMAND ${server} $<TARGET_FILE:sse-plugin-check> $<TARGET_FILE:${plugin}>
+      --set redis.batch=true --set redis.index_span=8)
+    set_tests_properties(conformance_${name}_batches PROPERTIES SKIP_RETURN_CODE 77)
+  endif()
 endforeach()

@@ -14,7 +14,7 @@ set(rooms)
 foreach(room sse_base sse_http sse_channel sse_plugin_discovery_gossip_code
              sse_plugin_discovery_dns_code sse_plugin_transport_relay_code sse_plugin_auth_jwt_code
              sse_plugin_auth_webhook_code sse_http_client sse_publish sse_plugin_protocol_durable_code
-             sse_plugin_shared_log_index_code)
+             sse_plugin_shared_log_index_code sse_plugin_transport_redis_code)
   if(TARGET ${room})
     list(APPEND rooms ${room})
     target_compile_options(${room} PUBLIC -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all)

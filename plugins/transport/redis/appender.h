@@ -10,27 +10,37 @@
 #include "sse/host.h"
 #include "sse/log_outbox.h"
 #include "sse/messages.h"
+#include "transport/redis/event_texts.h"
+#include "transport/redis/outgoing_batch.h"
 #include "transport/redis/session.h"
 #include "transport/redis/terms.h"
 
 namespace sse::redis {
 
-/// Sends this node's publishes to Redis, many in one call of Script::Append, and answers their publishers by the rules
-/// of LogOutbox. Each event carries `<epoch>.<ticket>`, as "0a1b2c3d.17". So the node knows it again in the feed, even
-/// if the answer of the call was lost. Owned by the plugin. [control]
+/// Sends this node's publishes to Redis, as entries or as batches, and reports the results by the rules of LogOutbox.
+/// Each entry carries `<epoch>.<ticket>`, such as "0a1b2c3d.17", and each batch the ranges of its tickets. The node
+/// therefore recognizes its events in the feed even if the reply to a call was lost.
+///
+/// Only one batch is in flight, so batches grow when Redis is busy. Owned by the plugin. [control]
 class Appender {
  public:
-  /// `trouble` is called when Redis refuses publishes. Those that it may take later are sent after the next `open`.
-  Appender(Host& host, const Terms& terms, std::function<void(const Error& error)> trouble);
+  struct Callbacks {
+    /// Redis has rejected publishes. Those that it may accept later are sent after the next `open`.
+    std::function<void(const Error& error)> rejected;
+    /// Whether the log's batches may contain events of a channel.
+    std::function<bool(std::string_view channel)> may_contain;
+  };
+
+  Appender(Host& host, const Terms& terms, Callbacks callbacks);
 
   void offer(const EventsOffered& message);
-  /// Sends by `session` from now on, into `log`.
-  void open(std::shared_ptr<Session> session, const Tag& log);
+  /// Sends to `log` via `session` from now on. `batches` says whether that log stores batches.
+  void open(std::shared_ptr<Session> session, const Tag& log, bool batches);
   /// Sends nothing until the next `open`. Publishers that wait too long receive `problem`.
   void close(const std::string& problem);
-  /// The feed has brought event `number`, which carries `by`.
-  void arrived(std::string_view by, std::uint64_t number);
-  /// These two are those of LogOutbox, and tell the publishers.
+  /// The feed has read this entry.
+  void arrived(const StoredEvent& entry);
+  /// These two call the methods of LogOutbox, and notify the publishers.
   void delivered(std::uint64_t number);
   void rejectLost();
 
@@ -38,22 +48,31 @@ class Appender {
   using Tickets = std::vector<std::uint64_t>;
 
   void send();
-  bool sendGroup();
-  void answered(const Tickets& tickets, const Result<Reply>& reply);
-  void refused(const Tickets& tickets, const Error& error);
-  void tell();
+  bool sendEntries();
+  void onEntriesReply(const Tickets& tickets, const Result<Reply>& reply);
+  void sendBatch();
+  bool addToBatch(const LogOutbox::Next& next, OutgoingBatch& batch);
+  void onBatchReply(const Tickets& tickets, const Result<Reply>& reply);
+  void onBatchRejected(const Tickets& tickets, const redisReply& reasons);
+  void onDuplicate(std::uint64_t ticket, std::uint64_t original);
+  void requeue(std::uint64_t ticket);
+  void onError(const Tickets& tickets, const Error& error);
+  void notifyPublishers();
   void expire();
 
   Host& host_;
   const Terms& terms_;
-  const std::function<void(const Error& error)> trouble_;
-  const std::string self_;  ///< how `by` begins
+  const Callbacks callbacks_;
+  const std::string self_;  ///< how the field `by` starts
   LogOutbox outbox_;
   std::shared_ptr<Session> session_;
   Tag log_{};
+  bool batches_ = false;
   std::string problem_ = "the log has not been read yet";
-  int calls_ = 0;  ///< without an answer
-  Registration timer_;
+  int calls_ = 0;           ///< in flight
+  std::size_t offers_ = 0;  ///< since the last batch was sent
+  Registration pause_;      ///< active while the next batch must wait
+  Registration expiry_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

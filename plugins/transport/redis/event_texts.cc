@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "sse/pack.h"
+#include "sse/units.h"
+#include "transport/redis/batch.h"
 
 namespace sse::redis {
 namespace {
@@ -52,6 +54,7 @@ void StoredEvent::appendTo(std::vector<EventView>& events, const Tag& log) const
   auto named = event;
   named.id.origin = log;
   if (is_pack) return pack::unpack(named, events);
+  if (is_batch) return decodeBatch(event.body, named.id, count, events);
   events.push_back(named);
 }
 
@@ -65,7 +68,8 @@ std::optional<StoredEvent> storedEventOf(const redisReply& entry) {
   const auto outcome = std::from_chars(id.data(), id.data() + id.size(), event.id.number);
   if (outcome.ec != std::errc() || texts.size() < 2) return std::nullopt;
   stored.is_pack = textOf(*texts[0]) == kPack;
-  event.kind = stored.is_pack ? EventKind::Channel : kindOf(textOf(*texts[0]));
+  stored.is_batch = textOf(*texts[0]) == "batch";
+  event.kind = stored.is_pack || stored.is_batch ? EventKind::Channel : kindOf(textOf(*texts[0]));
   if (event.kind == EventKind::Hole) return stored;
   event.channel = textOf(*texts[1]);
   for (std::size_t i = 2; i + 1 < texts.size(); i += 2) {
@@ -75,6 +79,8 @@ std::optional<StoredEvent> storedEventOf(const redisReply& entry) {
     if (name == "to") event.client = value;
     if (name == "id") event.publisher_id = value;
     if (name == "mark" || name == "key") event.idempotency = value;
+    if (name == "count") stored.count = parseNumber<std::uint64_t>(value).value_or(1);
+    if (name == "size") stored.size = parseNumber<std::uint64_t>(value).value_or(0);
     if (name == "by") stored.by = value;
     if (name == "body") event.body = value;
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -25,8 +26,13 @@ struct StoredEvent {
   EventView event;      ///< points into the reply; without a tag
   std::string_view by;  ///< as it was given to appendTexts
   bool is_pack = false;
+  /// The events are in a string of their own. Until that has been read into `event.body`, the batch counts as lost.
+  bool is_batch = false;
+  std::uint64_t count = 1;  ///< how many numbers the entry takes
+  std::uint64_t size = 0;   ///< of a batch's string, in bytes
 
-  /// Appends the event, or the pieces of the pack, as those of `log`.
+  [[nodiscard]] std::uint64_t firstNumber() const { return event.id.number - std::min(count, event.id.number) + 1; }
+  /// Appends the event, or the events of the pack or batch, as those of `log`.
   void appendTo(std::vector<EventView>& events, const Tag& log) const;
 };
 

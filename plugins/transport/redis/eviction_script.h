@@ -3,8 +3,90 @@
 namespace sse::redis {
 
 /// Lua functions that remove events from the log in bounded steps. They follow the common part in scripts.cc, which
-/// defines the units of `allowance`. Both return true if there may be more to remove.
+/// defines the units of `allowance`. Those that work in steps return true if there may be more to remove.
 inline constexpr const char* kEvictionScript = R"lua(
+local function keyBytes() return (state.keys_new or 0) + (state.keys_old or 0) end
+
+-- Idempotency keys count toward the size limit. They cannot be evicted early, so they displace at most half of the log.
+local function roomForEvents(largest) return largest - math.min(keyBytes(), largest / 2) end
+
+-- The idempotency keys of batches are in two hashes. When the new one has been in use for a key's lifetime, all keys in
+-- the old one have expired.
+local function rotateKeys()
+  if keyBytes() == 0 or math.abs(now() - (state.keys_since or 0)) < keyLifetime then return end
+  local new, old = keyOf('keys', 'new'), keyOf('keys', 'old')
+  redis.call('UNLINK', old)
+  if redis.call('EXISTS', new) == 1 then redis.call('RENAME', new, old) end
+  state.keys_old, state.keys_new = state.keys_new or '0', '0'
+  redis.call('HSET', head, 'keys_new', '0', 'keys_old', state.keys_old, 'keys_since', digits(now()))
+end
+
+-- Queues a deleted channel's list for `erase`, because a long one takes time. Returns false if the channel has none.
+local function retireList(channel, number)
+  local list = keyOf('c', channel)
+  if redis.call('EXISTS', list) == 0 then return false end
+  redis.call('RENAME', list, keyOf('deleted', digits(number)))
+  redis.call('RPUSH', keyOf('deleted', ''), digits(number))
+  return true
+end
+
+-- Deletes the string of a batch or a block. `length` applies if the string is already gone.
+local function dropString(key, length)
+  local stored = redis.call('STRLEN', key)
+  redis.call('DEL', key)
+  bytes, work = math.max(bytes - memoryOf(stored > 0 and stored or length), 0), work + channelWork
+end
+
+local function dropBlock(name)
+  if redis.call('ZREM', keyOf('blocks', ''), name) == 1 then return dropString(keyOf('block', name), 0) end
+  redis.call('DEL', keyOf('block', name))
+end
+
+-- If an operator has trimmed the stream, the strings of its batches remain. `cleanUp` deletes them.
+local function noteOrphans(oldest)
+  if boundary and tonumber(state.oldest or oldest) < oldest then redis.call('HSETNX', head, 'orphans', state.oldest) end
+end
+
+-- Returns the next number above `number` at which a batch can start without following another one.
+local function nextStart(number)
+  local found = number <= boundary and boundary + 1 or math.huge
+  for to in string.gmatch(redis.call('HGET', head, 'skipped') or '', '(%d+) ') do
+    -- After a failover, the entry `hole` takes one number.
+    for start = to + 2, to + 1, -1 do
+      if start > number then found = math.min(found, start) end
+    end
+  end
+  return found
+end
+
+local function dropOrphans(oldest)
+  local number, limit = tonumber(redis.call('HGET', head, 'orphans') or oldest), work + maxWork
+  while number < oldest and work < limit do
+    local key = batchKey(number)
+    local count = redis.call('GETRANGE', key, '4', '7')
+    if #count == 4 then dropString(key, 0) end
+    number = #count == 4 and number + math.max(struct.unpack('<I4', count), 1) or nextStart(number)
+  end
+  if number >= oldest then
+    redis.call('HDEL', head, 'orphans')
+    return false
+  end
+  redis.call('HSET', head, 'orphans', digits(number))
+  return true
+end
+
+-- Removes what only evicted events have needed, in a log with batches.
+local function cleanUp(lost, oldest)
+  local before, most = bytes, 256
+  local blocks = redis.call('ZRANGEBYSCORE', keyOf('blocks', ''), '-inf', digits(lost), 'LIMIT', 0, most)
+  for _, name in ipairs(blocks) do dropBlock(name) end
+  redis.call('ZREMRANGEBYSCORE', keyOf('deletions', ''), '-inf', digits(lost))
+  if oldest > boundary then redis.call('UNLINK', keyOf('retired', '')) end
+  local more = dropOrphans(oldest)
+  if bytes ~= before then redis.call('HSET', head, 'bytes', digits(bytes)) end
+  return more or #blocks == most
+end
+
 -- Removes the numbers up to `upto` from the channels' lists. `counts` has the most that each list can have of them.
 local function trimLists(counts, upto)
   for channel, count in pairs(counts) do
@@ -29,13 +111,24 @@ local function trim(allowance, oldest, largest)
       left, more = firstNumber(record), is_due
       break
     end
-    upto, bytes = number, bytes - size
-    channelsOf(record[2], 1, function(name) counts[name], work = (counts[name] or 0) + 1, work + channelWork end)
+    if not upto then
+      read('oldest')
+      noteOrphans(firstNumber(record))
+    end
+    upto = number
+    if record[2][1] == 'batch' then
+      dropString(batchKey(firstNumber(record)), tonumber(record[2][6]))
+    else
+      bytes = bytes - size
+      channelsOf(record[2], 1, function(name) counts[name], work = (counts[name] or 0) + 1, work + channelWork end)
+    end
   end
   if not upto then return false end
   redis.call('XTRIM', log, 'MINID', digits(upto + 1))
   trimLists(counts, upto)
-  redis.call('HSET', head, 'lost', digits(upto), 'bytes', digits(bytes), 'oldest', digits(left))
+  -- Only the poll script adds the leading zero, by which it detects older nodes.
+  local zero = string.match(state.oldest or '', '^0') or ''
+  redis.call('HSET', head, 'lost', digits(upto), 'bytes', digits(bytes), 'oldest', zero .. digits(left))
   return more
 end
 

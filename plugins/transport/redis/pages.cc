@@ -23,12 +23,15 @@ constexpr Duration kMaxSearchTime{15'000};    ///< for `?last=N`; the node has s
 void Pages::read(const OlderEventsWanted& wanted) {
   const bool is_first =
       wanted.after == 0 && wanted.last == 0 && wanted.channels.size() == 1 && wanted.channels.front() != kEveryChannel;
-  (is_first && full_.room == 0 ? small_ : full_).waiting.push_back({wanted, host_.loop().now()});
+  auto& lane = is_first && full_.room == 0 ? small_ : full_;
+  lane.waiting.push_back({wanted, host_.loop().now()});
+  lane.waiting.back().wanted.last = std::min(wanted.last, kMostCounted);
   askWaiting();
 }
 
-void Pages::use(std::shared_ptr<Session> session, const Tag& log) {
+void Pages::use(std::shared_ptr<Session> session, const Tag& log, BatchLog* batches) {
   session_ = std::move(session);
+  batches_ = batches;
   log_ = log;
   askWaiting();
 }
@@ -50,10 +53,32 @@ void Pages::ask(Lane& lane, const Request& request) {
     return;
   }
   --lane.room;
+  batches_ != nullptr && batches_->serves(wanted) ? readBatches(lane, request) : readEntries(lane, request);
+}
+
+void Pages::readBatches(Lane& lane, const Request& request) {
+  const auto on_step = [this, &lane, received = request.received, log = log_,
+                        alive = std::weak_ptr(alive_)](BatchLog::Step step) {
+    if (alive.expired()) return;
+    ++lane.room;
+    if (!step.remainder) {
+      host_.bus().publish(std::move(step.page));
+    } else if (log == log_) {
+      full_.waiting.push_back({std::move(*step.remainder), received});
+    } else {
+      host_.bus().publish(OlderEventsRead{.ticket = step.remainder->ticket, .failed = true});
+    }
+    askWaiting();
+  };
+  batches_->read(request.wanted, &lane == &small_, on_step);
+}
+
+void Pages::readEntries(Lane& lane, const Request& request) {
+  const auto& wanted = request.wanted;
   const auto format = std::to_string(kFormat);
   const auto after = std::to_string(wanted.after);
   const auto until = std::to_string(wanted.until);
-  const auto last = std::to_string(std::min(wanted.last, kMostCounted));
+  const auto last = std::to_string(wanted.last);
   std::vector<std::string_view> words{format, text(log_)};
   if (wanted.last > 0) {
     words.insert(words.end(), {until, last});

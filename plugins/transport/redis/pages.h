@@ -7,6 +7,7 @@
 
 #include "sse/host.h"
 #include "sse/messages.h"
+#include "transport/redis/batch_log.h"
 #include "transport/redis/session.h"
 
 namespace sse::redis {
@@ -24,8 +25,9 @@ class Pages {
   Pages& operator=(const Pages&) = delete;
 
   void read(const OlderEventsWanted& wanted);
-  /// Reads by `session` from now on, from `log`; null: not now, which is the answer to all who ask. [control]
-  void use(std::shared_ptr<Session> session, const Tag& log);
+  /// Reads from `log` via `session` from now on. Without a session, all requests fail. `batches` is null for a log
+  /// without batches, and otherwise stays valid until the next call. [control]
+  void use(std::shared_ptr<Session> session, const Tag& log, BatchLog* batches);
 
  private:
   struct Request {
@@ -39,6 +41,8 @@ class Pages {
 
   void askWaiting();
   void ask(Lane& lane, const Request& request);
+  void readBatches(Lane& lane, const Request& request);
+  void readEntries(Lane& lane, const Request& request);
   /// Returns what must be requested next if the page was not small, or if the search for `last` is unfinished.
   static std::optional<Request> remainderOf(Request request, const redisReply& reply);
   void answer(std::uint64_t ticket, const Identity& after, const Result<Reply>& reply);
@@ -46,6 +50,7 @@ class Pages {
   Host& host_;
   std::shared_ptr<Session> session_;
   Tag log_{};
+  BatchLog* batches_ = nullptr;
   Lane full_{.room = 2};
   Lane small_{.room = 64};
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

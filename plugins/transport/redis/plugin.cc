@@ -73,6 +73,17 @@ constexpr sse::Option kOptions[] = {
      .default_text = "false",
      .help = "store pending chunks of a run together as one record; versions before 0.2.0 reject an event log written "
              "this way"},
+    {.key = "redis.batch",
+     .type = sse::OptionType::Boolean,
+     .default_text = "false",
+     .help = "store events in batches, which takes much less CPU time in Redis; recommended for new deployments. The "
+             "switch is permanent for an event log, and versions up to 0.2.0 cannot read it"},
+    {.key = "redis.index_span",
+     .type = sse::OptionType::Integer,
+     .default_text = "65536",
+     .help = "with redis.batch, the number of events that one block of the channel index covers; meant for tests",
+     .min = 1,
+     .max = 1 << 20},
 };
 
 }  // namespace

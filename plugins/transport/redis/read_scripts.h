@@ -66,14 +66,11 @@ for i = 7, #ARGV do scans_all = scans_all or ARGV[i] == '\1' end
 local large_seen = keyOf('large', '')
 if only_small and redis.call('EXISTS', large_seen) == 1 then return {} end
 
--- A node that lived through a failover may have the last events of the old master, but not those before them, which are
--- wanted here.
-read('skipped', 'lost')
-for from, to in string.gmatch(state.skipped or '', '(%d+)-(%d+) ') do
-  if upto > tonumber(from) and upto < tonumber(to) then
-    if after < tonumber(from) then upto = tonumber(from) else lost = upto end
-  end
-end
+read('lost')
+local limit, missing = limitAtFailover(after, upto)
+upto, lost = limit, missing and limit or nil
+-- The read script continues from there.
+if boundary then upto = math.min(upto, math.max(boundary, after)) end
 
 local function listedRecords()
   local nextNumber = listedNumbers(7, after, 1)

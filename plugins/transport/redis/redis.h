@@ -13,6 +13,7 @@
 #include "sse/messages.h"
 #include "sse/standing_warnings.h"
 #include "sse/transport.h"
+#include "transport/redis/layout.h"
 #include "transport/redis/master_resolver.h"
 #include "transport/redis/session.h"
 #include "transport/redis/terms.h"
@@ -20,6 +21,7 @@
 namespace sse::redis {
 
 class Appender;
+class BatchLog;
 class Feed;
 class Pages;
 class ValueHash;
@@ -45,8 +47,8 @@ class Redis final : public Transport {
             .max_bytes = terms_ ? terms_->max_bytes : 0,
             .values = true};
   }
-  /// Ready from the first time that the newest events are here: an outage later must not take the node out of its
-  /// balancer, as streams go on.
+  /// The node is ready once it has read the newest events. A later outage must not remove it from its load balancer,
+  /// because streams stay open. Only a log in a newer format makes it unready again.
   [[nodiscard]] Readiness ready() const override;
 
  private:
@@ -61,6 +63,10 @@ class Redis final : public Transport {
     std::int64_t bytes = 0;            ///< size of the log
     std::string problem;               ///< why the server does not write now; empty: it does
     std::vector<NumberRange> skipped;  ///< after restarts of the server, since the log got this tag
+    Layout layout;
+    bool has_older_node = false;  ///< a version without batches has recently polled the log
+    std::int64_t pending_deletions = 0;
+    Duration oldest_age{};
     static std::optional<LogStatus> of(const redisReply& reply);
   };
 
@@ -68,12 +74,15 @@ class Redis final : public Transport {
   void connected();
   void poll();
   void take(const LogStatus& found);
+  void report(const LogStatus& found);
+  void follow(const LogStatus& found, bool is_new_log);
   void enter(const LogStatus& found);
   void current();
   void tick();
   void openAppender();
   void checkServer();
   void checkMaster();
+  void setIncompatible(bool incompatible);
   void fail(const Error& error);
   void refused(const Error& error);
   void warn(const std::string& problem);
@@ -83,11 +92,15 @@ class Redis final : public Transport {
   std::optional<Terms> terms_;
   Gauge* up_ = nullptr;
   Gauge* bytes_ = nullptr;
+  Gauge* oldest_age_ = nullptr;
+  Gauge* has_batches_ = nullptr;
+  Gauge* pending_deletions_ = nullptr;
   std::vector<Registration> subscriptions_;
   StandingWarnings warnings_;
   std::unique_ptr<MasterResolver> resolver_;
   std::unique_ptr<Feed> feed_;
   std::unique_ptr<Appender> appender_;
+  std::unique_ptr<BatchLog> batches_;  ///< null unless the feed follows a log with batches
   std::unique_ptr<Pages> pages_;
   std::unique_ptr<ValueHash> values_;
   std::shared_ptr<Session> session_;
@@ -96,10 +109,13 @@ class Redis final : public Transport {
   Tag returned_{};           ///< one of them that is there again, and needs another name; zeros: none
   int polls_ = 0;
   int polls_in_flight_ = 0;
-  int silence_ = 0;              ///< polls in a row without an answer
-  bool following_ = false;       ///< feed and appender use the present session
-  bool writes_ = false;          ///< its server has written since it is used, so numbers are not given twice
-  bool started_ = false;         ///< the newest events were here once
+  int silence_ = 0;                 ///< polls in a row without an answer
+  bool following_ = false;          ///< feed and appender use the present session
+  bool writes_ = false;             ///< its server has written since it is used, so numbers are not given twice
+  bool started_ = false;            ///< the newest events were here once
+  bool incompatible_ = false;       ///< a newer version has raised the log's format
+  bool waits_for_upgrade_ = false;  ///< a warning says that an older node delays the switch to batches
+  Clock::time_point connected_at_{};
   std::string eviction_;         ///< policy that was warned of; empty: none
   std::string problem_;          ///< why Redis cannot be used, or stores nothing; empty: all is well
   Clock::time_point refused_{};  ///< when it last stored nothing

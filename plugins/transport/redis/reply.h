@@ -22,10 +22,21 @@ inline std::span<redisReply* const> itemsOf(const redisReply& reply) {
   return {reply.element, reply.elements};
 }
 
+/// Empty where there is no such item, or it is no text. [any]
+inline std::string_view textAt(const redisReply& reply, std::size_t index) {
+  const auto items = itemsOf(reply);
+  return index < items.size() ? textOf(*items[index]) : std::string_view();
+}
+
 /// 0 where there is no such item, or it is no number. [any]
 inline std::int64_t numberAt(const redisReply& reply, std::size_t index) {
   const auto items = itemsOf(reply);
   return index < items.size() && items[index]->type == REDIS_REPLY_INTEGER ? items[index]->integer : 0;
+}
+
+/// The same for a number that is never negative. [any]
+inline std::uint64_t unsignedAt(const redisReply& reply, std::size_t index) {
+  return static_cast<std::uint64_t>(numberAt(reply, index));
 }
 
 }  // namespace sse::redis

@@ -2,11 +2,14 @@
 
 #include <string>
 
+#include "transport/redis/batch_scripts.h"
 #include "transport/redis/eviction_script.h"
 #include "transport/redis/read_scripts.h"
 
 namespace sse::redis {
 namespace {
+
+constexpr const char* kAllowOom = "#!lua flags=allow-oom";
 
 /// What all scripts begin with. `state` is what the hash `head` says of the log; README.md describes its fields.
 constexpr const char* kCommonScript = R"lua(
@@ -16,16 +19,22 @@ local state = {}
 local function read(...)
   for i, value in ipairs(redis.call('HMGET', head, ...)) do state[select(i, ...)] = value end
 end
-read('format', 'tag', 'born', 'last', 'bytes')
-state.tag = state.tag and string.gsub(state.tag, '%+packs$', '')
+read('format', 'tag', 'born', 'last', 'bytes', 'batched', 'keys_new', 'keys_old')
+state.tag = state.tag and (string.match(state.tag, '^batches%+(.*)') or string.match(state.tag, '^[^+]*'))
 local last, bytes = tonumber(state.last or 0), tonumber(state.bytes or 0)
 if state.format and tonumber(state.format) > format then return redis.error_reply('NEWER format ' .. state.format) end
+
+-- Events with higher numbers are stored in batches. It is nil in a log without batches.
+local boundary = state.batched and tonumber(string.match(state.batched, '^%d+')) or nil
+local keyLifetime = 120000
 
 -- Keys beside log and head. What an earlier log may have left has other names.
 local function keyOf(kind, name) return string.sub(log, 1, -4) .. state.born .. ':' .. kind .. ':' .. name end
 
 -- As a command takes a number: Redis would write it as a fraction first, which costs more than the command.
 local function digits(number) return string.format('%d', number) end
+
+local function batchKey(first) return keyOf('batch', digits(first)) end
 
 local function now()
   local time = redis.call('TIME')
@@ -46,15 +55,21 @@ local function sizeOf(texts, from, to)
   return size
 end
 
--- How many numbers a record takes. A pack has that of its last piece.
+-- The same for a batch or a block of this length, with its key and its stream entry or index entry.
+local function memoryOf(length) return 160 + length + math.floor(length / 8) end
+
+-- How many numbers a record takes. A pack or a batch has the number of its last event.
 local mostPieces = 256
-local function countOf(texts, from) return texts[from] == 'pack' and tonumber(texts[from + 3]) or 1 end
+local function countOf(texts, from)
+  return (texts[from] == 'pack' or texts[from] == 'batch') and tonumber(texts[from + 3]) or 1
+end
 local function firstNumber(record) return parts(record[1]) - countOf(record[2], 1) + 1 end
 
--- The oldest event that is there; of an empty log: the next one.
+-- Returns the number and time of the oldest event. For an empty log, it returns the next number.
 local function oldestNumber()
   local event = redis.call('XRANGE', log, '-', '+', 'COUNT', 1)[1]
-  return event and firstNumber(event) or last + 1
+  if not event then return last + 1 end
+  return firstNumber(event), select(2, parts(event[1]))
 end
 
 -- The newest number that was dropped. If the oldest event is not the one that was left, somebody else has trimmed.
@@ -62,6 +77,18 @@ local function lostNumber()
   read('lost', 'oldest')
   local lost, left, oldest = tonumber(state.lost or 0), tonumber(state.oldest or 0), oldestNumber()
   return lost < left and left < oldest and oldest - 1 or lost
+end
+
+-- A node that lived through a failover may have the last events of the old master, but not those before them. Returns
+-- where a page from `after` to `upto` must end, and true if its events were lost.
+local function limitAtFailover(after, upto)
+  read('skipped')
+  for from, to in string.gmatch(state.skipped or '', '(%d+)-(%d+) ') do
+    if upto > tonumber(from) and upto < tonumber(to) then
+      if after < tonumber(from) then upto = tonumber(from) else return upto, true end
+    end
+  end
+  return upto, false
 end
 
 -- Calls `each` for every channel of an event: `also` follows at once, and has those besides the first.
@@ -99,13 +126,15 @@ local function recordAt(number)
 end
 
 -- Returns the channels of a record that have not been deleted since it was stored. A deletion starts a new list for its
--- channel, so the record is deleted there if that list begins with a higher number.
+-- channel, so the record is deleted there if that list begins with a higher number. A deletion in a batch
+-- starts no list, and adds the channel to the set `retired` instead.
 local listStarts = {}
 local function remainingChannels(record, number)
   local names = {}
   channelsOf(record[2], 1, function(name)
     if not listStarts[name] then
       listStarts[name], work = tonumber(redis.call('LINDEX', keyOf('c', name), '0') or 0), work + channelWork
+      if boundary and redis.call('SISMEMBER', keyOf('retired', ''), name) == 1 then listStarts[name] = math.huge end
     end
     if listStarts[name] <= number then names[#names + 1] = name end
   end)
@@ -131,15 +160,8 @@ end
 /// If Redis is out of memory and only some of the events are stored, each other event has the error text instead.
 constexpr const char* kAppendScript = R"lua(
 if state.tag ~= tag then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
+if boundary then return redis.error_reply('OTHERLOG the log has switched to batches') end
 local time, largest, numbers, at = now(), tonumber(ARGV[3]), {}, 4
-
--- A long list takes time, so the poll script erases its events step by step.
-local function deleteChannel(name)
-  local place = keyOf('c', name)
-  if redis.call('EXISTS', place) == 0 then return end
-  redis.call('RENAME', place, keyOf('deleted', last + 1))
-  redis.call('RPUSH', keyOf('deleted', ''), last + 1)
-end
 
 -- Whether the event at `ARGV[from]` deletes an existing channel or removes a saved value. Events of inputs, which have
 -- the field `key`, do not count: they must not overtake an earlier event that the input will retry.
@@ -179,7 +201,7 @@ while at < #ARGV do
   elseif no_memory and (rejected[ARGV[at + 4]] or not freesMemory(at)) then
     numbers[#numbers + 1], rejected[ARGV[at + 4]] = no_memory, true
   else
-    if ARGV[at + 3] == 'delete' then deleteChannel(ARGV[at + 4]) end
+    if ARGV[at + 3] == 'delete' then retireList(ARGV[at + 4], last + 1) end
     if ARGV[at + 3] == 'pack' and state.format == '1' then
       state.format = '2'
       -- Running nodes of older versions compare the tag behind each read, so they stop before this pack.
@@ -187,7 +209,7 @@ while at < #ARGV do
     end
     add(time, ARGV, at + 3, at + 2 + count)
     numbers[#numbers + 1] = last
-    if name ~= '' then redis.call('SET', keyOf('key', name), last .. ' ' .. content, 'PX', 120000) end
+    if name ~= '' then redis.call('SET', keyOf('key', name), last .. ' ' .. content, 'PX', keyLifetime) end
   end
   at = at + 3 + count
 end
@@ -196,14 +218,16 @@ if bytes > largest then trim(2 * work + 16 * channelWork, 0, largest) end
 return numbers
 )lua";
 
-/// Finds out which log there is, makes one if there is none, and deletes some of what is too old or too much.
-/// Arguments: format, tag and newest number that the node knows, the server's run, a tag for a new log, greatest age
-/// and size, how many of the newest events a node reads at first, whether the server has been a replica in this run,
-/// and after how many ms it signs anew, though nothing was stored. Answers with tag, newest number, newest number that
-/// was dropped, number at which the log got its tag, number behind which those newest events begin, whether there is
-/// more to delete, size, why Redis refuses to write, and both ends of each range that a restart has skipped.
+/// Returns the log's status, creates the log if there is none, and evicts some of what exceeds its limits.
+///
+/// Arguments: format; the epoch and newest number that the node knows; the server's run ID; an epoch for a new log;
+/// maximum age and size; how many of the newest events a starting node reads; whether the server has been a replica in
+/// this run; after how many ms to sign again although nothing was stored; the run IDs of servers that have handed over
+/// all their writes; whether to switch the log to batches; whether a new log starts with batches.
+///
+/// Redis::LogStatus describes the result.
 constexpr const char* kPollScript = R"lua(
-read('since', 'run', 'skipped', 'signed', 'own')
+read('since', 'run', 'skipped', 'signed', 'own', 'oldest', 'older_node', 'keys_since')
 local seen, run, new = tonumber(ARGV[3]), ARGV[4], ARGV[5]
 local skipped, more, problem = state.skipped or '', false, ''
 local function change(...) redis.call('HSET', head, ...) end
@@ -220,10 +244,19 @@ local function try(step)
   step()
 end
 
+-- Running nodes of older versions check the start of the tag after each read, so they stop before the first batch.
+local function switchToBatches(keysUntil)
+  local batched = digits(last) .. ' ' .. digits(keysUntil)
+  change('format', 3, 'tag', 'batches+' .. state.tag, 'batched', batched)
+  state.batched, boundary = batched, last
+end
+
 if not state.tag or (bytes > 0 and redis.call('EXISTS', log) == 0) then
   redis.call('DEL', log)
-  bytes, state = 0, {tag = new, born = new, since = last, run = run}
+  redis.call('HDEL', head, 'batched', 'keys_new', 'keys_old', 'orphans')
+  bytes, boundary, state = 0, nil, {tag = new, born = new, since = last, run = run}
   change('format', 1, 'tag', new, 'born', new, 'last', last, 'bytes', 0, 'lost', last, 'since', last, 'run', run)
+  if ARGV[13] == '1' then switchToBatches(0) end
 end
 
 -- A master signs twice, and sends replicas only one of both. They differ where a replica has taken over; the server
@@ -242,11 +275,13 @@ end
 
 -- Another server, or the same one after a restart: it may lack the newest events, so their numbers are not given again.
 -- Another may have gone on from the same data before: a second replica, an earlier start. To get past its numbers, the
--- count grows with the age of the data, faster than a log does.
+-- count grows with the age of the data, faster than a log does. With batches a log grows faster, and this server may
+-- have missed the switch to them.
 local function skip(mark, least)
   local perMs, mostMs = 100, 30 * 24 * 3600 * 1000
   local age = signed_at and math.max(now() - signed_at, 0) or 0
-  local upto = last + least + perMs * math.min(age, mostMs)
+  local scale = (boundary or ARGV[13] == '1') and 20 or 1
+  local upto = last + scale * (least + perMs * math.min(age, mostMs))
   local ranges = string.sub(digits(last) .. mark .. digits(upto) .. ' ' .. skipped, 1, 1000)
   change('run', run, 'last', digits(upto), 'skipped', ranges)
   last, skipped = upto, ranges
@@ -271,20 +306,39 @@ for from, mark, to in string.gmatch(skipped, '(%d+)([:-])(%d+) ') do
 end
 try(function()
   if missing and state.tag == tag then
-    change('tag', new, 'since', digits(last))
+    change('tag', (boundary and 'batches+' or '') .. new, 'since', digits(last))
     state.tag, state.since = new, last
   end
   local same = not took_over and signer == run and signed_tag == state.tag and tonumber(signed_last) == last
   if not same or math.abs(now() - signed_at) >= tonumber(ARGV[10]) then sign() end
 end)
 
+-- Older versions do not announce themselves, but each of their polls rewrites `oldest` unless it has their own
+-- spelling. This script writes it with a leading zero, so a missing zero shows that an older node is running.
+local has_older_node = false
+try(function()
+  if boundary then return end
+  if state.oldest and string.sub(state.oldest, 1, 1) ~= '0' then
+    state.older_node = now()
+    change('older_node', digits(state.older_node))
+  end
+  has_older_node = math.abs(now() - (state.older_node or 0)) < 10000
+  if ARGV[12] == '1' and not has_older_node then switchToBatches(last > 0 and now() + keyLifetime or 0) end
+end)
+
+local oldest_time
 try(function()
   local lost = lostNumber()
   if lost > tonumber(state.lost) then change('lost', digits(lost)) end
   local erased = erase(maxWork)
-  more = trim(maxWork, now() - ARGV[6], tonumber(ARGV[7])) or erased
-  local oldest = digits(oldestNumber())
-  if oldest ~= redis.call('HGET', head, 'oldest') then change('oldest', oldest) end
+  if boundary then rotateKeys() end
+  more = trim(maxWork, now() - ARGV[6], roomForEvents(tonumber(ARGV[7]))) or erased
+  local oldest
+  oldest, oldest_time = oldestNumber()
+  read('oldest', 'lost')
+  noteOrphans(oldest)
+  if '0' .. digits(oldest) ~= state.oldest then change('oldest', '0' .. digits(oldest)) end
+  if boundary then more = cleanUp(tonumber(state.lost), oldest) or more end
 end)
 
 -- A takeover is marked by an event. Ranges from before this tag name numbers that no client has with this tag.
@@ -296,7 +350,9 @@ for from, to in string.gmatch(skipped, '(%d+):(%d+) ') do
   end
 end
 return {state.tag, last, tonumber(redis.call('HGET', head, 'lost')), tonumber(state.since), math.max(first, 0),
-  more and 1 or 0, bytes, problem, after_restarts}
+  more and 1 or 0, bytes + keyBytes(), problem, after_restarts, state.born, state.batched or '',
+  has_older_node and 1 or 0, boundary and redis.call('ZCARD', keyOf('deletions', '')) or 0,
+  oldest_time and math.max(now() - oldest_time, 0) or 0}
 )lua";
 
 /// Stores current values, unless another node was faster. Arguments: format, tag, key of the hash, the state that is
@@ -321,11 +377,16 @@ std::string textOf(Script script) {
     case Script::Poll: return common + kEvictionScript + kPollScript;
     case Script::Page: return common + kListScript + kPageScript;
     case Script::Last: return common + kListScript + kLastScript;
+    case Script::AppendBatch: return common + kEvictionScript + kBatchScript + kAppendBatchScript;
+    case Script::Read: return common + kBatchScript + kReadScript;
+    // The index of accepted events must be stored at maxmemory too, and erasing is how a full server gets room.
+    case Script::Index: return kAllowOom + common + kEvictionScript + kBatchScript + kIndexScript;
+    case Script::Erase: return kAllowOom + common + kBatchScript + kEraseScript;
     case Script::Save: break;
   }
   // Publishes stop at maxmemory, but values that were accepted before must still be saved. Otherwise the log could
   // evict them, and nothing would expire by age while they wait.
-  return "#!lua flags=allow-oom" + common + kSaveScript;
+  return kAllowOom + common + kSaveScript;
 }
 
 }  // namespace sse::redis

@@ -6,21 +6,24 @@
 
 namespace sse::redis {
 
-/// The programs in Lua that Redis runs for this plugin, each as one step that nothing else comes between. All take the
-/// keys `<prefix>:log` and `<prefix>:head`, and begin their arguments with the format that this node knows and the tag
-/// of the log that it follows. Errors: `NEWER n`: the log has format n, which this node does not know; `OTHERLOG`: it
-/// has another tag.
+/// The plugin's Lua scripts, each of which Redis runs atomically. All take the keys `<prefix>:log` and `<prefix>:head`.
+/// Their first two arguments are the newest format that this node supports and the epoch of the log that it follows.
+/// They fail with `NEWER` if the log has a newer format, and with `OTHERLOG` if it has a different epoch or layout.
 enum class Script : std::uint8_t {
-  Append,  ///< stores events
-  Poll,    ///< finds out which log there is, and deletes old events
-  Page,    ///< reads older events
-  Last,    ///< finds the last events of some channels
-  Save,    ///< stores current values
+  Append,       ///< stores events
+  Poll,         ///< finds out which log there is, and deletes old events
+  Page,         ///< reads older events
+  Last,         ///< finds the last events of some channels
+  Save,         ///< stores current values
+  AppendBatch,  ///< stores a batch of events
+  Read,         ///< reads events from batches
+  Index,        ///< reads and writes the blocks of the index
+  Erase,        ///< erases a deleted channel's events from batches
 };
-constexpr std::size_t kScripts = 5;
+constexpr std::size_t kScripts = 9;
 std::string textOf(Script script);
 
-/// The newest stored format that this version can read and write. A log has format 1 until its first pack.
-constexpr int kFormat = 2;
+/// The newest stored format that this version can read and write. Format 2 adds packs, and 3 adds batches.
+constexpr int kFormat = 3;
 
 }  // namespace sse::redis

@@ -46,7 +46,7 @@ Result<std::shared_ptr<const TlsClient>> tlsOf(const Settings& settings, Host& h
   constexpr const char* kFiles[] = {"redis.ca_file", "redis.client_certificate", "redis.client_key"};
   const bool used = settings.boolean("redis.tls");
   const auto named = std::ranges::find_if(kFiles, [&](const char* key) { return settings.has(key); });
-  if (!used && named != std::end(kFiles)) return invalid(std::string(*named) + ": of use only with redis.tls");
+  if (!used && named != std::end(kFiles)) return invalid(std::string(*named) + ": requires redis.tls");
   if (!used) return std::shared_ptr<const TlsClient>();
   return host.tlsClient({.options = "redis",
                          .ca_file = settings.string("redis.ca_file"),
@@ -74,7 +74,7 @@ Result<Terms> Terms::of(const Settings& settings, Host& host) {
     return invalid("redis.password: expected the password of redis.user, got none");
   const auto prefix = settings.string("redis.prefix");
   if (prefix.empty() || prefix.find_first_of("{}") != std::string::npos)
-    return invalid("redis.prefix: expected a text without braces, got \"" + prefix + "\"");
+    return invalid("redis.prefix: expected a non-empty string without braces, got \"" + prefix + "\"");
   terms.log = "{" + prefix + "}:log";
   terms.head = "{" + prefix + "}:head";
   terms.notices = "{" + prefix + "}:presence";
@@ -84,6 +84,8 @@ Result<Terms> Terms::of(const Settings& settings, Host& host) {
   terms.max_age = settings.duration("redis.max_age");
   terms.max_bytes = settings.size("redis.max_bytes");
   terms.packs = settings.boolean("redis.pack");
+  terms.batches = settings.boolean("redis.batch");
+  terms.index_span = static_cast<std::uint64_t>(settings.integer("redis.index_span"));
   auto tls = tlsOf(settings, host);
   if (!tls) return tls.error();
   terms.tls = std::move(*tls);

@@ -44,6 +44,8 @@ struct Terms {
   Duration max_age{};
   std::uint64_t max_bytes = 0;
   bool packs = false;
+  bool batches = false;          ///< whether this node switches the log to batches
+  std::uint64_t index_span = 0;  ///< event numbers per block of the index
 
   /// Code::InvalidArgument names the option.
   static Result<Terms> of(const Settings& settings, Host& host);

@@ -18,7 +18,7 @@ constexpr std::size_t kRowPageBytes = 1 << 20;
 void readRows(const std::string& run, std::size_t count, const redisReply& reply, CopyAnswered& answer) {
   const auto parts = itemsOf(reply);
   if (parts.size() != 2) {
-    answer.outcome = Error{Code::System, "expected rows, got something else"};
+    answer.outcome = Error{Code::System, "expected saved values, got a different reply"};
     return;
   }
   std::size_t bytes = 1;
@@ -91,7 +91,8 @@ void ValueHash::save(const CopyOffered& offered) {
   for (const auto& row : offered.rows) words.insert(words.end(), {row.channel, row.bytes});
   words.insert(words.end(), {"", offered.state});
   session_->call(Script::Save, words, answerBy(offered.ticket, [](const redisReply& reply, CopyAnswered& answer) {
-                   if (reply.integer == 0) answer.outcome = Error{Code::Conflict, "another node has saved"};
+                   if (reply.integer == 0)
+                     answer.outcome = Error{Code::Conflict, "another node has saved the values first"};
                  }));
 }
 

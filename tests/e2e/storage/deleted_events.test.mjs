@@ -6,10 +6,17 @@ import { hub, hubConfig, legacyToken, withToken } from '../../harness/mercure.mj
 import { NatsServer, missing as noNats, natsNodes, prepareNode } from '../../harness/nats.mjs';
 import { freePort } from '../../harness/node.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
+import { countStored as countStoredInRedis } from '../../harness/redis_batches.mjs';
 import { released } from '../../harness/released.mjs';
 import { put, relayNodes } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
+
+const onRedis = (options) => async (stage, config) => {
+  const server = await redisServer(stage, []);
+  const nodes = await redisNodes(stage, 2, { ...config, redis: { servers: [server.address], ...options } });
+  return { nodes, countStored: () => countStoredInRedis(server, 'gone') };
+};
 
 /** By transport: starts the nodes. `countStored` returns how many stored events contain the word "gone". */
 const transports = {
@@ -19,12 +26,8 @@ const transports = {
     const countStored = () => sql(node.events, "SELECT count(*) FROM event WHERE body LIKE '%gone%'")[0];
     return { nodes: [node], countStored };
   },
-  async redis(stage, config) {
-    const server = await redisServer(stage, []);
-    const nodes = await redisNodes(stage, 2, { ...config, redis: { servers: [server.address], pack: true } });
-    const countStored = async () => (await server.cli('xrange', '{sse}:log', '-', '+')).split('gone').length - 1;
-    return { nodes, countStored };
-  },
+  redis: onRedis({ pack: true }),
+  'redis with batches': onRedis({ batch: true, index_span: 4 }),
   nats: async (stage, config) => ({
     nodes: await natsNodes(stage, await NatsServer.start(stage), 2, { ...config, nats: { pack: true } }),
   }),
@@ -222,7 +225,7 @@ for (const [name, start] of Object.entries(mixedClusters)) {
 }
 
 // With `disk`, the key is stored in the event's row, and is deleted with it.
-for (const transport of ['relay', 'redis', 'nats']) {
+for (const transport of ['relay', 'redis', 'redis with batches', 'nats']) {
   const retryAfterDeletion = async (stage) => {
     const { nodes, countStored } = await transports[transport](stage, {});
     const request = { body: 'gone', headers: { ...text, 'idempotency-key': 'once' } };

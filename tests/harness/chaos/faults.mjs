@@ -4,7 +4,7 @@ import { misfortunes } from '../chaos.mjs';
 import { pause } from '../wait.mjs';
 import { publishBulk } from './features/bulk_values.mjs';
 import { exclusively, isReadyAndConnected, markIsolated, respawn, terminate } from './processes.mjs';
-import { eventually, now } from './world.mjs';
+import { enableBatches, eventually, now } from './world.mjs';
 
 const restartAfter = (signal) => (world, { node, ms }) =>
   exclusively(node, async () => {
@@ -68,6 +68,16 @@ async function slowRollingUpgrade(world) {
   for (const removeLimit of limits) removeLimit();
 }
 
+/** Sets `redis.batch` node by node, which also upgrades a released node, and waits until the log has switched. */
+async function switchToBatches(world) {
+  const beforeStart = (node) => {
+    enableBatches(node);
+    if (world.timeline.released?.node === node.name) world.timeline.released.until ??= now();
+  };
+  await rollingUpgrade(world, { beforeStart });
+  for (const node of world.nodes) await eventually('the log stores batches', () => node.metric('sse_redis_batches'));
+}
+
 export const nodeFaults = {
   kill: restartAfter('SIGKILL'),
   killAll: (world, { ms }) => Promise.all(world.nodes.map((node) => nodeFaults.kill(world, { node, ms }))),
@@ -79,4 +89,5 @@ export const nodeFaults = {
   stuckReaders,
   rollingUpgrade,
   slowRollingUpgrade,
+  switchToBatches,
 };

@@ -9,6 +9,12 @@ const table = {
     userIntervalMs: 400,
     groups: [[{ kind: 'partition', node: 0, ms: 25_000 }, { kind: 'kill', node: 1, ms: 2500, delayMs: 21_000 }]],
   },
+  'switch-to-batches': {
+    title: 'enabling batches node by node loses nothing, and readers receive a gap after a failover',
+    transport: 'redis',
+    config: smallHistory,
+    groups: [[{ kind: 'switchToBatches' }], [{ kind: 'failover', ms: 1500 }, { kind: 'killAll', ms: 300 }]],
+  },
   'values-fill-redis': {
     title: 'accepted values survive a full Redis and a restarting node',
     transport: 'redis',

@@ -16,13 +16,14 @@ import { pick, randomOf } from '../chaos.mjs';
  * @property {number} [seed] For the choices of the workload.
  * @property {number} [nodes] The size of the cluster.
  * @property {boolean} [redisCluster] Whether Redis runs in cluster mode.
+ * @property {boolean} [batches] Whether the nodes start with `redis.batch`.
  * @property {boolean} [released] Whether the last node runs an earlier release.
  * @property {boolean} [waitsForPeers] False selects the relay's default, `publish.wait: journal`.
  * @property {object} [config] Added to the configuration of the nodes.
  * @property {boolean} [evicts] Whether `config` lets events be evicted during the run.
  */
 
-export const transports = ['relay', 'disk', 'redis', 'nats', 'redis-cluster'];
+export const transports = ['relay', 'disk', 'redis', 'nats', 'redis-cluster', 'redis-batch'];
 
 /** The timeouts are 2, 3, 5, 10, 15 and 20 seconds. Short faults are more frequent, to keep runs short. */
 const durations = [300, 1500, 1500, 2500, 2500, 4000, 4000, 6000, 6000, 8000, 11_000, 13_000, 17_000, 23_000];
@@ -36,6 +37,7 @@ const kindsByTransport = {
   disk: [...ofNode, 'kill', 'fullStorage', 'restore'],
   redis: [...ofCluster, ...ofServer, 'failover', 'returningMaster', 'deleteSavedValues'],
   nats: [...ofCluster, ...ofServer],
+  'redis-batch': [...ofCluster, ...ofServer, 'failover', 'failover', 'failover', 'returningMaster'],
   'redis-cluster': [...ofCluster, 'killAll', ...ofRedisCluster, ...ofRedisCluster, ...ofRedisCluster],
 };
 
@@ -73,17 +75,24 @@ export function planOf(transport, seed, released = false) {
   const waitsForPeers = transport !== 'relay' || random() < 0.5;
   const name = `${transport}:${seed}${released ? ':released' : ''}`;
   const plan = { name, transport, seed, released, groups, waitsForPeers, ...history };
+  if (transport === 'redis-batch') {
+    // Earlier releases cannot read batches, so such a cluster is upgraded first.
+    const switches = released || random() < 0.3;
+    if (switches) groups.splice(released ? 0 : 1, 0, [{ kind: 'switchToBatches' }]);
+    return { ...plan, transport: 'redis', batches: !switches };
+  }
+  if (transport !== 'redis-cluster') return plan;
   // Earlier releases do not support cluster mode.
-  return transport === 'redis-cluster' ? { ...plan, transport: 'redis', redisCluster: true, released: false } : plan;
+  return { ...plan, transport: 'redis', redisCluster: true, released: false, batches: seed % 2 === 1 };
 }
 
 /** For example "pause n1 6s, at 2s kill n2 1.5s | restore 4s, then stop n3 0.3s". */
-export function describe({ groups, config, waitsForPeers }) {
+export function describe({ groups, config, waitsForPeers, batches }) {
   const describeFault = ({ kind, node, ms, delayMs }, i) => {
     const start = delayMs === undefined ? i > 0 && 'then' : `at ${delayMs / 1000}s`;
     return [start, kind, node !== undefined && `n${node + 1}`, ms && `${ms / 1000}s`].filter(Boolean).join(' ');
   };
   const faults = groups.map((group) => group.map(describeFault).join(', ')).join(' | ');
   const notes = [config === smallHistory && '(small history)', waitsForPeers === false && '(no wait for peers)'];
-  return [faults, ...notes].filter(Boolean).join(' ');
+  return [faults, ...notes, batches && '(batches)'].filter(Boolean).join(' ');
 }

@@ -32,6 +32,11 @@ const transportConfig = {
   nats: { nats: { timeout: '3s', max_bytes: '24MiB' } },
 };
 
+/** Applies from the node's next start. With so small a span, most reads of history go through stored blocks. */
+export function enableBatches(node) {
+  node.options = { prefix: node.options.prefix, args: ['--redis.batch', 'true', '--redis.index_span', '32'] };
+}
+
 /** Like `until`, but polls rarely, because many runs wait at the same time. A probe that throws counts as false. */
 export async function eventually(what, probe, ms = 60_000) {
   for (const began = now(); ; await pause(250)) {
@@ -89,6 +94,7 @@ export class World {
     for (const node of this.nodes) {
       Object.assign(node, { name: node.config.node.name, port: 8080, url: `http://${node.address}:8080` });
     }
+    if (plan.batches) this.nodes.forEach(enableBatches);
     if (plan.released) {
       const node = this.nodes.at(-1);
       node.options = { ...node.options, ...releaseOptions };

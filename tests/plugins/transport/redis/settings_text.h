@@ -19,6 +19,8 @@ inline std::string settingsWith(const nlohmann::json& changed) {
                              {"redis.client_key", nullptr},
                              {"redis.prefix", "sse"},
                              {"redis.pack", false},
+                             {"redis.batch", false},
+                             {"redis.index_span", 65536},
                              {"redis.timeout", 10'000},
                              {"redis.max_age", 86'400'000},
                              {"redis.max_bytes", 1 << 30}};

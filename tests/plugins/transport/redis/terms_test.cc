@@ -44,5 +44,5 @@ TEST_CASE("a setting that cannot be is named") {
   CHECK(says(problemOf({{"redis.servers", {"a:6379/2"}}}), "only database 0 is supported"));
   CHECK(says(problemOf({{"redis.user", "sse"}}), "redis.password: expected"));
   CHECK(says(problemOf({{"redis.prefix", "{a}"}}), "redis.prefix: expected"));
-  CHECK(says(problemOf({{"redis.ca_file", "ca.pem"}}), "redis.ca_file: of use only with redis.tls"));
+  CHECK(says(problemOf({{"redis.ca_file", "ca.pem"}}), "redis.ca_file: requires redis.tls"));
 }

@@ -1,0 +1,85 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sse/host.h"
+#include "sse/messages.h"
+#include "transport/redis/event_texts.h"
+#include "transport/redis/layout.h"
+#include "transport/redis/notices.h"
+#include "transport/redis/session.h"
+#include "transport/redis/terms.h"
+
+namespace sse::redis {
+
+/// Follows the log, and publishes every event on the bus in the order of their numbers. It also reads the notices, if
+/// they are wanted. Owned by the plugin. [control]
+class Feed {
+ public:
+  struct Callbacks {
+    std::function<void(const StoredEvent& entry)> entry;  ///< called for each entry, before its events are published
+    /// Called before these events are published. The log has no others up to `upto`.
+    std::function<void(const PeerEvents& events, std::uint64_t upto)> read;
+    std::function<void(std::uint64_t upto)> delivered;  ///< the events up to this number have been published
+    std::function<void()> current;                      ///< so has everything that the log had at `follow`
+    std::function<void()> changed;  ///< the log's epoch or layout has changed, and the feed waits for `follow`
+  };
+
+  Feed(Host& host, const Terms& terms, Callbacks callbacks);
+  Feed(const Feed&) = delete;
+  Feed& operator=(const Feed&) = delete;
+
+  /// Switches to another log, whose events are wanted after number `after`.
+  void enter(const Tag& log, std::uint64_t after);
+  /// Continues via `session` from where it stopped. Up to `upto`, it does not wait for new events.
+  void follow(std::shared_ptr<Session> session, Layout layout, std::uint64_t upto);
+
+  [[nodiscard]] const Tag& log() const { return log_; }
+  [[nodiscard]] const Layout& layout() const { return layout_; }
+  /// Everything up to this number has been published, as events or as a hole.
+  [[nodiscard]] std::uint64_t reached() const { return reached_; }
+  /// The newest event that was read from this log, or 0.
+  [[nodiscard]] std::uint64_t newest() const { return newest_; }
+
+ private:
+  /// The replies to one read. The published events point into them.
+  struct Replies {
+    Result<Reply> streams = Reply();
+    Result<Reply> next_batch = Reply();
+    Reply other_batches = {};
+    std::vector<StoredEvent> entries = {};
+    std::uint64_t lost = 0;
+  };
+  using Read = std::shared_ptr<Replies>;
+
+  [[nodiscard]] Connection::Done inThisRound(std::function<void(const Reply& reply)> then);
+  [[nodiscard]] std::string batchKey(std::uint64_t first) const;
+  void read();
+  void onEntries(const Read& replies, const redisReply& head);
+  void readBatches(const Read& replies);
+  void finishRead(const Read& replies);
+  std::pair<std::size_t, std::size_t> deliver(const Read& replies);
+
+  Host& host_;
+  const Terms& terms_;
+  const Callbacks callbacks_;
+  Notices notices_;
+  std::shared_ptr<Session> session_;
+  Tag log_{};
+  Layout layout_;
+  std::uint64_t reached_ = 0;
+  std::uint64_t newest_ = 0;
+  std::uint64_t upto_ = 0;
+  bool current_ = false;
+  std::size_t count_ = 0;    ///< entries to request
+  std::uint64_t round_ = 0;  ///< incremented by `follow`, after which earlier replies are ignored
+  Registration pause_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace sse::redis

@@ -1,0 +1,51 @@
+#include "transport/redis/notices.h"
+
+namespace sse::redis {
+namespace {
+
+constexpr const char* kMaxNotices = "1000";     ///< that a slow node can still read
+constexpr const char* kLifetimeSeconds = "60";  ///< of the stream, after its last entry
+constexpr Duration kRenewalInterval{10'000};
+
+}  // namespace
+
+Notices::Notices(Host& host, const Terms& terms)
+    : host_(host),
+      terms_(terms),
+      sending_(host.bus().subscribe<NoticeSent>([this](const NoticeSent& notice) { send("notice", notice.text); })),
+      lookups_(host.bus().subscribe<LookupSent>([this](const LookupSent& lookup) { send("lookup", lookup.text); })) {}
+
+/// Errors are ignored, because the other nodes detect a lost notice and request the state again.
+void Notices::send(std::string_view field, const std::string& text) {
+  const auto session = session_.lock();
+  if (!session) return;
+  const auto ignore = [](const Result<Reply>& /*reply*/) {};
+  session->command({"XADD", terms_.notices, "MAXLEN", "~", kMaxNotices, "*", field, text}, ignore);
+  if (host_.loop().now() < renewed_at_ + kRenewalInterval) return;
+  renewed_at_ = host_.loop().now();
+  session->command({"EXPIRE", terms_.notices, kLifetimeSeconds}, ignore);
+}
+
+void Notices::use(const std::shared_ptr<Session>& session, const Result<Reply>& newest) {
+  session_ = session;
+  last_ = "0";
+  readable_ = newest.ok();
+  if (newest) receive(**newest, false);
+}
+
+void Notices::receive(const redisReply& entries, bool are_new) {
+  for (const auto* const entry : itemsOf(entries)) {
+    const auto parts = itemsOf(*entry);
+    const auto texts = parts.size() == 2 ? itemsOf(*parts[1]) : parts;
+    if (texts.size() != 2) continue;
+    last_ = textOf(*parts[0]);
+    if (!are_new) continue;
+    if (textOf(*texts[0]) == "lookup") {
+      host_.bus().publish(LookupArrived{std::string(textOf(*texts[1]))});
+    } else {
+      host_.bus().publish(NoticeArrived{std::string(textOf(*texts[1]))});
+    }
+  }
+}
+
+}  // namespace sse::redis
