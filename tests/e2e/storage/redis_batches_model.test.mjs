@@ -98,6 +98,8 @@ class Model {
   }
 
   async check(when, queries) {
+    // `last=N` starts no later than the oldest event in memory, so each channel's one event there must be recent.
+    await this.#publishOne(this.nodes[0], '/channel', {});
     const [data, channels] = [this.#data(), [...names, 'end']];
     const [id] = await publishLines(this.nodes[0], [{ channels, text: data }]);
     this.events.push({ channels, data, id });
