@@ -35,6 +35,12 @@ export async function infoField(server, name) {
   return (await server.cli('INFO').catch(() => '')).match(new RegExp(`^${name}:(.*?)\r?$`, 'm'))?.[1];
 }
 
+/** The part of a line of CLUSTER NODES on which all servers agree. @param {string} line */
+function roleAndSlots(line) {
+  const [id, , flags, master, , , , , ...slots] = line.split(' ');
+  return [id, flags, master, ...slots.filter((range) => !range.startsWith('['))].join(' ');
+}
+
 async function startMember(stage, on, options, certificate) {
   const busPort = await freePort();
   const all = { ...settings, 'cluster-port': busPort, ...options };
@@ -43,7 +49,8 @@ async function startMember(stage, on, options, certificate) {
     Object.assign(all, files, { 'tls-port': await freePort(), 'tls-ca-cert-file': certificate.authority });
     Object.assign(all, { 'tls-cluster': 'yes', 'tls-replication': 'yes', 'tls-auth-clients': 'no' });
   }
-  const server = await redisServer(stage, Object.entries(all).flatMap(([name, value]) => [`--${name}`, `${value}`]), on);
+  const args = Object.entries(all).flatMap(([name, value]) => [`--${name}`, String(value)]);
+  const server = await redisServer(stage, args, on);
   const id = await server.cli('CLUSTER', 'MYID');
   return Object.assign(server, { id, busPort, clientPort: all['tls-port'] ?? server.port });
 }
@@ -77,6 +84,16 @@ class Migration {
     for (const server of [this.target, this.source]) {
       await expectOk(server, 'CLUSTER', 'SETSLOT', this.slot, 'NODE', this.target.id);
     }
+  }
+
+  /** Completes an interrupted migration, as the manual recommends. @param {Member} source The slot's master now. */
+  async repair(source = this.source) {
+    this.source = source;
+    // An importing server does not learn that its source has failed over, and considers the cluster down.
+    await expectOk(this.target, 'CLUSTER', 'SETSLOT', this.slot, 'NODE', source.id);
+    await until('the target is up', async () => /state:ok/.test(await this.target.cli('CLUSTER', 'INFO')));
+    await this.begin();
+    await this.finish();
   }
 
   /** Makes both servers forget the migration, and leaves the keys where they are. */
@@ -122,8 +139,7 @@ export class RedisCluster {
       const isOk = (await server.cli('CLUSTER', 'INFO')).includes('cluster_state:ok');
       if (!isOk || lines.length !== this.servers.length || /fail|handshake/.test(lines.join())) return undefined;
       if ((await infoField(server, 'master_link_status')) === 'down') return undefined;
-      const withoutCounters = (line) => line.split(' ').filter((word, i) => (i < 4 || i > 7) && i !== 1 && word[0] !== '[');
-      return lines.map(withoutCounters).sort().join('\n');
+      return lines.map(roleAndSlots).sort().join('\n');
     };
     const agree = async () => {
       const first = await viewOf(this.servers[0]);
@@ -204,10 +220,5 @@ export class RedisCluster {
     await promisify(execFile)('redis-cli', words).catch((error) => {
       throw new Error(`redis-cli ${words.join(' ')}: ${error.stdout}${error.stderr}`);
     });
-  }
-
-  /** Repairs an interrupted migration, as the manual recommends. */
-  fix() {
-    return this.manage('fix', '--cluster-search-multiple-owners');
   }
 }

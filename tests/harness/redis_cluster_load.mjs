@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Watcher, assertAll } from './checker.mjs';
 import { call, publish } from './http.mjs';
-import { assertWhole, crowd, redisNodes } from './redis.mjs';
+import { crowd, redisNodes } from './redis.mjs';
 import { isIn, put, readAll, shown } from './runs.mjs';
 import { have, latest, setMany } from './values.mjs';
 import { until } from './wait.mjs';
@@ -32,17 +32,20 @@ export async function startLoad(stage, cluster, options = {}) {
   const load = await crowd(stage, nodes, { batch: 3, everyMs: 60, insist: true, givesUpMs: 60_000 });
   await load.more(10);
 
-  /** No reader has received a gap or a duplicate, and a new node finds everything in Redis. */
-  async function assertNothingLost() {
+  /** Readers have received every event once and so many gaps, and a new node finds everything in Redis. */
+  async function assertNothingLost(gaps = 0) {
     await load.more(10);
     await load.finish();
-    assertWhole(load);
     const [fresh] = await redisNodes(stage, 1, config);
     const reader = new Watcher([fresh], 'the reader of the history', { begins: 'earliest' });
     stage.defer(() => reader.close());
     await until('the history is read', () => load.publishers.every((publisher) => reader.has(publisher)), 30_000);
-    for (const publisher of load.publishers) assertAll(reader, publisher);
-    assert.equal(reader.gaps, 0);
+    const idsOf = ({ seen }) => seen.filter(({ p }) => p).map(({ id }) => id);
+    for (const watcher of [...load.watchers, reader]) {
+      for (const publisher of load.publishers) assertAll(watcher, publisher);
+      assert.equal(watcher.gaps, gaps, `the gaps of ${watcher.name}`);
+      assert.deepEqual(idsOf(watcher), idsOf(load.watchers[0]));
+    }
     await have(fresh, Object.fromEntries(Array.from({ length: valueCount }, (_, i) => [`s/${i}`, '1'])));
     assert.deepEqual(shown(await readAll(stage, fresh, '/subscribe/run')), ['some text', '[done]']);
     const { events } = (await call(fresh, 'GET', '/events?channel=s/7&last_event_id=earliest')).json();
@@ -50,7 +53,8 @@ export async function startLoad(stage, cluster, options = {}) {
     const retried = await publish(fresh, '/publish/keyed', { data: 1 }, withKey);
     const keyLifetimeMs = 120_000;
     if (Date.now() - keyedAt < keyLifetimeMs) assert.deepEqual(retried, keyed);
-    for (const { log } of nodes) assert.doesNotMatch(log, /redis-other-log|values-incomplete/);
+    const lossReport = gaps > 0 ? /redis-other-log/ : /redis-other-log|values-incomplete/;
+    for (const { log } of nodes) assert.doesNotMatch(log, lossReport);
   }
   return { ...load, nodes, config, assertNothingLost };
 }

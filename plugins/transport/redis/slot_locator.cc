@@ -9,6 +9,7 @@ namespace sse::redis {
 namespace {
 
 constexpr std::size_t kMaxParallelQueries = 16;
+constexpr const char* kRepairAdvice = "; if a migration was interrupted, complete it (see Redis Cluster in the manual)";
 
 /// The replies of a survey: to EXISTS of the guard key, and to CLUSTER COUNTKEYSINSLOT.
 const Result<Reply>& guardReply(const ServerQuery::Response& response) { return response.replies[0]; }
@@ -130,8 +131,8 @@ Error SlotLocator::whyNoMaster() const {
   for (const auto& [shard, response] : reports_) {
     const auto& error = response ? guardReply(*response).error() : response.error();
     if (error.text.starts_with("ASK ")) {
-      return {Code::Unavailable, "hash slot " + slot_ + " is being migrated from " + response->place.endpoint.text() +
-                                     "; if the migration was interrupted, run redis-cli --cluster fix"};
+      return {Code::Unavailable,
+              "hash slot " + slot_ + " is being migrated from " + response->place.endpoint.text() + kRepairAdvice};
     }
     if (error.text.starts_with("MOVED ")) continue;
     reasons.push_back(response ? response->place.endpoint.text() + ": " + error.text : error.text);
@@ -148,9 +149,7 @@ std::optional<Error> SlotLocator::findStrayKeys(const Response& master) const {
     const bool is_other_master = response->info.role == "master" && response->info.run != master.info.run;
     if (!is_other_master || !count || (*count)->integer == 0) continue;
     return Error{Code::Unavailable, "hash slot " + slot_ + " belongs to " + master.place.endpoint.text() + ", but " +
-                                        response->place.endpoint.text() +
-                                        " also has keys in it; if a migration was interrupted, run redis-cli "
-                                        "--cluster fix --cluster-search-multiple-owners"};
+                                        response->place.endpoint.text() + " also has keys in it" + kRepairAdvice};
   }
   return std::nullopt;
 }

@@ -47,7 +47,8 @@ scenario(
     const nodes = await redisNodes(stage, redis.length, { redis });
     const [other] = await redisNodes(stage, 1, { redis: { ...redis[1], prefix: 'shop' } });
     assert.notEqual(await cluster.masterOf('shop'), await cluster.masterOf('sse'));
-    const [reader, otherReader] = await Promise.all([nodes[0], other].map((one) => stage.subscribe(one, '/subscribe/c')));
+    const reader = await stage.subscribe(nodes[0], '/subscribe/c');
+    const otherReader = await stage.subscribe(other, '/subscribe/c');
     for (const [i, node] of nodes.entries()) await publish(node, '/publish/c', { data: i });
     await publish(other, '/publish/c', { data: 100 });
     await publish(nodes[0], '/publish/c', { data: 6 });

@@ -66,7 +66,7 @@ scenario(
   async (stage) => {
     const cluster = await RedisCluster.start(stage);
     const [node] = await redisNodes(stage, 1, { redis: { servers: [cluster.servers[0].address] } });
-    const { id } = await publish(node, '/publish/c', { data: 1 });
+    const id = await publish(node, '/publish/c', { data: 1 });
     await node.stop();
     await cluster.failOver();
     await cluster.healthy();
@@ -98,15 +98,15 @@ scenario(
   slow,
 );
 
-/** Each leaves some keys on the target. The pattern is what nodes report. */
+/** Each leaves some keys on the target. The pattern is what nodes report, and the number counts the gaps. */
 const interruptions = {
   'is left half done': [/is being migrated/, async () => {}],
   'is cancelled half done': [/also has keys in it/, (cluster, migration) => migration.cancel()],
-  // Valkey's replicas know about a migration, and those of Redis do not.
-  'loses its source in a failover': [/also has keys in it|is being migrated/, (cluster) => cluster.failOver()],
+  // Valkey's replicas know about a migration, and those of Redis do not. The log moves twice, which causes a gap.
+  'loses its source in a failover': [/also has keys in it|is being migrated/, (cluster) => cluster.failOver(), 1],
 };
 
-for (const [name, [reason, interrupt]] of Object.entries(interruptions)) {
+for (const [name, [reason, interrupt, gaps]] of Object.entries(interruptions)) {
   scenario(
     `nodes wait for the repair of a migration that ${name}, and nothing is lost`,
     async (stage) => {
@@ -120,9 +120,8 @@ for (const [name, [reason, interrupt]] of Object.entries(interruptions)) {
       await allLog([...load.nodes, late], reason);
       assert.equal(await late.probe('/readyz'), 503);
       assertProblem(await call(late, 'POST', '/publish/c', { body: '1' }), 503);
-      await cluster.healthy();
-      await cluster.fix();
-      await load.assertNothingLost();
+      await migration.repair(await cluster.masterOf());
+      await load.assertNothingLost(gaps);
     },
     slow,
   );

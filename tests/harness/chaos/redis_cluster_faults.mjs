@@ -27,7 +27,7 @@ const faults = {
     await pause(3000); // Nodes cannot notice a migration that is cancelled between two of their requests.
     await migration.cancel();
     await pause(ms);
-    await world.lab.cluster.fix();
+    await migration.repair();
   },
 
   plannedFailover: (world) => world.lab.cluster.failOver(),
