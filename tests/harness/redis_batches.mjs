@@ -32,14 +32,17 @@ export async function keysOf(server, kind) {
 }
 
 /**
- * Counts how often `word` occurs in the log's entries and batches.
+ * Counts how often `word`, a Lua pattern, occurs in the log's entries and batches.
  * @param {Redis} server
  * @param {string} word
  */
 export async function countStored(server, word) {
-  const keys = await keysOf(server, 'batch');
-  const batches = keys.length > 0 ? await server.cli('--no-raw', 'mget', ...keys) : '';
-  return (batches + (await server.cli('xrange', '{sse}:log', '-', '+'))).split(word).length - 1;
+  const script = `local count = 0
+    local function add(text) count = count + select(2, string.gsub(text, ARGV[1], '')) end
+    for _, key in ipairs(redis.call('KEYS', '{sse}:*:batch:*')) do add(redis.call('GET', key)) end
+    for _, entry in ipairs(redis.call('XRANGE', '{sse}:log', '-', '+')) do add(table.concat(entry[2], ' ')) end
+    return count`;
+  return Number(await server.cli('eval', script, '0', word));
 }
 
 /**

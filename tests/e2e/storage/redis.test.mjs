@@ -6,6 +6,7 @@ import { assertProblem, call, json, ndjson, publish, publishAll } from '../../ha
 import { freePort } from '../../harness/node.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { assertWhole, crowd, readyToFailOver, redisNodes, redisServer, safe, sentinel } from '../../harness/redis.mjs';
+import { countStored } from '../../harness/redis_batches.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { startUnready, warns } from '../../harness/told.mjs';
 import { pause, until } from '../../harness/wait.mjs';
@@ -280,7 +281,7 @@ scenario('a node connects by TLS with a certificate, as a user who may do little
   const reader = await stage.subscribe(node, '/subscribe/c', { lastEventId: ids[0] });
   assert.deepEqual(await reader.take(2), ['2', '3']);
   assert.equal((await call(node, 'DELETE', '/channel/c')).status, 204);
-  await until('its events are deleted', async () => (await server.cli('xlen', '{sse}:log')) === '1');
+  await until('its events are deleted', async () => (await countStored(server, 'data: ')) === 0);
 });
 
 scenario('a publish waits for Redis, and gets a 503 that says why if that takes too long', async (stage) => {

@@ -208,7 +208,7 @@ scenario('what an operator trims is told as a gap, also by a node that started l
   const redis = { servers: [server.address] };
   const [node] = await redisNodes(stage, 1, { redis, history: { max_events: 1 } });
   const ids = await publishAll(node, '/publish/c', [1, 2, 3, 4, 5, 6]);
-  await until('the node has looked', async () => (await server.cli('hget', '{sse}:head', 'oldest')) === '1');
+  await until('the node has looked', async () => Number(await server.cli('hget', '{sse}:head', 'oldest')) === 1);
   await server.cli('xtrim', '{sse}:log', 'maxlen', '2');
   assert.equal(await missed(stage, node, ids[1], '6'), 'gap 5 6');
   assert.equal(await missed(stage, node, ids[3], '6'), '5 6');

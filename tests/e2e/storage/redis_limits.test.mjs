@@ -16,7 +16,8 @@ const large = 'x'.repeat(300_000);
  */
 async function withLargeEvents(stage, redis = {}) {
   const server = await redisServer(stage, ['--slowlog-max-len', '100000']);
-  const config = { history: { max_events: 1 }, redis: { servers: [server.address], ...redis } };
+  // The stream entries of batches are small, so counting them would prove nothing.
+  const config = { history: { max_events: 1 }, redis: { servers: [server.address], batch: false, ...redis } };
   const [node] = await redisNodes(stage, 1, config);
   for (const number of numbers(1, count)) {
     assert.equal((await call(node, 'POST', '/publish/big', { body: `${number} ${large}`, headers: text })).status, 200);
