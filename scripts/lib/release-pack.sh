@@ -42,13 +42,13 @@ glibc_of() {
 
 advice_without_build() {
   local program
-  echo "There are builds for:"
+  echo "Builds are available for:"
   for program in "$programs"/*; do echo "  Linux on ${program##*-} with glibc $(glibc_of "$program") or newer"; done
   if [ -n "${SSE_IMAGE_NAME:-}" ]; then
-    echo "Docker is the way here:"
+    echo "On this system, use Docker:"
     sed -n "s|^\(docker run .*\) sse-cluster$|  \1 $SSE_IMAGE_NAME:$version|p" README.md
   else
-    echo "Docker is the way here, in a clone of the repository:"
+    echo "On this system, use Docker in a clone of the repository:"
     sed -nE 's/^docker (build|run) /  &/p' README.md
   fi
 }
