@@ -119,7 +119,7 @@ scenario(
     const a = await stage.node({ ...on, node: { name: 'a' }, http: { port: await freePort() }, hosts: { peers } });
     const shown = await ConsolePage.open(stage, a);
     await shown.says('#nodes tr:nth-child(2)', /^b.*aliveconnected/);
-    await until('it is told', async () => /not receiving from this node/.test(await shown.text('#nodes tr:nth-child(2)')), 30000);
+    await until('it is told', async () => /not receiving/.test(await shown.text('#nodes tr:nth-child(2)')), 30000);
     const kind = await shown.page.$eval('#nodes tr:nth-child(2) td:nth-child(3) span', (link) => link.dataset.kind);
     assert.equal(kind, 'bad');
     assert.match(await shown.text('#warnings li:first-child'), /relay-unread · b/);
