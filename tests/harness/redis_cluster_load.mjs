@@ -49,7 +49,7 @@ export async function startLoad(stage, cluster, options = {}) {
     await have(fresh, Object.fromEntries(Array.from({ length: valueCount }, (_, i) => [`s/${i}`, '1'])));
     assert.deepEqual(shown(await readAll(stage, fresh, '/subscribe/run')), ['some text', '[done]']);
     const { events } = (await call(fresh, 'GET', '/events?channel=s/7&last_event_id=earliest')).json();
-    assert.equal(events.length, 1);
+    assert.equal(events.length, 1 + gaps);
     const retried = await publish(fresh, '/publish/keyed', { data: 1 }, withKey);
     const keyLifetimeMs = 120_000;
     if (Date.now() - keyedAt < keyLifetimeMs) assert.deepEqual(retried, keyed);

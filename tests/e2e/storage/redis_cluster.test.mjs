@@ -11,32 +11,34 @@ import { until } from '../../harness/wait.mjs';
 
 const slow = { seconds: 180 };
 
-scenario(
-  'a planned failover and slot migrations under load cause no gap, no duplicate and no failed publish',
-  async (stage) => {
-    const cluster = await RedisCluster.start(stage);
-    const load = await startLoad(stage, cluster);
-    const promoted = await cluster.failOver();
-    await load.more(10);
+for (const batch of [false, true]) {
+  scenario(
+    `a planned failover and migrations cause no gap, duplicate or failed publish (redis.batch: ${batch})`,
+    async (stage) => {
+      const cluster = await RedisCluster.start(stage);
+      const load = await startLoad(stage, cluster, { batch });
+      const promoted = await cluster.failOver();
+      await load.more(10);
 
-    // The log and its metadata stay, so only the undeclared keys of the scripts are missing.
-    const migration = await cluster.beginMigration();
-    const length = await promoted.cli('XLEN', '{sse}:log');
-    assert.ok((await migration.moveKeys((key) => !/:(log|head)$/.test(key))) > 0);
-    await allLog(load.nodes, /hash slot \d+ is being migrated/);
-    assert.equal(await promoted.cli('XLEN', '{sse}:log'), length);
-    await migration.finish();
-    await load.more(10);
+      // The log and its metadata stay, so only the undeclared keys of the scripts are missing.
+      const migration = await cluster.beginMigration();
+      const length = await promoted.cli('XLEN', '{sse}:log');
+      assert.ok((await migration.moveKeys((key) => !/:(log|head)$/.test(key))) > 0);
+      await allLog(load.nodes, /hash slot \d+ is being migrated/);
+      assert.equal(await promoted.cli('XLEN', '{sse}:log'), length);
+      await migration.finish();
+      await load.more(10);
 
-    // A target that was once a replica must not look like a failover.
-    await (await cluster.beginMigration('sse', promoted)).finish();
-    await load.assertNothingLost();
-    // A publish fails if it waits longer than `redis.timeout`, or if Redis does not respond for two seconds.
-    const answers = load.publishers.flatMap((publisher) => publisher.answers);
-    assert.deepEqual(answers.filter(({ status, ms }) => status !== 200 && ms < 2000), []);
-  },
-  slow,
-);
+      // A target that was once a replica must not look like a failover.
+      await (await cluster.beginMigration('sse', promoted)).finish();
+      await load.assertNothingLost();
+      // A publish fails if it waits longer than `redis.timeout`, or if Redis does not respond for two seconds.
+      const answers = load.publishers.flatMap((publisher) => publisher.answers);
+      assert.deepEqual(answers.filter(({ status, ms }) => status !== 200 && ms < 2000), []);
+    },
+    slow,
+  );
+}
 
 scenario(
   'nodes start from any server, also after one that is down, and prefixes keep deployments apart',
