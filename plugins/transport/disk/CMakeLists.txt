@@ -1,3 +1,3 @@
 find_package(SQLiteCpp QUIET)
 sse_plugin_needs(SQLiteCpp_FOUND SQLiteCpp)
-sse_plugin(transport disk LIBRARIES SQLiteCpp)
+sse_plugin(transport disk LIBRARIES SQLiteCpp sse_plugin_shared_log_index_code)

@@ -9,21 +9,18 @@
 #include <string>
 #include <vector>
 
+#include "shared/log_index/block_builder.h"
 #include "sse/event.h"
 #include "sse/loop.h"
 #include "sse/result.h"
+#include "transport/disk/channel_index.h"
 #include "transport/disk/volume.h"
 
 namespace sse::disk {
 
-/// How events are dated: microseconds since 1970. [any]
-std::int64_t nowUs();
-
-struct EraseStep;
-
-/// When a stored event is safe from a power cut. From a killed process it is always safe.
+/// When a stored event is safe from a power failure. It is always safe from a killed process.
 enum class Sync : std::uint8_t {
-  Always,  ///< before its publisher gets an answer
+  Always,  ///< before its publisher receives a response
   Second,  ///< within about a second
 };
 
@@ -32,76 +29,101 @@ struct Terms {
   Sync sync = Sync::Always;
   Duration max_age{};
   std::uint64_t max_bytes = 0;
+  std::uint64_t index_span = log_index::kDefaultSpan;
+  std::size_t max_keys = SIZE_MAX;
+  unsigned hash_bits = 32;  ///< only tests use fewer, to provoke collisions
 };
 
-/// What became of one event.
+/// The outcome of one appended event.
 struct Stored {
-  std::uint64_t number = 0;  ///< 0: its key is known from an event with another content
-  bool repeated = false;     ///< its key is known: the number is the first event's
+  std::uint64_t number = 0;  ///< 0 if its key was already used for different content
+  bool repeated = false;     ///< its key is known, and `number` is that of the earlier event
 };
 
-/// The file that numbers and keeps the events of one node: an SQLite database, whose tables README.md describes.
-/// One connection to it. Every call blocks, so it belongs on a worker thread, one call at a time.
-/// Errors as of `Failure`.
+/// Figures for metrics, and what has happened since they were last taken.
+struct Status {
+  std::size_t index_bytes = 0;  ///< of memory
+  std::size_t index_blocks = 0;
+  std::vector<log_index::Range> repairs;  ///< parts of the index that were missing or damaged
+  std::size_t keys = 0;
+  std::size_t evicted_keys = 0;
+  std::string migration_problem;  ///< why the key index of an older version was kept, or empty
+};
+
+/// The writing connection to the SQLite database that numbers and stores the events of one node. README.md describes
+/// its tables. Every call blocks, so use it on a worker thread, one call at a time. `Failure` lists the errors.
 class EventFile {
  public:
-  /// Opens the file, or makes it, and keeps every other node away from it.
+  /// Opens or creates the file, locks it against other nodes, and migrates it if an older version wrote it.
   static Result<std::shared_ptr<EventFile>> open(const Terms& terms);
-  /// Renames a damaged file to `<path>.damaged`, so that `open` makes a new one. Nobody may have it open.
+  /// Renames a damaged file to `<path>.damaged`, so that `open` creates a new one. The file must not be open.
   static void setAside(const std::string& path);
   ~EventFile();
   EventFile(const EventFile&) = delete;
   EventFile& operator=(const EventFile&) = delete;
 
-  /// Stores all of `events` or none, and gives them their numbers.
+  /// Stores all of `events` or none, and assigns their numbers.
   Result<std::vector<Stored>> append(std::span<const EventView> events);
-  /// Makes safe what was stored, and deletes what is too old or too much, or stood in a deleted channel: for some
-  /// milliseconds. True: more is left to delete. To be called once a second. Fails for as long as an event would be
-  /// refused as the last one was.
+  /// Syncs what was stored, deletes expired and surplus events and those of deleted channels, and stores index blocks.
+  /// Call it once a second, and again soon if it returns true: it works for only a few milliseconds at a time. After a
+  /// failed append, it fails for as long as that append would.
   Result<bool> runMaintenance();
-  /// Names the file for as long as its numbers mean the same events.
+  /// Does not block.
+  [[nodiscard]] Status takeStatus();
+
+  /// The epoch, which stays the same for as long as the file's numbers mean the same events.
   [[nodiscard]] const Tag& tag() const { return tag_; }
   /// The newest number.
   [[nodiscard]] std::uint64_t last() const { return last_; }
-  /// Events up to this number may have been deleted as the oldest.
+  /// Events up to this number may have been deleted by retention.
   [[nodiscard]] std::uint64_t lost() const { return lost_; }
+  [[nodiscard]] const std::shared_ptr<ChannelIndex>& index() const { return index_; }
 
-  /// While this is true, no event is deleted for its age. [any]
+  /// While this is true, no event is deleted because of its age. [any]
   std::atomic<bool> keeps_old = false;
 
  private:
-  struct Database;
+  struct Tables;
   explicit EventFile(Terms terms);
   static constexpr std::size_t kNone = SIZE_MAX;
   template <typename Work>
   auto attempt(Work work) -> Result<decltype(work())>;
   void lock();
   void makeUsable();
+  void connect();
   void prepare();
-  void begin();
-  void add(const EventView& event, std::uint64_t number);
-  [[nodiscard]] Stored repeated(const EventView& event);
+  Result<void> migrateKeys();
+  void load();
+  void markRunning(const std::string& previous_boot);
   std::vector<Stored> write(std::span<const EventView> events, std::size_t bytes);
-  bool trim(std::size_t bytes, const EraseStep& step);
+  void insert(const EventView& event, std::uint64_t number, std::int64_t time);
+  bool syncAndDelete();
+  void reserve(std::size_t bytes, std::size_t events);
+  bool trim(std::size_t bytes, std::size_t max_events);
+  [[nodiscard]] bool hasRoom(std::size_t bytes, std::uint64_t used) const;
   void requireRoom(std::size_t bytes);
-  bool rewind();
-  void checkPlace() const;
-  void syncNext(bool safe);
-  void writeBackAfter(std::uint64_t pages);
+  bool restartWal();
+  void requireFileExists() const;
+  void syncNext(bool sync);
+  void checkpointAfter(std::uint64_t pages);
 
   const Terms terms_;
   Volume volume_;
   int lock_ = -1;
-  std::unique_ptr<Database> database_;
+  std::unique_ptr<SQLite::Database> connection_;
+  std::shared_ptr<ChannelIndex> index_;
+  std::unique_ptr<Tables> tables_;
   Tag tag_{};
   std::uint64_t last_ = 0;
   std::uint64_t lost_ = 0;
-  bool syncs_ = true;            ///< as syncNext said last
-  bool unsafe_ = false;          ///< something was stored that no power cut may come before
-  std::uint64_t wal_pages_ = 0;  ///< as writeBackAfter said last
-  std::uint64_t idle_wal_ = 0;   ///< bytes of the WAL that the next transaction can use
-  std::size_t refused_ = kNone;  ///< bytes of the smallest group that found no room
+  bool syncs_ = true;                   ///< the last argument of syncNext
+  bool unsynced_ = false;               ///< events were committed without a sync
+  std::uint64_t wal_pages_ = 0;         ///< the last setting of checkpointAfter
+  std::uint64_t idle_wal_ = 0;          ///< bytes of the WAL that the next transaction can reuse
+  std::uint64_t headroom_ = 0;          ///< bytes that can be written before the limits must be checked again
+  std::size_t rejected_bytes_ = kNone;  ///< size of the smallest append that has failed
   Clock::time_point synced_;
+  std::string migration_problem_;
 };
 
 }  // namespace sse::disk

@@ -4,61 +4,39 @@
 #include <SQLiteCpp/Transaction.h>
 #include <algorithm>
 #include <deque>
-#include <iterator>
 #include <optional>
-#include <set>
 #include <string_view>
 #include <utility>
 
+#include "transport/disk/block_table.h"
+#include "transport/disk/format.h"
 #include "transport/disk/sqlite.h"
+#include "transport/disk/visibility.h"
 
 namespace sse::disk {
 namespace {
 
 using SQLite::Statement;
 
-constexpr const char* kOfAll =
-    "SELECT number, kind, channel, client, id, key, body FROM event WHERE number > ? ORDER BY number LIMIT ?";
+/// The columns of the queries for events.
+enum Column : std::uint8_t { Number, Kind, Channel, Client, Id, Key, Body };
 
-// Of a deleted channel only what came later is read, as the rest is erased step by step.
-constexpr const char* kOfChannel =
-    "SELECT number FROM event "
-    "WHERE channel = ?1 AND number > max(?2, ifnull((SELECT number - 1 FROM deleted WHERE channel = ?1), 0)) "
-    "AND number <= ?3 ORDER BY number LIMIT ?4";
-
-constexpr const char* kOfSeveral =
-    "SELECT number FROM also "
-    "WHERE channel = ?1 AND number > max(?2, ifnull((SELECT number FROM deleted WHERE channel = ?1), 0)) "
-    "AND number <= ?3 ORDER BY number LIMIT ?4";
-
-constexpr const char* kOfEvery =
-    "SELECT number, kind, channel, client, id, key, body FROM event "
-    "WHERE number > ? AND number <= ? ORDER BY number LIMIT ?";
-
-constexpr const char* kLastNumbers =
-    "SELECT number FROM event WHERE channel = ?1 AND number <= ?2 AND kind IN (0, 2) AND body <> '' "
-    "AND number > ifnull((SELECT number FROM deleted WHERE channel = ?1), 0) UNION "
-    "SELECT also.number FROM also JOIN event USING (number) WHERE also.channel = ?1 AND also.number <= ?2 AND kind = 6 "
-    "AND also.number > ifnull((SELECT number FROM deleted WHERE channel = ?1), 0) ORDER BY number DESC LIMIT ?3";
-
-/// Makes events of rows, and keeps their texts.
+/// Collects the events of one page, and owns their texts.
 class Collector {
  public:
-  /// Collects at most `most` rows and about a megabyte. `deleted` gives the number up to which a channel was deleted.
-  Collector(const Tag& tag, std::size_t most, Statement& deleted) : tag_(tag), most_(most), deleted_(deleted) {}
+  /// The page is full at `limit` rows or about a megabyte.
+  Collector(const Tag& tag, std::size_t limit, Visibility& visibility)
+      : tag_(tag), limit_(limit), visibility_(visibility) {}
 
-  /// Adds the events of a query. Returns false once the page is full.
-  bool add(StatementRun& rows) {
-    while (rows.next()) {
-      if (const auto event = eventOf(rows)) batch_.events.push_back(*event);
-      last_ = rows.number(0);
-      // A deleted event takes as long to read as any other.
-      bytes_ += rows.text(5).size() + rows.text(6).size();
-      if (++rows_ == most_ || bytes_ > kMostBytes) return false;
-    }
-    return true;
+  void add(const StatementRun& row) {
+    if (const auto event = eventOf(row)) batch_.events.push_back(*event);
+    last_ = row.number(Number);
+    // A deleted event takes as long to read as any other.
+    bytes_ += row.text(Key).size() + row.text(Body).size();
+    ++rows_;
   }
-  /// The greatest number of all rows; 0: there was none.
+  [[nodiscard]] bool full() const { return rows_ >= limit_ || bytes_ > kMaxBytes; }
+  /// The number of the last row, or 0.
   [[nodiscard]] std::uint64_t last() const { return last_; }
   [[nodiscard]] EventBatch take() {
     batch_.storage = texts_;
@@ -66,47 +44,42 @@ class Collector {
   }
 
  private:
-  static constexpr std::size_t kMostBytes = 1UL << 20;
+  static constexpr std::size_t kMaxBytes = 1UL << 20;
 
-  /// None if all of its channels were deleted. An event of a kind that only a later version knows is missing here: its
-  /// readers are told a gap.
+  /// Returns nothing if all of the event's channels were deleted.
   std::optional<EventView> eventOf(const StatementRun& row) {
     EventView event;
-    event.id = {tag_, row.number(0)};
-    const bool known = row.number(1) <= static_cast<std::uint64_t>(EventKind::Restricted);
-    event.kind = known ? static_cast<EventKind>(row.number(1)) : EventKind::Hole;
+    event.id = {tag_, row.number(Number)};
+    event.kind = kindOf(row.number(Kind));
     if (event.kind == EventKind::Hole) return event;
-    const bool several = event.kind > EventKind::Hole;
-    event.channel = several ? keep(left(row.text(2), event.id.number)) : keep(row.text(2));
-    if (event.channel.empty() ? several : !several && isDeleted(event.channel, event.id.number)) return std::nullopt;
-    if (several) {
-      const auto end = std::min(event.channel.find('\n'), event.channel.size() - 1);
-      event.more_channels = event.channel.substr(end + 1);
-      event.channel = event.channel.substr(0, end);
+    if (hasChannelList(event.kind)) {
+      const auto names = remainingChannels(row.text(Channel), event.id.number);
+      if (names.empty()) return std::nullopt;
+      setChannels(event, keep(names));
+    } else {
+      event.channel = keep(row.text(Channel));
+      if (!event.channel.empty() && visibility_.isDeleted(event.channel, event.id.number)) return std::nullopt;
     }
-    event.client = keep(row.text(3));
-    event.publisher_id = keep(row.text(4));
-    event.idempotency = keep(row.text(5));
-    event.body = keep(row.text(6));
+    event.client = keep(row.text(Client));
+    event.publisher_id = keep(row.text(Id));
+    event.idempotency = keep(row.text(Key));
+    event.body = keep(row.text(Body));
     return event;
   }
-  [[nodiscard]] bool isDeleted(std::string_view channel, std::uint64_t number) {
-    StatementRun row(deleted_, channel);
-    return row.next() && number < row.number(0);
-  }
-  /// Those of `names` whose channels were not deleted since.
-  [[nodiscard]] std::string left(std::string_view names, std::uint64_t number) {
-    std::string out;
+  [[nodiscard]] std::string remainingChannels(std::string_view names, std::uint64_t number) {
+    std::string remaining;
     forEachName(names, [&](std::string_view name) {
-      if (!isDeleted(name, number)) out.append(name).append("\n");
+      if (!visibility_.isDeleted(name, number)) remaining.append(name).append("\n");
     });
-    return out;
+    return remaining;
   }
-  std::string_view keep(std::string_view text) { return text.empty() ? text : texts_->emplace_back(text); }
+  std::string_view keep(std::string_view text) {
+    return text.empty() ? "" : std::string_view(texts_->emplace_back(text));
+  }
 
   const Tag tag_;
-  const std::size_t most_;
-  Statement& deleted_;
+  const std::size_t limit_;
+  Visibility& visibility_;
   std::uint64_t last_ = 0;
   std::size_t rows_ = 0;
   std::size_t bytes_ = 0;
@@ -118,103 +91,107 @@ class Collector {
 
 /// The connection with its prepared statements.
 struct EventReader::Database {
-  explicit Database(const std::string& path)
-      : connection(path, SQLite::OPEN_READONLY | SQLite::OPEN_NOMUTEX, kPatienceMs) {}
+  Database(const std::string& path, std::shared_ptr<ChannelIndex> index)
+      : connection(path, SQLite::OPEN_READONLY | SQLite::OPEN_NOMUTEX, kBusyTimeoutMs), index(std::move(index)) {}
+
   SQLite::Database connection;
-  Statement of_all{connection, kOfAll};
-  Statement of_channel{connection, kOfChannel};
-  Statement of_several{connection, kOfSeveral};
-  Statement of_every{connection, kOfEvery};
-  Statement last_numbers{connection, kLastNumbers};
-  Statement deleted{connection, "SELECT number FROM deleted WHERE channel = ?"};
+  const std::shared_ptr<ChannelIndex> index;
+  BlockTable blocks{connection, *index};
+  Visibility visibility{connection};
+  Statement in_range{connection,
+                     "SELECT number, kind, channel, client, id, key, body FROM event "
+                     "WHERE number > ? AND number <= ? ORDER BY number"};
+  Statement by_number{connection, "SELECT number, kind, channel, client, id, key, body FROM event WHERE number = ?"};
+  Statement counted{connection,
+                    "SELECT number, kind, channel FROM event "
+                    "WHERE number = ? AND (kind = 6 OR (kind IN (0, 2) AND body <> ''))"};
   Statement lost{connection, "SELECT lost FROM log"};
 
-  /// Returns the first `most` event numbers of `channels` and of broadcasts in a range. It reads only indexes, so that
-  /// a page of many channels loads no more events than it returns.
-  std::set<std::uint64_t> firstNumbers(const std::vector<std::string>& channels, std::uint64_t after,
-                                       std::uint64_t until, std::size_t most) {
-    std::set<std::uint64_t> numbers;
-    const auto add = [&](Statement& query, std::string_view channel) {
-      StatementRun rows(query, channel, after, until, most);
-      while (rows.next()) numbers.insert(rows.number(0));
-      while (numbers.size() > most) numbers.erase(std::prev(numbers.end()));
-      if (numbers.size() == most) until = *numbers.rbegin();
-    };
-    for (const auto& channel : channels) {
-      add(of_channel, channel);
-      add(of_several, channel);
+  /// Collects the events of all channels. Returns the number up to which the page is complete.
+  std::uint64_t collectAll(log_index::Range range, Collector& collector) {
+    const SQLite::Transaction snapshot(connection);
+    visibility.refresh();
+    for (StatementRun rows(in_range, range.after, range.upto); !collector.full() && rows.next();) collector.add(rows);
+    return collector.full() ? collector.last() : range.upto;
+  }
+
+  /// Collects the events of `channels` through the index. Returns the number up to which the page is complete.
+  std::uint64_t collect(const std::vector<std::string>& channels, log_index::Query query, Collector& collector) {
+    // Other readers wait for this page, so it ends after so many erased or foreign events.
+    constexpr std::size_t kMaxCandidates = 65'536;
+    const ChannelNames names(channels.begin(), channels.end());
+    for (std::size_t candidates = 0; !query.range.empty() && candidates < kMaxCandidates;) {
+      const SQLite::Transaction snapshot(connection);
+      const auto found = find(channels, query);
+      for (const auto& location : found.locations) {
+        StatementRun row(by_number, location.number);
+        if (row.next() && visibility.isFor(names, row)) collector.add(row);
+        if (collector.full()) return location.number;
+      }
+      candidates += found.locations.size();
+      query.range.after = found.range.upto;
     }
-    add(of_channel, "");
-    return numbers;
+    return std::min(query.range.after, query.range.upto);
+  }
+
+  /// Must be the first read of its transaction, so that the snapshot contains every block in the plan.
+  log_index::Candidates find(const std::vector<std::string>& channels, const log_index::Query& query) {
+    auto plan = index->plan(channels, query);
+    visibility.refresh();
+    return blocks.find(std::move(plan));
   }
 };
 
 EventReader::EventReader(std::string path, const Tag& tag) : path_(std::move(path)), tag_(tag) {}
 EventReader::~EventReader() = default;
 
-Result<std::shared_ptr<EventReader>> EventReader::open(const std::string& path, const Tag& tag) {
+Result<std::shared_ptr<EventReader>> EventReader::open(const std::string& path, const Tag& tag,
+                                                       std::shared_ptr<ChannelIndex> index) {
   return guarded(path, [&] {
     std::shared_ptr<EventReader> reader(new EventReader(path, tag));
-    reader->database_ = std::make_unique<Database>(path);
+    reader->database_ = std::make_unique<Database>(path, std::move(index));
     return reader;
   });
 }
 
-Result<Page> EventReader::read(std::uint64_t after, std::size_t most) {
+Result<Page> EventReader::read(std::uint64_t after, std::size_t limit) {
   return guarded(path_, [&] {
-    Page page;
-    SQLite::Transaction moment(database_->connection);
-    Collector collector(tag_, most, database_->deleted);
-    StatementRun rows(database_->of_all, after, most);
-    collector.add(rows);
-    page.batch = collector.take();
-    page.upto = std::max(after, collector.last());
-    return page;
+    Collector collector(tag_, limit, database_->visibility);
+    database_->collectAll({after, kMaxNumber}, collector);
+    return Page{collector.take(), std::max(after, collector.last())};
   });
 }
 
 Result<Page> EventReader::read(const std::vector<std::string>& channels, std::uint64_t after, std::uint64_t until,
-                               std::size_t most) {
+                               std::size_t limit) {
   return guarded(path_, [&] {
-    Page page;
-    page.upto = until;
-    // All queries see the file at the same moment.
-    SQLite::Transaction moment(database_->connection);
-    Collector collector(tag_, most, database_->deleted);
-    const auto add = [&](std::uint64_t from, std::uint64_t to) {
-      StatementRun rows(database_->of_every, from, to, most);
-      return collector.add(rows);
-    };
-    if (std::ranges::find(channels, kEveryChannel) != channels.end()) {
-      if (!add(after, until)) page.upto = collector.last();
-    } else {
-      const auto numbers = database_->firstNumbers(channels, after, until, most);
-      if (numbers.size() == most) page.upto = *numbers.rbegin();
-      if (!std::ranges::all_of(numbers, [&](auto number) { return add(number - 1, number); }))
-        page.upto = collector.last();
-    }
-    StatementRun log(database_->lost);
-    page.lost = log.next() ? log.number(0) : 0;
-    page.batch = collector.take();
-    return page;
+    Collector collector(tag_, limit, database_->visibility);
+    const log_index::Range range{after, std::min(until, kMaxNumber)};
+    const auto upto = std::ranges::find(channels, kEveryChannel) != channels.end()
+                          ? database_->collectAll(range, collector)
+                          : database_->collect(channels, {{}, range, limit}, collector);
+    // `lost` is read after the events, so that it covers whatever was trimmed in the meantime.
+    return Page{collector.take(), upto == range.upto ? until : upto, selectNumber(database_->lost)};
   });
 }
 
 Result<std::uint64_t> EventReader::beforeLast(const std::vector<std::string>& channels, std::uint64_t until,
                                               std::size_t count) {
   return guarded(path_, [&]() -> std::uint64_t {
-    std::set<std::uint64_t> numbers;  // an event of several channels counts once
-    const auto add = [&](std::string_view channel) {
-      StatementRun rows(database_->last_numbers, channel, until, count);
-      while (rows.next()) {
-        if (numbers.size() == count && rows.number(0) < *numbers.begin()) return;
-        numbers.insert(rows.number(0));
-        if (numbers.size() > count) numbers.erase(numbers.begin());
+    constexpr std::size_t kCandidatesPerStep = 1024;
+    const ChannelNames names(channels.begin(), channels.end());
+    log_index::Query query{{}, {0, std::min(until, kMaxNumber)}, kCandidatesPerStep, log_index::Direction::Backward};
+    while (!query.range.empty()) {
+      const SQLite::Transaction snapshot(database_->connection);
+      const auto found = database_->find(channels, query);
+      for (const auto& location : found.locations) {
+        if (!location.counted) continue;
+        StatementRun row(database_->counted, location.number);
+        if (row.next() && database_->visibility.isFor(names, row) && --count == 0) return location.number - 1;
       }
-    };
-    for (const auto& channel : channels) add(channel);
-    add("");
-    return numbers.size() < count ? 0 : *numbers.begin() - 1;
+      query.range.upto = found.range.after;
+    }
+    return 0;
   });
 }
 

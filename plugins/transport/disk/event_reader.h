@@ -8,31 +8,34 @@
 
 #include "sse/event.h"
 #include "sse/result.h"
+#include "transport/disk/channel_index.h"
 
 namespace sse::disk {
 
 struct Page {
-  EventBatch batch;        ///< in the order of numbers
-  std::uint64_t upto = 0;  ///< nothing is left out up to this number
-  std::uint64_t lost = 0;  ///< events up to this number may have been deleted as the oldest
+  EventBatch batch;        ///< in the order of their numbers
+  std::uint64_t upto = 0;  ///< no event up to this number is missing from the page
+  std::uint64_t lost = 0;  ///< events up to this number may have been deleted by retention
 };
 
-/// Reads a file of events while an EventFile writes it. Every call blocks, so it belongs on a worker thread, one call
-/// at a time. Errors as of `Failure`.
+/// Reads the database while an EventFile writes it. Every call blocks, so use it on a worker thread, one call at a
+/// time. `Failure` lists the errors.
 class EventReader {
  public:
-  /// `tag` names the file in the ids of its events.
-  static Result<std::shared_ptr<EventReader>> open(const std::string& path, const Tag& tag);
+  /// `tag` and `index` are those of the EventFile.
+  static Result<std::shared_ptr<EventReader>> open(const std::string& path, const Tag& tag,
+                                                   std::shared_ptr<ChannelIndex> index);
   ~EventReader();
   EventReader(const EventReader&) = delete;
   EventReader& operator=(const EventReader&) = delete;
 
-  /// The first `most` events of all channels after number `after`; `upto` is `after` if there are no more.
-  Result<Page> read(std::uint64_t after, std::size_t most);
-  /// The first `most` events of `channels` and of those to all channels, after number `after` and up to `until`.
+  /// Up to `limit` events of all channels after number `after`. The page's `upto` is `after` if there are no more.
+  Result<Page> read(std::uint64_t after, std::size_t limit);
+  /// Up to `limit` events of `channels`, and to all channels, after number `after` and up to `until`. The page may end
+  /// early, and may even be empty, but its `upto` always advances.
   Result<Page> read(const std::vector<std::string>& channels, std::uint64_t after, std::uint64_t until,
-                    std::size_t most);
-  /// The number before the last `count` events of `channels` and of those to all channels, up to number `until`; 0 if
+                    std::size_t limit);
+  /// The number before the last `count` events of `channels`, and to all channels, up to number `until`. Returns 0 if
   /// there are fewer.
   Result<std::uint64_t> beforeLast(const std::vector<std::string>& channels, std::uint64_t until, std::size_t count);
 

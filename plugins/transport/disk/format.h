@@ -1,14 +1,38 @@
 #pragma once
 
 #include <SQLiteCpp/Database.h>
+#include <cstdint>
+#include <string>
+#include <string_view>
 
-/// What the database looks like; README.md explains it. Everything throws as `Failure` says.
+#include "sse/event.h"
+
+/// The schema of the database, which README.md documents. Functions throw as described at `Failure`.
 namespace sse::disk {
 
-/// False: the database is empty. Throws Code::Unsupported if a newer version or another program wrote it.
-bool recognise(SQLite::Database& database);
+/// The greatest number that SQLite can store.
+inline constexpr std::uint64_t kMaxNumber = INT64_MAX;
 
-/// Makes the tables that are missing. `all`: in an empty database.
-void makeTables(SQLite::Database& database, bool all);
+/// Returns false if the database is empty. Throws Code::Unsupported if a newer version or another program wrote it.
+bool recognize(SQLite::Database& database);
+
+/// Creates the missing tables, and drops the SQL index by channel that version 0.2.0 and the previews maintain. Writes
+/// nothing if the schema is current.
+void createTables(SQLite::Database& database, bool is_new);
+/// Replaces the older versions' index of all keys with one of the keys of inputs, in one transaction. Either index
+/// serves the same queries, so the file stays usable if this fails.
+void replaceKeyIndex(SQLite::Database& database);
+
+/// The seed of the channel index's hash. It is not the epoch, which changes when a backup is restored.
+[[nodiscard]] std::string indexSeed(SQLite::Database& database);
+
+/// The value of the column `time` for a new event: microseconds since the Unix epoch.
+[[nodiscard]] std::int64_t nowUs();
+/// Interprets the column `kind`. A kind that only a later version knows is a hole, so readers receive a gap.
+[[nodiscard]] EventKind kindOf(std::uint64_t column);
+/// Whether events of this kind list all their channels in the column `channel`, and have rows in `also`.
+[[nodiscard]] inline bool hasChannelList(EventKind kind) { return kind > EventKind::Hole; }
+/// Points the channels of `event` into the text of the column `channel`. The event's kind must be set.
+void setChannels(EventView& event, std::string_view column);
 
 }  // namespace sse::disk

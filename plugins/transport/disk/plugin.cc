@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unistd.h>
@@ -17,44 +18,43 @@
 #include "sse/transport.h"
 #include "transport/disk/event_file.h"
 #include "transport/disk/event_reader.h"
+#include "transport/disk/status_reporter.h"
 #include "transport/disk/value_file.h"
 
 namespace sse::disk {
 namespace {
 
-constexpr std::uint64_t kNewest = 200'000;  ///< events that are read at start; history.* says what of them stays
-constexpr std::size_t kFirstPage = 4096;
-
-constexpr std::size_t kGroup = 1UL << 20;  ///< bytes of events that are written together, about
-constexpr Duration kPause{1'000};
-constexpr Duration kPatience{10'000};
-
-/// True if another try with the same connection is of no use.
-bool isLasting(const Error& error) { return error.code == Code::NotFound || error.code == Code::Conflict; }
-
+constexpr std::uint64_t kNewest = 200'000;  ///< events that are read at startup; `history.*` limits how many are kept
+constexpr std::size_t kStartupPage = 4096;
 constexpr std::size_t kPage = 256;
-constexpr std::size_t kMostCounted = 100'000;  ///< events that `?last=N` goes back
+constexpr std::size_t kMaxCounted = 100'000;  ///< how far `?last=N` goes back
 
-Result<OlderEventsRead> answerTo(EventReader& file, const OlderEventsWanted& wanted) {
-  OlderEventsRead answer{.ticket = wanted.ticket};
+constexpr std::size_t kGroupBytes = 1UL << 20;  ///< approximate limit of the events in one transaction
+constexpr Duration kInterval{1'000};            ///< between maintenance runs, and between attempts to open the file
+constexpr Duration kStallTimeout{10'000};
+
+/// Whether the file must be reopened after this error.
+bool needsReopen(const Error& error) { return error.code == Code::NotFound || error.code == Code::Conflict; }
+
+Result<OlderEventsRead> readOlder(EventReader& file, const OlderEventsWanted& wanted) {
+  OlderEventsRead response{.ticket = wanted.ticket};
   if (wanted.last > 0) {
-    auto before = file.beforeLast(wanted.channels, wanted.until, std::min(wanted.last, kMostCounted));
+    auto before = file.beforeLast(wanted.channels, wanted.until, std::min(wanted.last, kMaxCounted));
     if (!before) return before.error();
-    answer.upto = *before;
-    return answer;
+    response.upto = *before;
+    return response;
   }
   auto page = file.read(wanted.channels, wanted.after, wanted.until, kPage);
   if (!page) return page.error();
-  answer.batch = std::move(page->batch);
-  answer.upto = page->upto;
-  answer.lost = page->lost;
-  return answer;
+  response.batch = std::move(page->batch);
+  response.upto = page->upto;
+  response.lost = page->lost;
+  return response;
 }
 
-/// Keeps the events of one node in a file. A publish is written to the file first, goes from there into the node's
-/// journal, and is answered then. What is published while the file is written is the next group: one transaction and
-/// one sync for all of it, up to a size. Lives on the control thread. The file is touched on workers only, by at most
-/// one call that writes and one that reads.
+/// Stores the events of one node in a file. A publish is written to the file, appended to the node's journal, and then
+/// acknowledged. Publishes that arrive during a write form the next *group*, which shares one transaction and one sync.
+/// Lives on the control thread. Only workers access the file, with at most one call that writes and one that reads.
 class Disk final : public Transport {
  public:
   Result<void> configure(Host& host, std::string_view settings_json) override {
@@ -63,13 +63,18 @@ class Disk final : public Transport {
     const auto folder = settings.string("disk.path");
     std::error_code ignored;
     if (!std::filesystem::is_directory(folder, ignored))
-      return invalid("disk.path: expected a folder, got \"" + folder + "\"; make it, or name another one");
+      return invalid("disk.path: expected an existing directory, got \"" + folder +
+                     "\"; create it, or set another path");
     if (::access(folder.c_str(), W_OK | X_OK) != 0)
-      return invalid("disk.path: " + folder + ": expected a folder that this user may write to");
+      return invalid("disk.path: " + folder +
+                     ": expected a directory that this user may write to; fix its owner or permissions");
     terms_ = {.path = folder + "/events.db",
               .sync = settings.string("disk.sync") == "always" ? Sync::Always : Sync::Second,
               .max_age = settings.duration("disk.max_age"),
-              .max_bytes = settings.size("disk.max_size")};
+              .max_bytes = settings.size("disk.max_size"),
+              .index_span = static_cast<std::uint64_t>(settings.integer("disk.index_span")),
+              .max_keys = static_cast<std::size_t>(settings.integer("disk.max_keys"))};
+    reporter_.emplace(host);
     values_ = std::make_shared<ValueFile>(folder + "/values.db");
     return {};
   }
@@ -116,24 +121,24 @@ class Disk final : public Transport {
             .values = true};
   }
 
-  /// Ready from the first time that the events of the file are in the journal: an outage later must not take the node
-  /// out of its balancer, as streams go on.
+  /// The node is ready once the stored events are in the journal. A later outage must not remove it from its load
+  /// balancer, because its streams keep working.
   [[nodiscard]] Readiness ready() const override {
     if (started_) return {};
-    return {false, problem_.empty() ? "the events in " + terms_.path + " are being read" : problem_};
+    return {false, problem_.empty() ? "loading the events in " + terms_.path : problem_};
   }
 
  private:
   using File = std::shared_ptr<EventFile>;
   using Reader = std::shared_ptr<EventReader>;
   using Group = std::vector<EventsOffered>;
-  static constexpr std::size_t kMostTogether = SIZE_MAX;
+  static constexpr std::size_t kUnlimited = SIZE_MAX;
 
   /// Runs `work` on a worker, and then calls `done` here with what it returned, unless the plugin has stopped.
   template <typename Work, typename Done>
   void onWorker(Work work, Done done) {
     using Outcome = decltype(work());
-    const auto outcome = std::make_shared<Outcome>(Error{Code::Unavailable, "too many calls wait for a worker thread"});
+    const auto outcome = std::make_shared<Outcome>(Error{Code::Unavailable, "the queue of the worker threads is full"});
     host_->offload([work = std::move(work), outcome]() mutable { *outcome = work(); },
                    [alive = std::weak_ptr<bool>(alive_), outcome, done = std::move(done)]() mutable {
                      if (!alive.expired()) done(std::move(*outcome));
@@ -157,7 +162,7 @@ class Disk final : public Transport {
         [terms = terms_]() -> Result<Files> {
           auto writer = EventFile::open(terms);
           if (!writer) return writer.error();
-          auto reader = EventReader::open(terms.path, (*writer)->tag());
+          auto reader = EventReader::open(terms.path, (*writer)->tag(), (*writer)->index());
           if (!reader) return reader.error();
           return Files{*writer, *reader};
         },
@@ -169,6 +174,7 @@ class Disk final : public Transport {
 
   void opened(const File& file, const Reader& reader) {
     setFile(file, reader);
+    reporter_->report(file->takeStatus());
     file->keeps_old = copy_lags_;
     if (delivered_.origin != file->tag()) {
       const auto oldest = file->last() > kNewest ? file->last() - kNewest : 0;
@@ -178,9 +184,9 @@ class Disk final : public Transport {
     fill(delivered_.number);
   }
 
-  /// Hands over the events of the file, a page at a time.
+  /// Loads the stored events into the journal, one page at a time.
   void fill(std::uint64_t after) {
-    onWorker([file = reader_, after] { return file->read(after, kFirstPage); },
+    onWorker([file = reader_, after] { return file->read(after, kStartupPage); },
              [this, after](Result<Page> page) {
                if (!page) return fail(page.error());
                const auto upto = page->upto;
@@ -197,32 +203,33 @@ class Disk final : public Transport {
     work();
   }
 
-  /// Looks again every second, at a new file if this one was damaged.
+  /// Closes the file and reopens it after a second. A damaged file is replaced.
   void fail(const Error& error) {
-    tell(error);
+    reportFailure(error);
     current_ = false;
     setFile({}, {});
     if (error.code == Code::Conflict) {
       EventFile::setAside(terms_.path);
-      host_->log().write(Level::Error, "disk-damaged", "a new file is begun, the damaged one is kept beside it",
+      host_->log().write(Level::Error, "disk-damaged",
+                         "the event database is corrupt; keeping it and creating a new one",
                          {{"kept", terms_.path + ".damaged"}});
     }
-    timer_ = host_->loop().after(kPause, [this] { open(); });
+    timer_ = host_->loop().after(kInterval, [this] { open(); });
     work();
   }
 
-  /// Told once, and withdrawn when the file takes events again.
-  void tell(const Error& error) {
+  /// Logs each problem once. The warning stays until the file accepts events again.
+  void reportFailure(const Error& error) {
     if (std::exchange(problem_, error.text) == error.text) return;
-    host_->log().write(Level::Error, "disk-failed", "events cannot be stored: publishes get 503, streams go on",
-                       {{"what", error.text}});
+    host_->log().write(Level::Error, "disk-failed",
+                       "events cannot be stored; publishes return 503, and streams stay open", {{"what", error.text}});
     warnings_.tell(*host_, {"disk-failed", "events cannot be stored: " + error.text, terms_.path});
     host_->bus().publish(LogAvailabilityChanged{false});
   }
 
-  void withdraw() {
+  void reportRecovery() {
     if (std::exchange(problem_, {}).empty()) return;
-    host_->log().write(Level::Info, "disk-back", "events are stored again", {});
+    host_->log().write(Level::Info, "disk-back", "events can be stored again", {});
     warnings_.withdraw("disk-failed", terms_.path);
     host_->bus().publish(LogAvailabilityChanged{true});
   }
@@ -241,7 +248,7 @@ class Disk final : public Transport {
     if (writing_) return;
     began_ = host_->loop().now();
     if (!current_) {
-      refuse(std::exchange(offered_, {}), problem_.empty() ? "the file is being opened" : problem_);
+      reject(std::exchange(offered_, {}), problem_.empty() ? "the event database is not open yet" : problem_);
     } else if (maintenance_due_ && (wrote_ || offered_.empty())) {
       wrote_ = false;
       runMaintenance();
@@ -255,7 +262,7 @@ class Disk final : public Transport {
   [[nodiscard]] Group nextGroup() {
     std::size_t bytes = 0;
     std::size_t count = 0;
-    while (count < offered_.size() && count < most_ && bytes < kGroup) {
+    while (count < offered_.size() && count < group_limit_ && bytes < kGroupBytes) {
       for (const auto& event : offered_[count++].batch.events) bytes += event.body.size() + event.idempotency.size();
     }
     const auto end = offered_.begin() + static_cast<std::ptrdiff_t>(count);
@@ -264,7 +271,7 @@ class Disk final : public Transport {
     return group;
   }
 
-  /// If there is no room for all of a group, there may be some for half of it.
+  /// A group that does not fit on the disk is retried in halves.
   void write() {
     const auto group = std::make_shared<const Group>(nextGroup());
     writing_ = true;
@@ -278,22 +285,22 @@ class Disk final : public Transport {
         [this, group](const Result<std::vector<Stored>>& stored) {
           writing_ = false;
           if (stored) {
-            most_ = kMostTogether;
+            group_limit_ = kUnlimited;
             acknowledge(*group, *stored);
           } else if (stored.error().code == Code::LimitReached && group->size() > 1) {
-            most_ = group->size() / 2;
+            group_limit_ = group->size() / 2;
             maintenance_due_ = true;
             offered_.insert(offered_.begin(), group->begin(), group->end());
           } else {
-            tell(stored.error());
-            refuse(*group, stored.error().text);
-            if (isLasting(stored.error())) return fail(stored.error());
+            reportFailure(stored.error());
+            reject(*group, stored.error().text);
+            if (needsReopen(stored.error())) return fail(stored.error());
           }
           work();
         });
   }
 
-  /// The journal gets the events before their publishers get an answer.
+  /// The journal receives the events before their publishers receive a response.
   void acknowledge(const Group& group, const std::vector<Stored>& stored) {
     EventsTaken taken;
     EventBatch batch;
@@ -304,7 +311,9 @@ class Disk final : public Transport {
       for (std::size_t i = 0; i < each.batch.events.size(); ++i, ++at) {
         const Identity id{delivered_.origin, stored[at].number};
         taken.outcomes.push_back({.ticket = each.first + i, .id = id, .repeated = stored[at].repeated});
-        if (stored[at].number == 0) taken.outcomes.back().problem = {Code::Conflict, "the key has another content"};
+        if (stored[at].number == 0)
+          taken.outcomes.back().problem = {Code::Conflict,
+                                           "the idempotency key was already used for different content"};
         if (stored[at].repeated) continue;
         batch.events.push_back(each.batch.events[i]);
         batch.events.back().id = id;
@@ -315,7 +324,7 @@ class Disk final : public Transport {
     host_->bus().publish(std::move(taken));
   }
 
-  void refuse(const Group& group, const std::string& problem) {
+  void reject(const Group& group, const std::string& problem) {
     if (group.empty()) return;
     EventsTaken taken;
     for (const auto& each : group) {
@@ -325,40 +334,40 @@ class Disk final : public Transport {
     host_->bus().publish(std::move(taken));
   }
 
-  /// Questions that came meanwhile are answered together.
+  /// Requests that arrive during a read are served together by the next one.
   void read() {
     if (reading_ || wanted_.empty()) return;
     const auto wanted = std::make_shared<const std::vector<OlderEventsWanted>>(std::exchange(wanted_, {}));
     reading_ = true;
     onWorker(
         [file = reader_, wanted]() -> Result<std::vector<OlderEventsRead>> {
-          if (!file) return Error{Code::Unavailable, "the file is not open"};
-          std::vector<OlderEventsRead> answers;
+          if (!file) return Error{Code::Unavailable, "the event database is not open"};
+          std::vector<OlderEventsRead> pages;
           for (const auto& each : *wanted) {
-            auto answer = answerTo(*file, each);
-            if (!answer) return answer.error();
-            answers.push_back(std::move(*answer));
+            auto page = readOlder(*file, each);
+            if (!page) return page.error();
+            pages.push_back(std::move(*page));
           }
-          return answers;
+          return pages;
         },
-        [this, wanted](Result<std::vector<OlderEventsRead>> answers) {
+        [this, wanted](Result<std::vector<OlderEventsRead>> pages) {
           reading_ = false;
-          if (answers) {
-            for (auto& each : *answers) host_->bus().publish(std::move(each));
+          if (pages) {
+            for (auto& each : *pages) host_->bus().publish(std::move(each));
           } else {
             for (const auto& each : *wanted)
               host_->bus().publish(OlderEventsRead{.ticket = each.ticket, .failed = true});
-            if (current_ && isLasting(answers.error())) fail(answers.error());
+            if (current_ && needsReopen(pages.error())) fail(pages.error());
           }
           read();
         });
   }
 
   void scheduleMaintenance() {
-    timer_ = host_->loop().after(kPause, [this] {
+    timer_ = host_->loop().after(kInterval, [this] {
       scheduleMaintenance();
-      if (writing_ && host_->loop().now() - began_ > kPatience)
-        tell({Code::Timeout, terms_.path + ": the disk has not answered for 10 s"});
+      if (writing_ && host_->loop().now() - began_ > kStallTimeout)
+        reportFailure({Code::Timeout, terms_.path + ": the disk has not responded for 10 s"});
       maintenance_due_ = true;
       work();
     });
@@ -369,9 +378,10 @@ class Disk final : public Transport {
     onWorker([file = writer_] { return file->runMaintenance(); },
              [this](const Result<bool>& more) {
                writing_ = false;
+               if (writer_) reporter_->report(writer_->takeStatus());
                maintenance_due_ = more && *more;
-               if (!more && isLasting(more.error())) return fail(more.error());
-               more ? withdraw() : tell(more.error());
+               if (!more && needsReopen(more.error())) return fail(more.error());
+               more ? reportRecovery() : reportFailure(more.error());
                work();
              });
   }
@@ -397,16 +407,17 @@ class Disk final : public Transport {
   std::vector<EventsOffered> offered_;     ///< the next group to write
   std::vector<OlderEventsWanted> wanted_;  ///< to be read next
   Identity delivered_;                     ///< the journal has the events of this file up to here
-  std::size_t most_ = kMostTogether;       ///< publishes to write next
+  std::size_t group_limit_ = kUnlimited;   ///< maximum number of publishes in the next group
   bool writing_ = false;
-  Clock::time_point began_;       ///< the last write
-  bool wrote_ = false;            ///< was a write the last that the writer did?
-  bool maintenance_due_ = false;  ///< is there something to delete, or to make safe?
+  Clock::time_point began_;  ///< when the writer started its current call
+  bool wrote_ = false;       ///< the writer's last call was a write, not maintenance
+  bool maintenance_due_ = false;
   bool reading_ = false;
-  bool current_ = false;  ///< everything in the file is in the journal, and the file takes events
-  bool started_ = false;  ///< that was so once
-  std::string problem_;   ///< why events cannot be stored; empty: they can
+  bool current_ = false;  ///< everything in the file is in the journal, and the file accepts events
+  bool started_ = false;  ///< `current_` has been true at least once
+  std::string problem_;   ///< why events cannot be stored, or empty
   StandingWarnings warnings_;
+  std::optional<StatusReporter> reporter_;
 };
 
 constexpr Option kOptions[] = {
@@ -431,6 +442,19 @@ constexpr Option kOptions[] = {
      .help = "when events are synced to disk so that they survive a power failure: before the publish request returns "
              "(always), or within one second (second)",
      .choices = "always,second"},
+    {.key = "disk.max_keys",
+     .type = OptionType::Integer,
+     .default_text = "10000000",
+     .help = "maximum number of idempotency keys from the last two minutes that the node remembers, at about 16 bytes "
+             "of memory each",
+     .min = 1,
+     .max = 1'000'000'000},
+    {.key = "disk.index_span",
+     .type = OptionType::Integer,
+     .default_text = "65536",
+     .help = "number of events per block of the channel index; small values are meant for tests",
+     .min = 1,
+     .max = 1 << 20},
 };
 
 }  // namespace

@@ -125,7 +125,7 @@ class PageFile {
     if (index >= 0) ::close(index);
     int status = 0;
     while (child > 0 && ::waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
-    if (child < 0 || status != 0) throw Failure{{Code::System, "the WAL cannot be written back"}};
+    if (child < 0 || status != 0) throw Failure{{Code::System, "cannot checkpoint the write-ahead log"}};
   }
 
  private:
@@ -162,7 +162,7 @@ class PageFile {
     const auto newer = newer_.find(page);
     auto bytes = newer != newer_.end() ? bytesAt(wal_, newer->second, kPageBytes)
                                        : bytesAt(file_, static_cast<std::int64_t>((page - 1) * kPageBytes), kPageBytes);
-    if (bytes.size() < kPageBytes) throw Failure{{Code::Conflict, "a page is missing"}};
+    if (bytes.size() < kPageBytes) throw Failure{{Code::Conflict, "a database page is missing"}};
     return bytes;
   }
 
@@ -182,7 +182,7 @@ class FullFile {
 
   void makeRoom(std::uint64_t wanted) {
     constexpr int kMostTries = 64;
-    if (!recognise(*connection_)) return;
+    if (!recognize(*connection_)) return;
     for (int i = 0; i < kMostTries; ++i) {
       const bool written = writeBack();
       volume_.refresh();
@@ -221,7 +221,7 @@ class FullFile {
       if (exception.getErrorCode() != SQLITE_FULL) throw;
       return false;
     }
-    if (busy) throw Failure{{Code::Unavailable, "another program reads it"}};
+    if (busy) throw Failure{{Code::Unavailable, "another program is reading the database"}};
     return true;
   }
 

@@ -15,18 +15,18 @@ struct sqlite3;
 
 namespace sse::disk {
 
-/// How the classes of this folder fail: inside they throw, as SQLite's wrapper does, and nothing thrown leaves them.
+/// The classes in this folder throw internally, as SQLite's wrapper does, and return errors to the plugin:
 /// Code::LimitReached if the disk is full, Code::NotFound if the file was deleted, Code::Conflict if it is damaged,
-/// Code::Unavailable if another node has it, Code::Unsupported if a newer version or another program wrote it,
-/// Code::System for everything else.
+/// Code::Unavailable if another node has locked it, Code::Unsupported if a newer version or another program wrote it,
+/// and Code::System for everything else.
 struct Failure {
   Error error;
 };
 
-/// What SQLite's error means. `database` knows what the system said; null: nobody does. [any]
+/// Translates an error of SQLite. `database` supplies the system's error number, and may be null. [any]
 Error errorOf(const SQLite::Exception& exception, sqlite3* database);
 
-/// Calls `call`, and gives what it returns or the error that it throws, with the path of the file in front. [any]
+/// Returns the result of `call`, or the error that it throws with `path` as a prefix. [any]
 template <typename Call>
 auto guarded(const std::string& path, Call call, sqlite3* database = nullptr) -> Result<decltype(call())> {
   try {
@@ -45,36 +45,41 @@ auto guarded(const std::string& path, Call call, sqlite3* database = nullptr) ->
 }
 
 /// How long a connection waits for another one to the same file.
-inline constexpr int kPatienceMs = 1'000;
+inline constexpr int kBusyTimeoutMs = 1'000;
 
-/// Bytes that are no text. None are stored as NULL.
+/// Binary data, which is NULL if empty. It is not copied, so it must outlive the StatementRun.
 struct Blob {
   std::string_view bytes;
 };
 
-/// Text, of which none is stored as NULL.
+/// Text for a parameter written as `CAST(? AS TEXT)`. It is not copied, so it must outlive the StatementRun.
+struct BorrowedText {
+  std::string_view text;
+};
+
+/// Text that is NULL if empty.
 struct OptionalText {
   std::string_view text;
 };
 
-/// One run of a prepared statement, with the values of its `?` in order. It ends with this object, as an open one would
-/// hold up others. Everything throws SQLite::Exception.
+/// One execution of a prepared statement, with the values of its parameters in order. The destructor resets the
+/// statement, which would otherwise keep its transaction open. Methods throw SQLite::Exception.
 class StatementRun {
  public:
   template <typename... Values>
   explicit StatementRun(SQLite::Statement& statement, const Values&... values) : statement_(statement) {
-    [[maybe_unused]] int place = 0;
-    (bind(++place, values), ...);
+    [[maybe_unused]] int index = 0;
+    (bind(++index, values), ...);
   }
   ~StatementRun() { statement_.tryReset(); }
   StatementRun(const StatementRun&) = delete;
   StatementRun& operator=(const StatementRun&) = delete;
 
-  /// Runs a statement that returns no rows. Gives the number of rows that it changed.
+  /// Runs a statement that returns no rows. Returns the number of rows that it changed.
   int finish() { return statement_.exec(); }
-  /// Goes to the next row; false: there is none.
+  /// Advances to the next row. Returns false if there is none.
   bool next() { return statement_.executeStep(); }
-  /// Columns of this row count from 0. Views are good until `next`.
+  /// Columns are numbered from 0. Views are valid until `next`.
   [[nodiscard]] std::uint64_t number(int column) const {
     return static_cast<std::uint64_t>(statement_.getColumn(column).getInt64());
   }
@@ -85,19 +90,29 @@ class StatementRun {
 
  private:
   template <std::integral Number>
-  void bind(int place, Number number) {
-    statement_.bind(place, static_cast<std::int64_t>(number));
+  void bind(int index, Number number) {
+    statement_.bind(index, static_cast<std::int64_t>(number));
   }
-  void bind(int place, std::string_view text) { statement_.bind(place, std::string(text)); }
-  void bind(int place, const OptionalText& value) {
-    value.text.empty() ? statement_.bind(place) : bind(place, value.text);
+  void bind(int index, std::string_view text) { statement_.bind(index, std::string(text)); }
+  void bind(int index, const OptionalText& value) {
+    value.text.empty() ? statement_.bind(index) : bind(index, value.text);
   }
-  void bind(int place, const Blob& blob) {
-    if (blob.bytes.empty()) return statement_.bind(place);
-    statement_.bind(place, blob.bytes.data(), static_cast<int>(blob.bytes.size()));
+  void bind(int index, const Blob& blob) {
+    if (blob.bytes.empty()) return statement_.bind(index);
+    statement_.bindNoCopy(index, blob.bytes.data(), static_cast<int>(blob.bytes.size()));
+  }
+  void bind(int index, const BorrowedText& value) {
+    statement_.bindNoCopy(index, value.text.empty() ? "" : value.text.data(), static_cast<int>(value.text.size()));
   }
 
   SQLite::Statement& statement_;
 };
+
+/// The first column of the first row of a query, or 0 if there is no row.
+template <typename... Values>
+std::uint64_t selectNumber(SQLite::Statement& query, const Values&... values) {
+  StatementRun row(query, values...);
+  return row.next() ? row.number(0) : 0;
+}
 
 }  // namespace sse::disk

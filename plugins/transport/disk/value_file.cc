@@ -23,7 +23,7 @@ bool hasMoved(const SQLite::Database& database) {
 
 void ValueFile::open() {
   database_.reset();
-  database_ = std::make_unique<SQLite::Database>(path_, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE, kPatienceMs);
+  database_ = std::make_unique<SQLite::Database>(path_, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE, kBusyTimeoutMs);
   database_->exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = 4194304");
   database_->exec("CREATE TABLE IF NOT EXISTS value (channel TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID");
 }
@@ -32,7 +32,7 @@ void ValueFile::open() {
 template <typename Work>
 Result<CopyAnswered> ValueFile::attempt(Work work) {
   const std::unique_lock lock(mutex_, std::try_to_lock);
-  if (!lock) return Error{Code::Timeout, path_ + ": the disk does not answer"};
+  if (!lock) return Error{Code::Timeout, path_ + ": the disk is not responding"};
   auto outcome = guarded(path_, [&] {
     if (!database_ || hasMoved(*database_)) open();
     return work();
@@ -71,7 +71,7 @@ Result<CopyAnswered> ValueFile::answer(const CopyWanted& wanted) {
 Result<CopyAnswered> ValueFile::answer(const CopyOffered& offered) {
   return attempt([&]() -> CopyAnswered {
     SQLite::Transaction whole(*database_, SQLite::TransactionBehavior::IMMEDIATE);
-    if (state() != offered.version) return {offered.ticket, Error{Code::Conflict, "it is another file"}};
+    if (state() != offered.version) return {offered.ticket, Error{Code::Conflict, "the file was replaced"}};
     SQLite::Statement put(*database_, "INSERT OR REPLACE INTO value VALUES (?, ?)");
     SQLite::Statement erase(*database_, "DELETE FROM value WHERE channel = ?");
     for (const auto& [channel, bytes] : offered.rows) {

@@ -1,85 +1,16 @@
 #include "transport/disk/event_file.h"
 
-#include <SQLiteCpp/Database.h>
-#include <SQLiteCpp/Statement.h>
-#include <algorithm>
 #include <doctest/doctest.h>
 #include <filesystem>
-#include <stdlib.h>
 #include <string>
 #include <vector>
 
-#include "transport/disk/event_reader.h"
+#include "plugins/transport/disk/folder.h"
 
 using namespace sse;
 using namespace sse::disk;
+using namespace sse::disk::testing;
 using namespace std::chrono_literals;
-
-namespace {
-
-/// A folder with a file that is opened as often as a test likes.
-struct Folder {
-  Folder() {
-    std::string pattern = std::filesystem::temp_directory_path() / "sse-file-XXXXXX";
-    REQUIRE(::mkdtemp(pattern.data()) != nullptr);
-    path = pattern;
-  }
-  ~Folder() { std::filesystem::remove_all(path); }
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
-
-  [[nodiscard]] std::shared_ptr<EventFile> open(Duration max_age = 24h, std::uint64_t max_bytes = 1UL << 30) const {
-    auto file = EventFile::open({path + "/events.db", Sync::Always, max_age, max_bytes});
-    REQUIRE_MESSAGE(file.ok(), (file.ok() ? "" : file.error().text));
-    return *file;
-  }
-
-  [[nodiscard]] std::shared_ptr<EventReader> read(const EventFile& file) const {
-    auto reader = EventReader::open(path + "/events.db", file.tag());
-    REQUIRE(reader.ok());
-    return *reader;
-  }
-
-  /// Runs SQL as another program would. Gives the number that it selects, or 0.
-  std::int64_t count(const char* sql) const {
-    SQLite::Database database(path + "/events.db", SQLite::OPEN_READWRITE, 1000);
-    SQLite::Statement statement(database, sql);
-    return statement.executeStep() ? statement.getColumn(0).getInt64() : 0;
-  }
-
-  std::string path;
-};
-
-EventView event(std::string_view channel, std::string_view body, std::string_view key = {}) {
-  EventView out;
-  out.channel = channel;
-  out.body = body;
-  out.idempotency = key;
-  return out;
-}
-
-EventView deletionOf(std::string_view channel) {
-  auto out = event(channel, "");
-  out.kind = EventKind::DeleteChannel;
-  return out;
-}
-
-std::uint64_t add(EventFile& file, const EventView& one) {
-  const auto stored = file.append({&one, 1});
-  REQUIRE(stored.ok());
-  return stored->at(0).number;
-}
-
-std::vector<std::uint64_t> numbersOf(const Result<Page>& page) {
-  REQUIRE(page.ok());
-  std::vector<std::uint64_t> numbers;
-  for (const auto& one : page->batch.events) numbers.push_back(one.id.number);
-  return numbers;
-}
-
-using Numbers = std::vector<std::uint64_t>;
-
-}  // namespace
 
 TEST_CASE("numbers go on after the file was closed, and its tag stays") {
   const Folder folder;

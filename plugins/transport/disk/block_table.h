@@ -1,0 +1,54 @@
+#pragma once
+
+#include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/Statement.h>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "shared/log_index/log_index.h"
+#include "transport/disk/channel_index.h"
+
+namespace sse::disk {
+
+/// The table `index_block`, through one connection. A block is split into rows that fit a database page each, so that
+/// reading a list does not walk a long chain of overflow pages. Used by one thread at a time, and throws as described
+/// at `Failure`.
+class BlockTable {
+ public:
+  BlockTable(SQLite::Database& database, ChannelIndex& index) : db_(database), index_(index) {}
+
+  /// Executes a plan of the index. Make the plan before the transaction's first read, so that its blocks are visible.
+  /// The result's range is empty if a block was damaged or has just been trimmed. The index has then been corrected,
+  /// and the next plan makes progress.
+  [[nodiscard]] log_index::Candidates find(log_index::Plan plan);
+
+  /// The ends of all stored blocks, in ascending order.
+  [[nodiscard]] std::vector<std::uint64_t> list();
+  /// The directory of the block that ends at `upto`, or nothing if it is damaged.
+  [[nodiscard]] std::optional<log_index::Directory> directory(std::uint64_t upto);
+
+  /// Stores a block in place of all that end in its range. Call it in a transaction.
+  void store(const log_index::Block& block);
+  /// Deletes the blocks that end in `range`.
+  void erase(log_index::Range range);
+
+ private:
+  [[nodiscard]] std::string read(std::uint64_t upto, std::size_t offset, std::size_t size);
+  [[nodiscard]] log_index::Candidates scan(const log_index::Plan& plan);
+
+  SQLite::Database& db_;
+  ChannelIndex& index_;
+  SQLite::Statement parts_{db_,
+                           "SELECT part, bytes FROM index_block WHERE upto = ? AND part BETWEEN ? AND ? ORDER BY part"};
+  SQLite::Statement insert_{db_, "INSERT INTO index_block VALUES (?, ?, ?)"};
+  SQLite::Statement erase_{db_, "DELETE FROM index_block WHERE upto > ? AND upto <= ?"};
+  SQLite::Statement oldest_{db_, "SELECT number FROM event WHERE number > ? AND number <= ? ORDER BY number LIMIT ?"};
+  SQLite::Statement newest_{db_,
+                            "SELECT number FROM event WHERE number > ? AND number <= ? ORDER BY number DESC LIMIT ?"};
+  SQLite::Statement lost_{db_, "SELECT lost FROM log"};
+};
+
+}  // namespace sse::disk

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/Statement.h>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "shared/log_index/log_index.h"
+#include "transport/disk/block_table.h"
+#include "transport/disk/channel_index.h"
+
+namespace sse::disk {
+
+/// Loads the index at startup, stores its completed blocks, and rebuilds missing ones from the table `event`.
+///
+/// Each block is stored in a transaction of its own, after its events, and enters the in-memory index only once it is
+/// committed. A crash can therefore only leave events that no block covers, and `load` indexes those again.
+///
+/// Owned by an EventFile. Call it outside of transactions. Throws as described at `Failure`.
+class IndexWriter {
+ public:
+  /// Returns whether the disk has room for that many more bytes.
+  using HasRoom = std::function<bool(std::size_t bytes)>;
+
+  IndexWriter(SQLite::Database& database, ChannelIndex& index, std::uint64_t span, HasRoom has_room)
+      : db_(database), index_(index), blocks_(database, index), span_(span), has_room_(std::move(has_room)) {}
+
+  /// Loads the stored directories, and indexes the later events. `kept` is the range of the log's events.
+  void load(log_index::Range kept);
+  /// Stores the completed blocks, and continues a rebuild for a few milliseconds. Returns true if work remains.
+  bool step(std::uint64_t lost);
+  /// The ranges whose rebuild has started since the last call.
+  [[nodiscard]] std::vector<log_index::Range> takeRepairs() { return std::exchange(repairs_, {}); }
+
+ private:
+  struct Rebuild {
+    log_index::BlockBuilder builder;
+    std::uint64_t upto = 0;
+  };
+
+  template <typename Index>
+  void feed(Index& index, log_index::Range range);
+  bool storeCompleted();
+  bool continueRebuild(std::uint64_t lost);
+  bool store(const log_index::Block& block);
+
+  SQLite::Database& db_;
+  ChannelIndex& index_;
+  BlockTable blocks_;
+  const std::uint64_t span_;
+  const HasRoom has_room_;
+  SQLite::Statement events_{db_,
+                            "SELECT number, kind, channel, body <> '' FROM event WHERE number > ? AND number <= ? "
+                            "ORDER BY number LIMIT ?"};
+  std::optional<Rebuild> rebuild_;
+  std::vector<log_index::Range> repairs_;
+};
+
+}  // namespace sse::disk
