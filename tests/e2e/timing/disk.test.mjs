@@ -1,8 +1,10 @@
 // What takes long with events in a file: a hundred deaths, and a deletion of very many events.
 import assert from 'node:assert/strict';
 import { diskNode, post, sql } from '../../harness/disk.mjs';
+import { killDuringMigration } from '../../harness/disk_history.mjs';
 import { killed } from '../../harness/disk_kills.mjs';
 import { call } from '../../harness/http.mjs';
+import { released } from '../../harness/released.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -42,4 +44,14 @@ scenario(
     assert.equal(sql(node.events, "SELECT count(*) FROM event WHERE channel = 'small'")[0], 300000);
   },
   { seconds: 200 },
+);
+
+released(
+  'both versions serve everything after a kill at any write of the migration',
+  async (stage, release) => {
+    const kills = await killDuringMigration(stage, (point) => point + 1, release);
+    console.log(`note: disk: killed the migration from ${release.commit} at each of ${kills} writes and syncs`);
+    assert.ok(kills > 20);
+  },
+  { only: (release) => release.has('transport-disk'), seconds: 600 },
 );
