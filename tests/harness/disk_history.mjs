@@ -14,7 +14,7 @@ const channels = ['a', 'b', 'c'];
  * A node on `path` that keeps almost nothing in memory, so that subscribers read from the database.
  * @param {object} stage
  * @param {string} path
- * @param {{ release?: { options: object }, disk?: object, env?: object }} [how] Without `release`, blocks have 8 events.
+ * @param {{ release?: { options: object }, disk?: object, env?: object }} [how] This version's span is 8.
  * @returns {Promise<Node>}
  */
 export function readingNode(stage, path, { release, disk, env } = {}) {
@@ -108,8 +108,8 @@ export function revertSchema(node) {
 }
 
 /**
- * Kills a migrating node before its first write or sync, then before later ones, until a migration completes. After each
- * kill, `release` (if given) and then this version must serve the whole history, and know its idempotency key.
+ * Kills a migrating node before its first write or sync, then before later ones, until a migration completes. After
+ * each kill, `release` (if given) and then this version must serve the whole history, and know its idempotency key.
  * @param {object} stage
  * @param {(point: number) => number} nextPoint
  * @param {{ options: object }} [release] Also writes the original database.
@@ -133,7 +133,7 @@ export async function killDuringMigration(stage, nextPoint, release) {
     writeFileSync(env.SICK_DISK, `fatal ${point}`);
     const victim = await readingNode(stage, path, { env });
     victim.spawn();
-    await until('the kill or the migration', async () => victim.program.ended || (await victim.probe('/readyz')) === 200);
+    await until('the kill or readiness', async () => victim.program.ended || (await victim.probe('/readyz')) === 200);
     const completed = !victim.program.ended;
     await victim.kill();
     for (const version of release ? [release, undefined] : [undefined]) {

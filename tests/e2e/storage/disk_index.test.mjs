@@ -56,7 +56,7 @@ scenario('a node that is killed during the migration loses nothing', async (stag
   assert.ok((await killDuringMigration(stage, (point) => 2 * point + 1)) >= 5);
 }, { seconds: 120 });
 
-released('the database survives a rollback, writes of the older version, and another upgrade', async (stage, release) => {
+released('the database survives a rollback, writes of the old version and a new upgrade', async (stage, release) => {
   const path = folder(stage);
   const history = new History();
   for (const [round, version] of [undefined, release, undefined].entries()) {
