@@ -1,4 +1,4 @@
-# The sse-cluster image contains the executable, its plugins and their libraries. BASE can be Debian 12 or 13.
+# The image of sse-cluster: one program, its plugins and the libraries they need. BASE may be Debian 12 or 13.
 ARG BASE=docker.io/library/debian:bookworm-slim
 
 FROM ${BASE} AS build
@@ -13,9 +13,9 @@ COPY config config
 COPY core core
 COPY plugins plugins
 ARG JOBS
-# The Git commit, which the node reports as part of its version.
+# The commit, which the node then tells as a part of its version.
 ARG REVISION
-# Set this to ON during development to treat compiler warnings as errors.
+# ON for who changes the code.
 ARG WERROR=OFF
 RUN cmake --preset release -DSSE_ALL_PLUGINS=ON -DSSE_REVISION="${REVISION}" -DSSE_WERROR="${WERROR}" && \
     cmake --build --preset release -j "${JOBS:-$(nproc)}" && \
@@ -23,7 +23,7 @@ RUN cmake --preset release -DSSE_ALL_PLUGINS=ON -DSSE_REVISION="${REVISION}" -DS
     cmake --install build/release --prefix /program --strip --component postgres && \
     rm -rf /program/share/man && \
     install -D -m 644 LICENSE /program/share/doc/sse-cluster/copyright
-# List the packages of the shared libraries that are needed at run time. Their names differ between Debian releases.
+# The packages of the libraries that the program and its plugins name. Each Debian calls them something else.
 RUN find /program -type f \( -name '*.so' -o -path '*/bin/*' \) -exec objdump -p {} + >/headers && \
     awk '$1 == "NEEDED" { print "*/" $2 }' /headers | sort -u | xargs dpkg-query --search >/owners && \
     { grep -v '^diversion ' /owners | cut -d : -f 1 | sort -u; sed -n 's/^run: *//p' /packages; } >/run.list
@@ -48,11 +48,11 @@ RUN apt-get update -qq && \
     useradd --uid 65532 --gid 65532 --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin sse-cluster && \
     install -d -m 700 -o 65532 -g 65532 /var/lib/sse-cluster
 COPY --from=build /program /usr/local
-# Numeric IDs let an orchestrator verify that the user is not root.
+# Numbers, so that an orchestrator can see that it is not root.
 USER 65532:65532
 EXPOSE 8080/tcp 42000/tcp 42000/udp
-# SIGTERM drains the node, which takes drain.delay + drain.window + drain.flush (10 seconds by default). Docker also
-# kills a container after 10 seconds, so allow more time with `docker run --stop-timeout 20` or `docker stop --time 20`.
+# Draining, not killing. That takes drain.delay, drain.window and drain.flush, 10 s unless set otherwise, after which Docker
+# kills: `docker run --stop-timeout 20` or `docker stop --time 20` leaves more.
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=12s --start-period=10s --retries=3 CMD ["sse-cluster", "probe"]
 ENTRYPOINT ["sse-cluster"]

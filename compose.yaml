@@ -1,24 +1,18 @@
-# Runs three nodes that discover each other with gossip. They listen on ports 8080, 8081 and 8082 of localhost:
+# Three nodes that find each other by gossip, at the ports 8080, 8081 and 8082 of this host, for this host alone:
 #   docker compose up --build
-#
-# To listen on all addresses, first configure `auth`, because by default anyone who can reach a node can do anything:
+# At all addresses of this host. Everybody who reaches them may do everything, so set `auth` first:
 #   SSE_ADDRESS=0.0.0.0 docker compose up --build
-#
-# To keep the event history even if all nodes stop, store it in a NATS or Redis volume:
+# With a history that survives the loss of all nodes, in a volume of NATS or of Redis:
 #   TRANSPORT=nats docker compose --profile nats up --build
 #   TRANSPORT=redis docker compose --profile redis up --build
-# `docker compose --profile nats down --volumes` deletes the history. In production, run several storage servers; see
-# docs/history.md.
-#
-# To publish events from PostgreSQL transactions (see docs/postgres.md):
+# `docker compose --profile nats down --volumes` deletes it. For use, run several servers: see docs/history.md.
+# With a PostgreSQL whose transactions publish, see docs/postgres.md:
 #   INPUT=postgres docker compose --profile postgres up --build
 #   docker compose exec postgres psql -U postgres -c "SELECT sse_publish('news', 'hello')"
-#
-# To add Prometheus on port 9090 and Grafana on port 3000, both on localhost only:
+# With Prometheus at 9090 and Grafana at 3000 besides, both for this host alone:
 #   docker compose --profile watch up --build
 x-node: &node
-  # The image has no name, because the three nodes build it concurrently from the same layers and a shared name would
-  # conflict.
+  # No name for the image: each node's is built at the same time, from the same layers, and one name for all would clash.
   build: .
   env_file: ["deploy/transports/${TRANSPORT:-relay}.env", "deploy/inputs/${INPUT:-none}.env"]
   environment:
@@ -31,11 +25,11 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # This must be longer than drain.window plus drain.flush.
+  # drain.window, drain.flush and a margin
   stop_grace_period: 20s
   restart: unless-stopped
 
-# Settings for the storage servers. They have no password and publish no port, so only these containers can reach them.
+# A server for these nodes alone: it has no password and no port on this host.
 x-engine: &engine
   read_only: true
   cap_drop: [ALL]
@@ -66,7 +60,7 @@ services:
     <<: *engine
     profiles: [redis]
     image: docker.io/library/redis:7.4-alpine
-    # Starting as this user avoids having to change the owner of the volume.
+    # Not root, so that its volume need not be handed over.
     user: redis
     command: [redis-server, --dir, /data, --appendonly, "yes", --save, "", --protected-mode, "no",
       --maxmemory, 2gb, --maxmemory-policy, noeviction]
