@@ -4,7 +4,7 @@ import { misfortunes } from '../chaos.mjs';
 import { pause } from '../wait.mjs';
 import { publishBulk } from './features/bulk_values.mjs';
 import { exclusively, isReadyAndConnected, markIsolated, respawn, terminate } from './processes.mjs';
-import { enableBatches, eventually, now } from './world.mjs';
+import { enableBatches, eventually, now, useSmallDiskSpans } from './world.mjs';
 
 const restartAfter = (signal) => (world, { node, ms }) =>
   exclusively(node, async () => {
@@ -47,6 +47,7 @@ async function rollingUpgrade(world, { beforeStart }) {
     await terminate(world, node, 'SIGTERM');
     if (world.timeline.released && world.nodes.length === 1) {
       node.options = { prefix: node.options.prefix };
+      if (world.transport === 'disk') useSmallDiskSpans(node);
       world.timeline.released.until ??= now();
     }
     beforeStart?.(node);

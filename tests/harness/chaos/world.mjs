@@ -37,6 +37,11 @@ export function enableBatches(node) {
   node.options = { prefix: node.options.prefix, args: ['--redis.batch', 'true', '--redis.index_span', '32'] };
 }
 
+/** Applies from the node's next start, like `enableBatches`. A released node does not know the option. */
+export function useSmallDiskSpans(node) {
+  node.options = { prefix: node.options.prefix, args: ['--disk.index_span', '8'] };
+}
+
 /** Like `until`, but polls rarely, because many runs wait at the same time. A probe that throws counts as false. */
 export async function eventually(what, probe, ms = 60_000) {
   for (const began = now(); ; await pause(250)) {
@@ -95,6 +100,7 @@ export class World {
       Object.assign(node, { name: node.config.node.name, port: 8080, url: `http://${node.address}:8080` });
     }
     if (plan.batches) this.nodes.forEach(enableBatches);
+    if (transport === 'disk' && !plan.released) this.nodes.forEach(useSmallDiskSpans);
     if (plan.released) {
       const node = this.nodes.at(-1);
       node.options = { ...node.options, ...releaseOptions };
