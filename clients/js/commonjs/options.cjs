@@ -31,7 +31,7 @@ const OPTION_NAMES = ["node", "load", "last", "resume", "token", "user", "client
 const VALUES_OPTION_NAMES = ["node", "token", "user", "withCredentials"];
 function withNode(options, caller = "subscribe") {
   if (!options?.node) throw new TypeError(`${caller}: expected the option node, such as 'https://events.example.org'`);
-  return { ...options, node: String(options.node).replace(/\/?$/, "/") };
+  return options;
 }
 function splitQuery(query, options) {
   const all = typeof query === "string" || Array.isArray(query) ? { channel: query } : { ...query };

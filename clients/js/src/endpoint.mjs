@@ -31,7 +31,7 @@ export class Endpoint {
     this.#names = names;
     this.platform = platform;
     this.options = options;
-    this.node = parseNodeUrl(String(options.node ?? '.'), platform.baseUrl());
+    this.node = asDirectory(parseNodeUrl(String(options.node || '.'), platform.baseUrl()));
     this.route = platform.routes.get(this.node.href) ?? { retry: 2000, pollUntil: 0, newestValueId: '' };
     platform.routes.set(this.node.href, this.route);
   }
@@ -123,6 +123,16 @@ function parseNodeUrl(text, base) {
   } catch {
     throw new TypeError("the option node: expected a URL such as 'https://events.example.org'");
   }
+}
+
+/**
+ * Adds a trailing slash, without which relative URLs would replace the last segment of a prefix such as `/sse`. The URL
+ * of the client's own script is left unchanged, because its directory is the prefix.
+ * @param {URL} url
+ */
+function asDirectory(url) {
+  if (!/\/(events\.js)?$/.test(url.pathname)) url.pathname += '/';
+  return url;
 }
 
 /** @param {string} token */

@@ -10,7 +10,7 @@ export const VALUES_OPTION_NAMES = ['node', 'token', 'user', 'withCredentials'];
  */
 export function withNode(options, caller = 'subscribe') {
   if (!options?.node) throw new TypeError(`${caller}: expected the option node, such as 'https://events.example.org'`);
-  return { ...options, node: String(options.node).replace(/\/?$/, '/') };
+  return options;
 }
 
 /**

@@ -63,3 +63,16 @@ scenario("errors have the node's code", async (stage) => {
   await assert.rejects(map.ready, { status: 401, code });
   assert.deepEqual(codes, [code, code]);
 });
+
+test('the path of the node option is a prefix, with or without a trailing slash', async (t) => {
+  const fetch = t.mock.method(globalThis, 'fetch', () => new Promise(() => {}));
+  const prefixes = { '/a': '/a/', '/b/': '/b/', '/c/events.js': '/c/', '/v1.2': '/v1.2/' };
+  for (const open of [subscribe, values, served.subscribe, served.values]) {
+    for (const [path, expected] of Object.entries(prefixes)) {
+      fetch.mock.resetCalls();
+      const subscription = open('news', { node: node + path });
+      const request = await until('a request', () => fetch.mock.calls[0]).finally(() => subscription.close());
+      assert.equal(new URL('.', request.arguments[0]).pathname, expected);
+    }
+  }
+});

@@ -334,7 +334,7 @@ var Endpoint = class {
     this.#names = names;
     this.platform = platform;
     this.options = options;
-    this.node = parseNodeUrl(String(options.node ?? "."), platform.baseUrl());
+    this.node = asDirectory(parseNodeUrl(String(options.node || "."), platform.baseUrl()));
     this.route = platform.routes.get(this.node.href) ?? { retry: 2e3, pollUntil: 0, newestValueId: "" };
     platform.routes.set(this.node.href, this.route);
   }
@@ -381,6 +381,10 @@ function parseNodeUrl(text, base) {
   } catch {
     throw new TypeError("the option node: expected a URL such as 'https://events.example.org'");
   }
+}
+function asDirectory(url) {
+  if (!/\/(events\.js)?$/.test(url.pathname)) url.pathname += "/";
+  return url;
 }
 function expiryOf(token) {
   try {
