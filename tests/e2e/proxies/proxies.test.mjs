@@ -1,6 +1,6 @@
 // What docs/proxies.md promises of nginx, by its own configuration.
 import assert from 'node:assert/strict';
-import { documented } from '../../harness/documented.mjs';
+import { blocks, documented } from '../../harness/documented.mjs';
 import { missing } from '../../harness/fronts.mjs';
 import { publish } from '../../harness/http.mjs';
 import { proxyCases } from '../../harness/proxy_cases.mjs';
@@ -29,6 +29,21 @@ scenario(
     await node.stop();
     await readers[1].end();
     assert.deepEqual(readers[1].datas, ['1', '2'], 'it comes with the end of the stream');
+  },
+  { skip: missing },
+);
+
+scenario(
+  'nginx serves the nodes under a path prefix',
+  async (stage) => {
+    const prefixed = `location = /readyz { proxy_pass http://sse_cluster; } ${blocks('nginx')[2]}`;
+    const front = await documented(stage, 'nginx', [await stage.node()], [
+      ['location / {\n    proxy_pass http://sse_cluster;', prefixed],
+    ]);
+    await publish(front, '/sse/publish/orders%2F42', { data: 1 });
+    const reader = new Reader(front, '/sse/subscribe?channel=orders%2F42&last=1');
+    stage.defer(() => reader.close());
+    assert.equal((await reader.next()).data, '1');
   },
   { skip: missing },
 );

@@ -36,7 +36,16 @@ export function Chat({ id, user, node, saved }: { id: string; user: string; node
         </p>
       ))}
       {chat.error && <div role="alert">The response failed: {chat.error.message}</div>}
-      <input name="text" placeholder="Count to 200" required autoFocus autoComplete="off" disabled={busy} />
+      {/* The key mounts a new input after each response, so that it gets the focus back. */}
+      <input
+        key={String(busy)}
+        name="text"
+        placeholder="Count to 200"
+        required
+        autoFocus
+        autoComplete="off"
+        disabled={busy}
+      />
       {busy && (
         <button type="button" onClick={() => transport.stop(chat.id)}>
           Stop
