@@ -126,8 +126,8 @@ scenario('a channel that shares its hash with a deleted one is neither mixed up 
   const { server, node } = await start(stage, { index_span: 4 });
   const [a, b] = collidingNames(await server.cli('hget', '{sse}:head', 'born'));
   await publishLines(node, numbers(1, 10).flatMap((i) => [...linesOf(a, [`gone ${i}`]), ...linesOf(b, [i])]));
-  const lists = async () => Number(await server.cli('eval', countLists, '1', (await keysOf(server, 'block'))[0] ?? '-'));
-  await until('both channels are in one list', async () => (await lists()) === 1);
+  const block = await until('a block is stored', async () => (await keysOf(server, 'block'))[0]);
+  assert.equal(await server.cli('eval', countLists, '1', block), '1', 'both channels are in one list');
   assert.deepEqual(await readUpTo(stage, node, `channel=${b}`, '10'), numbers(1, 10));
   assert.deepEqual(await (await stage.subscribe(node, `/subscribe/${b}?last=3`)).take(3), numbers(8, 10));
   await deleteChannel(node, a);
@@ -135,7 +135,7 @@ scenario('a channel that shares its hash with a deleted one is neither mixed up 
   assert.deepEqual(await readUpTo(stage, node, `channel=${b}`, '10'), numbers(1, 10));
 });
 
-const countLists = "return string.byte(redis.call('GETRANGE', KEYS[1], 24, 24)) or 0";
+const countLists = "return string.byte(redis.call('GETRANGE', KEYS[1], 24, 24))";
 
 /** Finds two names with the same hash in the index of a log. See plugins/shared/log_index/block.h. */
 function collidingNames(born) {
