@@ -83,7 +83,7 @@ constexpr Duration kDrainTimeout{2'000};
 
 Session::Session(Host& host, const Terms& terms, Place place, Events events)
     : host_(host), terms_(terms), place_(std::move(place)), events_(std::move(events)) {
-  const auto broken = [this](const Error& error) { end(error); };
+  const auto broken = [this](const Error& error) { fail(error); };
   const Endpoint certified{place_.tls_name.empty() ? place_.endpoint.host : place_.tls_name, place_.endpoint.port};
   commands_ = std::make_unique<Connection>(host_, certified, place_.address, terms_.tls, broken);
   feed_ = std::make_unique<Connection>(host_, certified, place_.address, terms_.tls, broken);
@@ -156,7 +156,9 @@ void Session::refresh(std::function<void()> done) {
 
 void Session::fail(const Error& error) {
   if (!events_.broken) return;
-  if (!isInCluster() || error.code != Code::Unavailable || !commands_->isBusy()) return end(error);
+  // A master that becomes a replica closes the connections that are blocked in a read.
+  const bool may_have_moved = isInCluster() && (error.code == Code::Unavailable || !feed_->isOpen());
+  if (!may_have_moved || !commands_->isBusy()) return end(error);
   if (ending_) return;
   ending_ = error;
   timer_ = host_.loop().after(kDrainTimeout, [this] { end(*ending_); });

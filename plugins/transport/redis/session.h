@@ -86,8 +86,8 @@ class Session {
   }
   /// Asks again what `info` says, and calls `done` if it came. [control]
   void refresh(std::function<void()> done);
-  /// Ends the session as if it had broken. In a Redis Cluster, Code::Unavailable first waits up to two seconds for the
-  /// outstanding replies, so that redirected publishes are known not to be stored and can be retried. [control]
+  /// Ends the session as if it had broken. After a redirect in a Redis Cluster, it first waits up to two seconds for
+  /// the outstanding replies, so that redirected publishes are known not to be stored and can be retried. [control]
   void fail(const Error& error);
 
   [[nodiscard]] const ServerInfo& info() const { return info_; }
