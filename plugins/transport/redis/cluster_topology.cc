@@ -34,6 +34,7 @@ std::vector<ClusterMember> clusterMembersOf(const redisReply& shards, const std:
       if (endpoint.port == 0 || textOf(mapField(*server, "health")).starts_with("fail")) continue;
       members.push_back({.endpoint = std::move(endpoint),
                          .hostname = std::string(textOf(mapField(*server, "hostname"))),
+                         .id = std::string(textOf(mapField(*server, "id"))),
                          .shard = index,
                          .is_master = textOf(mapField(*server, "role")) == "master"});
     }

@@ -15,6 +15,7 @@ namespace sse::redis {
 struct ClusterMember {
   Endpoint endpoint;      ///< where the cluster wants clients to connect
   std::string hostname;   ///< the name that it announces; may be empty
+  std::string id = {};    ///< its node ID
   std::size_t shard = 0;  ///< the same for a master and its replicas
   bool is_master = false;
 };

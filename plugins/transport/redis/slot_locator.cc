@@ -72,26 +72,41 @@ void SlotLocator::readTopology() {
   const auto source = std::move(pending_.front());
   pending_.pop_front();
   query(source, {{"CLUSTER", "SHARDS"}}, [this](const Result<Response>& response) {
-    if (response && response->replies[0]) return useTopology(*response);
-    if (response && response->info.mode != "cluster") {
-      is_cluster_ = false;
-      return finish(withServerName(*response, {Code::Unavailable, "the server is no longer in cluster mode"}));
+    if (response) {
+      const auto used = useTopology(*response);
+      if (used) {
+        pending_.clear();
+        return survey([](const ClusterMember& member) { return member.is_master; }, [this] { chooseMaster(); });
+      }
+      // This explains more than a server that is down.
+      topology_error_ = withServerName(*response, used.error());
     }
-    // An error reply explains more than a server that is down.
-    if (response) topology_error_ = withServerName(*response, response->replies[0].error());
     if (!topology_error_) topology_error_ = response.error();
+    if (!is_cluster_) return finish(Error(*topology_error_));
     ++first_source_;
     readTopology();
   });
 }
 
-void SlotLocator::useTopology(const Response& response) {
+Result<void> SlotLocator::useTopology(const Response& response) {
   const auto& source = response.place.endpoint;
   const bool is_seed = std::ranges::count(terms_.servers, source) > 0;
+  if (response.info.mode != "cluster") {
+    is_cluster_ = !is_seed;
+    return Error{Code::Unavailable, "the server is no longer in cluster mode"};
+  }
+  if (!response.replies[0]) return response.replies[0].error();
+  auto members = clusterMembersOf(**response.replies[0], source.host, terms_.tls != nullptr);
+  // A remembered address may have been assigned to another server since, which is common in Kubernetes.
+  const auto is_known = [this](const ClusterMember& member) {
+    return std::ranges::count(members_, member.id, &ClusterMember::id) > 0;
+  };
+  if (!is_seed && std::ranges::none_of(members, is_known)) {
+    return Error{Code::Unavailable, "the server now belongs to another Redis Cluster"};
+  }
   if (is_seed && response.place.tls_name == source.host) seed_host_ = source.host;
-  members_ = clusterMembersOf(**response.replies[0], source.host, terms_.tls != nullptr);
-  pending_.clear();
-  survey([](const ClusterMember& member) { return member.is_master; }, [this] { chooseMaster(); });
+  members_ = std::move(members);
+  return {};
 }
 
 /// Adds the reports of some members to `reports_`.

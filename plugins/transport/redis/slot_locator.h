@@ -32,7 +32,7 @@ class SlotLocator {
 
   /// Calls `done` once, after it has returned. Only one search may run at a time.
   void find(MasterResolver::Done done);
-  /// False if the last search has reached a server that is not in cluster mode.
+  /// False if the last search has reached a configured server that is not in cluster mode.
   [[nodiscard]] bool isCluster() const { return is_cluster_; }
 
  private:
@@ -44,7 +44,7 @@ class SlotLocator {
 
   void query(const ClusterMember& member, std::vector<std::vector<std::string>> commands, ServerQuery::Done done);
   void readTopology();
-  void useTopology(const Response& response);
+  [[nodiscard]] Result<void> useTopology(const Response& response);
   void survey(const std::function<bool(const ClusterMember&)>& is_wanted, std::function<void()> done);
   void continueSurvey();
   void chooseMaster();

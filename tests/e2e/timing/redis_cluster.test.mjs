@@ -183,3 +183,41 @@ scenario(
   },
   slow,
 );
+
+scenario(
+  'a node does not follow a remembered address into another Redis Cluster',
+  async (stage) => {
+    const cluster = await RedisCluster.start(stage, { replicas: false });
+    const [seed, master, reused] = cluster.servers;
+    const nodes = await redisNodes(stage, 1, { redis: { servers: [seed.address] } });
+    await Promise.all([seed.kill(), master.kill()]);
+    await reused.cli('CLUSTER', 'RESET', 'HARD');
+    await reused.cli('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
+    await until('the other cluster is up', async () => /state:ok/.test(await reused.cli('CLUSTER', 'INFO')));
+    await allLog(nodes, /belongs to another Redis Cluster/);
+    assert.equal(await reused.cli('DBSIZE'), '0');
+  },
+  slow,
+);
+
+scenario(
+  'a publish in flight succeeds if the master closes the blocked reader first, as it does in a failover',
+  async (stage) => {
+    const cluster = await RedisCluster.start(stage, { replicas: false });
+    const master = await cluster.masterOf();
+    const [node] = await redisNodes(stage, 1, { redis: { servers: [master.address], timeout: '25s' } });
+    const [, reader] = await until('the node reads', async () =>
+      (await master.cli('CLIENT', 'LIST')).match(/^id=(\d+) .*cmd=xread/m),
+    );
+    const pausedAt = Date.now();
+    await master.cli('CLIENT', 'PAUSE', '600000', 'WRITE');
+    const response = call(node, 'POST', '/publish/c', { body: '1', timeout: 60_000 });
+    await until('the publish waits', () => node.metric('sse_log_waiting'));
+    await master.cli('CLIENT', 'KILL', 'ID', reader);
+    await master.cli('CLIENT', 'UNPAUSE');
+    const { status } = await response;
+    // The node waits only two seconds for outstanding replies.
+    assert.ok(status === 200 || Date.now() - pausedAt >= 2000, `status ${status}`);
+  },
+  slow,
+);
