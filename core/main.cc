@@ -137,7 +137,7 @@ int check(const config::CommandLine& line) {
   kernel::Node node({ready.setup.values, ready.sink, ready.metrics, ready.plugins, SSE_VERSION});
   if (const auto checked = node.check(); !checked) return complain({checked.error().text});
   ready.sink.flush();  // its warnings come before the verdict
-  std::puts("configuration and plugins are good");
+  std::puts("configuration and plugins are valid");
   std::puts(setup::summaryOf(ready.setup.values).c_str());
   return kOk;
 }
@@ -161,7 +161,7 @@ int options(const config::CommandLine& line) {
     auto section = registry.section(name);
     if (section.rows().empty()) {
       const auto best = registry.suggestion(name);
-      return complain({"options: expected a section as http or relay, or a key, got \"" + name + "\"" +
+      return complain({"options: expected a section such as http or relay, or an option name, got \"" + name + "\"" +
                        (best.empty() ? "" : "; did you mean " + best + "?")});
     }
     registry = std::move(section);

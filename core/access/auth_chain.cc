@@ -14,12 +14,13 @@ using Verdict = Decision::Verdict;
 
 namespace {
 
-constexpr const char* kUnknown = "no credentials that this node knows";
+constexpr const char* kUnknown = "the credentials are not recognized by any auth plugin of this node";
 constexpr const char* kNoneAtAll = "no credentials";
-constexpr const char* kNoPatterns = "match: no auth plugin of this node gives rights on patterns; name the channels";
+constexpr const char* kNoPatterns =
+    "match: no auth plugin of this node grants permissions for patterns; subscribe to the channels by name";
 constexpr const char* kNone = "no credentials: expected Authorization: Bearer TOKEN";
 constexpr const char* kClientOfIdentity =
-    "client: expected credentials of the identity of that name, which alone may have it";
+    "client: only the identity with this name may use this client ID; send its credentials";
 
 Decision unauthorized(std::string reason, std::string challenge) {
   if (challenge.empty()) challenge = kNoToken;

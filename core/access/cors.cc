@@ -92,7 +92,7 @@ std::vector<std::string> wrongOrigins(const std::vector<std::string>& origins) {
         "http.cors.origins: expected origins as browsers send them, scheme://host[:port] in lower case"
         " without a path, got \"" +
         origin + "\"";
-    if (origin == "*") problem += "; no list at all lets the pages of every origin read";
+    if (origin == "*") problem += "; to allow read access from any origin, remove the option";
     problems.push_back(std::move(problem));
   }
   return problems;
@@ -120,16 +120,18 @@ bool Cors::fromListed(const http::Head& head) const {
 }
 
 std::string Cors::advice(std::string_view origin) const {
-  if (!isOrigin(origin)) return "such a page cannot be let in, so serve it by http or https";
-  return std::string("to let its pages do this, ") + (enabled ? "" : "set http.cors.enabled and ") +
+  if (!isOrigin(origin)) return "this origin cannot be allowed; serve the page over http or https";
+  return std::string("to allow this origin, ") + (enabled ? "" : "set http.cors.enabled and ") +
          "add it to http.cors.origins";
 }
 
 std::string Cors::refusal(const http::Head& head) const {
   const auto origin = head.header("Origin");
   if (origin.empty())
-    return "origin: expected a page of this site, or of one that http.cors.origins lists, got neither";
-  return "origin: expected one that http.cors.origins lists, got " + config::inQuotes(origin) + "; " + advice(origin);
+    return "origin: expected a request from this site or from an origin in http.cors.origins, got a cross-site request "
+           "without an Origin header";
+  return "origin: expected an origin listed in http.cors.origins, got " + config::inQuotes(origin) + "; " +
+         advice(origin);
 }
 
 std::string Cors::hidden(const http::Head& head) const {
@@ -138,8 +140,8 @@ std::string Cors::hidden(const http::Head& head) const {
   const auto asked = head.header("Access-Control-Request-Method");
   const bool reads = asked.empty() || asked == "GET";
   const bool off = !enabled && origins.empty();
-  return "origin: browsers hide this answer from the pages of " + config::inQuotes(origin) + "; " +
-         (reads && off ? "to let pages of other origins read, set http.cors.enabled" : advice(origin));
+  return "origin: browsers block this response (CORS) for pages from " + config::inQuotes(origin) + "; " +
+         (reads && off ? "to allow cross-origin reads, set http.cors.enabled" : advice(origin));
 }
 
 /// If every origin may read, all answers are alike: a cache may give the answer for one page to another.

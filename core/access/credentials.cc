@@ -33,11 +33,11 @@ Result<Credentials> credentialsOf(const http::Head& head, std::string_view cooki
     const auto authorization = headers == 0 ? std::string_view() : head.header("Authorization");
     return Credentials{authorization, {}, {}, headers == 1 && authorization.empty()};
   }
-  if (headers > 1) return Error{Code::InvalidArgument, "Authorization: expected one, got several"};
+  if (headers > 1) return Error{Code::InvalidArgument, "Authorization: expected one header, got several"};
   auto tokens = http::params(head.query, "access_token");
   // The text of the query stays out of the answer.
   if (!tokens) return Error{Code::InvalidArgument, "access_token: " + tokens.error().text};
-  if (tokens->size() > 1) return Error{Code::InvalidArgument, "access_token: expected one, got several"};
+  if (tokens->size() > 1) return Error{Code::InvalidArgument, "access_token: expected one parameter, got several"};
   Credentials found;
   found.authorization = head.header("Authorization");
   found.cookie = joinedCookies(head);
@@ -77,7 +77,7 @@ std::string missedCredentials(const http::Head& head) {
   for (const auto name : kOtherNames) {
     const auto found = http::params(head.query, name);
     if (!found || found->empty()) continue;
-    return '"' + std::string(name) + "\" in the query is not read; expected access_token";
+    return '"' + std::string(name) + "\" in the query is ignored; send the token as access_token";
   }
   return {};
 }

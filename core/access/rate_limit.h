@@ -76,8 +76,8 @@ class ChannelRates {
     if (group == groups_.size() || limits_[group].take(channel, 1, now_us)) return std::nullopt;
     const auto seconds = std::to_string(limits_[group].wait(channel, 1, now_us));
     const auto most = std::to_string(limits_[group].perSecond());
-    return Refusal{"rate: the channel takes at most " + most +
-                       " events per second (channels[].publish_rate); one more passes in " + seconds + " s",
+    return Refusal{"rate: the channel accepts at most " + most +
+                       " events per second (channels[].publish_rate); retry in " + seconds + " s",
                    seconds};
   }
 

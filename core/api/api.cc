@@ -48,7 +48,8 @@ void Api::attach(server::HttpServer& server) {
   // The server's timer wakes the loop every 100 ms, so an idle loop does not look paused.
   loop_.detectPauses([&log = *node_.log](Duration pause) {
     log.write(Level::Warning, "loop-paused",
-              "an event loop did not run for several seconds; changes of values that waited meanwhile get 503",
+              "an event loop was paused for several seconds; value changes that were waiting during the pause are "
+              "rejected with 503",
               {{"ms", std::to_string(pause.count())}});
   });
 }

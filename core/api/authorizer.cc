@@ -113,7 +113,8 @@ void Authorizer::answered(Ticket question, Decision decision) {
   const auto asked = asked_.extract(question);
   if (asked.empty()) return;
   // The plugin may have looked at what was good when it was asked. The client is to come again for a fresh answer.
-  if (isRevoked(decision, question)) decision = unavailable("credentials: changed while they were checked; try again");
+  if (isRevoked(decision, question))
+    decision = unavailable("credentials: they were changed or revoked during the check; retry the request");
   asked.mapped()(decision);
 }
 
@@ -125,7 +126,9 @@ bool Authorizer::decideEach(const Request& request, Action action, std::span<con
   for (const auto channel : channels) {
     auto& decision = gathering->verdicts[std::string(channel)];
     if (gathering->open == kMostAsked) {
-      decision = unavailable("channel: too many to be decided on at once; send the line again in a smaller batch");
+      decision = unavailable(
+          "channel: too many channels in this batch are waiting for authorization; resend this line in a smaller "
+          "batch");
       continue;
     }
     const auto question = parts_.waiting.ticket();
@@ -160,7 +163,8 @@ void Authorizer::refuse(const Request& request, const Decision& decision) const 
   }
   const bool unknown = decision.verdict == Verdict::Unauthorized;
   const auto missed = unknown ? access::missedCredentials(request.head) : std::string();
-  const auto reason = decision.reason.empty() ? "refused by an auth plugin that gave no reason" : decision.reason;
+  const auto reason =
+      decision.reason.empty() ? "rejected by an auth plugin, which did not report a reason" : decision.reason;
   parts_.errors.problem(request, unknown ? 401 : 403, reason + (missed.empty() ? "" : "; ") + missed,
                         challengesOf(decision));
 }

@@ -81,20 +81,30 @@ class Protocols {
 struct ApiMetrics : publish::Counters {
   using Counters::Counters;
 
-  Gauge& writers = metrics.gauge("sse_api_writers", "requests that write a run");
-  Counter& streams_deferred = metrics.counter("sse_api_streams_deferred_total", "streams refused for now");
-  Counter& clients_waiting = metrics.counter("sse_api_client_id_waits_total",
-                                             "streams refused for now because another one has their client id");
-  Counter& clients_replaced = metrics.counter("sse_api_client_id_replaced_total",
-                                              "streams ended to make room for a newer one with their client id");
-  Counter& resumed = metrics.counter("sse_api_resumed_total", "streams that resumed");
-  Counter& resumed_elsewhere =
-      metrics.counter("sse_api_resumed_elsewhere_total", "streams that resumed from another node");
-  Counter& returned = metrics.counter("sse_api_returned_total", "events of original nodes that were here before");
+  Gauge& writers = metrics.gauge("sse_api_writers", "PUT requests that are currently writing a run");
+  Counter& streams_deferred =
+      metrics.counter("sse_api_streams_deferred_total",
+                      "subscriptions rejected temporarily, excluding those counted in sse_api_client_id_waits_total");
+  Counter& clients_waiting =
+      metrics.counter("sse_api_client_id_waits_total",
+                      "subscriptions rejected temporarily because another stream is using their client ID");
+  Counter& clients_replaced =
+      metrics.counter("sse_api_client_id_replaced_total",
+                      "streams closed because a newer stream with the same client ID replaced them");
+  Counter& resumed = metrics.counter("sse_api_resumed_total", "streams opened with a Last-Event-ID");
+  Counter& resumed_elsewhere = metrics.counter("sse_api_resumed_elsewhere_total",
+                                               "resumed streams that were previously connected to another node");
+  Counter& returned =
+      metrics.counter("sse_api_returned_total", "events that an original node sent back to this cluster");
   Counter& been_to_ignored =
-      metrics.counter("sse_api_been_to_ignored_total", "publishes with a been_to from no original node");
-  Counter& undecided = metrics.counter("sse_api_undecided_total", "requests that no auth plugin could decide on then");
-  Counter& pages_refused = metrics.counter("sse_api_pages_refused_total", "pages refused, as too many were being made");
+      metrics.counter("sse_api_been_to_ignored_total",
+                      "publishes with a been_to field from an address that does not belong to an original node");
+  Counter& undecided = metrics.counter(
+      "sse_api_undecided_total",
+      "requests rejected temporarily because no auth plugin could decide, for example while a JWKS URL is down");
+  Counter& pages_refused =
+      metrics.counter("sse_api_pages_refused_total",
+                      "requests for /metrics, /status and /channels rejected because too many were in progress");
   Counter& limited_rate = limited("limits.publish_rate");
   Counter& limited_channel_rate = limited("channels.publish_rate");
   Counter& limited_clients = limited("limits.clients_per_channel");
@@ -106,7 +116,8 @@ struct ApiMetrics : publish::Counters {
   Counter& limited_expressions = limited("size of expressions");
   Counter& limited_values = limited("values of a channel");
   Counter& edits_again = metrics.counter("sse_api_edits_again_total",
-                                         "changes of protocol plugins that were decided again, as another came first");
+                                         "changes by protocol plugins that were re-evaluated because a concurrent "
+                                         "change to the channel was applied first");
   Counter& limited_stream = limited("stream.max_channels");
 };
 

@@ -8,7 +8,7 @@
 namespace sse::api {
 namespace {
 
-constexpr std::string_view kOthers = "too many other reasons to tell them apart";
+constexpr std::string_view kOthers = "other reasons (too many to list separately)";
 
 std::string shortened(std::string_view text) {
   return std::string(text.substr(0, Refusals::kMaxText)) + (text.size() > Refusals::kMaxText ? "..." : "");

@@ -14,7 +14,7 @@ Result<void> checkName(std::string_view name) {
   };
   if (name.empty()) return bad("none");
   if (name.size() > kMaxName) return bad(std::to_string(name.size()) + " bytes");
-  if (!validUtf8(name)) return bad("bytes that are no UTF-8");
+  if (!validUtf8(name)) return bad("invalid UTF-8");
   if (hasControl(name)) return bad("a control character");
   return {};
 }

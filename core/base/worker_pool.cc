@@ -33,8 +33,9 @@ WorkerPool::WorkerPool(const Terms& terms, std::function<void(Call)> post, Metri
     : state_(new State{
           terms.capacity,
           std::move(post),
-          metrics.gauge("sse_workers_queued", "calls that wait for a worker", {{"pool", terms.name}}),
-          metrics.counter("sse_workers_refused_total", "calls refused because too many waited", {{"pool", terms.name}}),
+          metrics.gauge("sse_workers_queued", "blocking calls waiting for a worker thread", {{"pool", terms.name}}),
+          metrics.counter("sse_workers_refused_total", "blocking calls rejected because too many were waiting",
+                          {{"pool", terms.name}}),
           {},
           {},
           {},

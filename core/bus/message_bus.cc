@@ -79,9 +79,10 @@ class MessageBus::State : public std::enable_shared_from_this<MessageBus::State>
         log_(log),
         on_failure_(std::move(on_failure)),
         capacity_(capacity),
-        queued_(metrics.gauge("sse_bus_queued", "Messages that wait for the control thread.")),
-        published_(metrics.counter("sse_bus_published_total", "Messages published that somebody subscribed to.")),
-        dropped_(metrics.counter("sse_bus_dropped_total", "Messages dropped because the queue was full.")) {}
+        queued_(metrics.gauge("sse_bus_queued", "bus messages waiting for the control thread")),
+        published_(
+            metrics.counter("sse_bus_published_total", "messages on the node's internal bus that had a receiver")),
+        dropped_(metrics.counter("sse_bus_dropped_total", "bus messages dropped because the queue was full")) {}
 
   /// [any]
   [[nodiscard]] bool wanted(std::string_view topic) const {
@@ -170,19 +171,20 @@ class MessageBus::State : public std::enable_shared_from_this<MessageBus::State>
     } catch (const std::exception& error) {
       failed(topic, subscription, error.what());
     } catch (...) {
-      failed(topic, subscription, "something that is no std::exception");
+      failed(topic, subscription, "an exception of an unknown type");
     }
   }
 
   Counter& failuresOf(const std::string& owner) {
-    return metrics_.counter("sse_bus_handler_failures_total", "handlers that threw", {{"owner", owner}});
+    return metrics_.counter("sse_bus_handler_failures_total", "exceptions thrown by bus message handlers",
+                            {{"owner", owner}});
   }
 
   void failed(const Topic& topic, Subscription& subscription, std::string_view what) {
     failuresOf(subscription.owner).add();
     // A handler that throws once tends to throw for each message: the counter tells how often.
     if (!std::exchange(subscription.failed, true)) {
-      log_.write(Level::Error, "bus-handler-failed", "a message handler has thrown",
+      log_.write(Level::Error, "bus-handler-failed", "a message handler threw an exception",
                  {{"owner", subscription.owner}, {"topic", topic.name}, {"what", std::string(what)}});
     }
     if (on_failure_) on_failure_(subscription.owner, what);
@@ -210,9 +212,10 @@ class MessageBus::State : public std::enable_shared_from_this<MessageBus::State>
   }
 
   void reportDropped(std::uint64_t count) {
-    log_.write(Level::Error, "bus-queue-full", "messages were dropped: the control thread is too far behind",
+    log_.write(Level::Error, "bus-queue-full",
+               "internal messages were dropped because the control thread is too far behind",
                {{"count", std::to_string(count)}, {"capacity", std::to_string(capacity_)}});
-    if (on_failure_) on_failure_("bus", "messages were dropped: the control thread is too far behind");
+    if (on_failure_) on_failure_("bus", "internal messages were dropped because the control thread is too far behind");
   }
 
   Loop& loop_;

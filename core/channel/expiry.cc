@@ -11,17 +11,18 @@ std::shared_ptr<const Error> Expiry::check() const {
 }
 
 const std::shared_ptr<const Error>& deadlineError() {
-  static const auto error = std::make_shared<const Error>(
-      Error{Code::Unavailable,
-            "Publish-Deadline: it has passed on this node's clock, so nothing was changed; retry with a later one"});
+  static const auto error =
+      std::make_shared<const Error>(Error{Code::Unavailable,
+                                          "Publish-Deadline: the deadline has passed on this node's clock, so nothing "
+                                          "was changed; retry with a later deadline"});
   return error;
 }
 
 const std::shared_ptr<const Error>& pauseError() {
-  static const auto error = std::make_shared<const Error>(
-      Error{Code::Unavailable,
-            "node: it was paused while this change of a value waited, so the change may be outdated and was not "
-            "applied; retry if it is still the latest"});
+  static const auto error =
+      std::make_shared<const Error>(Error{Code::Unavailable,
+                                          "node: it was paused while this value change was waiting, so the change may "
+                                          "be outdated and was not applied; retry if it is still the latest"});
   return error;
 }
 

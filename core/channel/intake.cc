@@ -24,8 +24,8 @@ bool isDecided(const Submission& submission) {
 
 void refuseAsEnded(Submission& submission) {
   submission.outcome = Submission::Outcome::Refused;
-  submission.problem =
-      std::make_shared<const Error>(Error{Code::AlreadyExists, "channel: it has ended, or a protocol plugin keeps it"});
+  submission.problem = std::make_shared<const Error>(
+      Error{Code::AlreadyExists, "channel: it has ended, or it is managed by a protocol plugin"});
 }
 
 }  // namespace
@@ -89,7 +89,8 @@ void Intake::reviewOne(Submission& submission) {
   if (!stored || entry.step() == Step::None) return;
   if (position > store_.head() || (run_state != nullptr && run_state->skips)) {
     submission.outcome = Submission::Outcome::Refused;
-    submission.problem = std::make_shared<const Error>(Error{Code::Unavailable, "log: this node is behind it"});
+    submission.problem = std::make_shared<const Error>(
+        Error{Code::Unavailable, "log: this node has not caught up with the event log; retry later"});
   } else if (run_state == nullptr || run_state->left_out.contains(position)) {
     refuseAsEnded(submission);
   }

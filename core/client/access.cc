@@ -30,13 +30,14 @@ bool isToken(const std::string& text) {
 Result<Access> parseAccess(const Url& url, const std::map<std::string, std::string>& flags) {
   Access access;
   access.insecure = flags.contains("insecure");
-  if (access.insecure && !url.tls) return wrong("insecure", "expected an https URL beside it");
+  if (access.insecure && !url.tls) return wrong("insecure", "requires an https URL");
   for (const auto& row : kOfTls) {
     const auto given = flags.find(row.flag);
     if (given == flags.end()) continue;
-    if (!url.tls) return wrong(row.flag, "expected an https URL beside it");
+    if (!url.tls) return wrong(row.flag, "requires an https URL");
     if (given->second.empty()) return wrong(row.flag, "expected a value, got none");
-    if (row.checks && access.insecure) return wrong(row.flag, "--insecure checks nothing; leave one of them out");
+    if (row.checks && access.insecure)
+      return wrong(row.flag, "cannot be combined with --insecure, which disables certificate verification");
     access.*row.value = given->second;
   }
   const auto given = flags.find("token");
@@ -47,7 +48,7 @@ Result<Access> parseAccess(const Url& url, const std::map<std::string, std::stri
     access.token = variable;
   }
   if (isToken(access.token)) return access;
-  return wrong("token", "expected no blanks, control characters or characters beyond ASCII, here or in " +
+  return wrong("token", "must not contain spaces, control characters or non-ASCII characters; check the flag and " +
                             std::string(kTokenVariable));
 }
 

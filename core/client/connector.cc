@@ -100,7 +100,7 @@ class DialedSocket final : public net::StreamSocketImpl {
   }
 
   void awaitAnswer() const {
-    if (!await(sockfd(), kReadable, patience_.answer)) throw Poco::TimeoutException("answer timed out");
+    if (!await(sockfd(), kReadable, patience_.answer)) throw Poco::TimeoutException("response timed out");
   }
 
   /// False if `fd` is not ready within `timeout`. Throws when the command is stopped.

@@ -99,11 +99,11 @@ class RoundTrip {
     auto& bytes = *body_->rdbuf();
     bool found = false;
     const auto take = [&](const Event& event) {
-      if (event.event == "gap") throw std::runtime_error("a gap: " + event.data);
+      if (event.event == "gap") throw std::runtime_error("received a gap event: " + event.data);
       found = found || enough(&event);
     };
     while (!found && !enough(nullptr)) {
-      if (Clock::now() > end) throw std::runtime_error("waited in vain for " + what);
+      if (Clock::now() > end) throw std::runtime_error("timed out waiting for " + what);
       if (bytes.sgetc() == std::streambuf::traits_type::eof()) {
         throw std::runtime_error("the stream ended before " + what);
       }

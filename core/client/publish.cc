@@ -23,7 +23,7 @@ namespace net = Poco::Net;
 
 constexpr std::chrono::seconds kAnswerTimeout{30};
 constexpr const char* kWasText =
-    "publish: sent as text, the whole object; give the data alone, and the event's name by --event";
+    "publish: the whole JSON object was sent as text; pass only the data, and set the event type with --event";
 
 Error publishError(const std::string& text) { return {Code::InvalidArgument, "publish: " + text}; }
 
@@ -153,8 +153,9 @@ Result<PublishCommand> parsePublish(const std::vector<std::string>& positional,
     command.retry_ms = value;
   }
   if (!command.data && !command.retry_ms)
-    return publishError("expected DATA, - (one event per line of the input) or --retry");
-  if (command.data == "-" && command.id) return publishError("--id: names one event, and - is many; leave it out");
+    return publishError("expected DATA, --retry, or - to publish one event per line of standard input");
+  if (command.data == "-" && command.id)
+    return publishError("--id: cannot be used with -, which publishes multiple events");
   return command;
 }
 

@@ -131,14 +131,14 @@ class Subscriber {
     if (!separator_) return print(out_, event, json_);
     if (event.event == "message") out_ << event.data << *separator_ << std::flush;
     if (event.event != "gap") return;
-    tell("a gap: " + event.data);
-    if (flaw_.empty()) flaw_ = "the output is not complete";
+    tell("received a gap event: " + event.data);
+    if (flaw_.empty()) flaw_ = "the output is incomplete";
   }
 
   void lost(const std::string& why) {
     if (has_stopped_) return;
     ++failures_;
-    tell(why + "; next try in " + std::to_string(waitTime().count()) + " ms");
+    tell(why + "; retrying in " + std::to_string(waitTime().count()) + " ms");
   }
 
   [[nodiscard]] milliseconds waitTime() const {
@@ -191,11 +191,11 @@ Result<SubscribeCommand> parseSubscribe(const std::vector<std::string>& position
   if (const auto last = flags.find("last"); last != flags.end()) {
     if (!isCount(last->second))
       return subscribeError("--last: expected a number of events, got \"" + last->second + '"');
-    if (!command.last_event_id.empty()) return subscribeError("--last: expected no --last-event-id beside it");
+    if (!command.last_event_id.empty()) return subscribeError("--last: cannot be combined with --last-event-id");
     command.url = withQuery(command.url, "last=" + last->second);
   }
   if (const auto format = flags.find("format"); format != flags.end()) {
-    if (command.json) return subscribeError("--format: expected no --json beside it");
+    if (command.json) return subscribeError("--format: cannot be combined with --json");
     if (format->second == "text" || format->second == "lines") {
       command.separator = format->second == "lines" ? "\n" : "";
     } else if (format->second != "events") {
@@ -203,7 +203,7 @@ Result<SubscribeCommand> parseSubscribe(const std::vector<std::string>& position
     }
   }
   const bool control = std::ranges::any_of(command.last_event_id, [](unsigned char c) { return c < 0x20; });
-  if (control) return subscribeError("--last-event-id: expected no control characters");
+  if (control) return subscribeError("--last-event-id: must not contain control characters");
   return command;
 }
 

@@ -80,8 +80,7 @@ Result<TokenCommand> parseToken(const std::vector<std::string>& positional,
   command.expires = timeIn(expires->second) ? expires->second : timeAfter(expires->second, now);
   if (!command.expires.empty()) return command;
   return Error{Code::InvalidArgument,
-               "--expires: expected a duration as 30d, or a time in UTC as 2027-01-31T12:00:00Z, "
-               "got \"" +
+               "--expires: expected a duration such as 30d, or a UTC time such as 2027-01-31T12:00:00Z, got \"" +
                    expires->second + '"'};
 }
 

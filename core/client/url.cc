@@ -41,10 +41,12 @@ Result<Url> parseUrl(const std::string& text) {
   const std::string_view rest = std::string_view(text).substr(scheme + 3);
   const auto end = std::min(rest.find_first_of("/?#"), rest.size());
   const std::string authority(rest.substr(0, end));
-  if (!std::ranges::all_of(authority, plain)) return urlError("a host with blanks or characters beyond ASCII");
-  if (authority.find('@') != std::string::npos) return urlError("a user name; give a token by --token");
+  if (!std::ranges::all_of(authority, plain)) return urlError("a host with spaces or non-ASCII characters");
+  if (authority.find('@') != std::string::npos)
+    return urlError("a URL with a user name; pass a token with --token instead");
   sse::Url place{.port = static_cast<std::uint16_t>(name == "https" ? 443 : 80)};
-  if (!takeHostAndPort(authority, place)) return urlError("\"" + authority + "\": no host, or no port from 1 to 65535");
+  if (!takeHostAndPort(authority, place))
+    return urlError("\"" + authority + "\": the host is missing, or the port is not between 1 and 65535");
   const auto target = rest.substr(end, rest.find('#', end) - end);
   return Url{place.host, place.port, name == "https", encoded(target)};
 }

@@ -53,10 +53,12 @@ json claimsOf(const TokenCommand& command, const WebTokenTerms& terms, std::time
 
 Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenTerms& terms, std::time_t now) {
   if (!command.givesRights()) {
-    return wrongClaim("expected --subscribe, --publish, --end or --admin: a token without rights allows nothing");
+    return wrongClaim(
+        "expected --subscribe, --publish, --end or --admin, because a token without permissions allows nothing");
   }
   if (terms.secret.empty()) {
-    return wrongClaim("expected the node's jwt.secret, by -c FILE, the variable JWT_SECRET or --jwt.secret");
+    return wrongClaim(
+        "expected the node's jwt.secret; provide it with -c FILE, the JWT_SECRET variable or --jwt.secret");
   }
   // The algorithm may also be that of the node's public keys; a secret goes by the first one then.
   const Signature* signature = &kSignatures.front();
@@ -72,7 +74,8 @@ Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenTerm
     const auto text = head + "." + part(claimsOf(command, terms, now));
     return text + "." + base64::encodeUrl(base::hmac(signature->sha, terms.secret, text));
   } catch (const json::exception&) {
-    return wrongClaim("jwt.claim and jwt.identity_claim: expected names or JSON pointers that can stand side by side");
+    return wrongClaim(
+        "jwt.claim and jwt.identity_claim: expected claim names or JSON Pointers that do not conflict with each other");
   }
 }
 

@@ -54,7 +54,7 @@ std::string memberOf(const HttpAnswer& answer, const char* name) {
 std::string refusalOf(const HttpAnswer& answer) {
   if (const auto ended = memberOf(answer, "ended"); !ended.empty()) return "the channel has ended: " + ended;
   const net::HTTPResponse head(static_cast<net::HTTPResponse::HTTPStatus>(answer.status));
-  return problemText(head, answer.body) + (answer.status == 405 ? "; is the node too old for --stream?" : "");
+  return problemText(head, answer.body) + (answer.status == 405 ? "; the node may be too old to support --stream" : "");
 }
 
 /// Waits until one of `fds` is ready, for a tick at most.
@@ -213,14 +213,14 @@ class StreamWriter {
   Result<void> watch() {
     const auto now = Clock::now();
     if (!takesInput() && now - std::max(moved_at_, begun_at_) > patience_) {
-      return Error{Code::Timeout, "the node stores nothing more"};
+      return Error{Code::Timeout, "the node has stopped storing data"};
     }
     const auto pause = takesInput() ? beat_ : kShortestRound;
     if (!asking_ && (now - asked_at_ >= pause || sent_ - sent_when_asked_ >= kAskEvery)) askOffset();
     if (!asking_) return {};
     const auto answer = head_->step();
     if (!answer || !*answer) {
-      if (now - asked_at_ >= beat_) return Error{Code::Timeout, "the node does not answer"};
+      if (now - asked_at_ >= beat_) return Error{Code::Timeout, "the node is not responding"};
       asking_ = answer.ok();
       if (!asking_) head_.reset();
       return {};
@@ -261,7 +261,8 @@ class StreamWriter {
     const auto offset = offsetOf(answer);
     if (answer.status == 409 && offset && *offset < from_ && memberOf(answer, "ended").empty()) {
       if (backlog_.rewind(*offset)) return {};
-      return moveOn("the node has only " + std::to_string(*offset) + " bytes, and the next ones are not kept here");
+      return moveOn("the node has only " + std::to_string(*offset) +
+                    " bytes, and the data that follows is no longer buffered");
     }
     if (!passes(answer.status)) return failure(refusalOf(answer));
     if (answer.status != 408 || Clock::now() - begun_at_ < kShortestRound) return moveOn(refusalOf(answer));
@@ -279,7 +280,7 @@ class StreamWriter {
     const auto tried = std::chrono::floor<std::chrono::seconds>(Clock::now() - worked_at_);
     if (tried >= patience_) return failure(why + "; gave up after " + std::to_string(tried.count()) + " s");
     const auto text = failure(why).text;
-    if (told_.insert(text).second) err_ << "publish: " << text << "; trying again" << std::endl;
+    if (told_.insert(text).second) err_ << "publish: " << text << "; retrying" << std::endl;
     if (ring_.advance()) {
       std::this_thread::sleep_until(round_at_ + kShortestRound);
       round_at_ = Clock::now();
@@ -297,7 +298,7 @@ class StreamWriter {
       if (!answer || passes(answer->status)) continue;
       return failure(why + "; " + (answer->status == 200 ? "the channel has ended: " + ending : refusalOf(*answer)));
     }
-    return failure(why + "; no node could be told");
+    return failure(why + "; no node could be notified");
   }
 
   std::optional<HttpAnswer> post(const std::string& query) {
@@ -361,7 +362,7 @@ Result<void> takeQuery(const Flags& flags, StreamCommand& command) {
     const auto given = flags.find(flag);
     if (given == flags.end()) continue;
     const auto time = parseDuration(given->second);
-    if (!time) return invalid("--" + given->first + ": expected a time such as 30s, got \"" + given->second + '"');
+    if (!time) return invalid("--" + given->first + ": expected a duration such as 30s, got \"" + given->second + '"');
     add(parameter + std::to_string(*time) + "ms");
     if (given->first == "writer-timeout") command.writer_timeout = Duration(*time);
   }
@@ -377,11 +378,12 @@ Result<void> takeNodes(const Flags& flags, StreamCommand& command) {
     if (!url) return url.error();
     // The request that stops the channel has an `end` of its own, and the command goes by the writer's timeout.
     if (countParameter(url->target, "end") + countParameter(url->target, "writer_timeout") > 0) {
-      return invalid("url: expected no end or writer_timeout in it; write --no-end or --writer-timeout");
+      return invalid("url: must not contain end or writer_timeout; use --no-end or --writer-timeout");
     }
     command.nodes.push_back(*std::move(url));
     auto& node = command.nodes.back();
-    if (node.tls != command.nodes.front().tls) return invalid("--fallback: expected http for all nodes, or https");
+    if (node.tls != command.nodes.front().tls)
+      return invalid("--fallback: all nodes must use the same scheme, http or https");
     if (node.target == "/") node.target = command.nodes.front().target;
   }
   return {};
@@ -395,7 +397,7 @@ Result<void> takeBody(const Flags& flags, StreamCommand& command) {
   command.key = flags.contains("idempotency-key") ? flags.at("idempotency-key")
                                                   : Poco::UUIDGenerator::defaultGenerator().createRandom().toString();
   if (!command.key.empty() && isToken(command.key)) return {};
-  return invalid("--idempotency-key: expected ASCII without blanks and control characters");
+  return invalid("--idempotency-key: expected ASCII without spaces or control characters");
 }
 
 }  // namespace
@@ -407,13 +409,13 @@ bool meansStream(const Flags& flags) {
 Result<StreamCommand> parseStream(const std::vector<std::string>& positional, const Flags& flags) {
   const auto wrong = [](const std::string& text) { return invalid("publish: " + text); };
   for (const std::string flag : kStreamFlags) {
-    if (flags.contains(flag) && !flags.contains("stream")) return wrong("--" + flag + ": expected --stream beside it");
+    if (flags.contains(flag) && !flags.contains("stream")) return wrong("--" + flag + ": requires --stream");
   }
   for (const std::string flag : {"event", "id", "retry"}) {
-    if (flags.contains(flag)) return wrong("--" + flag + ": expected no --stream beside it; see --format events");
+    if (flags.contains(flag)) return wrong("--" + flag + ": cannot be combined with --stream; see --format events");
   }
   if (positional.empty() || (positional.size() > 1 && positional[1] != "-")) {
-    return wrong("--stream: expected a URL and no DATA, as it sends the standard input");
+    return wrong("--stream: expected a URL and no DATA, because the data is read from standard input");
   }
   StreamCommand command{.url = positional[0]};
   for (const auto take : {takeNodes, takeQuery, takeBody}) {

@@ -27,8 +27,8 @@ Cluster::Cluster(Bus& bus, Loop& loop, Logger& log, Metrics& metrics, Settings s
                        return node.link == LinkChanged::State::Connected && node.tag != Tag{};
                      });
                    }),
-      nodes_(metrics.gauge("sse_cluster_nodes", "other nodes that are alive or suspect")),
-      unlinked_(metrics.gauge("sse_cluster_unlinked", "of these, nodes that this one has no link to")) {
+      nodes_(metrics.gauge("sse_cluster_nodes", "other nodes whose state is alive or suspect")),
+      unlinked_(metrics.gauge("sse_cluster_unlinked", "alive or suspect nodes to which this node has no link")) {
   subscriptions_.push_back(
       bus.subscribe<MembershipChanged>([this](const MembershipChanged& message) { onMembership(message); }));
   subscriptions_.push_back(bus.subscribe<LinkChanged>([this](const LinkChanged& message) { onLink(message); }));
@@ -114,8 +114,8 @@ void Cluster::settle(bool whole) {
   settled_ = true;
   start_timer_.cancel();
   const auto nodes = board_.get()->nodes.size();
-  const auto* all = nodes == 0 ? "no other node is known" : "every peer is linked";
-  log_.write(Level::Info, "cluster-settled", whole ? all : "not every peer answered in time",
+  const auto* all = nodes == 0 ? "no other nodes were found" : "connected to all peers";
+  log_.write(Level::Info, "cluster-settled", whole ? all : "some peers did not respond in time",
              {{"nodes", std::to_string(nodes)}});
   if (ties_.settled) ties_.settled();
 }
@@ -124,7 +124,7 @@ void Cluster::checkName() {
   auto clash = table_.clash();
   const auto now = loop_.now();
   if (!clash) {
-    if (clash_) log_.write(Level::Info, "node-name-free", "no other node has this node's name any more", {});
+    if (clash_) log_.write(Level::Info, "node-name-free", "the node name conflict is resolved", {});
     clash_.reset();
     return;
   }
@@ -136,17 +136,17 @@ void Cluster::checkName() {
   if (!news && now - clash_told_ < kClashAgain) return;
   clash_told_ = now;
   log_.write(Level::Error, "node-name-clash",
-             "node.name: expected a name that no other node has; give each node its own and restart one of them",
+             "node.name: another running node has the same name; give each node a unique name and restart one of them",
              {{"name", settings_.name}, {"other", clash_->who}, {"newcomer", newcomer_ ? "this node" : "the other"}});
-  bus_.publish(Warned{"node-name-clash", "another node is called \"" + settings_.name + "\", too", clash_->who});
+  bus_.publish(Warned{"node-name-clash", "another node is also named \"" + settings_.name + "\"", clash_->who});
 }
 
 Readiness Cluster::readiness() const {
   if (clash_ && newcomer_) {
     return {false, "node.name: \"" + settings_.name + "\" is also the name of the node at " + clash_->who +
-                       ", which was there first"};
+                       ", which started first"};
   }
-  if (!settled_) return {false, "waits for its peers"};
+  if (!settled_) return {false, "waiting for peers"};
   return {};
 }
 

@@ -24,7 +24,8 @@ class PeerFlush {
     done_ = std::move(done);
     timer_ = loop_.after(acknowledged >= head ? Duration(0) : limit, [this, head, acknowledged, limit] {
       if (acknowledged < head) {
-        log_.write(Level::Warning, "left-behind", "leaving before every peer has what was published here",
+        log_.write(Level::Warning, "left-behind",
+                   "shutting down before all peers have received the events published on this node",
                    {{"limit_ms", std::to_string(limit.count())}});
       }
       end();

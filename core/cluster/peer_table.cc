@@ -246,7 +246,7 @@ ClusterView PeerTable::view(Clock::time_point now) const {
     auto* node = same != view.nodes.end() ? &*same : unread(view, link);
     if (node == nullptr) {
       node = &view.nodes.emplace_back();
-      node->reason = "discovery of this node does not list it, so it is not read";
+      node->reason = "this node has not discovered that peer, so it does not read the peer's events";
     }
     node->tag = tag;
     if (!link.name.empty()) node->name = link.name;

@@ -60,12 +60,14 @@ Result<Target> targetOf(const config::CommandLine& line) {
   const bool by_pattern = target.flags.contains("match");
   if (client::meansUrl(place)) {
     if (by_pattern) {
-      return Error{Code::InvalidArgument, "subscribe: --match: expected a pattern of channels, got a URL; " +
-                                              std::string("write the pattern into it: /subscribe?match=news/*")};
+      return Error{Code::InvalidArgument,
+                   "subscribe: --match: expected a channel pattern, got a URL; " +
+                       std::string("put the pattern in the URL instead: /subscribe?match=news/*")};
     }
     if (!line.config) return target;
-    return Error{Code::InvalidArgument,
-                 line.command + ": --config names this host's node, and a URL another; " + "expected one of them"};
+    return Error{Code::InvalidArgument, line.command +
+                                            ": --config selects the local node, so it cannot be combined with a URL; " +
+                                            "use only one of them"};
   }
   const auto node = ownAddress(line, Port::Http);
   if (!node) return node.error();
@@ -81,7 +83,7 @@ Result<Target> targetOf(const config::CommandLine& line) {
 template <typename Parse>
 auto parsed(const config::CommandLine& line, const Parse& parse) -> decltype(parse({}, {})) {
   if (line.command_flags.contains("insecure")) {
-    std::fprintf(stderr, "--insecure: the server's certificate is not checked\n");
+    std::fprintf(stderr, "--insecure: the server's certificate is not verified\n");
   }
   const auto target = targetOf(line);
   if (!target) return target.error();
@@ -97,7 +99,7 @@ auto parsed(const config::CommandLine& line, const Parse& parse) -> decltype(par
 /// sent, and to be restarted would not mend a certificate that has ended, or is newer in its file than in the node.
 Result<client::ProbeCommand> ownHealth(const config::CommandLine& line) {
   if (!line.command_flags.empty()) {
-    return Error{Code::InvalidArgument, "probe: expected a URL beside --" + line.command_flags.begin()->first};
+    return Error{Code::InvalidArgument, "probe: a URL is required with --" + line.command_flags.begin()->first};
   }
   const auto input = kernel::inputOf(line);
   const auto setup = kernel::readSetup(input, kernel::catalogueOf(input));
@@ -115,7 +117,7 @@ Result<client::ProbeCommand> probed(const config::CommandLine& line) {
   if (line.positional.empty()) return ownHealth(line);
   auto command = client::parseProbe(line.positional, line.command_flags);
   if (!command) return command;
-  if (command->access.insecure) std::fprintf(stderr, "--insecure: the server's certificate is not checked\n");
+  if (command->access.insecure) std::fprintf(stderr, "--insecure: the server's certificate is not verified\n");
   if (const auto secured = secure(command->url, command->access); !secured) return secured.error();
   return command;
 }
@@ -147,8 +149,8 @@ int subscribe(const config::CommandLine& line) {
   const auto& place = line.positional.front();
   if (!line.command_flags.contains("match") && place.substr(0, place.find('?')).find('*') != std::string::npos) {
     std::fprintf(stderr,
-                 "subscribe: this reads the one channel with a * in its name; for all channels that fit, add "
-                 "--match, or write /subscribe?match=news/* as the URL\n");
+                 "subscribe: * is treated as part of a single channel's name; to subscribe to a pattern, add --match "
+                 "or use the URL /subscribe?match=news/*\n");
   }
   std::signal(SIGINT, [](int) { interrupted = 1; });
   std::signal(SIGTERM, [](int) { interrupted = 1; });
@@ -177,7 +179,8 @@ Result<std::string> secretFor(const client::TokenCommand& command, const config:
   const bool subscribes = !command.subscribe.empty();
   if (publishes != subscribes && command.admin.empty()) return publishes ? publisher : subscriber;
   return Error{Code::InvalidArgument,
-               "token jwt: expected --publish or --subscribe alone, as the node has no jwt.secret, but one for each"};
+               "token jwt: expected either --publish or --subscribe, because the node has separate publisher and "
+               "subscriber secrets and no jwt.secret"};
 }
 
 /// What the node with this configuration expects of tokens.
@@ -187,7 +190,7 @@ Result<client::WebTokenTerms> termsOf(const config::CommandLine& line, const cli
   if (!setup.errors.empty()) return Error{Code::InvalidArgument, setup.errors.front()};
   const auto& values = setup.values;
   if (values.registry().find("jwt.secret") == nullptr) {
-    return Error{Code::InvalidArgument, "token jwt: the plugin auth jwt is not found; see sse-cluster plugins"};
+    return Error{Code::InvalidArgument, "token jwt: the jwt auth plugin was not found; see sse-cluster plugins"};
   }
   auto secret = secretFor(command, values);
   if (!secret) return secret.error();
@@ -214,7 +217,8 @@ int token(const config::CommandLine& line) {
   const auto command = client::parseToken(line.positional, line.command_flags, std::time(nullptr));
   if (!command) return complain({command.error().text});
   if (!command->givesRights()) {
-    std::cerr << "token: it gives no right; for one that may read the channel news add --subscribe news" << std::endl;
+    std::cerr << "token: this key has no permissions; for example, add --subscribe news to let it read the channel news"
+              << std::endl;
   }
   if (command->web) return webToken(line, *command);
   // An API key is made of nothing but chance, so no option of a node is of use.

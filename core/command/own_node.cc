@@ -25,7 +25,8 @@ Result<std::string> addressOf(const config::Values& values, Port port) {
   const std::string section = admin ? "admin" : "http";
   const auto number = values.integer(section + ".port");
   if (number == 0) {
-    return Error{Code::InvalidArgument, section + ".port: 0 is any free port; expected the URL of the node"};
+    return Error{Code::InvalidArgument,
+                 section + ".port: the port is 0, so it is chosen at startup; pass the node's URL instead"};
   }
   return urlOfPort(values, section, number);
 }
@@ -33,11 +34,12 @@ Result<std::string> addressOf(const config::Values& values, Port port) {
 std::string linesToTry(const config::Values& values, std::uint16_t http_port) {
   const auto url = urlOfPort(values, "http", http_port);
   std::string text = "\nReady. The node is at " + url + "\n\n";
-  text += "In another shell, a subscriber:\n\n  curl -N " + url + "/subscribe/news\n\n";
-  text += "and a publisher:\n\n  curl -d hello " + url + "/publish/news\n\n";
+  text += "Subscribe in another terminal:\n\n  curl -N " + url + "/subscribe/news\n\n";
+  text += "Then publish an event:\n\n  curl -d hello " + url + "/publish/news\n\n";
   const auto console = values.has("admin.port") ? addressOf(values, Port::Health) : Result<std::string>(url);
-  if (values.boolean("console.enabled") && console) text += "Both in a browser:\n\n  " + *console + "/console\n\n";
-  return text + "Ctrl-C stops.\n\n";
+  if (values.boolean("console.enabled") && console)
+    text += "Or do both in the browser console:\n\n  " + *console + "/console\n\n";
+  return text + "Press Ctrl-C to stop.\n\n";
 }
 
 Result<std::string> ownAddress(const config::CommandLine& line, Port port) {

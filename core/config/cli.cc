@@ -207,7 +207,7 @@ Result<void> takeOption(const Command* command, const po::option& option, Comman
   const auto value = option.value.empty() ? "true" : option.value.front();
   const bool swallowed_flag = option.original_tokens.size() > 1 && value.starts_with("--");
   if (key.empty() && !option.original_tokens.empty() && option.original_tokens.front().starts_with("--")) {
-    return wrong("expected the name of a flag behind --, got " + inQuotes(option.original_tokens.front()));
+    return wrong("expected a flag name after --, got " + inQuotes(option.original_tokens.front()));
   }
   if (key.empty()) {
     line.positional.push_back(value);
@@ -215,13 +215,13 @@ Result<void> takeOption(const Command* command, const po::option& option, Comman
     if (command != nullptr && command->takes != Takes::Options) return unknownFlag(command->name, key);
     line.flags.emplace_back(key, value);
   } else if (swallowed_flag) {
-    return wrong("expected a value behind --" + key + ", got the flag " + value);
+    return wrong("expected a value after --" + key + ", got the flag " + value);
   } else if (key == "help") {
     line.help = true;
   } else if (key == "version") {
     line.version = true;
   } else if (key == "config" ? line.config.has_value() : line.command_flags.contains(key)) {
-    return wrong("--" + key + " is given twice");
+    return wrong("--" + key + " is specified twice");
   } else if (key == "config") {
     line.config = value;
   } else {
@@ -292,8 +292,9 @@ Error unknownFlag(const std::string& command, const std::string& name) {
   const auto best = nearest(name, names);
   const auto* found = findCommand(command);
   if (found != nullptr && found->takes == Takes::File && name.find('.') != std::string::npos) {
-    return wrong("--" + name + " is an option of nodes, and " + command +
-                 " takes none; name the node's file by -c FILE, or write a URL in place of the channel");
+    return wrong(
+        "--" + name + " is a node option, which " + command +
+        " does not accept; pass the node's configuration with -c FILE, or use a URL instead of the channel name");
   }
   return wrong("unknown flag --" + name + " for " + command +
                (best.empty() ? "; see sse-cluster " + command + " --help" : "; did you mean --" + best + "?"));
@@ -321,10 +322,11 @@ Result<CommandLine> parseCommandLine(const std::vector<std::string>& arguments) 
   line->positional.insert(line->positional.end(), rest.begin(), rest.end());
   if (line->help || line->version) return line;
   const bool empty = line->flags.empty() && line->positional.empty();
-  if (command == nullptr) return empty ? line : wrong("expected a command first (start?); see sse-cluster --help");
+  if (command == nullptr)
+    return empty ? line : wrong("expected a command, such as start, as the first argument; see sse-cluster --help");
   if (line->positional.size() < command->least || line->positional.size() > command->most) {
     return wrong("expected " + typed(*command) + ", got " + std::to_string(line->positional.size()) +
-                 " arguments that are no flags");
+                 " positional arguments");
   }
   if (command->file && !line->positional.empty()) {
     const auto& file = line->positional.front();

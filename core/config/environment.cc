@@ -35,7 +35,7 @@ bool isServiceAddress(std::string_view variable, std::string_view text) {
 std::string serviceAddressAdvice(const std::string& variable) {
   std::string service = lowered(std::string_view(variable).substr(0, variable.size() - kPort.size()));
   for (auto& c : service) c = c == '_' ? '-' : c;
-  return "passed over, as Kubernetes sets it for a service named " + service + "; to set the option use " +
+  return "ignored, because Kubernetes sets it for a service named " + service + "; to set the option, use " +
          std::string(kOwnPrefix) + variable;
 }
 
@@ -46,7 +46,7 @@ std::vector<std::string> unknownVariables(const Registry& registry, const Input&
     const auto rest = name.substr(kOwnPrefix.size());
     if (registry.hasVariable(rest) || isOfService(name, input.environment(name.c_str()))) continue;
     const auto* meant = registry.find(registry.suggestion(asKey(rest)));
-    auto& line = told.emplace_back("environment " + name + ": passed over, as no option has this variable");
+    auto& line = told.emplace_back("environment " + name + ": ignored, because it matches no option");
     if (meant != nullptr) line.append("; did you mean ").append(kOwnPrefix).append(meant->variables[0]).append("?");
   }
   return told;

@@ -55,8 +55,9 @@ std::string plainReason(std::string text) {
 /// What to do about the usual mistakes; `before` is the text up to the token that was not expected, with it.
 std::string cureFor(std::string_view reason, std::string_view before) {
   if (reason.find("ill-formed UTF-8") != reason.npos) return "; save the file as UTF-8";
-  if (before.find_first_not_of(" \t\r\n") == before.npos) return "; the file is empty: {} is a configuration, too";
-  if (before.find('{') == before.npos) return R"(; the file must be JSON, as {"http": {"port": 8080}})";
+  if (before.find_first_not_of(" \t\r\n") == before.npos)
+    return "; the file is empty; use {} for the default configuration";
+  if (before.find('{') == before.npos) return R"(; the file must be JSON, such as {"http": {"port": 8080}})";
   const auto last = before.find_last_not_of(" \t\r\n");
   const bool ends = before[last] == '}' || before[last] == ']';
   const auto previous = last == 0 ? before.npos : before.find_last_not_of(" \t\r\n", last - 1);
@@ -89,7 +90,7 @@ class Collector {
     if (!items_.empty()) {
       items_.back().key = name;
       const bool again = items_.back().made.contains(name);
-      return !again || fail(line_, "expected each key once, got " + json(name).dump() + " again");
+      return !again || fail(line_, "duplicate key " + json(name).dump() + "; keep only one");
     }
     path_.resize(groups_.back().prefix);
     if (groups_.size() > 1) path_ += '.';
@@ -103,7 +104,7 @@ class Collector {
     if (skipped_ > 0) return skip();
     if (in_array_) return open(json::object());
     if (!groups_.empty() && is_value_(path_)) return value(json::object()) && skip();
-    if (groups_.size() == kDeepest) return fail(line_, "expected at most 32 objects in one another");
+    if (groups_.size() == kDeepest) return fail(line_, "objects are nested more than 32 levels deep");
     groups_.push_back({path_.size(), key_line_, true});
     return true;
   }
@@ -138,7 +139,7 @@ class Collector {
     const auto before = text_.substr(0, std::min(position == 0 ? 0 : position - 1, text_.size()));
     const auto line = 1 + std::count(before.begin(), before.end(), '\n');
     const auto column = before.size() - (before.rfind('\n') + 1) + 1;
-    content_.error = ":" + std::to_string(line) + ":" + std::to_string(column) + ": not JSON: ";
+    content_.error = ":" + std::to_string(line) + ":" + std::to_string(column) + ": invalid JSON: ";
     const auto reason = plainReason(error.what());
     content_.error += reason + cureFor(reason, text_.substr(0, position));
     return false;
@@ -162,7 +163,7 @@ class Collector {
   };
 
   bool open(json empty) {
-    if (items_.size() == kDeepest) return fail(line_, "expected at most 32 objects in one another");
+    if (items_.size() == kDeepest) return fail(line_, "objects are nested more than 32 levels deep");
     items_.push_back({std::move(empty), ""});
     return true;
   }

@@ -62,7 +62,7 @@ class Loader {
       if (index == given.size()) {
         complainUnknown(where, key, "flag", "--");
       } else if (given[index]) {
-        complain(where, "given twice; a list is one flag with commas");
+        complain(where, "specified twice; to pass a list, use one flag with comma-separated values");
       } else {
         given[index] = true;
         take(index, valueFromText(registry_.rows()[index], text), where, "command line");
@@ -97,11 +97,11 @@ class Loader {
       }
       // A name like CHANNELS may be another program's. The one with our name in front is meant for us.
       if (!value && row.members && prefix.empty() && !text.starts_with('[')) {
-        loaded_.warnings.push_back(where + ": passed over: " + value.error().text);
+        loaded_.warnings.push_back(where + ": ignored: " + value.error().text);
         continue;
       }
       if (!first.empty()) {
-        complain(where, "expected the same as in " + first + ", which sets " + row.key + " too; unset one of them");
+        complain(where, "conflicts with " + first + ", which also sets " + row.key + "; unset one of them");
         continue;
       }
       first = variable;
@@ -129,12 +129,12 @@ class Loader {
     if (index == decided_.size()) {
       if (entry.path == "$schema") return;
       if (!group) return complainUnknown(where, entry.path, "key", "");
-      return complain(where, "expected an object with the options under it, got " + inQuotes(entry.value.type_name()));
+      return complain(where, "expected an object containing options, got " + inQuotes(entry.value.type_name()));
     }
     const auto [line, first] = lines_.emplace(index, entry.line);
     if (!first) {
       const auto& key = registry_.rows()[index].key;
-      return complain(where, (key == entry.path ? "" : "the same as " + key + ", ") + "set twice, first on line " +
+      return complain(where, (key == entry.path ? "" : "an alias of " + key + ", ") + "set twice, first on line " +
                                  std::to_string(line->second));
     }
     const auto& row = registry_.rows()[index];
@@ -163,7 +163,8 @@ class Loader {
     const std::string source(loaded_.values.source(twin_key));
     const auto where = source + ": " + twin_key;
     if (loaded_.values.has(row.key)) {
-      return complain(where, row.key + " is set too (" + std::string(loaded_.values.source(row.key)) + "); keep one");
+      return complain(
+          where, row.key + " is also set (" + std::string(loaded_.values.source(row.key)) + "); remove one of them");
     }
     const auto name = loaded_.values.string(twin_key);
     auto text = readFile(name, kMostMib);
@@ -189,7 +190,7 @@ class Loader {
     if (!best.empty()) {
       what += "; did you mean " + (dashes + best) + "?";
     } else if (!registry_.isGroup(group) && group.size() < key.size()) {
-      what += "; nothing that is loaded has options under " + inQuotes(group);
+      what += "; no loaded plugin has options under " + inQuotes(group);
     }
     complain(where, what);
   }

@@ -124,14 +124,15 @@ class RowCheck {
 
   std::vector<std::string> run() {
     checkNames();
-    if (typeName(row_.type) == "unknown") return complain("expected a known type, got one of a newer node"), problems_;
+    if (typeName(row_.type) == "unknown")
+      return complain("unknown option type; the plugin may have been built for a newer version"), problems_;
     if (row_.help.empty()) complain("expected a help text, got none");
     if (row_.help.find_first_of("\r\n") != std::string::npos) complain("expected a help text of one line");
-    if (row_.min > row_.max) complain("expected min <= max, got the contrary");
+    if (row_.min > row_.max) complain("expected min <= max, got min > max");
     const bool texts = row_.type == OptionType::String || row_.type == OptionType::List;
-    if (!row_.choices.empty() && !texts) complain("expected choices only for strings and lists");
-    if (row_.secret && !texts) complain("expected secret only for strings and lists");
-    if (row_.secret && row_.default_text) complain("expected no default for a secret");
+    if (!row_.choices.empty() && !texts) complain("choices are allowed only for strings and lists");
+    if (row_.secret && !texts) complain("secret is allowed only for strings and lists");
+    if (row_.secret && row_.default_text) complain("a secret must not have a default");
     checkDefault();
     return problems_;
   }
@@ -148,13 +149,13 @@ class RowCheck {
       complain("expected a key of lower case letters, digits, underscores and dashes, with dots between its parts");
     }
     if (std::find(kReserved.begin(), kReserved.end(), row_.key) != kReserved.end()) {
-      complain("expected another key: this one is a flag of the program itself");
+      complain("this key is reserved for a command-line flag; choose another");
     }
     for (const auto& alias : row_.aliases) {
-      if (!isKey(alias, std::string(kLower) + std::string(kUpper))) complain("illegal alias " + inQuotes(alias));
+      if (!isKey(alias, std::string(kLower) + std::string(kUpper))) complain("invalid alias " + inQuotes(alias));
     }
     for (const auto& variable : row_.variables) {
-      if (!isVariable(variable)) complain("illegal environment variable " + inQuotes(variable));
+      if (!isVariable(variable)) complain("invalid environment variable name " + inQuotes(variable));
     }
   }
 
@@ -212,7 +213,7 @@ void Registry::checkClashes(const Row& row, const Registry& table, std::vector<s
       if (found == (registry->*names).end()) continue;
       const auto& other = registry->rows_[found->second];
       problems.push_back(row.owner + ": option " + inQuotes(row.key) + ": " + what + " " + inQuotes(name) +
-                         " is taken by option " + inQuotes(other.key) + " of " + other.owner);
+                         " is already used by option " + inQuotes(other.key) + " of " + other.owner);
       return false;
     }
     return true;

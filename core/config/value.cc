@@ -44,7 +44,7 @@ std::string oneOf(const Row& row) {
 }
 
 Error refused(const Row& row, const std::string& got, const std::string& advice = "") {
-  const auto shown = row.secret ? "a value that is not shown" : cut(got);
+  const auto shown = row.secret ? "a secret value (not shown)" : cut(got);
   return {Code::InvalidArgument, "expected " + expectation(row) + ", got " + shown + advice};
 }
 
@@ -88,7 +88,7 @@ std::string choiceMeant(const Row& row, const std::string& text) {
 Result<json> checkedString(const Row& row, const std::string& given) {
   const auto text = choiceMeant(row, given);
   if (text.empty()) return json();
-  if (!base::validUtf8(text)) return refused(row, "bytes that are not UTF-8");
+  if (!base::validUtf8(text)) return refused(row, "invalid UTF-8");
   if (!legalText(row, text)) return refused(row, inQuotes(text));
   return json(text);
 }
@@ -135,7 +135,7 @@ Result<json> scalarFromJson(const Row& row, const json& given) {
     case OptionType::Duration:
       if (given.is_string()) return inRange(row, parseDuration(given.get<std::string>()), dump(given));
       if (wholeNumber(given) == 0) return inRange(row, 0, "0");
-      if (given.is_number()) return refused(row, dump(given), "; write it with its unit, in quotes");
+      if (given.is_number()) return refused(row, dump(given), "; write it as a string with a unit");
       break;
     case OptionType::Size:
       if (given.is_string()) return inRange(row, parseSize(given.get<std::string>()), dump(given));
@@ -163,7 +163,7 @@ std::string expectation(const Row& row) {
     case OptionType::String: return row.choices.empty() ? "text" : oneOf(row);
     case OptionType::List:
       if (row.members) return "a list of objects";
-      return row.choices.empty() ? "a list of texts" : "a list of " + oneOf(row);
+      return row.choices.empty() ? "a list of strings" : "a list of " + oneOf(row);
   }
   return "nothing";
 }
@@ -189,7 +189,7 @@ Result<json> valueFromText(const Row& row, std::string_view text) {
 }
 
 Result<json> valueFromJson(const Row& row, const json& given) {
-  if (given.is_null()) return refused(row, "null", "; leave the key out for its default");
+  if (given.is_null()) return refused(row, "null", "; omit the key to use the default");
   if (given.is_object()) return refused(row, "an object");
   return scalarFromJson(row, given);
 }

@@ -87,14 +87,15 @@ void Values::lower(std::string_view key) {
 
 const Values::Slot& Values::slot(std::string_view key) const {
   const auto index = registry_.indexOf(key);
-  if (index == registry_.rows().size()) abortOn(key, "asked for an option that is in no table");
+  if (index == registry_.rows().size()) abortOn(key, "this option is not declared in any option table");
   return slots_[index];
 }
 
 const nlohmann::json& Values::typed(std::string_view key, OptionType type) const {
   const auto& value = *slot(key).value;
-  if (registry_.find(key)->type != type) abortOn(key, "asked for as another type than its table says");
-  if (value.is_null()) abortOn(key, "asked for a value that is not there; ask has() first");
+  if (registry_.find(key)->type != type)
+    abortOn(key, "the option was read as a different type than it is declared with");
+  if (value.is_null()) abortOn(key, "the option has no value; call has() first");
   return value;
 }
 

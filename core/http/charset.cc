@@ -103,13 +103,15 @@ Result<std::string> toUtf8(std::string_view text, std::string_view charset) {
   Converter converter(meant);
   if (!converter.known()) {
     if (fine) return withoutMark(text);
-    return Error{Code::Unsupported, "content-type: charset: expected utf-8, or another that this system knows"};
+    return Error{Code::Unsupported,
+                 "content-type: charset: expected utf-8 or another charset that this system supports"};
   }
   // JSON in UTF-16 has a zero byte beside its first brace.
   if (fine && (text.starts_with("{\"") || converter.keepsAscii())) return withoutMark(text);
   if (const auto converted = converter.convert(text)) return withoutMark(*converted);
   if (fine) return withoutMark(text);
-  return Error{Code::InvalidArgument, "body: expected text in " + std::string(meant) + ", as it says of itself"};
+  return Error{Code::InvalidArgument,
+               "body: cannot be decoded as " + std::string(meant) + "; correct the declared charset, or send UTF-8"};
 }
 
 }  // namespace sse::http

@@ -24,7 +24,7 @@ Parse ChunkedDecoder::feed(std::string_view bytes, std::size_t limit, std::strin
 
 Parse ChunkedDecoder::step(char c, std::size_t limit, Problem& problem) {
   if (++around_ > kMaxAround + total_) {
-    return refuse(problem, 400, "chunks: expected at most 8192 bytes more around the data than there is of it");
+    return refuse(problem, 400, "chunks: the chunk framing exceeds the size of the data by more than 8192 bytes");
   }
   switch (state_) {
     case State::Size: return sizeDigit(c, problem);
@@ -59,7 +59,7 @@ Parse ChunkedDecoder::sizeDigit(char c, Problem& problem) {
 /// RFC 9112 7.1.1 has white space before an extension, and nowhere else.
 Parse ChunkedDecoder::sizeSpace(char c, Problem& problem) {
   if (c != ' ' && c != '\t' && c != ';') {
-    return refuse(problem, 400, "chunk size: expected hexadecimal digits and CR LF, or an extension behind ;");
+    return refuse(problem, 400, "chunk size: expected hexadecimal digits followed by CR LF or by ; and an extension");
   }
   state_ = c == ';' ? State::Extension : State::SizeSpace;
   return Parse::NeedMore;
@@ -80,7 +80,7 @@ Parse ChunkedDecoder::aside(char c, State at_return, Problem& problem) {
   if (c == '\r') return expect(true, at_return, problem);
   const auto byte = static_cast<unsigned char>(c);
   if ((byte < 0x20 && c != '\t') || byte == 0x7F) {
-    return refuse(problem, 400, "chunk extension or trailer: expected no control characters");
+    return refuse(problem, 400, "chunk extension or trailer: must not contain control characters");
   }
   return Parse::NeedMore;
 }

@@ -27,7 +27,7 @@ Result<void> convertField(Field field, std::string& value, std::string_view char
     value = std::move(converted).value();
   }
   if (base::validUtf8(value)) return {};
-  return memberError(kFields[field], "expected UTF-8, or a field _charset_ that names another charset");
+  return memberError(kFields[field], "expected UTF-8, or a _charset_ field that names another charset");
 }
 
 /// Takes the fields of a form, one after the other, and makes the body of a publish of them.
@@ -36,7 +36,7 @@ class Fields {
   void take(const std::string& name, std::string value) {
     const auto field = fieldOf(name);
     if (field == kUnknownField) return body_.ignore(name);
-    if (values_[field] && outcome_) outcome_ = memberError(name, "expected once, got a second");
+    if (values_[field] && outcome_) outcome_ = memberError(name, "specified more than once");
     values_[field] = std::move(value);
   }
   /// `data` points into `kept`.
@@ -125,7 +125,7 @@ Result<PublishBody> scanMultipart(std::string_view text, std::string_view charse
     text.remove_prefix(end + boundary.size());
   }
   if (boundary.starts_with("\r\n--") && text.starts_with("--")) return fields.finish(charset, kept);
-  return Error{Code::InvalidArgument, "body: expected the parts of multipart/form-data, as by: curl -F data=hello URL"};
+  return Error{Code::InvalidArgument, "body: expected valid multipart/form-data, as sent by curl -F data=hello URL"};
 }
 
 }  // namespace sse::http

@@ -42,10 +42,11 @@ class Gate final : public beast::basic_parser<true> {
 
   /// What can only be said once every line is known.
   Parse finish() {
-    if (hosts_ > 1) return http::refuse(problem_, 400, "Host: expected one, got several");
-    if (hosts_ == 0 && head_.minor == 1) return http::refuse(problem_, 400, "Host: expected in HTTP/1.1, got none");
+    if (hosts_ > 1) return http::refuse(problem_, 400, "Host: expected one header, got several");
+    if (hosts_ == 0 && head_.minor == 1)
+      return http::refuse(problem_, 400, "Host: this header is required in HTTP/1.1");
     if (head_.chunked && head_.minor == 0) {
-      return http::refuse(problem_, 400, "Transfer-Encoding: expected none in HTTP/1.0");
+      return http::refuse(problem_, 400, "Transfer-Encoding: not allowed in HTTP/1.0");
     }
     if (const auto length = content_length()) head_.content_length = *length;
     head_.keep_alive = keep_alive();
@@ -67,7 +68,7 @@ class Gate final : public beast::basic_parser<true> {
     head_.method_text = view(method);
     head_.minor = version % 10;
     head_.target = view(target);
-    if (!splitTarget()) refuse(error, 400, "request target: expected a path that begins with / or an http URL");
+    if (!splitTarget()) refuse(error, 400, "request target: expected a path that starts with /, or an http URL");
   }
 
   void on_field_impl(beast::field field, Text name_text, Text value_text, ErrorCode& error) override {
@@ -75,17 +76,17 @@ class Gate final : public beast::basic_parser<true> {
     switch (field) {
       case beast::field::host:
         ++hosts_;
-        if (!plausibleHost(value)) return refuse(error, 400, "Host: expected host[:port], got other characters");
+        if (!plausibleHost(value)) return refuse(error, 400, "Host: expected host[:port], got invalid characters");
         break;
       case beast::field::content_length:
-        if (++lengths_ > 1) return refuse(error, 400, "Content-Length: expected one, got several");
+        if (++lengths_ > 1) return refuse(error, 400, "Content-Length: expected one header, got several");
         if (value.find_first_not_of("0123456789") != std::string_view::npos) {
           return refuse(error, 400, "Content-Length: expected digits");
         }
         break;
       case beast::field::transfer_encoding:
         if (!sameWithoutCase(value, "chunked")) {
-          return refuse(error, 501, "Transfer-Encoding: expected exactly chunked, which is all that is offered");
+          return refuse(error, 501, "Transfer-Encoding: only chunked is supported");
         }
         head_.chunked = true;
         break;
@@ -165,8 +166,9 @@ Parse refuseGrammar(Problem& problem, const ErrorCode& error, std::string_view h
     if (error == beast::error::bad_field) return "header name: expected a name directly before its colon";
     if (error == beast::error::bad_content_length)
       return "Content-Length: expected one number, and no Transfer-Encoding";
-    if (error == beast::error::bad_transfer_encoding) return "Transfer-Encoding: expected one, and no Content-Length";
-    return "header value: expected no control characters, and a list where it is one";
+    if (error == beast::error::bad_transfer_encoding)
+      return "Transfer-Encoding: expected one header, and no Content-Length";
+    return "header value: contains a control character or a malformed list";
   }();
   return refuse(problem, 400, text);
 }
@@ -181,7 +183,7 @@ Parse findEnd(std::string_view bytes, std::size_t start, std::size_t& end, Probl
     }
     if (line != start) {
       if (bytes[line] == ' ' || bytes[line] == '\t') {
-        return refuse(problem, 400, "header: expected a name, got white space (folded lines are not taken)");
+        return refuse(problem, 400, "header: expected a name, got white space (folded header lines are not supported)");
       }
       if (feed == line + 1) {
         end = feed + 1;

@@ -372,7 +372,7 @@ void Http2Session::onData(std::int32_t id, std::string_view bytes, bool last) {
   auto& request = *stream->incoming;
   const std::size_t before = request.bodySize();
   if (bodies_ + bytes.size() > Http2Limits::kBodies * request.terms.most) {
-    request.refuse(503, "body: too many at once on this connection");
+    request.refuse(503, "body: too much request data is buffered on this connection; retry later");
   } else {
     request.addBody(bytes, request.terms.most);
     holdBody(*stream, limits_.body);

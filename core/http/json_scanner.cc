@@ -78,7 +78,7 @@ class Scanner {
 };
 
 bool Scanner::value(std::size_t depth) {
-  if (at_ == end_) return fault("a JSON value, got the end");
+  if (at_ == end_) return fault("a JSON value, got the end of the body");
   switch (*at_) {
     case '{': return object(depth, [this, depth](std::string_view) { return value(depth + 1); });
     case '[': return array(depth);
@@ -92,14 +92,14 @@ bool Scanner::value(std::size_t depth) {
 
 template <typename Each>
 bool Scanner::object(std::size_t depth, Each each) {
-  if (!isNext('{')) return fault("an object, as {\"data\": \"hello\"}");
+  if (!isNext('{')) return fault("an object, such as {\"data\": \"hello\"}");
   if (depth > kMaxJsonDepth) return fault("at most 64 levels of nesting");
   ++at_;
   skipSpace();
   if (take('}')) return true;
   for (;;) {
     const char* const quote = at_;
-    if (!isNext('"')) return fault("a member's name in double quotes");
+    if (!isNext('"')) return fault("a member name in double quotes");
     if (!string()) return false;
     const std::string_view key(quote + 1, static_cast<std::size_t>(at_ - quote) - 2);
     skipSpace();
@@ -134,7 +134,7 @@ bool Scanner::word(std::string_view text) {
 }
 
 bool Scanner::digits() {
-  if (!isDigitNext()) return fault("a JSON value, or a digit of one");
+  if (!isDigitNext()) return fault("a JSON value or a digit");
   while (isDigitNext()) ++at_;
   return true;
 }
@@ -161,7 +161,7 @@ bool Scanner::string() {
     if (byte == '\\') {
       if (!escape()) return false;
     } else if (byte < 0x20) {
-      return fault("no control character in a string");
+      return fault("control characters in a string to be escaped");
     } else if (byte < 0x80) {
       ++at_;
     } else {
@@ -177,7 +177,8 @@ bool Scanner::escape() {
   if (at_ == end_) return fault("the end of a string");
   const char kind = *at_;
   if (kind != 'u') {
-    if (std::string_view("\"\\/bfnrt").find(kind) == std::string_view::npos) return fault("an escape of JSON");
+    if (std::string_view("\"\\/bfnrt").find(kind) == std::string_view::npos)
+      return fault("a valid JSON escape sequence");
     ++at_;
     return true;
   }
@@ -260,10 +261,10 @@ Member memberOf(std::string_view raw_key) {
 
 Result<void> setText(Member member, std::string_view json, std::optional<std::string>& into) {
   if (json.front() != '"') {
-    return memberError(kMembers[member], R"(expected a string; JSON of your own is sent as {"data": …})");
+    return memberError(kMembers[member], R"(expected a string; wrap your own JSON as {"data": …})");
   }
   into = decodeString(json.substr(1, json.size() - 2));
-  if (!into) return memberError(kMembers[member], "expected text, got half a surrogate pair");
+  if (!into) return memberError(kMembers[member], "expected valid Unicode, got an unpaired surrogate");
   return {};
 }
 
@@ -342,7 +343,7 @@ Result<PublishBody> scanPublish(std::string_view json, bool takes_text) {
     if (member == kText) text = value;
     if (member == kText || member == kUnknown) return ignore(key, body), true;
     const auto bit = 1U << member;
-    outcome = (seen & bit) != 0 ? Result<void>(memberError(kMembers[member], "expected once, got a second"))
+    outcome = (seen & bit) != 0 ? Result<void>(memberError(kMembers[member], "specified more than once"))
                                 : setMember(member, value, body);
     seen |= bit;
     return outcome.ok();

@@ -43,7 +43,7 @@ Result<void> PublishBody::checkComplete() const {
     return Error{Code::InvalidArgument, "body: expected data, got \"" + name + "\"; write the name in lower case"};
   }
   return Error{Code::InvalidArgument, "body: expected data or retry, got " + (got.empty() ? "neither" : got) +
-                                          "; JSON of your own is sent as {\"data\": …}"};
+                                          "; wrap your own JSON as {\"data\": …}"};
 }
 
 void PublishBody::ignore(std::string_view name) {

@@ -11,8 +11,8 @@ namespace {
 
 constexpr int kNone = -1;
 constexpr const char* kMerged =
-    "a proxy merged two slashes; nginx leaves them with \"merge_slashes off;\" in its server block; "
-    "where one is meant, write %2F";
+    "a proxy merged two slashes; for nginx, add \"merge_slashes off;\" to the server block; to include a slash in a "
+    "name, write %2F";
 
 constexpr std::pair<Method, std::string_view> kMethodNames[] = {
     {Method::Get, "GET"}, {Method::Head, "HEAD"},     {Method::Post, "POST"},
@@ -92,7 +92,7 @@ Router::Router(std::span<const Route> routes) {
   }
   if (any[indexOf(Method::Head)] == kNone) any[indexOf(Method::Head)] = any[indexOf(Method::Get)];
   allow_any_ = allowText(any);
-  unknown_ = "path: expected one that begins with " + beginnings();
+  unknown_ = "path: expected a path that starts with " + beginnings();
 }
 
 std::string Router::beginnings() const {
@@ -112,7 +112,7 @@ std::string Router::unknown(std::string_view path) const {
   }
   if (near.empty()) return unknown_;
   const bool named = std::ranges::any_of(near, [](auto each) { return each.find('{') != each.npos; });
-  return "path: expected " + listed(near) + (named ? "; in a name, write a slash as %2F" : "");
+  return "path: expected " + listed(near) + (named ? "; to include a slash in a name, write %2F" : "");
 }
 
 Router::Pattern& Router::patternOf(std::string_view text) {

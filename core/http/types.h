@@ -54,7 +54,8 @@ class BodyRoom {
 };
 /// A slow body of this size needs no BodyRoom.
 inline constexpr std::size_t kSmallBody = 16 << 10;
-inline constexpr const char* kNoBodyRoom = "body: no room for another large one now (limits.unfinished_lines)";
+inline constexpr const char* kNoBodyRoom =
+    "body: not enough buffer memory for another large request body (limits.unfinished_lines); retry later";
 
 /// What to say of a body with `got` bytes where `limit` are allowed.
 [[nodiscard]] inline std::string tooLarge(std::size_t limit, std::string_view got) {

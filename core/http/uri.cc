@@ -53,7 +53,8 @@ Result<std::optional<std::string>> param(std::string_view query, std::string_vie
 Result<bool> flag(std::string_view query, std::string_view name) {
   const auto value = param(query, name);
   if (!value) return value.error();
-  if (*value && **value != "true") return invalid(std::string(name) + ": expected true, or no such parameter");
+  if (*value && **value != "true")
+    return invalid(std::string(name) + ": expected true; omit the parameter to disable it");
   return value->has_value();
 }
 

@@ -26,7 +26,7 @@ void Drain::begin(std::function<void()> gone) {
       parts_.bus.subscribe<PeersMissing>([this](const PeersMissing& message) { peer_missing_ = message.any; });
   parts_.bus.publish(NodeStateChanged{NodeStateChanged::State::Draining});
   (void)tellServiceManager("STOPPING=1\nSTATUS=draining\n");
-  parts_.log.write(Level::Info, "draining", "leaving: not ready any more");
+  parts_.log.write(Level::Info, "draining", "shutting down; the node now reports not ready");
   timer_ = parts_.loop.after(settings_.delay, [this] { closePort(); });
 }
 
@@ -41,7 +41,7 @@ void Drain::cancel() {
 void Drain::closePort() {
   parts_.state.store(publish::NodeState::Closing);
   parts_.plugins.drain();
-  parts_.log.write(Level::Info, "closing", "the port is closed, streams end over drain.window",
+  parts_.log.write(Level::Info, "closing", "stopped accepting connections; closing streams over drain.window",
                    {{"streams", std::to_string(parts_.streams.value())}});
   keepPort();
   parts_.http.end_streams([this] { refusePublishes(); });
@@ -103,7 +103,7 @@ void Drain::reportAwaited() {
     peers += (peers.empty() ? "" : ", ") + node.name;
   }
   if (peers.empty()) peers = "its peers";
-  const auto text = "waits for " + peers + " to take what was published here, for drain.flush at most";
+  const auto text = "waiting for " + peers + " to receive the events published on this node, for at most drain.flush";
   parts_.log.write(Level::Info, "awaits-peers", text, {{"limit", std::to_string(settings_.flush.count()) + "ms"}});
   parts_.readiness.setReason("draining: " + text);
 }
@@ -118,7 +118,8 @@ void Drain::reportHandover() {
 void Drain::reportUnlinked() const {
   for (const auto& node : parts_.cluster()->nodes) {
     if (node.state == Member::State::Left || node.tag != Tag{} || node.link == LinkChanged::State::Self) continue;
-    parts_.log.write(Level::Warning, "left-behind", "leaving without a peer that has what was published here",
+    parts_.log.write(Level::Warning, "left-behind",
+                     "shutting down before a peer has received the events published on this node",
                      {{"peer", node.name}, {"address", node.address}, {"reason", node.reason}});
   }
 }

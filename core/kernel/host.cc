@@ -54,7 +54,7 @@ Result<std::shared_ptr<const ChannelSet>> PluginHost::pattern(std::string_view n
 Result<std::unique_ptr<HttpClient>> PluginHost::httpClient(const HttpClientSettings& settings) {
   const auto refused = [this](const char* limit) -> Counter& {
     return parts_.metrics.counter("sse_node_http_client_refused_total",
-                                  "HTTP requests of plugins, and answers to them, refused because of a limit",
+                                  "outgoing plugin requests that failed on a limit of the HTTP client",
                                   {{"limit", limit}});
   };
   return std::unique_ptr<HttpClient>(std::make_unique<http_client::Client>(

@@ -21,9 +21,9 @@ inline std::string thrownBy(const std::function<void()>& call) {
     call();
     return {};
   } catch (const std::exception& error) {
-    return std::string("a callback has thrown: ") + error.what();
+    return std::string("a callback threw an exception: ") + error.what();
   } catch (...) {
-    return "a callback has thrown something that is no std::exception";
+    return "a callback threw an exception of an unknown type";
   }
 }
 

@@ -67,7 +67,8 @@ void HttpLoops::listen(std::size_t loop, base::Fd listener, net::Admission& admi
 }
 
 void HttpLoops::setTls(const std::shared_ptr<const net::TlsContext>& tls) {
-  metrics_.gauge("sse_node_tls_expiry_seconds", "when the first certificate ends, since 1970").set(tls->expires());
+  metrics_.gauge("sse_node_tls_expiry_seconds", "Unix time at which the first certificate in tls.certificate expires")
+      .set(tls->expires());
   onEach([tls](NodeLoop& each) { each.server.setTls(tls); });
 }
 

@@ -42,8 +42,10 @@ HttpPorts::HttpPorts(const config::Values& values, Metrics& metrics)
       http_port_(static_cast<std::uint16_t>(values.integer("http.port"))),
       http_admission_(admissionLimits(values)),
       admin_admission_({.connections = kAdminConnections, .per_address = 0, .reserve = 0}),
-      admitted_(metrics.gauge("sse_server_admitted", "open connections of the HTTP port, those of streams too")) {
-  metrics.gauge("sse_server_admitted_limit", "how many limits.connections allows; 0: any number")
+      admitted_(metrics.gauge("sse_server_admitted", "open connections on the HTTP port, including streams")) {
+  metrics
+      .gauge("sse_server_admitted_limit",
+             "maximum number of connections on the HTTP port (limits.connections); 0 means unlimited")
       .set(static_cast<std::int64_t>(http_admission_.limits().connections));
 }
 
@@ -51,7 +53,7 @@ Result<void> HttpPorts::differ() const {
   if (!values_.has("admin.port")) return {};
   const auto port = values_.integer("admin.port");
   if (port == 0 || port != values_.integer("http.port")) return {};
-  return invalid("admin.port: expected another port than http.port, got " + std::to_string(port) + " for both");
+  return invalid("admin.port: must differ from http.port, got " + std::to_string(port) + " for both");
 }
 
 std::vector<std::string> HttpPorts::problems() const {

@@ -85,7 +85,10 @@ Node::Node(Parts parts)
       reload_(reloadParts()) {
   parts_.logs.watch(
       [board = warnings_](std::string_view id, std::string_view text) { board->note(id, text, Clock::now()); });
-  parts_.metrics.gauge("sse_node_build_info", "1, with the version", {{"version", info_.version}}).set(1);
+  parts_.metrics
+      .gauge("sse_node_build_info", "always 1; the version label contains the node's version",
+             {{"version", info_.version}})
+      .set(1);
 }
 
 replica::Replica::Parts Node::replicaParts() {
@@ -329,7 +332,7 @@ void Node::stop() {
   left_behind_ = !workers_.stop();
   if (left_behind_) {
     log_->write(Level::Warning, "workers-left",
-                "calls of plugins block, of names of hosts as a rule; ending without them");
+                "exiting without waiting for blocked plugin calls, which are usually DNS lookups");
   }
 }
 
@@ -367,7 +370,7 @@ PluginSet::Problems Node::configurePlugins() {
   }
   if (replica_.journal().values() != nullptr && !parts_.plugins.guarantees().values) {
     problems.push_back("channels: latest: transport " + parts_.values.string("transport") +
-                       " keeps no current values; use relay, disk, nats or redis");
+                       " does not support current values; use relay, disk, nats or redis");
   }
   if (keepChannels(protocols)) {
     if (auto problem = setup::whyNoEdits(parts_.values, parts_.plugins.guarantees()); !problem.empty())
@@ -433,10 +436,12 @@ void Node::warnIfOpen() {
   if (!info_.cluster_secret.empty() || info_.guarded) return;
   const auto address = setup::publicAddress(parts_.values.string("http.address"));
   if (!address) return;
-  log_->write(Level::Warning, "cluster-open",
-              "reachable at a public address without a cluster.secret: any host may take part as a node",
-              {{"address", *address}});
-  warnings_->tell({"cluster-open", "at a public address without cluster.secret", *address, true}, Clock::now());
+  log_->write(
+      Level::Warning, "cluster-open",
+      "listening on a public address without cluster.secret, so any host can join the cluster; set cluster.secret",
+      {{"address", *address}});
+  warnings_->tell({"cluster-open", "listening on a public address without cluster.secret", *address, true},
+                  Clock::now());
 }
 
 void Node::tick() {
@@ -464,8 +469,8 @@ void Node::notePeers() {
   const bool alone = peer == view->nodes.end();
   if (!api_.shared().accepts_edits.exchange(alone) || alone) return;
   log_->write(Level::Error, "protocol-needs-order",
-              "another node has appeared, so the channels of protocol plugins take no changes; for a cluster use "
-              "transport nats or redis",
+              "another node was discovered, so writes through protocol plugins are rejected; for a cluster, use the "
+              "nats or redis transport",
               {{"peer", peer->name}, {"address", peer->address}});
 }
 

@@ -69,8 +69,8 @@ OpenedPlugin openLibrary(const std::string& file, Kind kind, std::string_view na
     opened.problems = checkDescriptor(descriptor, file, kind, name);
     if (opened.problems.empty()) opened.descriptor = &descriptor;
   } catch (const std::exception& error) {
-    opened.problems.push_back(file + ": expected a library that can be opened, found: " + linkerText(error) +
-                              "; rebuild the plugin on a system like this one, or install what it needs");
+    opened.problems.push_back(file + ": expected a loadable library, found: " + linkerText(error) +
+                              "; rebuild the plugin for this system, or install its dependencies");
   }
   return opened;
 }
@@ -78,7 +78,8 @@ OpenedPlugin openLibrary(const std::string& file, Kind kind, std::string_view na
 namespace {
 
 constexpr const char* kRebuild =
-    "rebuild the plugin against this node's SDK with the same compiler, or use the one that came with this node";
+    "rebuild the plugin against this node's SDK with the same compiler, or use the plugin that was shipped with this "
+    "node";
 
 std::string quotedOrNothing(const char* text) { return text == nullptr ? "nothing" : '"' + std::string(text) + '"'; }
 
@@ -116,16 +117,16 @@ class Check {
   void identity(Kind kind, std::string_view name) {
     if (is_.kind != kind) {
       expect(std::string("kind ") + kindName(kind), kindName(is_.kind),
-             "name the file <kind>-<name>.so after its descriptor and list it under the option of its kind");
+             "name the file <kind>-<name>.so to match its descriptor, and list the plugin in the option for its kind");
     }
     if (is_.name == nullptr || is_.name != name) {
       expect("name \"" + std::string(name) + "\"", quotedOrNothing(is_.name),
-             "name the file <kind>-<name>.so after its descriptor; two plugins of one kind need two names");
+             "name the file <kind>-<name>.so to match its descriptor; plugins of the same kind need different names");
     }
   }
 
   void content() {
-    const char* const advice = "fill it in, in the plugin's SSE_DEFINE_PLUGIN";
+    const char* const advice = "set it in the plugin's SSE_DEFINE_PLUGIN";
     if (is_.version == nullptr) expect("a version", "nothing", advice);
     if (is_.summary == nullptr) expect("a summary", "nothing", advice);
     if (is_.create == nullptr) expect("a create function", "nothing", advice);
@@ -191,9 +192,8 @@ PluginCatalogue::PluginCatalogue(std::vector<std::string> folders, std::span<con
 OpenedPlugin PluginCatalogue::open(Kind kind, std::string_view name) const {
   OpenedPlugin opened;
   if (!isName(name)) {
-    opened.problems.push_back(
-        ownerOf(kind, name) +
-        ": expected a plugin's name of lower case letters, digits and dashes; correct the option");
+    opened.problems.push_back(ownerOf(kind, name) +
+                              ": expected a plugin name of lower case letters, digits and dashes; correct the option");
     return opened;
   }
   for (const auto* descriptor : linked_) {
@@ -210,8 +210,8 @@ OpenedPlugin PluginCatalogue::open(Kind kind, std::string_view name) const {
     // A plugin of the same name in a later folder is not the one that was meant.
     if (const auto target = fs::read_symlink(path, error); !error) {
       opened.file = path.string();
-      opened.problems.push_back(opened.file + ": expected a library, found a link to " + target.string() +
-                                " that leads to no file; put the library there, or remove the link");
+      opened.problems.push_back(opened.file + ": expected a library, found a broken symbolic link to " +
+                                target.string() + "; restore the library, or remove the link");
       return opened;
     }
   }
@@ -247,8 +247,8 @@ std::string PluginCatalogue::notFound(Kind kind, std::string_view name) const {
   for (const auto& entry : available()) {
     if (entry.kind == kind) names.push_back(entry.name);
   }
-  std::string text = ownerOf(kind, name) + ": expected a plugin of this name, found none; tried " +
-                     (tried.empty() ? "no folder" : base::joined(tried)) +
+  std::string text = ownerOf(kind, name) + ": expected a plugin with this name, found none; tried " +
+                     (tried.empty() ? "no directories" : base::joined(tried)) +
                      "; available: " + (names.empty() ? "none" : base::joined(names));
   if (const auto hint = config::nearest(std::string(name), names); !hint.empty()) {
     text += "; did you mean " + hint + "?";

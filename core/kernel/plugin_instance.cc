@@ -20,7 +20,7 @@ template <typename Call>
 Result<void> PluginInstance::guarded(const char* method, Call call) const {
   const auto thrown = [&](const std::string& what) {
     return Error{Code::Internal, file_ + ": " + owner_ + ": " + method + ": expected no exception, found " + what +
-                                     "; correct the plugin or take it out of the option " + kindName(descriptor_.kind)};
+                                     "; fix the plugin, or remove it from the option " + kindName(descriptor_.kind)};
   };
   try {
     Result<void> result;
@@ -34,7 +34,7 @@ Result<void> PluginInstance::guarded(const char* method, Call call) const {
   } catch (const std::exception& error) {
     return thrown('"' + std::string(error.what()) + '"');
   } catch (...) {
-    return thrown("one that is no std::exception");
+    return thrown("one of an unknown type");
   }
 }
 
@@ -42,13 +42,14 @@ Result<void> PluginInstance::create() {
   auto result = guarded("create", [this] { plugin_ = descriptor_.create(); });
   if (!result) return result;
   if (plugin_ == nullptr) {
-    return Error{Code::Internal,
-                 file_ + ": " + owner_ + ": create: expected an instance, found nullptr; correct the plugin's create"};
+    return Error{Code::Internal, file_ + ": " + owner_ +
+                                     ": create: expected an instance, found nullptr; fix the plugin's create function"};
   }
   if (!implementsKind()) {
     (void)destroy();
     return Error{Code::Internal, file_ + ": " + owner_ + ": create: expected an instance of the interface for kind " +
-                                     kindName(descriptor_.kind) + ", found another; derive the plugin's class from it"};
+                                     kindName(descriptor_.kind) +
+                                     ", found a different type; derive the plugin's class from that interface"};
   }
   stage_ = Stage::Created;
   return result;

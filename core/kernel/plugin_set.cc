@@ -39,7 +39,7 @@ void PluginSet::openKind(const PluginCatalogue& catalogue, Kind kind, const std:
     const auto before = std::count(names.begin(), name, *name);
     if (before == 1) {
       problems.push_back(std::string(kindName(kind)) + ": expected each plugin once, found " + *name +
-                         " several times; take the repeated ones out of the option");
+                         " several times; remove the duplicates");
     }
     if (before > 0) continue;
     auto opened = catalogue.open(kind, *name);
@@ -83,7 +83,7 @@ Result<void> PluginSet::start() {
 void PluginSet::stop(const std::function<void()>& end_requests) {
   if (plugins_.empty()) return;
   StopWatchdog watchdog(stop_limit_, [this](std::string_view owner) {
-    log_.write(Level::Error, "plugin-stop-hangs", "a plugin did not stop in time, ending the process without it",
+    log_.write(Level::Error, "plugin-stop-hangs", "a plugin did not stop in time; exiting without waiting for it",
                {{"plugin", std::string(owner)}, {"limit_ms", std::to_string(stop_limit_.count())}});
     on_hang_(owner);
   });
@@ -122,7 +122,8 @@ PluginSet::Problems PluginSet::reload(const Settings& next, const Settings& pres
       --plugin;
       const auto restored = (*plugin)->reload(present((*plugin)->owner()));
       if (restored) continue;
-      problems.push_back(restored.error().text + "; so it may have the new settings, restart the node");
+      problems.push_back(restored.error().text +
+                         "; the plugin may still be using the rejected settings, so restart the node");
     }
     return problems;
   }
@@ -132,7 +133,7 @@ PluginSet::Problems PluginSet::reload(const Settings& next, const Settings& pres
 void PluginSet::fail(std::string_view owner, std::string_view what) {
   for (const auto& plugin : plugins_) {
     if (plugin->owner() != owner || !plugin->fail(what)) continue;
-    log_.write(Level::Error, "plugin-failed", "a plugin has failed, the node is not ready until it is restarted",
+    log_.write(Level::Error, "plugin-failed", "a plugin has failed; the node will not be ready until it is restarted",
                {{"plugin", plugin->owner()}, {"what", std::string(what)}});
   }
 }

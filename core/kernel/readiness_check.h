@@ -40,7 +40,7 @@ class ReadinessCheck {
   explicit ReadinessCheck(Parts parts)
       : parts_(std::move(parts)),
         started_at_(parts_.loop.now()),
-        ready_(parts_.metrics.gauge("sse_node_ready", "1 while /readyz answers 200")) {}
+        ready_(parts_.metrics.gauge("sse_node_ready", "1 while /readyz returns 200")) {}
 
   /// Asks plugins and cluster, and reports a change, unless the node is still starting or leaves. [control]
   void run();

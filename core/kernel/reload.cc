@@ -35,7 +35,7 @@ void Reload::reportWaiting(const config::Values& next, bool tls) {
   if (tls != parts_.started.has("tls.certificate")) keys.emplace_back("tls.certificate");
   parts_.warnings.withdraw("reload-needs-restart");
   for (const auto& key : keys) {
-    const auto text = key + ": changed, and waits for the node's next start";
+    const auto text = key + ": changed, but takes effect only after a restart";
     parts_.log.write(Level::Warning, "reload-needs-restart", text);
     parts_.warnings.tell({"reload-needs-restart", text, key, true}, parts_.loop.now());
   }

@@ -36,7 +36,7 @@ class Reload {
 
   explicit Reload(Parts parts)
       : parts_(std::move(parts)),
-        refused_(parts_.metrics.gauge("sse_node_reload_failed", "1 while the last reload was refused")) {}
+        refused_(parts_.metrics.gauge("sse_node_reload_failed", "1 if the last configuration reload was rejected")) {}
 
   /// Takes `next`, which has been checked against the option tables, or logs why not. [control]
   void take(std::shared_ptr<const config::Values> next);

@@ -76,9 +76,9 @@ constexpr std::size_t kMaxName = 255;  // every discovery and transport can carr
 /// The problem with a node's name; empty: none.
 std::string wrongName(std::string_view name) {
   if (name.empty() || name.size() > kMaxName) return std::to_string(name.size()) + " bytes";
-  if (!base::validUtf8(name)) return "bytes that are no UTF-8";
+  if (!base::validUtf8(name)) return "invalid UTF-8";
   if (base::hasControl(name)) return "a control character";
-  return name.front() == ' ' || name.back() == ' ' ? "a space at an end" : "";
+  return name.front() == ' ' || name.back() == ' ' ? "a leading or trailing space" : "";
 }
 
 }  // namespace
@@ -145,10 +145,10 @@ Setup readSetup(const config::Input& input, const PluginCatalogue& catalogue) {
   for (auto& problem : setup::emptyOpenLists(input, loaded.values)) loaded.errors.push_back(std::move(problem));
   const auto name = loaded.values.has("node.name") ? wrongName(loaded.values.string("node.name")) : "";
   if (!name.empty()) {
-    loaded.errors.push_back(std::string(loaded.values.source("node.name")) +
-                            ": node.name: expected 1 to 255 bytes of UTF-8 without control characters, and no space at "
-                            "an end, got " +
-                            name);
+    loaded.errors.push_back(
+        std::string(loaded.values.source("node.name")) +
+        ": node.name: expected 1 to 255 bytes of UTF-8 without control characters or leading or trailing spaces, got " +
+        name);
   }
   if (const auto proxies = net::Networks::parse(loaded.values.list("http.trusted_proxies")); !proxies) {
     loaded.errors.push_back(std::string(loaded.values.source("http.trusted_proxies")) +
@@ -166,8 +166,8 @@ void warnOfEmptyFolders(const config::Values& values, Logger& log) {
   for (const auto& folder : values.list("plugins.path")) {
     if (!PluginCatalogue({folder}, {}).available().empty()) continue;
     log.write(Level::Warning, "plugins-missing",
-              "plugins.path: expected a folder with plugins, such as auth-mine.so, found none in " + folder +
-                  "; correct the name, or remove it");
+              "plugins.path: expected a directory with plugins, such as auth-mine.so, found none in " + folder +
+                  "; correct the path, or remove it");
   }
 }
 

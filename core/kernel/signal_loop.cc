@@ -39,7 +39,7 @@ bool SignalLoop::hasTerminal() {
 SignalLoop::SignalLoop(Parts parts) : parts_(std::move(parts)), drained_(::eventfd(0, EFD_CLOEXEC)) {
   for (const auto& path : parts_.files.missing()) {
     parts_.log.write(Level::Warning, "watch-missing",
-                     "reload.watch: " + path + ": no such file or folder; it is taken when it comes");
+                     "reload.watch: " + path + ": no such file or directory; it will be watched once it exists");
   }
 }
 
@@ -72,11 +72,10 @@ void SignalLoop::tick() {
   if (stop_) return;
   // Not PR_SET_PDEATHSIG: that comes when the parent's thread ends, such as one of a pool.
   if (parts_.parent && *parts_.parent != ::getppid()) {
-    parts_.log.write(Level::Info, "parent-ended",
-                     "node.stop_with_parent: the process that started this node has ended");
+    parts_.log.write(Level::Info, "parent-ended", "node.stop_with_parent: the parent process has exited");
     drain(0);
   } else if (parts_.stops_with_terminal && !hasTerminal()) {
-    parts_.log.write(Level::Info, "terminal-closed", "dev: its terminal is closed");
+    parts_.log.write(Level::Info, "terminal-closed", "dev: the terminal was closed");
     drain(0);
   }
 }
@@ -96,7 +95,8 @@ void SignalLoop::reload() {
   const auto& file = parts_.line.config;
   if (file && !std::filesystem::is_regular_file(*file)) {
     return parts_.node.refuseReload(
-        {*file + ": expected a file, got what can be read once; restart the node to change its configuration"});
+        {*file +
+         ": cannot be reloaded, because it is not a regular file; restart the node to change its configuration"});
   }
   auto setup = readSetup(inputOf(parts_.line), parts_.catalogue);
   if (!setup.errors.empty()) return parts_.node.refuseReload(std::move(setup.errors));

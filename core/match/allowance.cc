@@ -27,7 +27,9 @@ void Allowance::charge(std::size_t instructions) {
 
 Result<void> Allowance::check() const {
   if (used_ <= kMost) return {};
-  return Error{Code::Unsupported, "expected fewer or smaller regular expressions; write + for a count such as {1,999}"};
+  return Error{
+      Code::Unsupported,
+      "the regular expressions are too many or too large; for example, use + instead of a count such as {1,999}"};
 }
 
 }  // namespace sse::match

@@ -34,7 +34,7 @@ Result<Expression> Expression::compile(const std::string& text) {
     if (const auto left = allowance->check(); !left) return left.error();
   }
   auto compiled = compileWithin(text, kMostMemory);
-  if (!compiled->ok()) return Error{Code::Unsupported, "a regular expression: " + compiled->error()};
+  if (!compiled->ok()) return Error{Code::Unsupported, "invalid regular expression: " + compiled->error()};
   if (allowance != nullptr) {
     allowance->charge(static_cast<std::size_t>(compiled->ProgramSize()));
     if (const auto left = allowance->check(); !left) return left.error();

@@ -64,7 +64,8 @@ Result<Expression> compileTemplate(std::string_view text) {
     re2::StringPiece variables;
     const bool good = rest.empty() || re2::RE2::Consume(&rest, syntax(), &sign, &variables);
     if (!good || fixed.find('}') != re2::StringPiece::npos) {
-      return Error{Code::InvalidArgument, "\"" + std::string(text) + "\": expected expressions as {id} or {?topic}"};
+      return Error{Code::InvalidArgument,
+                   "\"" + std::string(text) + "\": expected URI template expressions such as {id} or {?topic}"};
     }
     if (!variables.empty())
       expression += expressionOf({sign.data(), sign.size()}, {variables.data(), variables.size()});

@@ -97,8 +97,8 @@ Result<std::vector<Token>> tokenize(std::string_view pattern) {
   auto tokens = tokenizeUrl(pattern);
   for (const auto& token : tokens) {
     if (token.type != TokenType::Wrong) continue;
-    const std::string expected = token.text == ":"   ? "a name after :, as in :id"
-                                 : token.text == "(" ? "a regular expression as (\\d+)"
+    const std::string expected = token.text == ":"   ? "a name after the colon, such as :id"
+                                 : token.text == "(" ? "a regular expression such as (\\d+)"
                                                      : "a character after \\";
     return invalid("expected " + expected + ", got \"" + std::string(pattern.substr(token.begin)) + "\"");
   }
@@ -177,7 +177,7 @@ class Parser {
     std::string expression;
     if (hasVariable()) expression = takeVariable();
     auto behind = expression.empty() ? std::string() : takeText();
-    if (!has(TokenType::Close)) return refuse("} after one variable at most");
+    if (!has(TokenType::Close)) return refuse("a closing } after at most one variable");
     take();
     auto modifier = takeModifier();
     if (expression.empty() && modifier.empty()) {
@@ -197,7 +197,7 @@ class Parser {
   std::string takeVariable() {
     if (has(TokenType::Name)) {
       const auto name = take().text;
-      if (!names_.insert(name).second) refuse("each name once, got :" + std::string(name) + " twice");
+      if (!names_.insert(name).second) refuse("unique variable names, got :" + std::string(name) + " twice");
       if (!has(TokenType::Regexp)) {
         return terms_.delimiter == 0 ? "(?s:.)+" : std::string("[^") + '\\' + terms_.delimiter + "]+";
       }
@@ -219,7 +219,7 @@ class Parser {
     for (auto* text : {&piece.before, &piece.behind}) {
       if (text->empty()) continue;
       auto encoded = terms_.encode(*text);
-      if (!encoded) return refuse("other characters in this part of a URL, got \"" + *text + "\"");
+      if (!encoded) return refuse("characters that are valid in this part of a URL, got \"" + *text + "\"");
       *text = *std::move(encoded);
     }
     if (!piece.before.empty() || !piece.expression.empty()) pieces_.push_back(std::move(piece));
@@ -451,7 +451,7 @@ void strip(std::optional<std::string>& text, char sign, bool at_end) {
 Result<UrlPattern> UrlPattern::parse(std::string_view text, const Url* base) {
   auto parts = Divider(text).divide();
   const bool whole = at(parts, Part::Protocol).has_value();
-  if (base == nullptr && !whole) return invalid("expected a whole URL, as https://example.com/:id");
+  if (base == nullptr && !whole) return invalid("expected an absolute URL, such as https://example.com/:id");
   return of(std::move(parts), whole ? nullptr : base);
 }
 

@@ -91,8 +91,9 @@ Result<Networks::Network> Networks::parseOne(std::string_view text) {
     bits += before;
   }
   if (good) return Network{*address, bits};
-  return Error{Code::InvalidArgument, "expected addresses and networks, as 10.0.0.10, 10.0.0.0/8 or fd00::/8, got \"" +
-                                          std::string(text) + "\""};
+  return Error{Code::InvalidArgument,
+               "expected IP addresses or networks, such as 10.0.0.10, 10.0.0.0/8 or fd00::/8, got \"" +
+                   std::string(text) + "\""};
 }
 
 bool Networks::contains(const Address& address) const {

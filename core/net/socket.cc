@@ -11,7 +11,7 @@ namespace {
 Error systemError(const ListenSettings& settings, const char* step) {
   const std::string where = settings.address.empty() ? "*" : settings.address;
   return {Code::System, where + ":" + std::to_string(settings.port) + ": cannot " + step + ": " + std::strerror(errno) +
-                            (errno == EADDRINUSE ? "; another process listens there: choose another " +
+                            (errno == EADDRINUSE ? "; another process is using this port; choose another " +
                                                        std::string(settings.options) + ".port"
                                                  : "")};
 }
@@ -35,7 +35,7 @@ bool resolveNumeric(const ListenSettings& settings, sockaddr_storage& into, sock
 
 Error notNumeric(const ListenSettings& settings) {
   return {Code::InvalidArgument,
-          std::string(settings.options) + ".address: expected a numeric address, got \"" + settings.address + "\""};
+          std::string(settings.options) + ".address: expected an IP address, got \"" + settings.address + "\""};
 }
 
 void setInt(int fd, int level, int name, int value) { ::setsockopt(fd, level, name, &value, sizeof value); }

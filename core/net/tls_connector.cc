@@ -25,7 +25,7 @@ class DialedStream final : public TlsStream {
   Result<std::uint32_t> handshake() override {
     if (session_->handshake()) return std::uint32_t{0};
     if (!session_->broken()) return std::uint32_t{session_->holds() ? kReadable | kWritable : kReadable};
-    if (session_->spokePlain()) return Error{Code::Unsupported, "the other side answered without TLS"};
+    if (session_->spokePlain()) return Error{Code::Unsupported, "the other side responded without TLS"};
     auto error = stream_.broken();
     if (error.text.find("mismatch") != std::string::npos) error.text += ", expected " + name_;
     return error;
@@ -47,7 +47,7 @@ Result<void> trust(SSL_CTX* context, const TlsTerms& terms) {
   const auto& file = terms.ca_file;
   const bool loaded = file.empty() ? SSL_CTX_set_default_verify_paths(context) == 1
                                    : SSL_CTX_load_verify_file(context, file.c_str()) == 1;
-  if (!loaded) return wrongTlsFile(terms.ca_option, file.empty() ? "the system's" : file, tlsReason());
+  if (!loaded) return wrongTlsFile(terms.ca_option, file.empty() ? "the system trust store" : file, tlsReason());
   // What the file lists is trusted, be it at the end of its chain or not.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
   return {};
@@ -56,8 +56,8 @@ Result<void> trust(SSL_CTX* context, const TlsTerms& terms) {
 Result<void> show(SSL_CTX* context, const CertificateFiles& files) {
   if (files.certificate.empty() && files.key.empty()) return {};
   if (files.certificate.empty() || files.key.empty()) {
-    return Error{Code::InvalidArgument,
-                 files.key_option + ": expected it together with " + files.certificate_option + ", got one of them"};
+    return Error{Code::InvalidArgument, files.key_option + ": must be set together with " + files.certificate_option +
+                                            ", but only one of them is set"};
   }
   return useCertificate(context, files);
 }

@@ -44,7 +44,7 @@ std::string tlsReason() {
 Error wrongTlsFile(std::string_view option, std::string_view file, std::string_view what) {
   std::error_code ignored;
   // OpenSSL reads none of a folder's bytes, and then misses what should be in them.
-  if (std::filesystem::is_directory(file, ignored)) what = "expected a file in PEM, got a directory";
+  if (std::filesystem::is_directory(file, ignored)) what = "expected a PEM file, got a directory";
   return {Code::InvalidArgument, std::string(option) + ": " + std::string(file) + ": " + std::string(what)};
 }
 
@@ -58,8 +58,9 @@ Result<void> useCertificate(ssl_ctx_st* context, const CertificateFiles& files) 
   if (used) return {};
   std::string why = tlsReason();
   if (why == "unsupported" || why == "no start line") why = "expected a private key in PEM, found none";
-  if (encrypted) why = "the key is encrypted; expected one without a pass phrase";
-  if (why.find("mismatch") != std::string::npos) why = "expected the key of " + files.certificate + ", got another one";
+  if (encrypted) why = "the key is encrypted; expected a key without a passphrase";
+  if (why.find("mismatch") != std::string::npos)
+    why = "the key does not match the certificate " + files.certificate + "; use the key that belongs to it";
   return wrongTlsFile(files.key_option, files.key, why);
 }
 

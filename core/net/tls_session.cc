@@ -177,7 +177,7 @@ ssize_t TlsSession::receive(std::span<char> into) {
     if (!established_ && ssl_ != nullptr && SSL_is_init_finished(ssl_) == 1) afterHandshake();
     if (held_.size() > kMaxHeld) {
       broken_ = true;
-      failure_ = "asks and does not read the answers";
+      failure_ = "the other side keeps sending TLS messages without reading the responses";
     }
   }
   if (got > 0) return static_cast<ssize_t>(got);
@@ -286,7 +286,7 @@ std::string TlsSession::why() {
   if (ERR_GET_LIB(code) == ERR_LIB_SSL && reason > SSL_AD_REASON_OFFSET) {
     const int alert = reason - SSL_AD_REASON_OFFSET;
     distrusted_ = isOfCertificates(alert);
-    return std::string("the other side refused: ") + SSL_alert_desc_string_long(alert);
+    return std::string("the other side rejected the connection: ") + SSL_alert_desc_string_long(alert);
   }
   const char* text = ERR_reason_error_string(code);
   return text != nullptr ? text : "unknown";

@@ -75,9 +75,9 @@ class BoundedChannel final : public Poco::Channel {
   BoundedChannel(Poco::Channel::Ptr target, std::size_t capacity, Metrics& metrics)
       : target_(std::move(target)),
         capacity_(capacity),
-        queued_(metrics.gauge("sse_observe_log_queued", "Log lines that wait to be written.")),
+        queued_(metrics.gauge("sse_observe_log_queued", "log messages waiting to be written")),
         dropped_(metrics.counter("sse_observe_log_dropped_total",
-                                 "Log lines dropped: the queue was full or the output failed.")),
+                                 "log messages dropped because the queue was full or the output failed")),
         thread_([this] { run(); }) {}
 
   /// Takes the message, or drops it when full or closed.

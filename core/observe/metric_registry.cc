@@ -85,13 +85,13 @@ std::vector<prometheus::MetricFamily> processFamilies(double started) {
     all.push_back({name, help, type, {metric}});
   };
   const auto status = readStatus();
-  add("process_cpu_seconds_total", "CPU time of user and system", MetricType::Counter, cpuSeconds());
-  add("process_max_fds", "descriptors that may be open", MetricType::Gauge, mostDescriptors());
-  add("process_open_fds", "open descriptors", MetricType::Gauge, openDescriptors(status));
-  add("process_resident_memory_bytes", "memory in use", MetricType::Gauge, bytes(status.resident_kib));
-  add("process_start_time_seconds", "when it started, since 1970", MetricType::Gauge, started);
+  add("process_cpu_seconds_total", "user and system CPU time of the process", MetricType::Counter, cpuSeconds());
+  add("process_max_fds", "maximum number of open file descriptors", MetricType::Gauge, mostDescriptors());
+  add("process_open_fds", "open file descriptors", MetricType::Gauge, openDescriptors(status));
+  add("process_resident_memory_bytes", "resident memory size in bytes", MetricType::Gauge, bytes(status.resident_kib));
+  add("process_start_time_seconds", "Unix time at which the process started", MetricType::Gauge, started);
   add("process_threads", "threads", MetricType::Gauge, status.threads);
-  add("process_virtual_memory_bytes", "memory mapped", MetricType::Gauge, bytes(status.virtual_kib));
+  add("process_virtual_memory_bytes", "virtual memory size in bytes", MetricType::Gauge, bytes(status.virtual_kib));
   return all;
 }
 
@@ -150,7 +150,7 @@ constexpr std::array kTypes = {prometheus::MetricType::Counter, prometheus::Metr
 
 template <typename Metric>
 Metric& MetricRegistry::cell(std::string_view name, std::string_view help, const Labels& labels) {
-  if (!isMetricName(name)) refuse(name, "expected a name like sse_<room>_<what>_<unit|total>");
+  if (!isMetricName(name)) refuse(name, "expected a name like sse_<module>_<what>_<unit|total>");
   for (const auto& label : labels) {
     if (!isLabelName(label.first)) refuse(name, "expected label names of lower case letters");
   }
@@ -161,7 +161,7 @@ Metric& MetricRegistry::cell(std::string_view name, std::string_view help, const
   const std::lock_guard lock(mutex_);
   const auto found = families_.try_emplace(std::string(name), Family{std::string(help), fresh.index(), {}}).first;
   auto& family = found->second;
-  if (family.type != fresh.index()) refuse(name, "expected the type it was first made with, got another");
+  if (family.type != fresh.index()) refuse(name, "already registered with a different type");
   auto& held = family.cells.try_emplace(std::move(key), std::move(fresh)).first->second;
   return *std::get<std::unique_ptr<Metric>>(held);
 }

@@ -127,7 +127,8 @@ void Exchange::beat() {
 
 void Exchange::warn() {
   const std::string problem =
-      "presence on other nodes is not known: the transport does not bring this node's own notices back";
+      "presence on other nodes is unknown, because the transport is not delivering presence updates, not even this "
+      "node's own";
   if (unheard_ == kUnheard + 1) parts_.log.write(Level::Warning, kWarning, problem);
   parts_.bus.publish(Warned{kWarning, problem, ""});
 }

@@ -19,7 +19,7 @@ constexpr Duration kFirstPause{250};
 constexpr Duration kLongestPause{10'000};
 constexpr Duration kListWay{1'000};  ///< from a new link until the other node has this one's list
 constexpr const char* kFailing = "presence-hook-failing";
-constexpr const char* kChangesHelp = "changes for presence.hook.url, by what became of them";
+constexpr const char* kChangesHelp = "changes for the presence webhook, by outcome";
 
 std::string signatureOf(std::string_view body, std::string_view secret) {
   constexpr std::string_view kDigits = "0123456789abcdef";
@@ -38,11 +38,12 @@ bool isOutage(const Result<HttpAnswer>& answer) { return !answer || answer->stat
 Result<std::unique_ptr<Hook>> Hook::create(Host& host, const Presence& presence, Settings settings) {
   const auto url = urlOf(settings.url);
   if (!url) return invalid("presence.hook.url: " + url.error().text);
-  if (!url->user.empty()) return invalid("presence.hook.url: expected no user; the signature tells who sends");
-  if (settings.secret.empty()) return invalid("presence.hook.secret: expected one, as presence.hook.url is set");
+  if (!url->user.empty())
+    return invalid("presence.hook.url: must not contain a user name; requests are authenticated by their signature");
+  if (settings.secret.empty()) return invalid("presence.hook.secret: required when presence.hook.url is set");
   if (settings.key.empty() || base::hasControl(settings.key)) return invalid("presence.hook.key: expected one line");
   if (presence.channels().empty())
-    return invalid("presence.hook.url: no channel has presence; name some in presence.channels");
+    return invalid("presence.hook.url: no channel has presence enabled; set presence.channels");
   HttpClientSettings limits{.connections = 1};
   if (url->tls) {
     const auto tls = host.tlsClient({.options = "presence.hook", .ca_file = settings.ca_file});
@@ -61,7 +62,8 @@ Hook::Hook(Host& host, const Presence& presence, std::unique_ptr<HttpClient> cli
       settings_(std::move(settings)),
       sent_(host.metrics().counter("sse_presence_hook_changes_total", kChangesHelp, {{"outcome", "sent"}})),
       dropped_(host.metrics().counter("sse_presence_hook_changes_total", kChangesHelp, {{"outcome", "dropped"}})),
-      failures_(host.metrics().counter("sse_presence_hook_failures_total", "requests that got no 2xx")),
+      failures_(host.metrics().counter("sse_presence_hook_failures_total",
+                                       "presence webhook requests that did not receive a 2xx response")),
       state_(host.bus().subscribe<NodeStateChanged>([this](const NodeStateChanged& message) {
         if (message.state == NodeStateChanged::State::Ready) ready_at_ = now();
       })) {}
@@ -118,7 +120,8 @@ void Hook::forgetOld() {
     if (!due) continue;
     dropped_.add();
     if (!failing_since_)
-      host_.bus().publish(Warned{kFailing, "presence.hook.url is too slow: changes are dropped", ""});
+      host_.bus().publish(
+          Warned{kFailing, "presence.hook.url is responding too slowly, so presence changes are being dropped", ""});
   }
 }
 
@@ -165,13 +168,14 @@ void Hook::answered(const Result<HttpAnswer>& answer, const std::vector<std::uin
     failures_.add();
     const auto text =
         "presence.hook.url: " + (answer ? "expected 2xx, got " + std::to_string(answer->status) : answer.error().text);
-    if (!failing_since_) host_.log().write(Level::Warning, kFailing, text + "; trying again");
+    if (!failing_since_) host_.log().write(Level::Warning, kFailing, text + "; retrying");
     warnings_.tell(host_, {kFailing, text, ""});
     pause_ = failing_since_ ? std::min(pause_ * 2, kLongestPause) : kFirstPause;
     paused_until_ = now() + pause_;
     if (!failing_since_ || isOutage(answer)) failing_since_ = now();
     if (now() < *failing_since_ + kPatience) return;
-    host_.log().write(Level::Error, "presence-hook-dropped", "changes are given up: " + text,
+    host_.log().write(Level::Error, "presence-hook-dropped",
+                      "dropped presence changes after repeated failures: " + text,
                       {{"changes", std::to_string(numbers.size())}});
   }
   (taken ? sent_ : dropped_).add(numbers.size());

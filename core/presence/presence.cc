@@ -126,10 +126,11 @@ bool isTooLong(const PresentClient& client) {
 
 Presence::Presence(Parts parts)
     : parts_(std::move(parts)),
-      clients_(parts_.metrics.gauge("sse_presence_clients", "clients that are there, on all nodes")),
-      untold_(
-          parts_.metrics.counter("sse_presence_untold_total",
-                                 "joins and leaves not told as events, as a channel has more than presence.events")) {
+      clients_(parts_.metrics.gauge("sse_presence_clients",
+                                    "clients present in channels with presence enabled, across all nodes")),
+      untold_(parts_.metrics.counter(
+          "sse_presence_untold_total",
+          "join and leave events suppressed because the channel has more than presence.events clients")) {
   for (const auto& text : parts_.channels) {
     if (auto pattern = ChannelPattern::wildcard(text)) {
       patterns_.push_back(*std::move(pattern));

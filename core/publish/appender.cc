@@ -8,7 +8,7 @@ namespace {
 
 using Outcome = channel::Submission::Outcome;
 
-constexpr const char* kOpenAgain = "channel: it has begun again a moment ago; repeat the request";
+constexpr const char* kOpenAgain = "channel: a new run has just started on it; retry the request";
 
 /// For an entry with a mark. An Edit may have its event and the End in one entry.
 bool hasPublishersEvent(const channel::Entry& entry) {
@@ -24,7 +24,7 @@ Result<void> Appender::check(Source source) const {
   if (!policyOf(source).needs_serving) return {};
   const auto state = shared_.state.load(std::memory_order_acquire);
   if (state == NodeState::Starting) return Error{Code::Unavailable, "node: starting"};
-  if (state == NodeState::Leaving) return Error{Code::Unavailable, "node: leaving; publish to another one"};
+  if (state == NodeState::Leaving) return Error{Code::Unavailable, "node: shutting down; publish to another node"};
   return {};
 }
 
@@ -176,7 +176,7 @@ void Appender::catchUp(std::function<void(bool current)> done, Duration for_peer
 
 Error refusalOf(const channel::Submission& submission) {
   if (submission.outcome == Outcome::Conflict) {
-    return {Code::Conflict, "Idempotency-Key: used within two minutes for another event"};
+    return {Code::Conflict, "Idempotency-Key: already used for a different event in the last two minutes"};
   }
   if (submission.problem) return *submission.problem;
   return {Code::Unavailable, "channel: limits.channels is reached and every channel is in use"};

@@ -108,7 +108,8 @@ inline constexpr const char* kEvictedRepeatedly =
     "channel: its state was evicted repeatedly while it was being loaded; retry later, or raise limits.channels";
 
 /// Error message for a request when channel::Headroom does not allow a new run.
-inline constexpr const char* kNoHeadroom = "channel: no new one can grow now, as grow.state_budget is used up";
+inline constexpr const char* kNoHeadroom =
+    "channel: cannot start a new run, because grow.state_budget is reached; retry later";
 
 /// Returns the error that explains why a submission was not accepted. [any]
 [[nodiscard]] Error refusalOf(const channel::Submission& submission);

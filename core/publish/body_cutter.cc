@@ -71,7 +71,7 @@ Result<BodyCutter::Cut> BodyCutter::cut(std::string_view bytes, bool first, bool
   if (kind_ == Kind::Blocks) {
     auto block = readBlock(whole);
     const auto data = block ? block->data.value_or("") : "";
-    if (end == std::string_view::npos && isUnfinishedJson(data)) return brokenStream("JSON that breaks off", data);
+    if (end == std::string_view::npos && isUnfinishedJson(data)) return brokenStream("truncated JSON", data);
     return block;
   }
   if (whole.find_first_not_of(" \t\r\n") == std::string_view::npos) return Cut{whole.size()};
@@ -106,7 +106,7 @@ Result<BodyCutter::Cut> BodyCutter::readBlock(std::string_view block) {
   data_.clear();
   while (!block.empty()) {
     const auto line = block.substr(0, block.find_first_of("\r\n"));
-    if (isErrorLine(line)) return brokenStream("no block with data, but an error", block);
+    if (isErrorLine(line)) return brokenStream("an error instead of an event", block);
     block.remove_prefix(std::min(block.size(), line.size() + 1));
     const auto name = line.substr(0, line.find(':'));
     auto value = line.substr(std::min(line.size(), name.size() + 1));

@@ -11,11 +11,12 @@ namespace {
 Result<void> checkEdit(const Edit& edit, const channel::ChannelState& state, std::string_view values) {
   const auto& run = state.run;
   const bool exists = run.begun() && run.edited;
-  if (state.isTaken()) return Error{Code::AlreadyExists, "channel: it has events of publishers"};
-  if (!exists && !edit.makes) return Error{Code::NotFound, "channel: it has not been made"};
+  if (state.isTaken()) return Error{Code::AlreadyExists, "channel: it already contains ordinary published events"};
+  if (!exists && !edit.makes) return Error{Code::NotFound, "channel: it does not exist"};
   if (edit.erases) return {};
   if (!edit.makes && run.ended() && edit.data) return Error{Code::AlreadyExists, "channel: it has ended"};
-  if (values.size() > Edit::kMostEdit) return Error{Code::TooLarge, "channel: too much is to be kept with it at once"};
+  if (values.size() > Edit::kMostEdit)
+    return Error{Code::TooLarge, "channel: the change stores too much state with the channel"};
   return {};
 }
 

@@ -23,7 +23,8 @@ Result<void> InputEvents::check(const Publication& event) const {
                                      " bytes (limits.body), got " + std::to_string(event.data.size())};
   }
   if (!parts_.transport.carries(kindOf(event.channels.size(), event.restricted), event.channels.size() > 1))
-    return Error{Code::Unsupported, "channels: this node's transport carries no such event; publish to one channel"};
+    return Error{Code::Unsupported,
+                 "channels: this node's transport does not support this kind of event; publish to one channel"};
   if (auto good = checkPublication(event); !good || event.event != kRemovalEvent) return good;
   return parts_.appender.checkLatest(event.channels.front());
 }
@@ -80,7 +81,8 @@ void InputEvents::append() {
 void InputEvents::refuse() {
   patience_.cancel();
   submissions_.clear();
-  for (const auto& answer : std::exchange(answers_, {})) answer(Error{Code::Unavailable, "log: cannot be read now"});
+  for (const auto& answer : std::exchange(answers_, {}))
+    answer(Error{Code::Unavailable, "log: the event log is temporarily unavailable"});
 }
 
 }  // namespace sse::publish

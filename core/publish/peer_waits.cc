@@ -7,9 +7,10 @@ namespace sse::publish {
 namespace {
 
 constexpr Duration kPollInterval{1000};
-constexpr const char* kLate = "publish.wait: not every peer has the event yet; it stays published";
+constexpr const char* kLate = "publish.wait: the event was published, but some peers have not confirmed it yet";
 constexpr const char* kUnread =
-    "publish.wait: a peer was so far behind that it may have a gap in place of the event; it stays published";
+    "publish.wait: the event was published, but a peer was so far behind that its subscribers may receive a gap "
+    "instead";
 
 }  // namespace
 

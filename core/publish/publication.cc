@@ -18,10 +18,12 @@ constexpr std::size_t kMaxEvent = 256;
 Result<void> checkId(std::string_view id) {
   const bool printable = std::ranges::all_of(id, [](char c) { return c >= 0x20 && c <= 0x7e; });
   if (id.empty() || id.size() > kMaxId || !printable || id.front() == ' ' || id.back() == ' ') {
-    return invalid("id: expected 1 to 128 printable ASCII characters without a space at either end");
+    return invalid("id: expected 1 to 128 printable ASCII characters without leading or trailing spaces");
   }
-  if (id == "earliest") return invalid("id: earliest is reserved: who resumes by it gets all that is kept");
-  if (channel::parsePosition(id)) return invalid("id: has the shape of this cluster's own ids; choose another");
+  if (id == "earliest")
+    return invalid("id: earliest is reserved for resuming from the start of the history; choose another ID");
+  if (channel::parsePosition(id))
+    return invalid("id: it has the format of the IDs that the cluster generates; choose another ID");
   return {};
 }
 
@@ -48,7 +50,8 @@ Result<void> checkPublication(const Publication& event) {
   if (event.channels.empty()) return invalid("channels: expected at least one");
   for (auto name = event.channels.begin(); name != event.channels.end(); ++name) {
     if (const auto good = base::checkName(*name); !good) return invalid("channel: " + good.error().text);
-    if (std::find(event.channels.begin(), name, *name) != name) return invalid("channels: expected each once");
+    if (std::find(event.channels.begin(), name, *name) != name)
+      return invalid("channels: a channel is listed more than once");
   }
   if (!base::validUtf8(event.data) || !base::validUtf8(event.event)) return invalid("data and event: expected UTF-8");
   if (auto good = checkEvent(event.event); !good || event.id.empty()) return good;

@@ -21,22 +21,27 @@ struct Counters {
 
   Metrics& metrics;
   Counter& published = metrics.counter("sse_api_published_total", "events accepted from publishers");
-  Counter& repeated = metrics.counter("sse_api_repeated_total", "publishes whose idempotency key was known");
-  Counter& refused = metrics.counter("sse_api_refused_total", "publishes refused after parsing");
+  Counter& repeated =
+      metrics.counter("sse_api_repeated_total", "retried publishes recognized by their Idempotency-Key");
+  Counter& refused =
+      metrics.counter("sse_api_refused_total",
+                      "publishes rejected because of their content or idempotency key, or for lack of capacity");
   Counter& expired_deadline = expired("deadline");
   Counter& expired_pause = expired("pause");
   Counter& limited_channels = limited("limits.channels");
   Counter& limited_state = limited("grow.state_budget");
   Counter& writers_waited =
-      metrics.counter("sse_log_writer_waits_total", "times that a writer waited for room on the way into the log");
+      metrics.counter("sse_log_writer_waits_total",
+                      "times that the writer of a run was paused because too many publishes were waiting to be stored");
 
  protected:
   Counter& expired(const char* reason) {
-    return metrics.counter("sse_api_expired_total", "changes rejected because their publisher may have given up",
+    return metrics.counter("sse_api_expired_total", "changes rejected because they may have been abandoned",
                            {{"reason", reason}});
   }
   Counter& limited(const char* limit) {
-    return metrics.counter("sse_api_limited_total", "publishes and streams refused by a limit", {{"limit", limit}});
+    return metrics.counter("sse_api_limited_total", "publishes and subscriptions rejected by a limit",
+                           {{"limit", limit}});
   }
 };
 

@@ -18,14 +18,15 @@ constexpr Duration kLongestCheck{500};
 constexpr Duration kLateMarks{500};
 constexpr std::size_t kKeptBuffer = 4 << 10;
 constexpr const char* kNoRoomForLine =
-    "body: no room for another long line or block now (limits.unfinished_lines); go on with the same Idempotency-Key";
+    "body: not enough buffer memory for another long line or block (limits.unfinished_lines); resume with the same "
+    "Idempotency-Key";
 
 Error tryAgain(const char* why) { return {Code::Unavailable, why}; }
 Error takenNoMore(std::string why) { return {Code::AlreadyExists, std::move(why)}; }
 
 Error whyClosed(const channel::Run& run) {
   if (run.deleted) return takenNoMore("channel: it was deleted");
-  return takenNoMore(run.ended() ? "channel: it has ended" : "channel: another request writes into it now");
+  return takenNoMore(run.ended() ? "channel: it has ended" : "channel: another request is now writing to it");
 }
 
 channel::Basis::Found foundOf(const channel::Run& run) {
@@ -153,10 +154,12 @@ void Writer::beginRun(const channel::ChannelState& found) {
 std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState& found) const {
   const auto& run = found.run;
   const auto* body = run.find(terms_.key);
-  if (run.edited) return Rejection{takenNoMore("channel: a protocol plugin keeps it; write by that protocol")};
+  if (run.edited)
+    return Rejection{
+        takenNoMore("channel: it is managed by a protocol plugin; write to it through that protocol's API")};
   if (body != nullptr && !body->complete && (run.ended() || body != &run.body)) return Rejection{whyClosed(run)};
   if (body == nullptr && run.ended() && !terms_.renews) {
-    return Rejection{takenNoMore("channel: it has ended; to begin it again, add ?new=true"), Conflict::NewRequired};
+    return Rejection{takenNoMore("channel: it has ended; to start a new run, add ?new=true"), Conflict::NewRequired};
   }
   if (terms_.from > 0 && run.deleted) return Rejection{whyClosed(run)};
   if (terms_.from > stored_.bytes) {
@@ -164,17 +167,18 @@ std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState
                      Conflict::OffsetMismatch};
   }
   if (at_ > stored_.bytes) {
-    return Rejection{tryAgain("channel: it has changed while the body was compared; send the body again")};
+    return Rejection{
+        tryAgain("channel: it changed while the body was being compared with the stored data; resend the body")};
   }
   if (!run.begun() && found.plain) {
-    return Rejection{
-        takenNoMore("channel: it has ordinary events, and a PUT would end it for its readers; choose another name")};
+    return Rejection{takenNoMore(
+        "channel: it contains ordinary events, and a run would end it for its subscribers; use another channel name")};
   }
   if (body != nullptr || !run.growing() || terms_.renews || run.state == channel::Run::Writer::None) {
     return std::nullopt;
   }
-  return Rejection{takenNoMore("channel: it has another writer; send its Idempotency-Key to go on with its body, or "
-                               "?new=true to begin again"),
+  return Rejection{takenNoMore("channel: it has another writer; send that writer's Idempotency-Key to resume its run, "
+                               "or add ?new=true to start a new run"),
                    Conflict::NewRequired};
 }
 
@@ -193,7 +197,8 @@ void Writer::takeOver() {
 }
 
 void Writer::open(const channel::ChannelState& found, Step step) {
-  if (++tries_ > kMostTries) return abort(tryAgain("channel: other writers change it at the same time"));
+  if (++tries_ > kMostTries)
+    return abort(tryAgain("channel: other writers are changing it concurrently; retry the request"));
   state_ = State::Opening;
   setReading(false);
   const Shared& shared = appender_.shared();
@@ -250,7 +255,8 @@ void Writer::onBodyEnd() {
 
 void Writer::work() {
   if (state_ != State::Checking && state_ != State::Repeating && state_ != State::Writing) return;
-  if (!skipStored()) return abort(Error{Code::Conflict, "Idempotency-Key: used for another body in this channel"});
+  if (!skipStored())
+    return abort(Error{Code::Conflict, "Idempotency-Key: already used for a different body in this channel"});
   // A pause may end before the stored offset, for example if it is a late duplicate.
   const bool level = at_ >= stored_.bytes || body_ended_;
   if (level && state_ == State::Checking) {
@@ -474,13 +480,13 @@ void Writer::failAppend(const channel::Submission& outcome) {
 void Writer::failSuperseded() {
   const auto run = snapshot().run;
   if (run.growing() && run.writer == mark_.writer) {
-    return end(tryAgain("channel: it has left out a piece; go on with the same Idempotency-Key"));
+    return end(tryAgain("channel: a chunk was not stored; resume with the same Idempotency-Key"));
   }
   turn_.reset();
-  if (run.id == 0) return end(tryAgain("channel: this node has lost it; send the whole body again"));
+  if (run.id == 0) return end(tryAgain("channel: this node has lost the run; resend the whole body"));
   const auto* body = run.find(terms_.key);
   if (body != nullptr && (body->complete || (run.growing() && body == &run.body))) {
-    return end(tryAgain("channel: another request with this Idempotency-Key has taken over; send the body again"));
+    return end(tryAgain("channel: another request with this Idempotency-Key has taken over; resend the body"));
   }
   end(whyClosed(run));
 }

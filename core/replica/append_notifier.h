@@ -9,24 +9,29 @@
 
 namespace sse::replica {
 
-/// Tells transports that events were published on this node. Many appends become one message: transports read the
-/// journal from their cursors, so they need only its newest position. Owned by Replica, outlives the loops.
+/// Notifies transports that events were published on this node, by publishing `EventsAppended` on the bus from the
+/// control thread. Notifications are coalesced: each transport reads the journal from its own cursor, so it needs only
+/// the newest position, and at most one notification is queued at a time.
+///
+/// Owned by Replica. It must outlive the event loops, which call it concurrently.
 class AppendNotifier {
  public:
-  /// `control` is the control thread's.
+  /// `control` is the event loop of the control thread.
   AppendNotifier(Bus& bus, Loop& control) : bus_(bus), control_(control) {}
 
-  /// The journal has an event of this node at `position`. Loops may call this in any order of positions. [any]
+  /// Records that an event published on this node was appended to the journal at `position`. Calls may arrive out of
+  /// order; the highest position is kept. Call notify() afterwards. [any]
   void appended(std::uint64_t position) {
     auto known = newest_.load(std::memory_order_relaxed);
     while (known < position && !newest_.compare_exchange_weak(known, position, std::memory_order_acq_rel)) {
     }
   }
 
-  /// Position of the newest event that was published on this node; 0: none. [any]
+  /// Returns the journal position of the newest event published on this node, or 0 if there is none. [any]
   [[nodiscard]] std::uint64_t newest() const { return newest_.load(std::memory_order_acquire); }
 
-  /// Publishes `EventsAppended` if there is news and a subscriber for it. Cheap where there is none. [any]
+  /// Schedules an `EventsAppended` message if the newest position has changed since the last one and a transport
+  /// subscribes to it. Otherwise it returns without locking or allocating. [any]
   void notify() {
     const auto position = newest();
     if (position == notified_.load(std::memory_order_relaxed) || !bus_.wanted(EventsAppended::kTopic)) return;
@@ -44,7 +49,7 @@ class AppendNotifier {
   Loop& control_;
   std::atomic<std::uint64_t> newest_{0};
   std::atomic<std::uint64_t> notified_{0};
-  std::atomic<bool> pending_{false};  ///< the control thread has yet to publish
+  std::atomic<bool> pending_{false};  ///< a notification is queued on the control thread
 };
 
 }  // namespace sse::replica

@@ -6,7 +6,7 @@ namespace sse::replica {
 namespace {
 
 Counter& evicted(Metrics& metrics, const char* by) {
-  return metrics.counter("sse_channel_evicted_total", "entries that a limit took", {{"by", by}});
+  return metrics.counter("sse_channel_evicted_total", "events evicted from history", {{"by", by}});
 }
 
 void advance(Counter& counter, std::uint64_t& counted, std::uint64_t now) {
@@ -17,31 +17,33 @@ void advance(Counter& counter, std::uint64_t& counted, std::uint64_t now) {
 }  // namespace
 
 JournalMetrics::JournalMetrics(Metrics& metrics)
-    : channels_(metrics.gauge("sse_channel_channels", "channels with subscribers, history or a recent event")),
-      events_(metrics.gauge("sse_channel_events", "entries that are kept")),
-      bytes_(metrics.gauge("sse_channel_bytes", "memory of the entries that are kept")),
-      budget_(metrics.gauge("sse_channel_budget_bytes", "most memory for entries that are kept: history.budget")),
+    : channels_(metrics.gauge("sse_channel_channels", "channels that have subscribers, history or a recent event")),
+      events_(metrics.gauge("sse_channel_events", "events retained in history")),
+      bytes_(metrics.gauge("sse_channel_bytes", "memory used by retained events")),
+      budget_(metrics.gauge("sse_channel_budget_bytes", "memory limit for retained events (history.budget)")),
       by_channel_(evicted(metrics, "channel")),
       by_age_(evicted(metrics, "age")),
       by_budget_(evicted(metrics, "budget")),
       budget_age_(metrics.gauge("sse_channel_budget_age_seconds",
-                                "how long the entry that history.budget took last had been kept")),
-      forgotten_(metrics.counter("sse_channel_forgotten_total", "channels forgotten because of limits.channels")),
+                                "age at eviction of the last event evicted by history.budget")),
+      forgotten_(metrics.counter("sse_channel_forgotten_total", "channels evicted to stay within limits.channels")),
       views_(metrics.counter("sse_channel_patterns_forgotten_total",
-                             "patterns without readers that were forgotten for new ones")),
-      untried_(metrics.counter("sse_channel_patterns_untried_total",
-                               "matches of slow patterns that were left out for lack of time")),
-      state_(metrics.gauge("sse_channel_state_bytes", "memory that counts for grow.state_budget")),
+                             "patterns without subscribers that were evicted to make room for new ones")),
+      untried_(
+          metrics.counter("sse_channel_patterns_untried_total",
+                          "match attempts for slow patterns that were skipped because the time limit was reached")),
+      state_(metrics.gauge("sse_channel_state_bytes", "memory counted toward grow.state_budget")),
       by_growth_(evicted(metrics, "growth")),
-      growing_(metrics.gauge("sse_channel_growing", "channels that have begun to grow and have not ended")),
-      ended_(metrics.gauge("sse_channel_ended", "channels that have ended and are remembered")),
+      growing_(metrics.gauge("sse_channel_growing", "open runs")),
+      ended_(metrics.gauge("sse_channel_ended", "ended runs that the node still remembers")),
       names_(
-          metrics.counter("sse_channel_ended_forgotten_total", "ended channels forgotten because of grow.max_ended")),
-      left_out_(metrics.counter("sse_channel_left_out_total", "pieces and other marks of writers that did not count")) {
+          metrics.counter("sse_channel_ended_forgotten_total", "ended runs forgotten early because of grow.max_ended")),
+      left_out_(metrics.counter("sse_channel_left_out_total",
+                                "chunks and other run records that were discarded, for example because their writer "
+                                "had moved to another node")) {
   for (const auto ending : {channel::Ending::Done, channel::Ending::Lost, channel::Ending::Stopped}) {
-    ends_.at(static_cast<std::size_t>(ending)) =
-        &metrics.counter("sse_channel_ends_total", "ends of channels that this node has seen",
-                         {{"reason", std::string(nameOf(ending))}});
+    ends_.at(static_cast<std::size_t>(ending)) = &metrics.counter(
+        "sse_channel_ends_total", "runs that this node has seen end", {{"reason", std::string(nameOf(ending))}});
   }
 }
 

@@ -7,10 +7,13 @@
 
 namespace sse::replica {
 
-/// The metrics of the journal: how much it holds, and what its limits have removed. Owned by Replica. [control]
+/// Exports the journal's statistics as `sse_channel_*` metrics: the channels, events and runs that it retains, and what
+/// its limits have evicted. The journal itself keeps only plain totals. Owned by Replica. [control]
 class JournalMetrics {
  public:
   explicit JournalMetrics(Metrics& metrics);
+
+  /// Sets the gauges from `totals`, and increments each counter by the increase since the previous call.
   void update(const channel::Totals& totals);
 
  private:
@@ -31,8 +34,8 @@ class JournalMetrics {
   Gauge& ended_;
   Counter& names_;
   Counter& left_out_;
-  std::array<Counter*, 4> ends_{};  ///< by channel::Ending
-  channel::Totals counted_;         ///< as of the last update
+  std::array<Counter*, 4> ends_{};  ///< indexed by channel::Ending
+  channel::Totals counted_;         ///< the totals passed to the previous update()
 };
 
 }  // namespace sse::replica

@@ -10,7 +10,7 @@ using Outcome = channel::Submission::Outcome;
 
 constexpr Duration kExpiryInterval{1'000};  ///< between checks for publishes that have timed out
 constexpr const char* kNoResponse =
-    "log: no answer in time; the event may be in it, so repeat it with the same Idempotency-Key";
+    "log: storage did not respond in time; the event may have been stored, so retry with the same Idempotency-Key";
 constexpr const char* kStopping =
     "log: this node is stopping, and storage has not confirmed the event; retry at another node with the same "
     "Idempotency-Key";
@@ -24,10 +24,11 @@ std::shared_ptr<const Error> unavailable(std::string text) {
 LogAppends::LogAppends(Bus& bus, Loop& control, Metrics& metrics)
     : bus_(bus),
       control_(control),
-      waiting_(metrics.gauge("sse_log_waiting", "publishes on their way into the transport's log")),
-      refused_(metrics.counter("sse_log_refused_total", "publishes refused because too many were on their way")),
-      failed_(metrics.counter("sse_log_failed_total", "publishes that the transport could not store")),
-      late_(metrics.counter("sse_log_unanswered_total", "publishes of which the transport said nothing in time")),
+      waiting_(metrics.gauge("sse_log_waiting", "publishes waiting to be stored")),
+      refused_(
+          metrics.counter("sse_log_refused_total", "publishes rejected because too many were waiting to be stored")),
+      failed_(metrics.counter("sse_log_failed_total", "publishes that the transport failed to store")),
+      late_(metrics.counter("sse_log_unanswered_total", "publishes that the transport did not confirm in time")),
       subscription_(bus.subscribe<EventsTaken>([this](const EventsTaken& message) { onTaken(message); })) {}
 
 void LogAppends::append(std::vector<channel::Submission> submissions, Done done) {
@@ -45,7 +46,7 @@ void LogAppends::append(std::vector<channel::Submission> submissions, Done done)
 void LogAppends::offer(const std::shared_ptr<Batch>& batch) {
   if (open_.size() >= kMaxEvents || bytes_ >= kMaxBytes) {
     refused_.add(batch->submissions.size());
-    const auto problem = unavailable("log: too many publishes are on their way into it");
+    const auto problem = unavailable("log: too many publishes are waiting for storage; retry later");
     for (auto& submission : batch->submissions) {
       if (!submission.problem) submission.problem = problem;
     }

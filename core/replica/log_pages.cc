@@ -43,9 +43,8 @@ LogPages::LogPages(const channel::PositionNames& names, Bus& bus, Loop& control,
     : names_(names),
       bus_(bus),
       control_(control),
-      pages_(
-          metrics.counter("sse_log_pages_total", "pages of older events that streams read from the transport's log")),
-      failed_(metrics.counter("sse_log_pages_failed_total", "of these, pages that could not be read")) {
+      pages_(metrics.counter("sse_log_pages_total", "reads of the event log")),
+      failed_(metrics.counter("sse_log_pages_failed_total", "failed reads of the event log")) {
   subscriptions_.push_back(bus.subscribe<OlderEventsRead>([this](const OlderEventsRead& message) { onPage(message); }));
   subscriptions_.push_back(bus.subscribe<LogChanged>([this](const LogChanged&) { searches_.clear(); }));
   subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { noteDeletions(message); }));

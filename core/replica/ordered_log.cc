@@ -93,7 +93,7 @@ void OrderedLog::read(Wanted wanted, std::function<void(Page)> done) {
 
 void OrderedLog::onLogChanged(const LogChanged& message) {
   if (message.state == LogChanged::State::Entered) {
-    parts_.log.write(Level::Info, "log-entered", "events are numbered by the transport's log",
+    parts_.log.write(Level::Info, "log-entered", "event numbers are now assigned by the transport's event log",
                      {{"log", std::string(text(message.log))}, {"after", std::to_string(message.after)}});
     return parts_.journal.follow(message.log, message.after, base::microseconds(parts_.control.now()));
   }

@@ -33,13 +33,16 @@ Replica::Replica(Parts parts)
       checkpoints_(parts_.tag, checkpointAge(parts_.limits)),
       journal_(parts_.tag, parts_.limits, journalCallbacks()),
       arrivals_(journal_, nowUs()),
-      events_(parts_.metrics.counter("sse_cluster_events_total", "events of peers that were appended here")),
-      duplicates_(parts_.metrics.counter("sse_cluster_duplicates_total", "events of peers that were here already")),
-      losses_(parts_.metrics.counter("sse_cluster_holes_total", "lost ranges of peers that subscribers were told")),
-      waiting_(parts_.metrics.gauge("sse_cluster_waiting_events",
-                                    "events of peers that wait for earlier pieces of a writer")),
+      events_(
+          parts_.metrics.counter("sse_cluster_events_total", "events from other nodes added to this node's journal")),
+      duplicates_(
+          parts_.metrics.counter("sse_cluster_duplicates_total", "events from other nodes that this node already had")),
+      losses_(parts_.metrics.counter("sse_cluster_holes_total", "ranges of events from other nodes that were lost")),
+      waiting_(parts_.metrics.gauge(
+          "sse_cluster_waiting_events",
+          "events from other nodes that are waiting for earlier chunks of a run whose writer changed nodes")),
       cut_(parts_.metrics.counter("sse_channel_runs_cut_total",
-                                  "pieces of runs that still grew, which history.budget took and no log has")),
+                                  "chunks that history.budget evicted while their run was still open")),
       fills_(parts_.bus, journal_,
              {[this](const PeerEvents& message) { onEvents(message); },
               [this](const PeerCaught& message) { onCaughtUp(message); }}),
@@ -127,8 +130,8 @@ void Replica::sweep() {
 
 void Replica::warnOfCutRuns(std::uint64_t pieces) {
   const std::string text =
-      "history.budget has dropped the beginning of a run that still grows, so a page that reloads gets a gap; "
-      "raise history.budget, or give runs a shorter ttl";
+      "history.budget evicted the beginning of an open run, so clients that reload it receive a gap; raise "
+      "history.budget, or give runs a shorter ttl";
   cut_.add(pieces);
   parts_.bus.publish(Warned{"runs-cut", text, ""});
   if (parts_.control.now() < log_cut_at_) return;

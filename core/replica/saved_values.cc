@@ -126,7 +126,7 @@ void SavedValues::noteWorking() {
   if (!std::exchange(failing_since_, std::nullopt)) return;
   values_.setCanSave(true);
   problem_.clear();
-  parts_.log.write(Level::Info, "values-saved", "current values are saved again");
+  parts_.log.write(Level::Info, "values-saved", "saving current values works again");
   parts_.bus.publish(WarningEnded{kFailed, ""});
 }
 
@@ -169,7 +169,7 @@ void SavedValues::endFlush() {
   const auto done = std::exchange(flush_.done, nullptr);
   if (!done) return;
   if (saved_ < flush_.upto) {
-    parts_.log.write(Level::Error, kFailed, "the node stops before all changes of values are saved",
+    parts_.log.write(Level::Error, kFailed, "stopping before all value changes have been saved",
                      {{"events", std::to_string(flush_.upto - saved_)}});
   }
   done();
@@ -177,7 +177,7 @@ void SavedValues::endFlush() {
 
 void SavedValues::warnIncomplete(const std::string& why) {
   incomplete_.add();
-  const auto text = "current values may be old or missing, as " + why + "; publish them again";
+  const auto text = "current values may be stale or missing, because " + why + "; publish them again";
   parts_.log.write(Level::Error, "values-incomplete", text);
   parts_.bus.publish(Warned{"values-incomplete", text, "", true});
 }

@@ -63,11 +63,11 @@ class SavedValues {
   const Parts parts_;
   channel::CurrentValues& values_;
   Counter& failed_ =
-      parts_.metrics.counter("sse_log_values_failed_total", "tries to save or load current values that failed");
+      parts_.metrics.counter("sse_log_values_failed_total", "failed attempts to save or load current values");
   Counter& incomplete_ =
-      parts_.metrics.counter("sse_log_values_incomplete_total", "times that changes of values were found to be lost");
-  Counter& rewritten_ = parts_.metrics.counter("sse_log_values_rewritten_total",
-                                               "times that this node rewrote an incomplete saved copy of the values");
+      parts_.metrics.counter("sse_log_values_incomplete_total", "times that value changes were found to be lost");
+  Counter& rewritten_ = parts_.metrics.counter(
+      "sse_log_values_rewritten_total", "times that this node replaced an incomplete saved copy with its own values");
   ValueCopy copy_;
   ValueLoader loader_;
   ValueRewriter rewriter_;

@@ -41,7 +41,8 @@ Result<CopyState> parseState(const CopyAnswered& answer) {
   state.version = answer.version;
   std::string_view rest = answer.state;
   if (rest.empty()) return state;
-  const Error unknown{Code::Unsupported, "expected a copy of format 1; a newer version may have written this one"};
+  const Error unknown{Code::Unsupported,
+                      "expected a saved copy in format 1; this one may have been written by a newer version"};
   const auto format = cutAt(' ', rest);
   const auto log = base::parseTag(cutAt(' ', rest));
   const auto epoch = base::parseTag(cutAt(' ', rest));
@@ -76,7 +77,8 @@ Result<ValueCopy::Rows> parseRows(const CopyAnswered& answer, const Tag& epoch) 
     event.channel = row.channel;
     event.body = row.bytes;
     const auto id = channel::parsePosition(cutAt('\n', event.body));
-    if (!id || !event.body.ends_with('\n')) return invalid("the row of \"" + row.channel + "\" is damaged; delete it");
+    if (!id || !event.body.ends_with('\n'))
+      return invalid("the saved value of \"" + row.channel + "\" is corrupt; delete its row");
     event.id = {epoch, id->identity.origin == epoch ? id->identity.number : 0};
     rows.entries.push_back(channel::Entry::make(event, 0));
   }
@@ -142,7 +144,8 @@ ValueCopy::ValueCopy(Bus& bus, Loop& control)
 
 std::uint64_t ValueCopy::await(Done done) {
   done_ = std::move(done);
-  timeout_ = control_.after(kTimeout, [this] { onAnswer({ticket_, Error{Code::Timeout, "no answer in time"}}); });
+  timeout_ = control_.after(kTimeout,
+                            [this] { onAnswer({ticket_, Error{Code::Timeout, "storage did not respond in time"}}); });
   return ++ticket_;
 }
 

@@ -10,10 +10,10 @@ namespace {
 
 constexpr Duration kRetry{300};
 constexpr Duration kForOthers{10'000};  ///< in which a node that lives would have saved
-constexpr const char* kLogLost = "the log has lost events, or is another one";
-constexpr const char* kForgotten = "the server has lost the state that it has just acknowledged; restart it";
+constexpr const char* kLogLost = "the event log has lost events or was replaced";
+constexpr const char* kForgotten = "the storage server has lost data that it just acknowledged; restart that server";
 
-Error logAway() { return {Code::Unavailable, "the log cannot be read now"}; }
+Error logAway() { return {Code::Unavailable, "the event log is temporarily unavailable"}; }
 
 }  // namespace
 
@@ -50,7 +50,7 @@ void ValueLoader::begin() {
   }
   const auto before = std::exchange(intact_, state_.intact);
   if (before != Tag() && before != intact_ && !state_.isRewritten(groups_)) {
-    parts_.incomplete("the saved copy is gone, or another node has found changes to be lost");
+    parts_.incomplete("the saved copy is missing, or another node has detected lost changes");
   }
   values_.beginLoad(state_.epoch);
   floor_ = range->first;
@@ -133,7 +133,7 @@ void ValueLoader::onLost(std::uint64_t upto) {
   }
   // A full log drops events all the time, so a further try has to get ahead of that.
   margin_ = 2 * margin_ + kept / 16 + 1;
-  write(next, loses ? "the log has dropped events before they were saved" : nullptr);
+  write(next, loses ? "the event log evicted changes before they were saved" : nullptr);
 }
 
 void ValueLoader::readRows(std::string from) {

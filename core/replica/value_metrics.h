@@ -27,20 +27,22 @@ class ValueMetrics {
  private:
   Metrics& metrics_;
   Gauge& values_ = metrics_.gauge("sse_channel_latest_values", "channels that have a current value");
-  Gauge& removals_ = metrics_.gauge("sse_channel_latest_removals", "removals that are kept for readers who return");
-  Gauge& bytes_ = metrics_.gauge("sse_channel_latest_bytes", "memory of the current values");
-  Gauge& budget_ =
-      metrics_.gauge("sse_channel_latest_budget_bytes", "most memory for them: latest.budget; 0 without a group");
+  Gauge& removals_ = metrics_.gauge("sse_channel_latest_removals", "removals retained for reconnecting subscribers");
+  Gauge& bytes_ = metrics_.gauge("sse_channel_latest_bytes", "memory used by current values");
+  Gauge& budget_ = metrics_.gauge("sse_channel_latest_budget_bytes",
+                                  "memory limit for current values (latest.budget); 0 if no channel group has latest");
   Gauge& unsaved_ =
-      metrics_.gauge("sse_channel_latest_unsaved", "numbers of the log by which the saved copy is behind");
+      metrics_.gauge("sse_channel_latest_unsaved",
+                     "how far the saved copy of the values lags behind the event log, in sequence numbers");
   Counter& refused_ =
-      metrics_.counter("sse_channel_latest_refused_total", "publishes refused because of latest.budget");
-  Counter& unsavable_ = metrics_.counter("sse_channel_latest_unsavable_total",
-                                         "changes of values rejected because storage could not save them");
+      metrics_.counter("sse_channel_latest_refused_total", "publishes rejected because of latest.budget");
+  Counter& unsavable_ =
+      metrics_.counter("sse_channel_latest_unsavable_total",
+                       "changes of values rejected with 503 because the saved copy could not be written");
   Counter& early_ = metrics_.counter("sse_channel_latest_removals_forgotten_total",
-                                     "removals forgotten before their time because of latest.budget");
+                                     "removals evicted early because of latest.budget");
   Counter& walked_ = metrics_.counter("sse_channel_latest_patterns_unindexed_total",
-                                      "patterns whose readers look through all values, for lack of an index");
+                                      "patterns that have no index, so that their subscribers must scan all values");
 };
 
 }  // namespace sse::replica

@@ -84,7 +84,7 @@ void ValueRewriter::switchState() {
 
 void ValueRewriter::catchUp(Step next) {
   parts_.catch_ups.add([this, next = std::move(next)](bool current) {
-    current ? next() : parts_.done(Error{Code::Unavailable, "the log cannot be read now"});
+    current ? next() : parts_.done(Error{Code::Unavailable, "the event log is temporarily unavailable"});
   });
 }
 

@@ -20,13 +20,11 @@ using namespace sse::conformance;
 
 constexpr int kUsage = 2;
 constexpr const char* kHelp =
-    "usage: sse-plugin-check PLUGIN.so [--set KEY=VALUE]... [--only TEXT] [--patience TIME]\n"
-    "\n"
-    "Runs the conformance suite of the plugin's kind and prints one line per check.\n"
-    "  --set KEY=VALUE   an option of the plugin; {port} in the value becomes a free port\n"
-    "  --only TEXT       only checks whose names contain this\n"
-    "  --patience TIME   after which a check counts as hung, 2m unless told otherwise\n"
-    "Exit status: 0 all checks passed, 1 some failed, 2 the command line is wrong.\n";
+    "usage: sse-plugin-check PLUGIN.so [--set KEY=VALUE]... [--only TEXT] [--patience TIME]\n\nRuns the conformance "
+    "suite for the plugin's kind and prints one line per check.\n  --set KEY=VALUE   set a plugin option; {port} in "
+    "the value is replaced by a free port\n  --only TEXT       run only the checks whose names contain TEXT\n  "
+    "--patience TIME   timeout after which a check is considered hung (default: 2m)\nExit status: 0 if all checks "
+    "passed, 1 if some failed, 2 for an invalid command line.\n";
 
 struct Command {
   Subject subject;
@@ -73,7 +71,8 @@ void watchOver(sse::Duration patience) {
     const auto number = progress.number;
     const bool moved =
         progress.changed.wait_for(lock, patience, [number] { return progress.ended || progress.number != number; });
-    if (!moved) lastWords("expected the plugin to return, found a call that hangs; bound what it waits for");
+    if (!moved)
+      lastWords("expected the plugin to return, found a call that hangs; add a timeout to whatever it waits for");
   }
 }
 
@@ -125,7 +124,7 @@ bool parse(int argc, char** argv, Command& command) {
 }
 
 void checkFile(Report& report, Subject& subject, const std::string& only) {
-  const bool opened = report.run("library: can be opened and holds a descriptor", [&](Check& check) {
+  const bool opened = report.run("library: loads and exports a descriptor", [&](Check& check) {
     const auto descriptor = openPlugin(subject.file);
     if (!descriptor) return check.fail(descriptor.error().text);
     subject.descriptor = *descriptor;

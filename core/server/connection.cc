@@ -237,8 +237,8 @@ bool Connection::takeBody(std::string_view bytes, http::Head& head, std::size_t 
       used = head_size;
       if (server_.handler_.needsNoBody(head)) return true;
       http::refuse(problem, 411,
-                   "Content-Length: expected one, also 0 for no body, or Transfer-Encoding: chunked; to publish with "
-                   "curl, give it an event: curl -d hello URL");
+                   "Content-Length: required (0 for an empty body) unless Transfer-Encoding is chunked; to publish "
+                   "with curl, pass the event data: curl -d hello URL");
       return fail(problem, bytes), false;
     }
     const std::uint64_t length = head.content_length.value_or(0);

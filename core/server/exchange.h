@@ -44,7 +44,7 @@ inline constexpr http::Header kStreamLines[] = {{"Cache-Control", "no-store, no-
                                                 {"X-Accel-Buffering", "no"}};
 
 /// What a request is told by limits.piece_time.
-inline constexpr const char* kLatePiece = "request body: nothing came in time (limits.piece_time)";
+inline constexpr const char* kLatePiece = "request body: timed out waiting for the next chunk (limits.piece_time)";
 
 /// What a stream of events goes out by: a socket of its own, or an outlet of a shared connection.
 struct Upstream {

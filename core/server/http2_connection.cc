@@ -371,7 +371,8 @@ void Http2Connection::tickStreams(std::uint32_t now_s) {
       const bool slow = exchange.incoming->isSlow();
       if (waited_ms < (slow ? settings.piece_time_ms : settings.body_time_ms)) continue;
       server_.metrics_.countLate(slow ? server_.metrics_.limited_piece_time : server_.metrics_.limited_body_time);
-      session_.refuse(exchange, 408, slow ? kLatePiece : "request body: not complete in time (limits.body_time)");
+      session_.refuse(exchange, 408,
+                      slow ? kLatePiece : "request body: timed out before it was complete (limits.body_time)");
       refuse(exchange, exchange.incoming->problem(), exchange.incoming->takeText());
     }
   }

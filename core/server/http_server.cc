@@ -45,9 +45,9 @@ class HttpServer::Listener final : public net::Pollable {
 
 std::string HttpServer::Listener::fullText() const {
   const std::string most = std::to_string(admission.limits().connections);
-  if (admin) return "admin.port: " + most + " connections are open; it accepts more when some close";
-  return "limits.connections: " + most + " are open, and " + std::to_string(admission.limits().reserve) +
-         " more that are refused for now; accepting goes on when some close";
+  if (admin) return "admin.port: " + most + " connections are open; accepting is paused until some close";
+  return "limits.connections: " + most + " connections are open, plus " + std::to_string(admission.limits().reserve) +
+         " that are being rejected; accepting is paused until some close";
 }
 
 HttpServer::HttpServer(net::EventLoop& loop, Handler& handler, const ServerSettings& settings, ServerMetrics& metrics,
@@ -120,7 +120,7 @@ bool HttpServer::accept(Listener& listener) {
       // Both ports share the descriptors.
       const bool room_comes =
           std::ranges::any_of(listeners_, [](const auto& each) { return each->admission.idle().makeRoom(1); });
-      const std::string text = std::string("new connections: ") + std::strerror(why) + "; tried again until it works";
+      const std::string text = std::string("cannot accept new connections: ") + std::strerror(why) + "; retrying";
       return pause(listener, text, room_comes), false;
     }
     if (why == EAGAIN) return false;
@@ -304,8 +304,8 @@ void HttpServer::expire(Connection& connection) {
   const auto waiting = connection.waiting_;
   const char* late = nullptr;  // of a request that has begun
   if (waiting == Waiting::Head && !connection.in_.empty())
-    late = "request head: not complete in time (limits.header_time)";
-  if (waiting == Waiting::Body) late = "request body: not complete in time (limits.body_time)";
+    late = "request head: timed out before it was complete (limits.header_time)";
+  if (waiting == Waiting::Body) late = "request body: timed out before it was complete (limits.body_time)";
   if (waiting == Waiting::SlowBody) late = kLatePiece;
   if (Counter* limit = limitOf(waiting)) metrics_.countLate(*limit);
   if (waiting == Waiting::Handshake) metrics_.tls_timeouts.add();

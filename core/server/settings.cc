@@ -26,8 +26,8 @@ ServerSettings ServerSettings::from(const Settings& settings) {
 ServerMetrics::ServerMetrics(Metrics& metrics) : metrics(metrics) {
   static constexpr std::array kKinds = {"resets", "controls", "continuations", "headers", "windows"};
   for (std::size_t i = 0; i < kKinds.size(); ++i) {
-    http2_floods[i] = &metrics.counter("sse_server_http2_floods_total",
-                                       "connections of HTTP/2 that were ended for a flood", {{"of", kKinds[i]}});
+    http2_floods[i] = &metrics.counter("sse_server_http2_floods_total", "HTTP/2 connections closed by flood protection",
+                                       {{"of", kKinds[i]}});
   }
 }
 

@@ -34,17 +34,19 @@ struct ServerMetrics {
   explicit ServerMetrics(Metrics& metrics);
 
   Metrics& metrics;
-  Gauge& connections = metrics.gauge("sse_server_connections", "open HTTP connections that are no streams");
+  Gauge& connections = metrics.gauge("sse_server_connections", "open HTTP connections, excluding streams");
   Counter& accepted = metrics.counter("sse_server_accepted_total", "connections accepted");
   Counter& overload_connections = overload("limits.connections");
   Counter& overload_per_address = overload("limits.connections_per_address");
   Counter& accept_paused = acceptPaused("http");
   Counter& accept_paused_admin = acceptPaused("admin");
-  Counter& idle_closed =
-      metrics.counter("sse_server_idle_closed_total", "idle connections closed to make room for others");
-  Counter& requests = metrics.counter("sse_server_requests_total", "requests read");
-  Counter& bad_requests = metrics.counter("sse_server_bad_requests_total", "requests that were refused as malformed");
-  Counter& timeouts = metrics.counter("sse_server_timeouts_total", "connections closed for slowness or idleness");
+  Counter& idle_closed = metrics.counter("sse_server_idle_closed_total",
+                                         "idle connections closed to make room for new ones, because "
+                                         "limits.connections or the file descriptor limit was reached");
+  Counter& requests = metrics.counter("sse_server_requests_total", "requests received");
+  Counter& bad_requests =
+      metrics.counter("sse_server_bad_requests_total", "requests rejected as malformed, too large or too slow");
+  Counter& timeouts = metrics.counter("sse_server_timeouts_total", "connections closed because they were slow or idle");
   Counter& limited_headers = limited("limits.headers");
   Counter& limited_body = limited("limits.body");
   Counter& limited_handshake_time = limited("limits.handshake_time");
@@ -52,17 +54,19 @@ struct ServerMetrics {
   Counter& limited_body_time = limited("limits.body_time");
   Counter& limited_piece_time = limited("limits.piece_time");
   Counter& limited_idle_time = limited("limits.idle_time");
-  Counter& tls_handshakes = metrics.counter("sse_server_tls_handshakes_total", "TLS handshakes that were completed");
+  Counter& tls_handshakes = metrics.counter("sse_server_tls_handshakes_total", "completed TLS handshakes");
   Counter& tls_resumed =
-      metrics.counter("sse_server_tls_resumed_total", "TLS handshakes that took up an earlier session");
-  Counter& tls_failures =
-      metrics.counter("sse_server_tls_failures_total", "TLS handshakes that failed, plain HTTP included");
-  Counter& tls_timeouts = metrics.counter("sse_server_tls_timeouts_total", "TLS handshakes that took too long");
-  Gauge& http2_connections = metrics.gauge("sse_server_http2_connections", "open connections that speak HTTP/2");
+      metrics.counter("sse_server_tls_resumed_total", "completed TLS handshakes that resumed an earlier session");
+  Counter& tls_failures = metrics.counter("sse_server_tls_failures_total",
+                                          "failed TLS handshakes, including plain HTTP requests sent to a TLS port");
+  Counter& tls_timeouts = metrics.counter("sse_server_tls_timeouts_total", "TLS handshakes that timed out");
+  Gauge& http2_connections = metrics.gauge("sse_server_http2_connections", "open HTTP/2 connections");
   Gauge& http2_streams =
-      metrics.gauge("sse_server_http2_streams", "open streams of HTTP/2: requests and event streams");
-  Gauge& http2_queued = metrics.gauge("sse_server_http2_queued_bytes", "bytes that wait for sockets of HTTP/2");
-  Counter& http2_refused = metrics.counter("sse_server_http2_refused_streams_total", "streams over http2.max_streams");
+      metrics.gauge("sse_server_http2_streams", "open HTTP/2 streams, both ordinary requests and event streams");
+  Gauge& http2_queued =
+      metrics.gauge("sse_server_http2_queued_bytes", "bytes queued for sending on HTTP/2 connections");
+  Counter& http2_refused =
+      metrics.counter("sse_server_http2_refused_streams_total", "HTTP/2 streams rejected because of http2.max_streams");
   std::array<Counter*, 5> http2_floods;  ///< by Http2Flood, without None
 
   /// The server itself refuses a request, or what should have been one, with `status`. [any]
@@ -72,15 +76,19 @@ struct ServerMetrics {
 
  private:
   Counter& limited(const char* limit) {
-    return metrics.counter("sse_server_limited_total", "requests and connections that a limit ended",
+    return metrics.counter("sse_server_limited_total", "requests and connections terminated by a limit",
                            {{"limit", limit}});
   }
   Counter& acceptPaused(const char* port) {
     return metrics.counter("sse_server_accept_paused_total",
-                           "times a port paused accepting for want of descriptors or room", {{"port", port}});
+                           "times that a port stopped accepting connections because it reached its connection limit or "
+                           "ran out of file descriptors",
+                           {{"port", port}});
   }
   Counter& overload(const char* limit) {
-    return metrics.counter("sse_server_overload_total", "connections over a limit", {{"limit", limit}});
+    return metrics.counter("sse_server_overload_total",
+                           "connections rejected temporarily or closed immediately because of a connection limit",
+                           {{"limit", limit}});
   }
 };
 

@@ -49,9 +49,8 @@ std::map<std::string, std::vector<std::string>> setKeys(const config::Values& va
 /// Nothing else shows that the list alone does not turn CORS on.
 void adviseOnOrigins(const config::Values& values, std::vector<Advice>& advice) {
   if (!values.has("http.cors.origins") || values.boolean("http.cors.enabled")) return;
-  advice.push_back(
-      {Level::Warning, "cors-off",
-       "http.cors.origins counts for nothing without http.cors.enabled: set that as well, or remove the list"});
+  advice.push_back({Level::Warning, "cors-off",
+                    "http.cors.origins has no effect without http.cors.enabled; enable it, or remove the list"});
 }
 
 void adviseOnGroups(const config::Values& values, std::vector<Advice>& advice) {
@@ -62,8 +61,9 @@ void adviseOnGroups(const config::Values& values, std::vector<Advice>& advice) {
 void adviseOnOpenAuth(const config::Values& values, std::vector<Advice>& advice) {
   const bool meant = isLoopback(values.string("http.address")) && values.list("auth").size() == 1;
   if (meant || !PublicAccess::of(values).everything()) return;
-  advice.push_back({Level::Warning, "auth-open",
-                    "auth: open lets everybody do everything; set open.subscribe to let everybody only read"});
+  advice.push_back(
+      {Level::Warning, "auth-open",
+       "auth: the open plugin allows anyone to do everything; set open.subscribe to make anonymous access read-only"});
 }
 
 void adviseOnUnused(const config::Values& values, std::vector<Advice>& advice) {
@@ -75,8 +75,8 @@ void adviseOnUnused(const config::Values& values, std::vector<Advice>& advice) {
     if (std::ranges::find(kChoosing, kind) == kChoosing.end() || isChosen(values, kind, name)) continue;
     std::string text = base::joined(keys, ", ");
     text.append(": no effect, because ").append(kind).append(" (").append(base::joined(chosen(values, kind), ", "));
-    text.append(") does not name ").append(name);
-    text.append(everything && kind == "auth" ? ", so everybody may do everything" : "");
+    text.append(") does not include ").append(name);
+    text.append(everything && kind == "auth" ? ", so anyone can do everything" : "");
     text.append("; add ").append(name).append(" to ").append(kind).append(", or remove ");
     text.append(keys.size() == 1 ? "the option" : "the options");
     advice.push_back({Level::Warning, "options-unused", std::move(text)});
@@ -89,8 +89,9 @@ void adviseOnNeverAsked(const config::Values& values, std::vector<Advice>& advic
   const std::vector<std::string> behind(std::next(std::ranges::find(auth, "open")), auth.end());
   if (behind.empty()) return;
   advice.push_back({Level::Warning, "auth-never-asked",
-                    "auth: open lets everybody do everything, so " + base::joined(behind, ", ") +
-                        " behind it is never asked; set open.subscribe to let everybody only read, or take open out"});
+                    "auth: the open plugin allows anyone to do everything, so the plugins after it (" +
+                        base::joined(behind, ", ") +
+                        ") are never used; set open.subscribe to make anonymous access read-only, or remove open"});
 }
 
 /// The option that names other nodes; nullptr: none does.
@@ -109,7 +110,7 @@ void adviseOnSecret(const config::Values& values, std::vector<Advice>& advice) {
   if (secret.empty() || secret.size() >= kLeast) return;
   advice.push_back({Level::Warning, "secret-short",
                     "cluster.secret: expected at least 8 bytes, got " + std::to_string(secret.size()) +
-                        "; whoever guesses it takes part as a node. Make one by: openssl rand -hex 32"});
+                        "; anyone who guesses it can join the cluster; generate a secret with: openssl rand -hex 32"});
 }
 
 /// A secret of several lines, such as a PEM key, normally ends with a line break.
@@ -120,8 +121,9 @@ void adviseOnWhiteSpace(const config::Values& values, std::vector<Advice>& advic
     const auto length = secret.find_last_not_of(" \t\r\n") + 1;
     if (length == secret.size() || secret.find('\n') < length) continue;
     advice.push_back({Level::Warning, "secret-white-space",
-                      row.key + ": ends with white space, which counts as part of the secret; remove it (" +
-                          std::string(values.source(row.key)) + ") unless the secret's other users include it too"});
+                      row.key + ": ends with white space, which is treated as part of the secret; remove it (" +
+                          std::string(values.source(row.key)) +
+                          ") unless the other systems that use the secret also include it"});
   }
 }
 
@@ -129,16 +131,15 @@ void adviseOnPeers(const config::Values& values, std::vector<Advice>& advice) {
   if (!isChosen(values, "transport", "relay") || namingPeers(values) == nullptr) return;
   const bool proven = values.has("cluster.secret") || isSet(values, "relay.client_names");
   if (!proven && !PublicAccess::of(values).everywhere()) {
-    advice.push_back(
-        {Level::Warning, "peers-without-secret",
-         "cluster.secret: not set, and auth asks clients for credentials, so this node links with no other; "
-         "set the same secret on every node"});
+    advice.push_back({Level::Warning, "peers-without-secret",
+                      "cluster.secret: not set, but auth requires credentials, so this node will not connect to any "
+                      "peer; set the same secret on every node"});
   }
   if (isSet(values, "relay.tls") && values.string("relay.tls") == "on" && !values.has("tls.certificate")) {
     advice.push_back(
         {Level::Warning, "relay-tls-one-sided",
-         "relay.tls: on, so peers are dialed by TLS, and this node has no tls.certificate, so its own port "
-         "speaks none: nodes that are set up alike do not reach each other; set tls.certificate and tls.key"});
+         "relay.tls: on, so this node connects to peers with TLS, but it has no tls.certificate and cannot accept TLS "
+         "itself; nodes with this configuration cannot connect to each other; set tls.certificate and tls.key"});
   }
 }
 
@@ -160,8 +161,9 @@ std::vector<Advice> adviceOn(const config::Values& values, bool open_auth) {
 std::string whyNotAlone(const config::Values& values) {
   const char* option = namingPeers(values);
   if (option == nullptr) return {};
-  return "transport: " + values.string("transport") + " keeps the events of one node, and " + option +
-         " names other nodes, which would not get them; for a cluster use transport nats or redis, else remove " +
+  return "transport: " + values.string("transport") + " supports only a single node, but " + option +
+         " lists other nodes, which would not receive its events; for a cluster, use the nats or redis transport, or "
+         "else remove " +
          option;
 }
 
@@ -169,9 +171,11 @@ std::string whyNoEdits(const config::Values& values, const Guarantees& guarantee
   const char* option = namingPeers(values);
   if (guarantees.log ? guarantees.marks : option == nullptr) return {};
   const auto needs = "protocol: " + base::joined(values.list("protocol"), ", ") +
-                     " needs one order of all changes, and transport " + values.string("transport");
-  if (guarantees.log) return needs + " does not keep them; use disk, nats or redis";
-  return needs + " has that on one node only; for a cluster use transport nats or redis, else remove " + option;
+                     " requires a single order for all changes, but transport " + values.string("transport");
+  if (guarantees.log) return needs + " cannot store those changes; use disk, nats or redis";
+  return needs +
+         " provides that only on a single node; for a cluster, use the nats or redis transport, or else remove " +
+         option;
 }
 
 Advice adviceOnKeeping(const config::Values& values, const Guarantees& guarantees) {
@@ -179,19 +183,19 @@ Advice adviceOnKeeping(const config::Values& values, const Guarantees& guarantee
   const auto size = [](std::uint64_t bytes) { return config::formatSize(static_cast<std::int64_t>(bytes)); };
   if (!guarantees.log) {
     return {Level::Warning, "protocol-keeps",
-            "the channels of protocol plugins are in memory alone: a restart loses them, and their oldest events go "
-            "beyond " +
-                size(values.size("grow.max_bytes")) + " of one (grow.max_bytes) or " +
+            "the channels of protocol plugins are stored only in memory: they are lost on restart, and their oldest "
+            "events are evicted above " +
+                size(values.size("grow.max_bytes")) + " per channel (grow.max_bytes) or " +
                 size(values.size("history.budget")) +
-                " of all (history.budget); to keep them, use transport disk, nats or redis"};
+                " in total (history.budget); to persist them, use the disk, nats or redis transport"};
   }
   const auto limits = guarantees.max_age == Duration()
-                          ? "by its own limits"
-                          : "after " + config::formatDuration(guarantees.max_age.count()) + ", or beyond " +
-                                size(guarantees.max_bytes) + " for all channels together";
+                          ? "according to its own limits"
+                          : "after " + config::formatDuration(guarantees.max_age.count()) + ", or above " +
+                                size(guarantees.max_bytes) + " in total for all channels";
   return {Level::Warning, "protocol-keeps",
-          "transport " + transport + " drops the events of protocol plugins' channels " + limits + "; the options " +
-              transport + ".* change that"};
+          "transport " + transport + " evicts the events in the channels of protocol plugins " + limits +
+              "; to change that, see the " + transport + ".* options"};
 }
 
 std::string askingForPresence(const config::Values& values, bool protocol) {
@@ -202,9 +206,9 @@ std::string askingForPresence(const config::Values& values, bool protocol) {
 
 std::string whyNoPresence(const config::Values& values, const Guarantees& guarantees, const std::string& asking) {
   if (asking.empty() || guarantees.presence || guarantees.one_node) return {};
-  return asking + ": presence has to reach all nodes, and transport " + values.string("transport") +
-         " does not do that; use relay, nats or redis, or remove " +
-         (asking == "a protocol" ? "the protocol's option for it" : asking);
+  return asking + ": presence updates must reach all nodes, but transport " + values.string("transport") +
+         " does not support that; use relay, nats or redis, or remove " +
+         (asking == "a protocol" ? "the protocol option that enables presence" : asking);
 }
 
 std::vector<Advice> adviceOnTransport(const config::Values& values, const Guarantees& guarantees) {
@@ -212,13 +216,13 @@ std::vector<Advice> adviceOnTransport(const config::Values& values, const Guaran
   std::vector<Advice> advice;
   const auto refuse = [&](const std::string& events) {
     advice.push_back({Level::Warning, "transport-limits",
-                      "transport: " + values.string("transport") + " carries no events " + events +
-                          ", so publishes of them by protocol " + protocols +
-                          " are refused; if your applications send some, use relay, disk, nats or redis"});
+                      "transport: " + values.string("transport") + " does not support events " + events +
+                          ", so such publishes through protocol " + protocols +
+                          " are rejected; if your applications send them, use relay, disk, nats or redis"});
   };
   if (protocols.empty()) return advice;
   if (!guarantees.several) refuse("for several channels");
-  if (!guarantees.restricted) refuse("for some clients only");
+  if (!guarantees.restricted) refuse("restricted to some clients");
   return advice;
 }
 

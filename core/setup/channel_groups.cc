@@ -70,7 +70,7 @@ std::vector<std::string> wrongGroups(const config::Values& values) {
     if (is_pattern && !pattern) problems.push_back(where + pattern.error().text);
     if (std::find(texts.begin(), texts.begin() + static_cast<std::ptrdiff_t>(i), texts[i]) !=
         texts.begin() + static_cast<std::ptrdiff_t>(i)) {
-      problems.push_back(where + "expected each pattern once, as the first one counts; got \"" + texts[i] + "\" again");
+      problems.push_back(where + "duplicate pattern \"" + texts[i] + "\"; only the first group with a pattern applies");
     }
   }
   return problems;
@@ -84,9 +84,9 @@ std::vector<std::string> unusedGroups(const config::Values& values) {
     const auto pattern = ChannelPattern::wildcard(texts[i]);
     const auto first = pattern ? groups.findForAll(pattern->beginning()) : groups.find(texts[i]);
     if (first >= i) continue;
-    unused.push_back("channels: item " + std::to_string(i + 1) + " (" + texts[i] + ") counts for nothing, as item " +
+    unused.push_back("channels: item " + std::to_string(i + 1) + " (" + texts[i] + ") has no effect, because item " +
                      std::to_string(first + 1) + " (" + texts[first] +
-                     ") has all its channels; put it before that one");
+                     ") matches all of its channels; move it before that item");
   }
   return unused;
 }

@@ -22,7 +22,7 @@ std::string addressOf(const config::Values& values) {
 
 /// What everybody may do by `open`: "read only", "read and publish".
 std::string whatOpenAllows(const PublicAccess& access) {
-  if (!access.rights) return "everybody may do everything";
+  if (!access.rights) return "anyone can do everything";
   const auto& rights = *access.rights;
   std::vector<std::string> verbs;
   bool some = false;
@@ -60,10 +60,10 @@ bool isGossipWithoutHosts(const std::string& plugin, const config::Values& value
 /// How one discovery plugin finds other nodes; empty: it knows none.
 std::string peersBy(const std::string& plugin, const config::Values& values) {
   if (isGossipWithoutHosts(plugin, values)) return {};
-  if (plugin != "hosts" || values.registry().find("hosts.peers") == nullptr) return "peers by " + plugin;
+  if (plugin != "hosts" || values.registry().find("hosts.peers") == nullptr) return "peers via " + plugin;
   const auto count = othersIn(values.list("hosts.peers"), values);
   if (count == 0) return {};
-  return std::to_string(count) + (count == 1 ? " peer" : " peers") + " by hosts";
+  return std::to_string(count) + (count == 1 ? " peer" : " peers") + " via hosts";
 }
 
 std::string peersOf(const config::Values& values) {
@@ -71,7 +71,7 @@ std::string peersOf(const config::Values& values) {
   const char* none = "no peers";
   for (const auto& plugin : values.list("discovery")) {
     if (auto part = peersBy(plugin, values); !part.empty()) parts.push_back(std::move(part));
-    if (isGossipWithoutHosts(plugin, values)) none = "no peers: name one in gossip.hosts";
+    if (isGossipWithoutHosts(plugin, values)) none = "no peers: set gossip.hosts to join a cluster";
   }
   return parts.empty() ? none : base::joined(parts, ", ");
 }

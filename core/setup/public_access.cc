@@ -61,8 +61,8 @@ std::vector<std::string> emptyOpenLists(const config::Input& input, const config
     const auto place = row == nullptr ? std::string() : placeOfEmpty(input, values, *row);
     if (place.empty()) continue;
     problems.push_back(place + ": " + key +
-                       ": expected at least one pattern of channels, got none; to let nobody do this, leave it out and "
-                       "set another list of open, or take open out of auth");
+                       ": expected at least one channel pattern, got none; to deny this to anonymous clients, omit the "
+                       "option and set another open.* list, or remove open from auth");
   }
   return problems;
 }

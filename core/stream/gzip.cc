@@ -168,8 +168,9 @@ struct Packer::Forms {
 Packer::Packer(std::string_view examples, Tag tag, std::uint32_t least_readers, Metrics& metrics)
     : comment_(commentOf(examples, tag)),
       least_readers_(least_readers),
-      compressed_(metrics.counter("sse_stream_packed_total", "events packed for gzip streams", {{"as", "compressed"}})),
-      stored_(metrics.counter("sse_stream_packed_total", "events packed for gzip streams", {{"as", "stored"}})) {
+      compressed_(
+          metrics.counter("sse_stream_packed_total", "events encoded for gzip streams", {{"as", "compressed"}})),
+      stored_(metrics.counter("sse_stream_packed_total", "events encoded for gzip streams", {{"as", "stored"}})) {
   if (comment_.empty()) return;
   static std::atomic<std::uint32_t> dictionaries = 0;
   dictionary_ = packedOf(comment_, Deflater::run(comment_, {}), 0);

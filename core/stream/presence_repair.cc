@@ -31,7 +31,7 @@ bool canTakeList(const Session& session) {
 PresenceRepair::PresenceRepair(Streamer& owner)
     : owner_(owner),
       repairs_(owner.metrics_.metrics.counter("sse_presence_repairs_total",
-                                              "lists of clients sent again to streams whose list was outdated")) {}
+                                              "client lists resent to streams whose list was outdated")) {}
 
 std::string PresenceRepair::add(const Session& session) {
   if (opened_at_us_.size() <= session.slot()) opened_at_us_.resize(session.slot() + 1);

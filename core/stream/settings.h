@@ -45,20 +45,25 @@ struct StreamMetrics {
   Counter& closed_slow = metrics.counter("sse_stream_closed_total", "streams closed", {{"by", "lag"}});
   Counter& closed_by_us = metrics.counter("sse_stream_closed_total", "streams closed", {{"by", "node"}});
   Counter& closed_expired = metrics.counter("sse_stream_closed_total", "streams closed", {{"by", "expiry"}});
-  Counter& expiring = metrics.counter("sse_stream_expiring_total", "streams told that their credentials expire");
-  Counter& renewed = metrics.counter("sse_stream_renewed_total", "streams that got new credentials");
+  Counter& expiring =
+      metrics.counter("sse_stream_expiring_total", "streams notified that their credentials are about to expire");
+  Counter& renewed =
+      metrics.counter("sse_stream_renewed_total", "streams whose credentials were renewed with POST /auth/renew");
   Counter& delivered = metrics.counter("sse_stream_delivered_total", "events written to subscribers");
   Counter& bytes = metrics.counter("sse_stream_sent_bytes_total", "bytes written to subscribers");
   Counter& writes = metrics.counter("sse_stream_writes_total", "system calls that wrote to subscribers");
-  Counter& heartbeats = metrics.counter("sse_stream_heartbeats_total", "heartbeats sent to idle streams");
+  Counter& heartbeats = metrics.counter("sse_stream_heartbeats_total", "heartbeats sent");
   Counter& gaps = metrics.counter("sse_stream_gaps_total", "gap events sent");
-  Counter& skipped = metrics.counter("sse_stream_skipped_total",
-                                     "times that a slow stream missed events and went on (channels[].slow)");
-  Gauge& stalled_bytes = metrics.gauge("sse_stream_stalled_bytes", "memory held by streams whose sockets are full");
+  Counter& skipped =
+      metrics.counter("sse_stream_skipped_total",
+                      "times that a slow stream skipped events and continued, in a channel group with slow: skip");
+  Gauge& stalled_bytes =
+      metrics.gauge("sse_stream_stalled_bytes", "memory held by stalled subscribers, on all event loops together");
   Counter& stalled_closed =
-      metrics.counter("sse_stream_stalled_closed_total", "streams closed because of stream.stalled_budget");
+      metrics.counter("sse_stream_stalled_closed_total", "streams closed because stream.stalled_budget was reached");
   Histogram& delivery =
-      metrics.histogram("sse_stream_delivery_seconds", "from append to write, of streams that had caught up");
+      metrics.histogram("sse_stream_delivery_seconds",
+                        "time from an event entering this node's journal until it is written to a subscriber's socket");
 };
 
 /// `mean` ± a quarter, so that clients told the same time do not come back together. [any]

@@ -22,7 +22,7 @@ constexpr std::array kOptions = {
     sse::Option{.key = "basic.file",
                 .type = sse::OptionType::String,
                 .default_text = nullptr,
-                .help = "JSON file of the users, with their hashed passwords and what they may do",
+                .help = "JSON file of users, with their password hashes and permissions",
                 .reload = true},
 };
 
@@ -46,10 +46,10 @@ struct Question {
 sse::Decision decide(const Users& users, const Question& question) {
   const auto login = parseLogin(question.authorization);
   const User* const user = login ? find(users, *login) : nullptr;
-  if (user == nullptr) return decision(Verdict::Unauthorized, "name or password are wrong");
+  if (user == nullptr) return decision(Verdict::Unauthorized, "wrong user name or password");
   const std::vector<std::string_view> channels(question.channels.begin(), question.channels.end());
   if (!user->rights.allows(question.action, channels, login->name)) {
-    return decision(Verdict::Deny, "the user may not do this");
+    return decision(Verdict::Deny, "the user does not have this permission");
   }
   auto made = decision(Verdict::Allow);
   made.identity = login->name;
@@ -74,8 +74,7 @@ class BasicAuth final : public sse::Auth {
     if (!sse::sameWithoutCase(sse::authSchemeOf(request.authorization), "Basic")) return decision(Verdict::Abstain);
     Question question{std::string(request.authorization), request.action, {}};
     question.channels.assign(request.channels.begin(), request.channels.end());
-    auto made =
-        std::make_shared<sse::Decision>(decision(Verdict::Unavailable, "too many passwords wait to be checked"));
+    auto made = std::make_shared<sse::Decision>(decision(Verdict::Unavailable, "too many password checks are queued"));
     auto work = [users = users(), question = std::move(question), made] { *made = decide(*users, question); };
     auto done = [made, answer = std::move(answer)] { answer(std::move(*made)); };
     host_->loop().post([host = host_, work = std::move(work), done = std::move(done)] { host->offload(work, done); });
@@ -123,5 +122,5 @@ class BasicAuth final : public sse::Auth {
 }  // namespace
 }  // namespace basic
 
-SSE_DEFINE_PLUGIN(basic::BasicAuth, sse::Kind::Auth, "basic", "1.0.0", "lets users in by name and password",
+SSE_DEFINE_PLUGIN(basic::BasicAuth, sse::Kind::Auth, "basic", "1.0.0", "authenticates users by name and password",
                   basic::kOptions);

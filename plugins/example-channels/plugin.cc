@@ -23,7 +23,7 @@ std::string etagOf(std::uint64_t number, const sse::Tag& log) {
 /// `seen`: the version that the writer replaces; empty: it expects that there is none.
 sse::Next write(const std::string& channel, const std::string& seen, const std::string& text) {
   auto decide = [seen, text](const sse::Tail& tail) -> sse::Next {
-    if (tail.taken || tail.ended) return refused(409, "document: its channel is in other use");
+    if (tail.taken || tail.ended) return refused(409, "document: its channel is used for something else");
     if (seen != (tail.last != 0 ? etagOf(tail.last, tail.log) : "")) {
       return refused(seen.empty() ? 428 : 412, "If-Match: expected the ETag of the newest version");
     }
@@ -39,10 +39,10 @@ sse::Next write(const std::string& channel, const std::string& seen, const std::
 /// `seen`: the version that the reader has. If that is the newest, it gets the next one that comes within `wait`.
 sse::Next read(const std::string& channel, const std::string& seen, sse::Duration wait) {
   auto decide = [channel, seen, wait](const sse::Tail& tail) -> sse::Next {
-    if (tail.last == 0) return refused(404, "document: there is none of that name");
+    if (tail.last == 0) return refused(404, "document: not found");
     auto then = [seen, log = tail.log](const sse::Found& found) {
-      if (found.lost || found.gone) return refused(410, "document: it is not kept any more");
-      if (found.events.empty() && !found.current) return refused(503, "document: it cannot be read now");
+      if (found.lost || found.gone) return refused(410, "document: no longer retained");
+      if (found.events.empty() && !found.current) return refused(503, "document: temporarily unavailable");
       if (found.events.empty()) return sse::Reply{.status = 304, .headers = {{"ETag", seen}}};
       const auto& [number, text] = found.events.back();
       return sse::Reply{200, "text/plain; charset=utf-8", text, {{"ETag", etagOf(number, log)}}};
@@ -82,4 +82,4 @@ class Documents final : public sse::ChannelProtocol {
 }  // namespace documents
 
 SSE_DEFINE_PLUGIN(documents::Documents, sse::Kind::Protocol, "documents", "1.0.0",
-                  "keeps texts whose readers can wait for the next version", documents::kOptions);
+                  "stores documents and lets readers wait for the next version", documents::kOptions);

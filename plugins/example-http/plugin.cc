@@ -28,12 +28,12 @@ constexpr std::array kOptions = {
     sse::Option{.key = "consul.ca_file",
                 .type = sse::OptionType::String,
                 .default_text = nullptr,
-                .help = "PEM file of the authorities that sign Consul's certificate; none: the system's",
+                .help = "PEM file of CA certificates used to verify Consul; defaults to the system trust store",
                 .path = true},
     sse::Option{.key = "consul.interval",
                 .type = sse::OptionType::Duration,
                 .default_text = "5s",
-                .help = "time between two questions",
+                .help = "time between requests to Consul",
                 .min = 100},
 };
 
@@ -73,7 +73,7 @@ class ConsulDiscovery final : public sse::Discovery {
 
   [[nodiscard]] sse::Readiness ready() const override {
     if (known_) return {};
-    return {false, problem_.empty() ? place_ + " has not answered yet" : place_ + ": " + problem_};
+    return {false, problem_.empty() ? place_ + " has not responded yet" : place_ + ": " + problem_};
   }
 
  private:
@@ -96,7 +96,8 @@ class ConsulDiscovery final : public sse::Discovery {
   void complain(const std::string& problem) {
     if (!known_ && problem_.empty()) host_->bus().publish(sse::MembershipChanged{"consul", {}, true});
     if (std::exchange(problem_, problem) == problem) return;
-    host_->log().write(sse::Level::Warning, "consul-unavailable", "Consul names no nodes; those from before stay",
+    host_->log().write(sse::Level::Warning, "consul-unavailable",
+                       "cannot get the nodes from Consul; keeping the previous list",
                        {{"url", place_}, {"what", problem}});
   }
 
@@ -119,5 +120,5 @@ class ConsulDiscovery final : public sse::Discovery {
 }  // namespace
 }  // namespace consul
 
-SSE_DEFINE_PLUGIN(consul::ConsulDiscovery, sse::Kind::Discovery, "consul", "1.0.0", "asks Consul for the other nodes",
+SSE_DEFINE_PLUGIN(consul::ConsulDiscovery, sse::Kind::Discovery, "consul", "1.0.0", "discovers nodes through Consul",
                   consul::kOptions);

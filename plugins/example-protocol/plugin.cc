@@ -15,7 +15,7 @@ constexpr std::array kOptions = {
     sse::Option{.key = "hooks.event",
                 .type = sse::OptionType::String,
                 .default_text = "hook",
-                .help = "event name of what is published"},
+                .help = "event type of the published events"},
 };
 
 sse::Reply refused(int status, std::string text) { return {status, "text/plain", std::move(text) + "\n"}; }

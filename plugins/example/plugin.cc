@@ -27,8 +27,8 @@ class FileDiscovery final : public sse::Discovery {
   }
 
   sse::Result<void> start() override {
-    reads_ = &host_->metrics().counter("sse_file_reads_total", "Readings of the file.");
-    failures_ = &host_->metrics().counter("sse_file_failures_total", "Readings of the file that failed.");
+    reads_ = &host_->metrics().counter("sse_file_reads_total", "reads of the member file");
+    failures_ = &host_->metrics().counter("sse_file_failures_total", "failed reads of the member file");
     alive_ = std::make_shared<bool>(true);
     read();
     return {};
@@ -54,7 +54,8 @@ class FileDiscovery final : public sse::Discovery {
 
   /// Reading a file may block, so a worker does it, on copies; the answer comes back here.
   void read() {
-    auto outcome = std::make_shared<Outcome>(sse::Error{sse::Code::Unavailable, "too many calls wait for a worker"});
+    auto outcome =
+        std::make_shared<Outcome>(sse::Error{sse::Code::Unavailable, "too many calls are waiting for a worker thread"});
     host_->offload([path = settings_.path, outcome] { *outcome = readMembers(path); },
                    [this, alive = std::weak_ptr<bool>(alive_), outcome] {
                      if (alive.expired()) return;
@@ -83,7 +84,8 @@ class FileDiscovery final : public sse::Discovery {
   void complain(const std::string& problem) {
     failures_->add();
     if (std::exchange(problem_, problem) == problem) return;
-    host_->log().write(sse::Level::Warning, "file-unreadable", "keeping the members read before", {{"what", problem}});
+    host_->log().write(sse::Level::Warning, "file-unreadable", "cannot read the file; keeping the previous members",
+                       {{"what", problem}});
   }
 
   [[nodiscard]] bool sameAs(const Members& members) const {

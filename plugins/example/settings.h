@@ -19,7 +19,7 @@ inline constexpr std::array kOptions = {
     sse::Option{.key = "file.interval",
                 .type = sse::OptionType::Duration,
                 .default_text = "5s",
-                .help = "time between two readings of the file",
+                .help = "time between reads of the file",
                 .min = 100,
                 .reload = true},
 };

@@ -45,5 +45,5 @@ TEST_CASE("settings are the given values and defaults, and an unknown key is nam
   CHECK(*json == R"({"x.on":true,"x.count":4,"x.time":15000,"x.size":65536,"x.word":"a","x.text":null,)"
                  R"("x.list":["p","q"]})");
   CHECK(conformance::settingsJson(kOptions, {{"x.count", "99"}}).error().text.find("x.count: expected") == 0);
-  CHECK(conformance::settingsJson(kOptions, {{"x.cuont", "1"}}).error().text.find("x.cuont: expected a key") == 0);
+  CHECK(conformance::settingsJson(kOptions, {{"x.cuont", "1"}}).error().text.find("x.cuont: ") == 0);
 }

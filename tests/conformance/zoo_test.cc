@@ -75,47 +75,51 @@ TEST_CASE("a wrong command line is told apart from a bad plugin") {
 }
 
 TEST_CASE("libraries that cannot be used fail by their descriptor") {
-  expectFailure("auth-text", "library: ", "expected a library that can be opened, found: ");
+  expectFailure("auth-text", "library: ", "expected a loadable library, found: ");
   expectFailure("auth-no-symbol", "library: ", "expected the exported symbol sse_plugin, found none");
-  expectFailure("auth-wrong-abi", "descriptor: is made", "expected ABI version 1, found 99; rebuild the plugin");
-  expectFailure("auth-wrong-size", "descriptor: is made", " bytes, found 8; rebuild the plugin");
-  expectFailure("auth-wrong-build", "descriptor: is made", "found \"sdk0-rustc\"; rebuild the plugin");
-  expectFailure("auth-empty", "descriptor: names", "expected a create function, found nothing; fill it in");
+  expectFailure("auth-wrong-abi", "descriptor: matches", "expected ABI version 1, found 99; rebuild the plugin");
+  expectFailure("auth-wrong-size", "descriptor: matches", " bytes, found 8; rebuild the plugin");
+  expectFailure("auth-wrong-build", "descriptor: matches", "found \"sdk0-rustc\"; rebuild the plugin");
+  expectFailure("auth-empty", "descriptor: names", "expected a create function, found nothing; ");
   expectFailure("auth-copy", "descriptor: names", "expected the file auth-tame.so, found auth-copy.so");
 }
 
 TEST_CASE("an option table is looked at row by row") {
   expectFailure("auth-bad-options", "descriptor: the option table", "option \"Bad Key\": lower case letters");
   const std::string table = "descriptor: the option table";
+  expectFailure("loaded/auth-foreign-key", table, "option \"other.path\": a key that begins with foreign-key., found ");
   expectFailure("loaded/auth-foreign-key", table,
-                "option \"other.path\": a key that begins with foreign-key., found another");
-  expectFailure("loaded/auth-foreign-key", table,
-                "option \"foreign-key.password\": .secret = true where the key says so");
+                "option \"foreign-key.password\": .secret = true for a key that names a secret");
   expectFailure("loaded/auth-foreign-key", table, "option \"foreign-key.time\": default: expected a duration like");
 }
 
 TEST_CASE("what is thrown is found, wherever it is") {
   const std::string growl = ", found \"growl\"; catch it inside the plugin";
-  expectFailure("auth-throws-create", "life: instances are made", "expected no exception from create" + growl);
-  expectDefect("auth", "throws-configure", "settings: the given", "expected no exception from configure" + growl);
-  expectDefect("auth", "throws-start", "life: it starts", "expected no exception from start, found one that is no std");
-  expectDefect("auth", "throws-stop", "life: it starts", "expected no exception from stop" + growl);
-  expectDefect("auth", "throws-timer", "life: it starts", "expected no exception from a timer's callback" + growl);
-  expectDefect("auth", "throws-handler", "life: it starts", "a message's handler or done-work" + growl);
-  expectDefect("auth", "throws-work", "life: it starts", "expected no exception from offloaded work" + growl);
-  expectDefect("auth", "expects-work", "life: a host without room", "a message's handler or done-work" + growl);
+  expectFailure("auth-throws-create", "life: instances are created", "expected no exception from create" + growl);
+  expectDefect("auth", "throws-configure", "settings: the --set values",
+               "expected no exception from configure" + growl);
+  expectDefect("auth", "throws-start", "life: start, drain and stop",
+               "expected no exception from start, found an exception of an unknown type");
+  expectDefect("auth", "throws-stop", "life: start, drain and stop", "expected no exception from stop" + growl);
+  expectDefect("auth", "throws-timer", "life: start, drain and stop",
+               "expected no exception from a timer's callback" + growl);
+  expectDefect("auth", "throws-handler", "life: start, drain and stop", "an offload callback" + growl);
+  expectDefect("auth", "throws-work", "life: start, drain and stop",
+               "expected no exception from offloaded work" + growl);
+  expectDefect("auth", "expects-work", "life: a full worker queue", "an offload callback" + growl);
 }
 
 TEST_CASE("an instance that is none is found") {
-  expectFailure("auth-null-create", "life: instances are made", "expected an instance from create, found nullptr");
-  expectFailure("auth-wrong-type", "life: instances are made", "expected an instance of the interface for kind auth");
+  expectFailure("auth-null-create", "life: instances are created", "expected an instance from create, found nullptr");
+  expectFailure("auth-wrong-type", "life: instances are created",
+                "expected an instance of the interface for kind auth");
 }
 
 TEST_CASE("a plugin that hangs or crashes ends the tool with the check's name") {
   expectDefect("auth", "hangs-stop", "settings: a reload", "expected the plugin to return, found a call that hangs",
                " --patience 300ms --only reload");
   if (sse::conformance::kSanitized) return;  // which tells of the crash in its own words
-  expectFound("auth", "crashes", "auth: the same question", "expected no crash, found signal 6");
+  expectFound("auth", "crashes", "auth: the same request", "expected no crash, found signal 6");
 }
 
 TEST_CASE("what is left behind is found") {
@@ -127,36 +131,37 @@ TEST_CASE("what is left behind is found") {
   expectFound("auth", "leaves-thread", process, "expected no thread left after stop and destroy, found 3 after");
   expectFound("auth", "leaks-descriptor", process, "expected no descriptor left after stop and destroy, found 3 after");
   if (sse::conformance::kSanitized) return;  // whose own search for leaks finds it
-  expectFailure("loaded/auth-leaks-memory", "life: instances are made",
-                "expected destroy to free what create made, found ");
+  expectFailure("loaded/auth-leaks-memory", "life: instances are created",
+                "expected destroy to free everything that create allocated, found ");
 }
 
 TEST_CASE("manners are looked at") {
-  expectFound("auth", "blocks", "life: it starts", "expected a timer's callback to return within ");
-  expectFound("auth", "stops-once", "life: stop without start", "from stop, found \"stopped already\"");
-  const std::string names = "names: metrics and log lines";
+  expectFound("auth", "blocks", "life: start, drain and stop", "expected a timer's callback to return within ");
+  expectFound("auth", "stops-once", "life: calling stop twice", "from stop, found \"stopped already\"");
+  const std::string names = "names: metrics and log messages";
   expectFound("auth", "bad-names", names,
               "expected metrics named sse_<plugin>_<what>_<unit|total>, found \"requests\"");
   expectFound("auth", "bad-names", names,
               "expected log ids of lower case letters, digits and dashes, found \"Bad Id\"");
-  expectFound("auth", "bad-names", names, "expected all metrics to be there soon after start, found new ones");
-  expectFailure("loaded/auth-vague-error", "settings: the defaults",
-                "or refused with the key's name, found \"it is missing\"");
+  expectFound("auth", "bad-names", names, "expected all metrics to be registered soon after start, found new");
+  expectFailure("loaded/auth-vague-error", "settings: the defaults", "names the key, found \"it is missing\"");
 }
 
 TEST_CASE("an auth plugin that answers badly is found") {
-  const std::string answered = "auth: each question is answered";
+  const std::string answered = "auth: each request gets exactly one decision";
   expectFound("auth", "answers-twice", answered, "expected answer to be called exactly once, found a second call");
   expectFound("auth", "never-answers", answered, "expected each Later to be answered within 5 s, found 3 without");
   expectFound("auth", "slow-check", answered, "expected check to return within ");
-  const std::string garbage = "auth: credentials that are garbage";
-  expectFound("auth", "allows-garbage", garbage, "expected garbage never to be allowed, found Allow for ");
-  expectFound("auth", "throws-check", garbage, "expected no exception from check, found \"growl\"; refuse what");
-  const std::string ending = "auth: who may publish may end";
-  expectFound("auth", "forgets-ending", ending, "expected Allow to end for who may publish, found Deny");
-  expectFound("auth", "lets-garbage-end", ending, "expected garbage never to be allowed to end, found Allow for ");
-  expectFound("auth", "changes-mind", "auth: the same question",
-              "expected the same answer to the same question, found ");
+  const std::string garbage = "auth: invalid credentials";
+  expectFound("auth", "allows-garbage", garbage, "expected invalid credentials never to be allowed, found Allow for ");
+  expectFound("auth", "throws-check", garbage, "expected no exception from check, found \"growl\"; reject");
+  const std::string ending = "auth: publishers may end";
+  expectFound("auth", "forgets-ending", ending,
+              "expected Allow for ending a run when publishing is allowed, found Deny");
+  expectFound("auth", "lets-garbage-end", ending,
+              "expected invalid credentials never to be allowed to end a run, found Allow for ");
+  expectFound("auth", "changes-mind", "auth: the same request",
+              "expected the same decision for the same request, found ");
 }
 
 TEST_CASE("ThreadSanitizer sees a check that is not safe for threads" * doctest::skip(!sse::sanitizer::kThread) *
@@ -169,7 +174,7 @@ TEST_CASE("ThreadSanitizer sees a check that is not safe for threads" * doctest:
 
 TEST_CASE("a discovery plugin that tells nonsense is found") {
   const std::string first = "discovery: members are published";
-  expectFound("discovery", "silent", first, "found none; the plugin says it is not ready: \"still looking\"");
+  expectFound("discovery", "silent", first, "found none; the plugin reports that it is not ready: \"still looking\"");
   expectFound("discovery", "bad-member", first, "expected messages with source \"broken\", found \"somebody\"");
   expectFound("discovery", "bad-member", first, "expected members with a port, found \"[::1]:0\"");
   expectFound("discovery", "bad-member", first, "a numeric address without brackets, found \"[::1]:0\"");
@@ -184,20 +189,21 @@ TEST_CASE("a protocol whose steps break a rule is found") {
   CHECK(sound.status == 0);
   CHECK(!sound.says("skip"));
   const std::string every = "protocol: every request";
-  expectFound("protocol", "edits-at-once", every, "PUT /box/a: expected an Edit from decide only");
+  expectFound("protocol", "edits-at-once", every, "PUT /box/a: expected an Edit only from decide");
   expectFound("protocol", "edit-without-then", every, "expected an Edit with then");
   expectFound("protocol", "decides-once", every, "expected the same kind of step for the same Tail");
-  expectFound("protocol", "reads-at-once", every, "GET /box/a: expected a last stretch of the Change's channel");
-  expectFound("protocol", "reads-backwards", every, "expected stretches in the order of their numbers");
+  expectFound("protocol", "reads-at-once", every, "GET /box/a: expected the last stretch");
+  expectFound("protocol", "reads-backwards", every, "expected stretches in ascending order");
   expectFound("protocol", "reading-without-then", every, "expected a Reading with then or more");
   expectFound("protocol", "splits-header", every, "expected headers of one line each");
-  expectFound("protocol", "blocks", every, "expected an answer within ");
-  const std::string cope = "protocol: steps cope";
-  expectFound("protocol", "hides-error", cope, "expected a refusal where the Edit fails, found 204");
-  expectFound("protocol", "tries-for-ever", cope, "expected an answer, found 1000 steps without one");
+  expectFound("protocol", "blocks", every, "expected a response within ");
+  const std::string cope = "protocol: steps handle";
+  expectFound("protocol", "hides-error", cope, "expected an error response when the Edit fails, found 204");
+  expectFound("protocol", "tries-for-ever", cope, "found 1000 steps");
   expectFound("protocol", "expects-event", cope, "GET /box/a: ");
-  expectFound("protocol", "keeps-view", "protocol: steps own", "expected the same answer when the request's bytes");
-  expectFound("protocol", "has-one-thread", "protocol: handle may", "expected the answers of one thread from all");
+  expectFound("protocol", "keeps-view", "protocol: steps copy", "expected the same response");
+  expectFound("protocol", "has-one-thread", "protocol: handle may",
+              "expected the single-threaded responses on all threads");
 }
 
 TEST_CASE("a transport that spoils events is found") {
@@ -210,23 +216,22 @@ TEST_CASE("a transport that spoils events is found") {
 }
 
 TEST_CASE("a transport that fails where peers do is found") {
-  expectFound("transport", "hides-hole", "transport: what is no longer kept",
-              "the newest event that is lost, found none");
+  expectFound("transport", "hides-hole", "transport: evicted events", "the newest event that is lost, found none");
   // The relay's own acknowledgement is lower than the early one, and may come before the check has looked.
   const auto early = runTool(kZoo + "loaded/transport-broken.so --set broken.defect=acknowledges-early " +
-                             "--only \"transport: only what every peer has\"");
+                             "--only \"transport: events are acknowledged only\"");
   CHECK(early.status == 1);
-  CHECK((early.says("expected no acknowledgement while") || early.says("PeersAcknowledged that only grow")));
-  expectFound("transport", "waits-for-strangers", "transport: strangers' bytes",
-              "expected connections that never greet to be closed within 10 minutes, found ");
+  CHECK((early.says("expected no acknowledgement while") || early.says("PeersAcknowledged that only increase")));
+  expectFound("transport", "waits-for-strangers", "transport: invalid data",
+              "expected connections without a handshake to be closed within 10 minutes, found ");
   if (sse::conformance::kSanitized) return;  // in which memory is not measured
-  expectFound("transport", "queues", "transport: a peer that stands still", "expected memory that does not grow");
+  expectFound("transport", "queues", "transport: a stalled peer", "expected memory use");
 }
 
 TEST_CASE("what does not apply to a transport is skipped with the reason") {
   const auto verdict = runTool(kZoo + "loaded/transport-elsewhere.so");
   CAPTURE(verdict.text);
   CHECK(verdict.status == 0);
-  CHECK(verdict.says("skip  transport: strangers' bytes are survived: upgrades() names no protocol"));
+  CHECK(verdict.says("skip  transport: invalid data from unknown clients is tolerated: upgrades() names no protocol"));
   CHECK(verdict.says("guarantees() says ordered, durable"));
 }

@@ -14,7 +14,7 @@ export async function startDev(stage, args, { env, prefix = [], ...options } = {
       if (error.code !== 'ESRCH') throw error; // else it has ended just now
     }
   });
-  await until('the node is ready', () => program.stdout.includes('Ctrl-C stops') || program.ended, 60_000);
+  await until('the node is ready', () => program.stdout.includes('Ctrl-C') || program.ended, 60_000);
   assert.ok(!program.ended, program.output);
   const [, url, address, port] = program.stdout.match(/^Ready\. The node is at (http:\/\/(.+):(\d+))$/m);
   const logged = (pattern) => until(`the log has ${pattern}`, () => pattern.test(program.stderr));

@@ -146,7 +146,9 @@ export function withEach(name, body, { config = {}, only = Object.keys(clusters)
   }
 }
 
-export function assertRefused(answer, status, detail) {
+/** Asserts an error's status, and its code (if `expected` is a string) or its detail (if it is a pattern). */
+export function assertRefused(answer, status, expected) {
   assert.equal(answer.status, status, JSON.stringify(answer));
-  assert.match(answer.detail, detail);
+  if (typeof expected === 'string') assert.equal(answer.code, expected);
+  else assert.match(answer.detail, expected);
 }

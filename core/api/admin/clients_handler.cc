@@ -27,7 +27,7 @@ void ClientsHandler::list(const Request& request) {
 
 void ClientsHandler::answer(const Request& request) const {
   const auto after = http::param(request.head.query, "after");
-  if (!after) return request.connection.problem(http::kInvalidParameter, "query: bad percent escape");
+  if (!after) return request.connection.problem(http::kInvalidParameter, "query: invalid percent-encoding");
   if (!parts_.presence.isTold(request.channel)) return request.connection.problem(404, kNoPresence);
   // Read before the list: a stream from there on misses nothing.
   const auto position = channel::identityText(parts_.journal.names().nameOf(parts_.journal.head()));

@@ -46,7 +46,8 @@ class PageMaker {
     const auto place = (request.connection.admin() ? parts_.admin_places : parts_.places).take();
     if (!place) {
       parts_.refused.add();
-      request.connection.retryLater(503, "pages: too many are being made", retryAfter());
+      request.connection.retryLater(
+          503, "pages: too many status, metrics and channel list requests are in progress; retry later", retryAfter());
       return {};
     }
     const auto ticket = parts_.waiting.keep(request);

@@ -175,7 +175,7 @@ void PagesHandler::channelsPage(const Request& request) {
 void PagesHandler::listChannels(const Request& request) {
   const auto after = http::param(request.head.query, "after");
   const auto limit = http::param(request.head.query, "limit");
-  if (!after || !limit) return request.connection.problem(http::kInvalidParameter, "query: bad percent escape");
+  if (!after || !limit) return request.connection.problem(http::kInvalidParameter, "query: invalid percent-encoding");
   const auto count = *limit ? countOf(**limit) : kPage;
   if (count == 0) return request.connection.problem(http::kInvalidParameter, "limit: expected 1 to 1000");
   const auto with_peers = http::flag(request.head.query, "cluster");
@@ -207,7 +207,7 @@ void PagesHandler::channelPage(const Request& request) {
   const auto match = http::flag(request.head.query, "match");
   if (!match) return request.connection.problem(http::kInvalidParameter, match.error().text);
   const auto last = http::param(request.head.query, "last");
-  if (!last) return request.connection.problem(http::kInvalidParameter, "query: bad percent escape");
+  if (!last) return request.connection.problem(http::kInvalidParameter, "query: invalid percent-encoding");
   const auto count = *last ? countOf(**last) : 0;
   if (*last && count == 0) return request.connection.problem(http::kInvalidParameter, "last: expected 1 to 1000");
   std::string name(request.channel);
@@ -239,7 +239,7 @@ void PagesHandler::beginStatus(const Request& request) {
   const auto channels = http::param(request.head.query, "channels");
   if (!channels || (*channels && **channels != "none"))
     return request.connection.problem(http::kInvalidParameter,
-                                      "channels: expected none, or no such parameter for all of them");
+                                      "channels: expected \"none\"; omit the parameter to list the channels");
   const auto with_peers = http::flag(request.head.query, "cluster");
   if (!with_peers) return request.connection.problem(http::kInvalidParameter, with_peers.error().text);
   const auto finish = parts_.pages.begin(request, "application/json");

@@ -33,7 +33,8 @@ void answerTrial(const Request& request, const Decision& decision) {
   nlohmann::json answer{
       {"status", triedStatus(decision.verdict)}, {"reason", decision.reason}, {"identity", decision.identity}};
   if (decision.verdict == Decision::Verdict::Allow) {
-    answer["reason"] = decision.anonymous ? "this is open to clients without credentials" : "the token has this right";
+    answer["reason"] =
+        decision.anonymous ? "anonymous clients are allowed to do this" : "the token has this permission";
   }
   if (decision.expires) {
     const auto left = *decision.expires - std::chrono::system_clock::now();

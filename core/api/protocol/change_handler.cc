@@ -18,7 +18,8 @@ namespace sse::api {
 namespace {
 
 constexpr const char* kNotAlone =
-    "transport: this node has met another one, and its transport keeps no common order; use nats or redis";
+    "transport: this node has discovered another node, but its transport cannot order changes across nodes; use nats "
+    "or redis";
 
 /// How long a request loses before it asks for a pause, and so how long the others have between two pauses.
 constexpr Duration kLosing{250};
@@ -96,7 +97,8 @@ void ChangeHandler::run(const Request& request, const Shared& task, const std::f
   try {
     auto step = first();
     while (step && std::holds_alternative<Change>(*step)) {
-      if (task->failed > kMostFailed) return parts_.errors.retryLater(request, 503, "channel: cannot be changed now");
+      if (task->failed > kMostFailed)
+        return parts_.errors.retryLater(request, 503, "channel: the change failed repeatedly; retry later");
       if (++task->steps > kSlice) {
         task->steps = 0;
         return parts_.loop.post([go_on = later(request, task, std::get<Change>(*std::move(step)))] { go_on(true); });
@@ -104,14 +106,15 @@ void ChangeHandler::run(const Request& request, const Shared& task, const std::f
       step = inspect(request, task, std::get<Change>(*std::move(step)));
     }
     if (!step) return;
-    if (std::holds_alternative<Edit>(*step)) throw std::logic_error("an Edit that no Change has decided");
+    if (std::holds_alternative<Edit>(*step))
+      throw std::logic_error("the plugin returned an Edit outside of Change::decide");
     auto* reply = std::get_if<Reply>(&*step);
     if (task->is_private) forbidEmbedding(reply != nullptr ? reply->headers : std::get<Reading>(*step).head.headers);
     if (reply != nullptr) return respond(request.connection, *reply);
     read(request, task, std::get<Reading>(*std::move(step)));
   } catch (const std::exception& error) {
-    parts_.node.log->write(Level::Error, "protocol-failed", "a protocol plugin failed on a request",
-                           {{"what", error.what()}});
+    parts_.node.log->write(Level::Error, "protocol-failed",
+                           "a protocol plugin threw an exception while handling a request", {{"what", error.what()}});
     parts_.errors.problem(request, 500, "the protocol plugin failed");
   }
 }
@@ -164,7 +167,8 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
   auto& node = parts_.node;
   if (!holdBody(request, *task)) {
     node.counters->limited_batches.add();
-    parts_.errors.retryLater(request, 503, "body: too many wait for the log, so this one is not stored; send it again");
+    parts_.errors.retryLater(request, 503,
+                             "body: too many writes are waiting for storage, so this one was not stored; retry later");
     return {};
   }
   const auto& runs = node.journal->runs();
@@ -276,7 +280,8 @@ Result<void> ChangeHandler::checkHeadroom(const Request& request, const Task& ta
   auto& counters = *parts_.node.counters;
   (is_full ? counters.limited_values : counters.limited_state).add();
   if (!is_full) return Error{Code::Unavailable, publish::kNoHeadroom};
-  return Error{Code::LimitReached, "channel: no more can be kept with it, such as further producers"};
+  return Error{Code::LimitReached,
+               "channel: the limit for state stored with this channel, such as producers, is reached"};
 }
 
 void ChangeHandler::awaitEdit(const Request& request, const Shared& task, Change&& change, Edit&& edit,
@@ -325,13 +330,15 @@ ChangeHandler::Step ChangeHandler::edited(const Shared& task, const Change& chan
     return change;
   }
   counters.refused.add();
-  if (second) return edit.then(Error{Code::Unavailable, "channel: others have changed it first for 10 s"});
+  if (second)
+    return edit.then(
+        Error{Code::Unavailable, "channel: the change conflicted with concurrent changes for 10 s; retry later"});
   return edit.then(publish::refusalOf(outcome));
 }
 
 void ChangeHandler::read(const Request& request, const Shared& task, Reading reading) {
-  if (!task->inspected) throw std::logic_error("a Reading that no Change has decided");
-  if (reading.stretches.empty()) throw std::logic_error("a Reading without a stretch");
+  if (!task->inspected) throw std::logic_error("the plugin returned a Reading outside of Change::decide");
+  if (reading.stretches.empty()) throw std::logic_error("the plugin returned a Reading with no stretches");
   if (reading.bare && request.connection.framing().minor == 0) {
     return run(request, task, [&reading] { return reading.then({}); });
   }

@@ -85,7 +85,7 @@ void ProtocolHandler::ask(const Request& request, const Protocols::Entry& protoc
       return parts_.errors.problem(request, 400, "patterns: " + left.error().text);
     }
   } catch (const std::exception& error) {
-    parts_.log.write(Level::Error, "protocol-failed", "a protocol plugin failed on a request",
+    parts_.log.write(Level::Error, "protocol-failed", "a protocol plugin threw an exception while handling a request",
                      {{"what", error.what()}});
     return parts_.errors.problem(request, 500, "the protocol plugin failed");
   }

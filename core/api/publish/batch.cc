@@ -24,12 +24,12 @@ std::vector<std::string_view> channelsOf(const PublishEvent& event) {
 Result<Batch::Line> readLine(std::string_view text) {
   auto event = parsePublish(http::MediaType::Json, text, Sender::Batch);
   if (!event && text.substr(std::min(text.find_first_not_of(" \t\r\n"), text.size())).starts_with('[')) {
-    return invalid("body: expected one object on each line, sent as application/x-ndjson; got an array");
+    return invalid("body: expected one JSON object per line (application/x-ndjson), got an array");
   }
   if (!event) return event.error();
   if (event->names_client) {
     return Error{Code::InvalidArgument,
-                 "client: a batch publishes to channels; post what is for one client to "
+                 "client: a batch can publish only to channels; to address one client, POST to "
                  "/channel/{channel}/client/{client}"};
   }
   if (event->more_channels.size() >= kMostChannels) {
@@ -40,7 +40,7 @@ Result<Batch::Line> readLine(std::string_view text) {
     if (const auto named = base::checkName(name); !named) {
       return Error{named.error().code, "channel: " + named.error().text};
     }
-    if (!seen.insert(name).second) return Error{Code::InvalidArgument, "channels: expected each once"};
+    if (!seen.insert(name).second) return Error{Code::InvalidArgument, "channels: a channel is listed more than once"};
   }
   return Batch::Line{std::move(*event), text};
 }
@@ -75,8 +75,8 @@ Result<void> Batch::read(const Request& request) {
   const bool unsaid = media == http::MediaType::None || media == http::MediaType::Form;
   if (media != http::MediaType::Ndjson && !(unsaid && beginsObject(text_))) {
     return Error{Code::Unsupported,
-                 "content-type: expected application/x-ndjson, one event per line with its channel; "
-                 "for one event post to /publish/{channel}"};
+                 "content-type: expected application/x-ndjson, with one event and its channel per line; to publish a "
+                 "single event, POST to /publish/{channel}"};
   }
   for (auto rest = text_; !rest.empty();) {
     const auto end = rest.find('\n');

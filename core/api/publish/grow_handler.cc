@@ -25,7 +25,7 @@ namespace {
 
 constexpr Duration kWriterTick{100};
 constexpr std::size_t kLongestShownName = 128;  ///< the relay carries marks of 1,024 bytes
-constexpr const char* kNotBegun = "channel: it has not begun to grow, so it cannot end; a PUT begins it";
+constexpr const char* kNotBegun = "channel: it has no run to end; start a run with PUT";
 
 /// As channel::WriterMark::key.
 std::uint64_t keyOf(const Request& request, const Decision& publisher) {
@@ -43,7 +43,7 @@ Result<void> readTime(std::string_view query, const std::string& name, const cha
   const auto& text = *given;
   if (!text) return {};
   const auto time = parseDuration(*text).value_or(0);
-  if (time < 1000 || time > parseDuration(most)) return invalid(name + ": expected a time from 1s to " + most);
+  if (time < 1000 || time > parseDuration(most)) return invalid(name + ": expected a duration from 1s to " + most);
   ms = static_cast<std::uint32_t>(time);
   return {};
 }
@@ -55,7 +55,7 @@ Result<void> readWriterQuery(std::string_view query, publish::Writer::Terms& ter
   terms.renews = *renews;
   const auto ends = http::param(query, "end");
   const auto end = ends ? ends->value_or("true") : "";
-  if (end != "true" && end != "false" && end != "pause") return invalid("end: expected true or false, or pause");
+  if (end != "true" && end != "false" && end != "pause") return invalid("end: expected true, false or pause");
   if (end != "true") terms.at_body_end = end == "pause" ? Pause : KeepRunOpen;
   if (auto good = readTime(query, "writer_timeout", "1h", terms.timeout_ms); !good) return good.error();
   return readTime(query, "ttl", "1d", terms.ttl_ms);
@@ -68,12 +68,12 @@ Result<void> readWriterHeaders(const Request& request, const Decision& publisher
   terms.kind = *kind;
   terms.key = keyOf(request, publisher);
   if (terms.pauses() && terms.key == 0) {
-    return invalid("Idempotency-Key: expected one with end=pause; send the same key in each request of the run");
+    return invalid("Idempotency-Key: required with end=pause; send the same key in each request of the run");
   }
   const auto offset = request.head.header("Upload-Offset");
   const auto from = offset.empty() ? 0 : parseNumber<std::uint64_t>(offset);
   if (!from || (*from > 0 && terms.key == 0)) {
-    return invalid("Upload-Offset: expected a number of bytes, and an Idempotency-Key beside it");
+    return invalid("Upload-Offset: expected a number of bytes, together with an Idempotency-Key header");
   }
   terms.from = *from;
   return {};
@@ -147,7 +147,7 @@ void answerEnd(server::Exchange& connection, const BatchReply& batch) {
 void GrowHandler::grow(const Request& request) {
   if (!parts_.publishes.mayBegin(request)) return;
   if (parts_.node.transport.log && !parts_.node.transport.marks) {
-    return parts_.errors.problem(request, 501, "method: this node's transport carries no runs; use POST");
+    return parts_.errors.problem(request, 501, "method: this node's transport does not support runs; use POST");
   }
   parts_.authorizer.authorize(request, {Action::Publish, {&request.channel, 1}},
                               [this](const Request& asked, const Decision& publisher) { start(asked, publisher); });
@@ -156,10 +156,11 @@ void GrowHandler::grow(const Request& request) {
 void GrowHandler::start(const Request& request, const Decision& publisher) {
   auto& node = parts_.node;
   if (node.state.load(std::memory_order_acquire) >= publish::NodeState::Closing) {
-    return parts_.errors.retryLater(request, 503, "node: draining; write at another one", "1");
+    return parts_.errors.retryLater(request, 503, "node: draining; send the request to another node", "1");
   }
   if (node.journal->values() != nullptr && parts_.appender.checkLatest(request.channel)) {
-    return parts_.errors.problem(request, 400, "latest: a channel of such a group cannot grow; POST its value");
+    return parts_.errors.problem(
+        request, 400, "latest: a channel that keeps a current value cannot have a run; publish its value with POST");
   }
   publish::Writer::Terms terms{.channel = std::string(request.channel)};
   if (const auto read = readWriterQuery(request.head.query, terms); !read) {
@@ -191,7 +192,8 @@ std::unique_ptr<access::WriterQuota::Place> GrowHandler::enterQuota(const Reques
   auto place = parts_.node.writer_quota.enter(name);
   if (place != nullptr) return place;
   parts_.node.counters->limited_writers.add();
-  parts_.errors.retryLater(request, 429, "writers: limits.writers_per_identity is reached; end another PUT first");
+  parts_.errors.retryLater(request, 429,
+                           "writers: limits.writers_per_identity is reached; finish another PUT request first");
   return nullptr;
 }
 
@@ -199,8 +201,8 @@ void GrowHandler::tick() {
   const auto now = std::chrono::system_clock::now();
   for (const auto& [writer, expires, credential] : writers_) {
     if (expires && *expires <= now) {
-      writer->abort(
-          Error{Code::Unauthenticated, "credentials: expired; go on with fresh ones and the same Idempotency-Key"});
+      writer->abort(Error{Code::Unauthenticated,
+                          "credentials: expired; resume with new credentials and the same Idempotency-Key"});
     }
     writer->tick();
   }
@@ -213,13 +215,14 @@ void GrowHandler::revoke(std::span<const std::uint64_t> credentials) {
   for (const auto& [writer, expires, credential] : writers_) {
     if (credential == 0 || std::ranges::find(credentials, credential) == credentials.end()) continue;
     writer->abort(
-        Error{Code::Unauthenticated, "credentials: revoked; go on with fresh ones and the same Idempotency-Key"});
+        Error{Code::Unauthenticated, "credentials: revoked; resume with new credentials and the same Idempotency-Key"});
   }
 }
 
 void GrowHandler::drain() {
   for (const auto& each : writers_) {
-    each.writer->abort(Error{Code::Unavailable, "node: draining; go on at another one with the same Idempotency-Key"});
+    each.writer->abort(
+        Error{Code::Unavailable, "node: draining; resume on another node with the same Idempotency-Key"});
   }
 }
 
@@ -251,7 +254,7 @@ void GrowHandler::answerOffset(const Request& request) {
 
 void GrowHandler::writeOffset(const Request& request, const channel::ChannelState& found, std::uint64_t key) const {
   const auto& run = found.run;
-  if (!run.begun()) return parts_.errors.problem(request, 404, "channel: it has not begun to grow");
+  if (!run.begun()) return parts_.errors.problem(request, 404, "channel: it has no run");
   const auto* body = run.find(key);
   const auto offset = std::to_string(body != nullptr ? body->bytes : 0);
   const std::array<http::Header, 5> lines{
@@ -304,10 +307,10 @@ void GrowHandler::endEarly(const Request& request, const Decision& publisher, st
                            publish::EndRequest end_request) {
   const bool is_bad = end_request.ending == channel::Ending::Stopped || end_request.ending == channel::Ending::Lost;
   if (!is_bad || !request.body.empty())
-    return parts_.errors.problem(request, 409, "run: the channel has none of this name");
+    return parts_.errors.problem(request, 409, "run: the channel has no run with this name");
   if (parts_.node.state.load(std::memory_order_acquire) >= publish::NodeState::Draining) {
-    return parts_.errors.retryLater(request, 503, "node: draining, so it cannot wait for the run; ask another one",
-                                    "1");
+    return parts_.errors.retryLater(request, 503,
+                                    "node: draining, so it cannot wait for the run; retry on another node", "1");
   }
   auto place = enterQuota(request, parts_.publishes.nameOf(request, publisher));
   if (place == nullptr) return;
@@ -327,9 +330,10 @@ void GrowHandler::appendEnd(const Request& request, const channel::ChannelState&
   if (!name->empty() && !isNamed(run, *name)) return endEarly(request, publisher, *name, end_request);
   if (!run.begun()) return parts_.errors.problem(request, 409, kNotBegun);
   if (run.edited)
-    return parts_.errors.problem(request, 409, "channel: a protocol plugin keeps it; end it by that protocol");
+    return parts_.errors.problem(request, 409,
+                                 "channel: it is managed by a protocol plugin; end it through that protocol's API");
   if (ending == channel::Ending::None)
-    return parts_.errors.problem(request, http::kInvalidParameter, "end: expected true or stopped, or lost");
+    return parts_.errors.problem(request, http::kInvalidParameter, "end: expected true, stopped or lost");
   if (run.ended()) {
     const bool same = request.body.empty() || (end_request.key != 0 && keyOfEnd(*run.end) == end_request.key);
     if (same && ending == run.shownEnding()) return request.connection.respondId(channel::identityText(run.last_id));

@@ -15,11 +15,13 @@ namespace sse::api {
 namespace {
 
 constexpr const char* kTakenAsText =
-    "published as text, as Content-Type is text/plain; for the event that the body describes, send application/json";
+    "the whole body was published as text, because Content-Type is text/plain; to publish the event that it describes, "
+    "send application/json";
 constexpr const char* kTakenAsWhole =
-    "published as text, as this form has no field data; to publish the text of one field, name that data";
+    "the whole form was published as text, because it has no field named data; to publish one field, name it data";
 constexpr const char* kTakenAsForm =
-    "published only what follows data=, as the body was taken for a form; to publish all of it, send text/plain";
+    "only the text after data= was published, because the body was parsed as a form; to publish the whole body, send "
+    "text/plain";
 
 /// Turns the body of an original node into that of any publisher. Its encoder writes null both for data that is null
 /// and for no data; beside a retry it means no data.
@@ -126,11 +128,12 @@ Result<PublishEvent> parseBlock(std::string_view text) {
     if (!cut) return cut.error();
     rest.remove_prefix(cut->size);
     if (!cut->data) continue;
-    if (out.data) return invalid("body: expected one event, got several; post each by itself, or send a batch");
+    if (out.data) return invalid("body: expected one event, got several; send one request per event, or send a batch");
     out.event = cut->event;
     keepData(std::string(*cut->data), out);
   }
-  if (!out.data) return invalid("body: expected a line that begins with data:, as Content-Type is text/event-stream");
+  if (!out.data)
+    return invalid("body: expected a line that starts with data:, because Content-Type is text/event-stream");
   out.ignored = ignoredFields(text);
   return out;
 }
@@ -145,7 +148,8 @@ Result<PublishEvent> parseNamedText(std::string_view text) {
 
 /// A body without a media type, or with one that its client may have sent without knowing.
 Result<PublishEvent> parseUnsaid(std::string_view text, Sender sender, std::string_view charset) {
-  if (text.empty()) return invalid("body: expected an event, got nothing; an empty one is sent as text/plain");
+  if (text.empty())
+    return invalid("body: expected an event, got an empty body; to publish an empty event, send text/plain");
   if (beginsObject(text)) return parseJson(text, sender);
   if (http::isPublishForm(text)) {
     auto form = parseForm(text, charset, http::scanForm);

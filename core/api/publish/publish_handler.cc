@@ -39,7 +39,8 @@ void ignoreOthers(const Request& request, PublishEvent& event) {
   if (event.names_client && request.client.empty()) event.ignored.emplace_back("client");
 }
 
-constexpr const char* kNotCarried = "channels: this node's transport carries no such event; publish to one channel";
+constexpr const char* kNotCarried =
+    "channels: this node's transport does not support this kind of event; publish to one channel";
 
 std::string addressOf(const Request& request, const net::Networks& trusted_proxies) {
   return access::clientAddress(request.head, request.connection.origin().address, trusted_proxies);
@@ -49,7 +50,7 @@ std::string addressOf(const Request& request, const net::Networks& trusted_proxi
 Result<bool> wantsSubscribers(const Request& request) {
   auto wanted = http::flag(request.head.query, "subscribers");
   if (!wanted || !*wanted || request.verb == Verb::Publish) return wanted;
-  return invalid("subscribers: can be had only for an event to one channel");
+  return invalid("subscribers: available only when publishing to a single channel");
 }
 
 }  // namespace
@@ -111,7 +112,7 @@ bool PublishHandler::underRate(const Request& request, const Decision& publisher
   parts_.errors.retryLater(request, 429,
                            "rate: expected at most " + std::to_string(limit.perSecond()) +
                                " events per second (limits.publish_rate); " + std::to_string(events) +
-                               " more pass in " + seconds + " s",
+                               " more will be accepted in " + seconds + " s",
                            seconds);
   return false;
 }
@@ -303,8 +304,9 @@ void PublishHandler::appendBatch(const Request& request, const Batch& batch, con
   }
   if (parts_.publisher.addBatch(std::move(entries), request.connection, std::move(reply))) return;
   parts_.counters.limited_batches.add();
-  parts_.errors.retryLater(request, 503,
-                           "batch: too many large ones wait here, so none of it is published; send it again");
+  parts_.errors.retryLater(
+      request, 503,
+      "batch: too many large batches are queued on this node, so none of this batch was published; retry later");
 }
 
 }  // namespace sse::api

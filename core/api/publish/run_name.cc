@@ -11,7 +11,7 @@ Result<std::string> runNameIn(std::string_view query) {
   if (!given) return given.error();
   auto name = given->value_or("");
   const bool is_id = !name.empty() && name.size() <= kLongest && name.find_first_not_of(kLetters) == std::string::npos;
-  if (*given && !is_id) return invalid("run: expected 1 to 64 letters, digits, and characters of -_.:");
+  if (*given && !is_id) return invalid("run: expected 1 to 64 characters, each a letter, a digit or one of -_.:");
   return name;
 }
 

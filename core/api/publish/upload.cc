@@ -117,7 +117,8 @@ Result<publish::BodyCutter::Kind> bodyKindOf(std::string_view content_type) {
   if (type == EventStream) return Kind::Blocks;
   if (type == Text || type == None || type == Form || is("application/octet-stream")) return Kind::Text;
   return Error{Code::Unsupported,
-               "content-type: expected text/plain, application/x-ndjson or text/event-stream; for one event use POST"};
+               "content-type: expected text/plain, application/x-ndjson or text/event-stream; to publish a single "
+               "event, use POST"};
 }
 
 }  // namespace sse::api

@@ -63,7 +63,7 @@ std::string queryProblem(std::string_view query) {
   if (query.empty()) return {};
   const auto last = http::param(query, "last");
   const auto readable = [query](const char* name) { return bool(http::param(query, name)); };
-  if (!last || !std::ranges::all_of(kIdParameters, readable)) return "query: bad percent escape";
+  if (!last || !std::ranges::all_of(kIdParameters, readable)) return "query: invalid percent-encoding";
   if (!*last) return {};
   const bool number =
       !(*last)->empty() && (*last)->size() <= 9 && (*last)->find_first_not_of("0123456789") == std::string::npos;

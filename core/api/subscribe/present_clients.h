@@ -9,7 +9,7 @@
 namespace sse::api {
 
 inline constexpr const char* kNoPresence =
-    "presence: the channel's clients are not listed; name it in presence.channels, or set presence for its group";
+    "presence: not enabled for this channel; add the channel to presence.channels, or enable presence for its group";
 
 /// The client of a new stream, in each channel whose presence is told; its id is left empty. [any]
 std::vector<PresentClient> presentIn(const presence::Presence& presence, const std::vector<std::string>& channels);

@@ -20,10 +20,12 @@ Result<channel::StreamPlace> placeIn(const Request& request) {
   const auto body = nlohmann::json::parse(request.body, nullptr, false);
   const auto stream = body.is_object() ? body.find("stream") : body.end();
   if (!body.is_object() || stream == body.end() || !stream->is_string()) {
-    return Error{Code::InvalidArgument, R"(body: expected {"stream": "…"} with what token-expiring told)"};
+    return Error{Code::InvalidArgument,
+                 R"(body: expected {"stream": "…"} with the value from the token-expiring event)"};
   }
   const auto place = channel::parseGenerated(stream->get_ref<const std::string&>());
-  if (!place) return Error{Code::InvalidArgument, "stream: expected what token-expiring told"};
+  if (!place)
+    return Error{Code::InvalidArgument, "stream: expected the value of \"stream\" from the token-expiring event"};
   return *place;
 }
 
@@ -59,7 +61,7 @@ void RenewHandler::authorize(const Request& request, const channel::StreamPlace&
       request, {Action::Subscribe, channels, stream->client},
       [this, place, identity = stream->identity](const Request& asked, const Decision& decision) {
         if (decision.identity == identity) return renewStream(asked, place, decision);
-        parts_.errors.problem(asked, 403, "token: expected one of the stream's identity");
+        parts_.errors.problem(asked, 403, "token: expected a token for the identity that opened the stream");
       });
 }
 

@@ -11,7 +11,8 @@ namespace sse::api {
 namespace {
 
 constexpr const char* kForSeveralDevices =
-    "with an identity (auth jwt or token) several devices may have one client id; or use a channel for each user";
+    "to connect several devices with one client ID, authenticate them as one identity (auth jwt or token), or use one "
+    "channel per user";
 
 /// No empty line ends what the stream says: that would clear the client's id, and some clients would show an event.
 void tellToComeBack(const Request& request, std::string_view why, std::int64_t retry_ms) {

@@ -96,7 +96,8 @@ void SubscribeHandler::parse(const Request& request) {
   }
   const auto presence = http::param(request.head.query, "presence");
   if (!presence || (*presence && **presence != "true")) {
-    return request.connection.problem(http::kInvalidParameter, "presence: expected true, or no such parameter");
+    return request.connection.problem(http::kInvalidParameter,
+                                      "presence: expected true; omit the parameter to disable it");
   }
   if (*presence) {
     const auto told = [this](const std::string& channel) { return parts_.presence.isTold(channel); };
@@ -125,7 +126,7 @@ Result<void> SubscribeHandler::makePoll(const Request& request, Wanted& wanted) 
   constexpr std::int64_t kLongestWaitMs = 120'000;
   const auto given = http::param(request.head.query, "wait");
   const auto wait = given ? parseDuration(given->value_or("0")) : std::nullopt;
-  if (!wait || *wait > kLongestWaitMs) return invalid("wait: expected a time of at most 2m, such as 25s");
+  if (!wait || *wait > kLongestWaitMs) return invalid("wait: expected a duration of at most 2m, such as 25s");
   auto& resume_request = wanted.start;
   auto& options = wanted.options;
   const bool asks_for_position =
@@ -173,8 +174,7 @@ void SubscribeHandler::authorize(const Request& request, Wanted&& wanted) {
 void SubscribeHandler::check(const Request& request, Wanted&& wanted, const Decision& decision) {
   const bool as_client = !request.client.empty() && !decision.anonymous;
   if (as_client && request.client != decision.identity) {
-    return parts_.errors.problem(request, 403,
-                                 "client: expected the identity of the credentials, which alone may have it");
+    return parts_.errors.problem(request, 403, "client: the client ID must match the identity of the credentials");
   }
   // Streams of a foreign page would take the places of its visitor's own streams.
   if (as_client && parts_.authorizer.isAmbient(request) && parts_.errors.forbidForeign(request)) return;

@@ -13,11 +13,12 @@ namespace sse::api {
 
 Result<void> checkLatest(const publish::Appender& appender, const Request& request,
                          const std::vector<std::string>& channels) {
-  if (!request.client.empty()) return invalid("latest: values are the same for all; expected a path without a client");
+  if (!request.client.empty())
+    return invalid("latest: current values cannot be addressed to one client; remove the client from the path");
   for (const auto& name : channels) {
     if (auto good = appender.checkLatest(name); !good) return good;
     if (ChannelPattern::isName(name) && match::Pattern::named(name).mayBeSlow()) {
-      return invalid("latest: expected patterns without a regular expression");
+      return invalid("latest: patterns with regular expressions are not supported for current values");
     }
   }
   return {};

@@ -43,7 +43,8 @@ Result<std::vector<std::string>> channelsIn(std::string_view query) {
     }
   }
   if (channels.empty()) {
-    return Error{Code::InvalidArgument, "channel: expected at least one, as in ?channel=news or ?match=news/*"};
+    return Error{Code::InvalidArgument,
+                 "channel: expected at least one channel or pattern, such as ?channel=news or ?match=news/*"};
   }
   return channels;
 }
@@ -65,9 +66,9 @@ std::string doubtOn(const std::vector<std::string>& channels, const channel::Lis
     if (sign == std::string::npos) continue;
     if (const auto listed = known.find(channel); listed && listed->extent.events > 0) continue;
     const bool pattern = channel[sign] == '*';
-    return "channel: \"" + channel + "\" is the name of one channel, which has no events; " +
-           (pattern ? "for all that fit a pattern: /subscribe?match=news/*"
-                    : "for several: /subscribe?channel=news&channel=sport");
+    return "channel: \"" + channel + "\" is treated as the name of a single channel, which has no events; " +
+           (pattern ? "to subscribe to a pattern, use /subscribe?match=news/*"
+                    : "to subscribe to several channels, use /subscribe?channel=news&channel=sport");
   }
   return {};
 }

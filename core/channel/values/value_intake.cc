@@ -80,7 +80,8 @@ std::shared_ptr<const Error> ValueIntake::refusalOf(const Entry& entry, Pending&
   if (!has_to_wait && reserve(entry, pending)) return nullptr;
   ++counts_.refused;
   if (!has_to_wait) return overValueBudget();
-  return std::make_shared<const Error>(Error{Code::Unavailable, "latest: too many removals wait to be saved; retry"});
+  return std::make_shared<const Error>(
+      Error{Code::Unavailable, "latest: too many removals are waiting to be saved; retry later"});
 }
 
 /// False if the entry would enlarge the table beyond its budget.
@@ -165,7 +166,8 @@ bool ValueIntake::sweep(std::int64_t now_us, std::size_t most) {
 
 const std::shared_ptr<const Error>& overValueBudget() {
   static const auto refusal = std::make_shared<const Error>(
-      Error{Code::LimitReached, "latest: no room for a new or larger value; remove others, or raise latest.budget"});
+      Error{Code::LimitReached,
+            "latest: not enough memory for a new or larger value; remove other values, or raise latest.budget"});
   return refusal;
 }
 

@@ -51,7 +51,7 @@ inline Result<std::vector<std::string>> addressesOf(const std::string& name, Loo
     if (!text.empty() && std::find(all.begin(), all.end(), text) == all.end()) all.push_back(std::move(text));
   }
   ::freeaddrinfo(found);
-  if (all.empty()) return Error{Code::Unavailable, name + ": it has no address of a family known here"};
+  if (all.empty()) return Error{Code::Unavailable, name + ": no IPv4 or IPv6 address found"};
   return all;
 }
 

@@ -25,7 +25,8 @@ class ChannelPattern {
   /// `*`, or `text` is too long.
   static Result<ChannelPattern> wildcard(std::string_view text) {
     if (text.find('*') == std::string_view::npos) {
-      return Error{Code::InvalidArgument, "expected a pattern with *, as news/*; got \"" + std::string(text) + "\""};
+      return Error{Code::InvalidArgument,
+                   "expected a pattern containing *, such as news/*; got \"" + std::string(text) + "\""};
     }
     return make(Kind::Wildcard, text);
   }
@@ -110,12 +111,12 @@ class ChannelPattern {
       const auto close = kind == Kind::Wildcard ? open : endOfVariable(text, open);
       if (close == std::string_view::npos) {
         return Error{Code::Unsupported,
-                     "\"" + pattern.text_ + "\": expected variables as {id}, and no other form of a template"};
+                     "\"" + pattern.text_ + "\": only simple template variables such as {id} are supported"};
       }
       text.remove_prefix(close + 1);
     }
     if (pattern.fixed_.empty()) {
-      return Error{Code::InvalidArgument, "expected a variable as {id}; got \"" + pattern.text_ + "\""};
+      return Error{Code::InvalidArgument, "expected a variable such as {id}; got \"" + pattern.text_ + "\""};
     }
     pattern.fixed_.emplace_back(text);
     return pattern;

@@ -27,7 +27,8 @@ inline void lookUpName(Host& host, const NameService& names, const std::string& 
                        std::function<void(const Result<std::vector<std::string>>& addresses)> done) {
   using Found = Result<std::vector<std::string>>;
   if (const auto numeric = addressesOf(name, LookUp::NumericOnly)) return done(numeric);
-  const auto found = std::make_shared<Found>(Error{Code::Unavailable, name + ": too many calls wait for a worker"});
+  const auto found =
+      std::make_shared<Found>(Error{Code::Unavailable, name + ": too many calls are waiting for a worker thread"});
   host.offload([found, names, name] { *found = names(name); }, [found, done = std::move(done)] { done(*found); });
 }
 
@@ -85,7 +86,7 @@ class DialAttempt {
       }
     }
     if (secure_ && shakeHands(now)) return std::unique_ptr<Stream>(std::move(secure_));
-    if (wait_.fd >= 0 && now >= wait_.until) passOver({Code::Timeout, "no answer in time"}, now);
+    if (wait_.fd >= 0 && now >= wait_.until) passOver({Code::Timeout, "connection timed out"}, now);
     if (wait_.fd >= 0) return std::nullopt;
     std::string all;
     for (const auto& reason : reasons_) all += (all.empty() ? "" : "; ") + reason;
@@ -184,9 +185,8 @@ class Dialer {
 
   void dial(const DialTarget& target, Done done) {
     begin(target, std::move(done));
-    timer_ = host_.loop().after(target.timeout, [this, name = target.host] {
-      finish(Error{Code::Timeout, name + ": the name was not resolved in time"});
-    });
+    timer_ = host_.loop().after(
+        target.timeout, [this, name = target.host] { finish(Error{Code::Timeout, name + ": DNS lookup timed out"}); });
     lookUpName(host_, target.names, target.host, [this, target, current = std::weak_ptr(current_)](const auto& found) {
       if (current.expired()) return;
       if (found) return connect(target, *found);

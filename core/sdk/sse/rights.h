@@ -47,20 +47,21 @@ inline std::string missingRight(Action action, std::span<const std::string_view>
                            : action == Action::Subscribe ? "\"subscribe\""
                            : action == Action::End       ? "\"publish\" or \"end\""
                                                          : "\"admin\"";
-  if (channels.empty()) return list + " has no \"*\", which this needs";
-  if (channels.size() > 1) return "no pattern of " + list + " fits every one of the channels";
+  if (channels.empty()) return list + " does not contain \"*\", which this request requires";
+  if (channels.size() > 1) return "no pattern in " + list + " matches all of the channels";
   auto name = channels.front();
   const bool many = name.starts_with(kEveryChannel);
   if (many) name.remove_prefix(kEveryChannel.size());
-  return "no pattern of " + list + " fits the channel \"" + std::string(name) + (many ? "*\"" : "\"");
+  return "no pattern in " + list + " matches the channel \"" + std::string(name) + (many ? "*\"" : "\"");
 }
 
 /// Why `pattern` does not mean what its writer may think; null: no such reason is seen. [any]
 inline const char* mistakeIn(std::string_view pattern, std::string_view identity) {
-  if (pattern.find('*') < pattern.size() - 1) return "* stands for other characters only at the end";
+  if (pattern.find('*') < pattern.size() - 1) return "* is a wildcard only at the end of a pattern";
   for (auto at = pattern.find('{'); at != std::string_view::npos; at = pattern.find('{', at + 1)) {
-    if (!pattern.substr(at).starts_with("{sub}")) return "only {sub} is replaced: write other values into the pattern";
-    if (identity.empty()) return "{sub} fits nothing, as the credentials name no identity (the claim sub)";
+    if (!pattern.substr(at).starts_with("{sub}"))
+      return "only {sub} is substituted; write other values into the pattern literally";
+    if (identity.empty()) return "{sub} matches nothing, because the credentials have no identity (the sub claim)";
   }
   return nullptr;
 }
@@ -143,7 +144,7 @@ struct Rights {
   [[nodiscard]] std::string mistake(Action action, std::string_view identity) const {
     const auto& patterns = action == Action::Subscribe ? subscribe : action == Action::Admin ? admin : publish;
     if (patterns.empty() && !misnamed.empty()) {
-      return "; \"" + misnamed + R"(" is not read, the rights are called "subscribe" and "publish")";
+      return "; \"" + misnamed + R"(" is ignored; the permissions are named "subscribe" and "publish")";
     }
     for (const auto& pattern : patterns) {
       if (const char* what = mistakeIn(pattern, identity)) return "; in \"" + pattern + "\", " + what;

@@ -32,7 +32,8 @@ Result<std::optional<Time>> readTime(const Json& claims, const char* name) {
   const auto found = claims.find(name);
   if (found == claims.end()) return std::optional<Time>();
   const double seconds = found->is_number() ? found->get<double>() : std::nan("");
-  if (!(seconds >= 0 && seconds <= kLatestUnixTime)) return wrong(std::string(name) + ": expected seconds since 1970");
+  if (!(seconds >= 0 && seconds <= kLatestUnixTime))
+    return wrong(std::string(name) + ": expected a Unix time in seconds");
   return std::optional(fromUnixTime(seconds));
 }
 
@@ -51,7 +52,7 @@ Result<std::string> readIdentity(const Json& claims, const std::string& name) {
   const Json* found = find(claims, name);
   if (found == nullptr) return std::string();
   auto identity = nameFrom(*found);
-  if (!identity) return wrong(name + ": expected text, or a whole number of at most 64 bits");
+  if (!identity) return wrong(name + ": expected a string, or a whole number of at most 64 bits");
   const bool printable = std::none_of(identity->begin(), identity->end(),
                                       [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
   if (identity->empty() || identity->size() > kMaxIdentity || !printable) {
@@ -80,19 +81,20 @@ bool isFrom(const Json& claims, const Issuer& issuer) {
 }
 
 std::string wrongIssuer(const Json& claims) {
-  return claims.contains("iss") ? "iss: not an issuer that this node knows (jwt.issuer)"
-                                : "iss: the token has none, and jwt.issuer expects one";
+  return claims.contains("iss") ? "iss: the token's issuer is not listed in jwt.issuer"
+                                : "iss: the token has no issuer, but jwt.issuer requires one";
 }
 
 Result<Grant> readClaims(const Json& claims, const Issuer& issuer) {
   if (!isFrom(claims, issuer)) return wrong(wrongIssuer(claims));
   if (!isFor(claims, issuer.audience)) {
-    return wrong(claims.contains("aud") ? "aud: the token is for others, and for none that jwt.audience lists"
-                                        : "aud: the token has none, and jwt.audience expects one");
+    return wrong(claims.contains("aud") ? "aud: the token's audience is not listed in jwt.audience"
+                                        : "aud: the token has no audience, but jwt.audience requires one");
   }
   const auto expires = readTime(claims, "exp");
   if (!expires.ok()) return expires.error();
-  if (!expires.value() && issuer.expiry_required) return wrong("exp: expected one, as jwt.expiry_required is set");
+  if (!expires.value() && issuer.expiry_required)
+    return wrong("exp: the token has no expiry, but jwt.expiry_required is set");
   const auto not_before = readTime(claims, "nbf");
   if (!not_before.ok()) return not_before.error();
   auto identity = readIdentity(claims, issuer.identity_claim);

@@ -84,7 +84,7 @@ Result<void> readUrl(Issuer& issuer, const std::string& key) {
   if (!issuer.remote()) return {};
   const auto url = urlOf(issuer.jwks);
   if (!url.ok()) return wrong(key, url.error().text);
-  if (!url->user.empty()) return wrong(key, "expected a URL without user and password, which are not sent");
+  if (!url->user.empty()) return wrong(key, "expected a URL without a user name or password, which would not be sent");
   issuer.url = {url->shown(), !url->tls && !isLoopbackHost(url->host)};
   return {};
 }
@@ -95,8 +95,8 @@ Result<Issuer> readIssuer(const Json& entry, Issuer issuer, const std::string& w
   std::string secret_file;
   for (const auto& [name, value] : entry.items()) {
     const auto read = readMember(name, value, issuer, secret_file);
-    if (!read) return wrong(where, "\"" + name + "\" is no member of an issuer");
-    if (!*read) return wrong(std::string(where).append(".").append(name), "expected another value");
+    if (!read) return wrong(where, "\"" + name + "\" is not a valid issuer setting");
+    if (!*read) return wrong(std::string(where).append(".").append(name), "invalid value or type");
   }
   if (!secret_file.empty()) {
     auto secret = readNamed(where + ".secret_file", secret_file);
@@ -114,7 +114,7 @@ Result<std::vector<Issuer>> readIssuers(const std::string& path, const Issuer& d
   const auto document = parseObject(text.value());
   const std::string where = "jwt.issuers: " + path;
   if (!document || !document->contains("issuers") || !(*document)["issuers"].is_array()) {
-    return wrong(where, R"(expected {"issuers": [...]} that names no member twice)");
+    return wrong(where, R"(expected {"issuers": [...]} without duplicate keys)");
   }
   std::vector<Issuer> issuers;
   for (const auto& entry : (*document)["issuers"]) {
@@ -157,9 +157,9 @@ void addByPurpose(const Settings& settings, const Issuer& defaults, std::vector<
 Result<void> refusePublicKeys(const Settings& settings) {
   for (const char* key : {"jwt.publisher_secret", "jwt.subscriber_secret"}) {
     if (!settings.string(key).starts_with("-----BEGIN")) continue;
-    return Error{Code::InvalidArgument, std::string(key) +
-                                            ": expected a shared secret, got a key in PEM; put it into a "
-                                            "file, and name the file in jwt.key"};
+    return Error{Code::InvalidArgument,
+                 std::string(key) +
+                     ": expected a shared secret, got a PEM key; save it in a file, and set jwt.key to that file"};
   }
   return {};
 }
@@ -221,7 +221,7 @@ Result<KeySet> readKeys(const Issuer& issuer) {
     if (!text.ok()) return text.error();
     const auto set = KeySet::fromJwks(text.value(), issuer.rsa());
     if (!set.ok()) return wrong("jwt.jwks", issuer.jwks + ": " + set.error().text);
-    if (set.value().size() == 0) return wrong("jwt.jwks", issuer.jwks + ": expected a key for verifying, got none");
+    if (set.value().size() == 0) return wrong("jwt.jwks", issuer.jwks + ": expected a verification key, got none");
     keys.add(set.value());
   }
   return keys;

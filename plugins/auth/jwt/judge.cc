@@ -23,8 +23,8 @@ bool mayCome(const Issuer& issuer, Algorithm algorithm) {
 
 std::string wrongSignature(Algorithm algorithm) {
   const bool by_secret = familyOf(algorithm) == Family::Hmac;
-  return std::string("the token's signature is wrong") +
-         (by_secret ? "; often the secret was read with its line break, which the node leaves out" : "");
+  return std::string("the token's signature is invalid") +
+         (by_secret ? "; check whether the signer's secret ends with a line break, which the node removes" : "");
 }
 
 }  // namespace
@@ -33,15 +33,15 @@ Judgement judge(const KeyRing& ring, std::string_view text) {
   const auto token = parseToken(text);
   if (!token.ok()) return {Kind::Malformed, nullptr, token.error().text};
   const auto claims = parseObject(token.value().payload);
-  if (!claims) return {Kind::Malformed, nullptr, "token payload: expected a JSON object that names no member twice"};
+  if (!claims) return {Kind::Malformed, nullptr, "token payload: expected a JSON object without duplicate keys"};
   Judgement bad{Kind::BadKey, nullptr, wrongIssuer(*claims)};
   for (std::size_t i = 0; i < ring.entries.size(); ++i) {
     const auto& [issuer, keys] = ring.entries[i];
     if (!isFrom(*claims, issuer)) continue;
     const auto outcome = keys.verify(token.value());
     if (outcome == KeySet::Outcome::Good) return byClaims(token.value(), *claims, issuer);
-    bad.reason =
-        outcome == KeySet::Outcome::Bad ? wrongSignature(token.value().algorithm) : "the token's key is not known";
+    bad.reason = outcome == KeySet::Outcome::Bad ? wrongSignature(token.value().algorithm)
+                                                 : "the token's signing key is unknown";
     if (outcome == KeySet::Outcome::UnknownKey && mayCome(issuer, token.value().algorithm)) bad.issuers.push_back(i);
   }
   if (!bad.issuers.empty()) bad.kind = Kind::UnknownKey;

@@ -16,7 +16,7 @@ Decision unauthorized(const std::string& reason, const std::string& identity = {
 Decision denied(const Grant& grant, Action action, std::span<const std::string_view> channels) {
   const auto why = grant.has_rights ? "in its claim " + grant.rights_claim + ", " +
                                           grant.rights.missing(action, channels, grant.identity)
-                                    : "it has no claim " + grant.rights_claim + ", which lists its rights";
+                                    : "it has no permissions claim (" + grant.rights_claim + ")";
   return {.verdict = Verdict::Deny,
           .identity = grant.identity,
           .reason = "the token does not allow this: " + why,
@@ -41,13 +41,15 @@ std::vector<Warned> warningsOf(const Config& config) {
   const auto any = [](const Issuer& issuer) { return issuer.audience.empty(); };
   if (std::any_of(config.issuers.begin(), config.issuers.end(), any)) {
     found.push_back({"jwt-any-audience",
-                     "jwt.audience is not set: tokens that were made for other services of the issuer count here too",
+                     "jwt.audience is not set, so tokens that the issuer created for other services are also accepted",
                      ""});
   }
   for (const auto& issuer : config.issuers) {
     if (!issuer.url.exposed) continue;
-    found.push_back({"jwt-plain-http", "keys come as clear text, and whoever is in between can put in their own",
-                     issuer.url.shown});
+    found.push_back(
+        {"jwt-plain-http",
+         "keys are fetched over plain HTTP, so an attacker on the network path could replace them; use https",
+         issuer.url.shown});
   }
   return found;
 }
@@ -213,7 +215,7 @@ Decision Jwt::refuse(const Judgement& judgement) {
 
 Decision Jwt::undecided() {
   counters_->undecided.add();
-  return forNow("the token's key is not known yet");
+  return forNow("the token's signing key has not been fetched yet");
 }
 
 Decision Jwt::decide(const Grant& grant, Action action, std::span<const std::string_view> channels, bool identify) {
@@ -224,8 +226,9 @@ Decision Jwt::decide(const Grant& grant, Action action, std::span<const std::str
   }
   if (grant.only_for && *grant.only_for != (action == Action::End ? Action::Publish : action)) {
     counters_->key.add();
-    return unauthorized(*grant.only_for == Action::Publish ? "the token is signed by jwt.publisher_secret"
-                                                           : "the token is signed by jwt.subscriber_secret");
+    return unauthorized(*grant.only_for == Action::Publish
+                            ? "the token is signed with jwt.publisher_secret, so it is valid only for publishing"
+                            : "the token is signed with jwt.subscriber_secret, so it is valid only for subscribing");
   }
   if (!identify && !grant.rights.allows(action, channels, grant.identity)) {
     counters_->forbidden.add();
@@ -248,7 +251,7 @@ Decision Jwt::decide(const AuthRequest& request, bool identify, std::function<vo
   const auto token = request.token;
   if (token.empty()) return {};
   if (token.find('.') == std::string_view::npos) {
-    return {.reason = "expected a JSON Web Token, which has two dots", .challenge = kInvalidToken};
+    return {.reason = "expected a JSON Web Token, which has three parts separated by dots", .challenge = kInvalidToken};
   }
   if (token.size() > max_size_.load(std::memory_order_relaxed)) {
     return refuse({Judgement::Kind::Malformed, nullptr, "the token is longer than jwt.max_size"});

@@ -30,22 +30,23 @@ struct Counters {
   explicit Counters(Metrics& metrics) : metrics(metrics) {}
 
   Metrics& metrics;
-  Counter& accepted = metrics.counter("sse_jwt_accepted_total", "tokens found good");
+  Counter& accepted = metrics.counter("sse_jwt_accepted_total", "requests allowed with a JSON Web Token (JWT)");
   Counter& malformed = refused("malformed");
   Counter& key = refused("key");
   Counter& claims = refused("claims");
   Counter& time = refused("time");
-  Counter& forbidden = metrics.counter("sse_jwt_forbidden_total", "good tokens without the right that was asked for");
-  Counter& undecided =
-      metrics.counter("sse_jwt_undecided_total", "requests refused for now, as their key was not known yet");
-  Counter& cache_hits = metrics.counter("sse_jwt_cache_hits_total", "tokens whose signature was known to be good");
-  Gauge& cache_entries = metrics.gauge("sse_jwt_cache_entries", "tokens remembered");
-  Gauge& keys = metrics.gauge("sse_jwt_keys", "keys in use");
-  Gauge& waiting = metrics.gauge("sse_jwt_waiting", "requests that wait for a fetch of keys");
+  Counter& forbidden =
+      metrics.counter("sse_jwt_forbidden_total", "requests whose JWT was valid but lacked the required permission");
+  Counter& undecided = metrics.counter("sse_jwt_undecided_total",
+                                       "requests rejected temporarily because the JWT's signing key was not known yet");
+  Counter& cache_hits = metrics.counter("sse_jwt_cache_hits_total", "JWTs found in the cache of verified tokens");
+  Gauge& cache_entries = metrics.gauge("sse_jwt_cache_entries", "verified JWTs in the cache");
+  Gauge& keys = metrics.gauge("sse_jwt_keys", "verification keys in use");
+  Gauge& waiting = metrics.gauge("sse_jwt_waiting", "requests waiting for keys to be fetched");
 
  private:
   Counter& refused(const char* reason) {
-    return metrics.counter("sse_jwt_refused_total", "tokens refused", {{"reason", reason}});
+    return metrics.counter("sse_jwt_refused_total", "JWTs rejected", {{"reason", reason}});
   }
 };
 

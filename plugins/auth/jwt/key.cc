@@ -110,7 +110,7 @@ Result<void> soundRsa(EVP_PKEY* key) {
   BN_free(exponent);
   BN_free(modulus);
   if (!sound) return Error{Code::InvalidArgument, "expected an odd RSA exponent above 1"};
-  if (roca) return Error{Code::InvalidArgument, "expected an RSA key, got one of a kind that can be broken (ROCA)"};
+  if (roca) return Error{Code::InvalidArgument, "the RSA key is vulnerable to the ROCA attack; generate a new key"};
   return {};
 }
 
@@ -129,7 +129,7 @@ std::optional<Algorithm> onlyAlgorithm(EVP_PKEY* key) {
 }
 
 Error misfit(Algorithm wanted) {
-  return {Code::InvalidArgument, "the key is not one for " + std::string(nameOf(wanted))};
+  return {Code::InvalidArgument, "the key cannot be used with " + std::string(nameOf(wanted))};
 }
 
 }  // namespace
@@ -159,7 +159,7 @@ Result<Key> Key::ofPublic(std::shared_ptr<EVP_PKEY> key, std::optional<Algorithm
     return Key(algorithm, std::move(key));
   }
   const auto only = onlyAlgorithm(key.get());
-  if (!only) return Error{Code::Unsupported, "expected a key of RSA, P-256, P-384, P-521, Ed25519 or Ed448"};
+  if (!only) return Error{Code::Unsupported, "expected an RSA, P-256, P-384, P-521, Ed25519 or Ed448 key"};
   if (wanted && !covers(*wanted, *only)) return misfit(*wanted);
   return Key(*only, std::move(key));
 }
@@ -190,7 +190,7 @@ PublicKey make(const char* type, OSSL_PARAM_BLD* builder) {
   EVP_PKEY* key = nullptr;
   if (!parameters || !context || EVP_PKEY_fromdata_init(context.get()) != 1 ||
       EVP_PKEY_fromdata(context.get(), &key, EVP_PKEY_PUBLIC_KEY, parameters.get()) != 1) {
-    return invalid("expected a public key that is valid");
+    return invalid("expected a valid public key");
   }
   return std::shared_ptr<EVP_PKEY>(key, EVP_PKEY_free);
 }
@@ -249,7 +249,7 @@ Result<void> forVerifying(const Json& jwk) {
   const auto operations = jwk.find("key_ops");
   if (operations == jwk.end()) return {};
   if (!operations->is_array() || std::find(operations->begin(), operations->end(), "verify") == operations->end()) {
-    return Error{Code::Unsupported, "key_ops: expected verify among them"};
+    return Error{Code::Unsupported, "key_ops: must include verify"};
   }
   return {};
 }

@@ -14,7 +14,7 @@ bool KeySet::holds(const Key& key) const {
 
 Result<KeySet> KeySet::read(std::string_view text, Algorithm rsa, std::vector<std::string>* passed_over) {
   const auto document = parseObject(text);
-  if (!document) return invalid("expected a JWKS: a JSON object that names no member twice");
+  if (!document) return invalid("expected a JWKS: a JSON object without duplicate keys");
   const auto keys = document->find("keys");
   if (keys == document->end() || !keys->is_array()) return invalid("keys: expected an array");
   if (keys->size() > kMaxKeys) return invalid("keys: expected at most " + std::to_string(kMaxKeys));
@@ -26,7 +26,7 @@ Result<KeySet> KeySet::read(std::string_view text, Algorithm rsa, std::vector<st
     if (!key.ok()) {
       problem = ": " + key.error().text;
     } else if (set.holds(*key)) {
-      problem = ".kid: another key has it";
+      problem = ".kid: already used by another key";
     } else if (passed_over != nullptr && key->symmetric()) {
       // Whoever can read the document could sign tokens with it.
       problem = ": expected a public key, got a secret";

@@ -69,8 +69,8 @@ KeySource::KeySource(Host& host, Settings settings, Settled settled)
       settings_(std::move(settings)),
       settled_(std::move(settled)),
       fetches_(host.metrics().counter("sse_jwt_fetches_total", "fetches of a JWKS URL")),
-      failures_(host.metrics().counter("sse_jwt_fetch_failures_total", "fetches of a JWKS URL that failed")),
-      failing_(host.metrics().gauge("sse_jwt_failing", "JWKS URLs of which the last fetch failed")) {}
+      failures_(host.metrics().counter("sse_jwt_fetch_failures_total", "failed fetches of a JWKS URL")),
+      failing_(host.metrics().gauge("sse_jwt_failing", "JWKS URLs whose last fetch failed")) {}
 
 KeySource::~KeySource() {
   if (failed_in_a_row_ > 0) failing_.add(-1);
@@ -139,7 +139,7 @@ bool KeySource::accept(const Fetched& fetched) {
   if (std::exchange(failed_in_a_row_, 0) > 0) failing_.add(-1);
   if (!fetched.old) good_ = begun_;
   if (!problem_.empty()) {
-    host_.log().write(Level::Info, "jwt-keys-back", "the JWKS URL answers again", {{"url", shown()}});
+    host_.log().write(Level::Info, "jwt-keys-back", "the JWKS URL is available again", {{"url", shown()}});
     problem_.clear();
     warnings_.clear();
   }
@@ -160,12 +160,12 @@ Result<void> KeySource::take(const std::string& text) {
   const std::string passed_over = listed(problems);
   if (keys->size() == 0) {
     return Error{Code::InvalidArgument,
-                 "keys: expected one for verifying, got none" + (problems.empty() ? "" : ": " + passed_over)};
+                 "keys: expected a verification key, got none" + (problems.empty() ? "" : ": " + passed_over)};
   }
   keys_ = std::move(*keys);
   if (std::exchange(passed_over_, passed_over) == passed_over || passed_over.empty()) return {};
   host_.log().write(Level::Warning, "jwt-keys-passed-over",
-                    "the JWKS URL holds keys that cannot be used; the others are",
+                    "the JWKS URL returned some unusable keys, which are ignored",
                     {{"url", shown()}, {"what", passed_over}});
   return {};
 }
@@ -174,8 +174,8 @@ void KeySource::complain(const std::string& problem) {
   failures_.add();
   if (failed_in_a_row_++ == 0) failing_.add(1);
   if (std::exchange(problem_, problem) == problem) return;
-  const char* what = known() ? "the JWKS URL gives no keys; those from before stay in use"
-                             : "the JWKS URL gives no keys; tokens of its issuer are refused for now";
+  const char* what = known() ? "cannot fetch keys from the JWKS URL; the previous keys remain in use"
+                             : "cannot fetch keys from the JWKS URL; its issuer's tokens are temporarily rejected";
   host_.log().write(Level::Warning, "jwt-keys-unavailable", what, {{"url", shown()}, {"what", problem}});
   warnings_.tell(host_, {"jwt-keys-unavailable", std::string(what) + ": " + problem, shown()});
 }

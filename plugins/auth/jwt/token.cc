@@ -10,12 +10,12 @@ Result<void> readHeader(std::string_view encoded, Token& token) {
   const auto bytes = base64::decodeUrl(encoded);
   if (!bytes) return invalid("token header: expected base64url without padding");
   const auto header = parseObject(*bytes);
-  if (!header) return invalid("token header: expected a JSON object that names no member twice");
+  if (!header) return invalid("token header: expected a JSON object without duplicate keys");
   const auto name = stringMember(*header, "alg");
   if (!name) return invalid("token header: expected a string alg");
   const auto algorithm = algorithmNamed(*name);
-  if (!algorithm) return invalid("token header: alg is none that is accepted");
-  if (header->contains("crit")) return invalid("token header: crit names extensions, and none is understood");
+  if (!algorithm) return invalid("token header: alg is not an accepted algorithm");
+  if (header->contains("crit")) return invalid("token header: crit extensions are not supported");
   token.algorithm = *algorithm;
   token.type = stringMember(*header, "typ").value_or("");
   if (!header->contains("kid")) return {};

@@ -14,9 +14,9 @@ Result<std::vector<std::string>> patternsOf(const Settings& settings, const char
   auto patterns = settings.list(key);
   for (const auto& pattern : patterns) {
     if (pattern.find("{sub}") == std::string::npos) continue;
-    return Error{Code::InvalidArgument, std::string(key) + ": \"" + pattern +
-                                            "\": {sub} stands for an identity, and clients without credentials have "
-                                            "none; expected patterns without it"};
+    return Error{Code::InvalidArgument,
+                 std::string(key) + ": \"" + pattern +
+                     "\": {sub} cannot be used here, because anonymous clients have no identity"};
   }
   return patterns;
 }
@@ -44,8 +44,8 @@ Result<void> Open::configure(Host& host, std::string_view settings_json) {
 Result<void> Open::start() {
   if (rights_) return {};
   host_->log().write(Level::Warning, "auth-open",
-                     "everybody may publish, subscribe and administer: choose another auth plugin to change that, or "
-                     "set open.subscribe to let everybody only read");
+                     "anyone can publish, subscribe and use the admin routes; choose another auth plugin, or set "
+                     "open.subscribe to make anonymous access read-only");
   return {};
 }
 

@@ -45,7 +45,7 @@ Result<void> checkMembers(const json& row) {
                                            "subscribe", "admin", "end",         "expires"};
   if (!row.is_object()) return invalid("expected an object");
   for (const auto& [name, value] : row.items()) {
-    if (!known.contains(name)) return invalid('"' + name + "\" is no member of a token");
+    if (!known.contains(name)) return invalid('"' + name + "\" is not a valid token setting");
   }
   return {};
 }
@@ -75,7 +75,9 @@ Result<Key> readKey(const json& row) {
   const auto expires = row.find("expires");
   if (expires != row.end() && !expires->is_null()) {
     key.expires = parseTime(textOf(row, "expires"));
-    if (!key.expires) return invalid("expires: expected a time with its zone, as 2027-01-31T12:00:00Z or …+01:00");
+    if (!key.expires)
+      return invalid(
+          "expires: expected a time with a time zone, such as 2027-01-31T12:00:00Z or 2027-01-31T13:00:00+01:00");
   }
   const Hash whole = hashOf(row.dump(-1, ' ', true, json::error_handler_t::replace));
   std::memcpy(&key.credential, whole.data(), sizeof key.credential);
@@ -144,19 +146,21 @@ Result<KeyTable> KeyTable::parse(std::string_view text) {
 
 Result<void> KeyTable::add(const std::string& hash, const std::string& certificate, Key key) {
   if (!certificate.empty()) {
-    if (!hash.empty()) return invalid("certificate: expected it or hash, got both");
+    if (!hash.empty()) return invalid("certificate: expected either certificate or hash, got both");
     if (!isCertificateName(certificate)) {
       return invalid(
-          "certificate: expected a subject as CN=name,O=place or a name as DNS:, URI:, email: or IP:, got \"" +
+          "certificate: expected a subject such as CN=name,O=place, or a name that starts with DNS:, URI:, email: or "
+          "IP:, got \"" +
           certificate + '"');
     }
     if (certificates_.emplace(certificate, std::move(key)).second) return {};
-    return invalid("certificate: the same as of a row before");
+    return invalid("certificate: duplicate of an earlier entry");
   }
   const auto parsed = parseHash(hash);
-  if (!parsed) return invalid("hash: expected sha256: and 64 hexadecimal digits, as `sse-cluster token new` prints");
+  if (!parsed)
+    return invalid("hash: expected sha256: and 64 hexadecimal digits, as printed by `sse-cluster token new`");
   if (keys_.emplace(*parsed, std::move(key)).second) return {};
-  return invalid("hash: the same as of a row before");
+  return invalid("hash: duplicate of an earlier entry");
 }
 
 const Key* KeyTable::find(const ClientCertificate& certificate) const {
@@ -188,7 +192,7 @@ std::vector<std::uint64_t> KeyTable::missingFrom(const KeyTable& later) const {
 
 Result<std::shared_ptr<const KeyTable>> Token::read(std::string_view settings_json) {
   const std::string file = Settings(settings_json).string("token.file");
-  if (file.empty()) return Error{Code::InvalidArgument, "token.file: expected the name of a file, got none"};
+  if (file.empty()) return Error{Code::InvalidArgument, "token.file: expected a file name, got none"};
   const auto text = readFile(file, kMostMib);
   if (!text) return Error{Code::InvalidArgument, "token.file: " + file + ": " + text.error().text};
   auto table = KeyTable::parse(*text);

@@ -15,7 +15,7 @@ constexpr std::size_t kMaxText = 256;
 constexpr double kMaxSeconds = 365.0 * 86'400;
 constexpr std::array kPatterns{"publish", "subscribe", "admin"};
 
-Error wrong(const std::string& text) { return {Code::InvalidArgument, "answer: " + text}; }
+Error wrong(const std::string& text) { return {Code::InvalidArgument, "response: " + text}; }
 
 /// A number from 0 to `most`; nothing where the member is missing or null.
 Result<std::optional<double>> numberIn(const Json& body, const char* name, double most) {
@@ -32,7 +32,7 @@ Result<std::string> textIn(const Json& body, const char* name) {
   if (member == body.end() || member->is_null()) return std::string();
   auto text = nameFrom(*member);
   if (!text || text->size() > kMaxText) {
-    return wrong(std::string(name) + ": expected text of at most 256 bytes, or a whole number of at most 64 bits");
+    return wrong(std::string(name) + ": expected a string of at most 256 bytes, or a whole number of at most 64 bits");
   }
   return *std::move(text);
 }
@@ -41,7 +41,8 @@ Result<std::string> textIn(const Json& body, const char* name) {
 Result<void> readRights(const Json& body, Answer& answer) {
   const auto allow = body.find("allow");
   const bool patterns = std::any_of(kPatterns.begin(), kPatterns.end(), [&](auto name) { return body.contains(name); });
-  if ((allow != body.end()) == patterns) return wrong("expected allow, or publish, subscribe and admin, and not both");
+  if ((allow != body.end()) == patterns)
+    return wrong("expected either allow or the lists publish, subscribe and admin, but not both");
   if (patterns) {
     auto rights = Rights::read(body);
     if (!rights.ok()) return wrong(rights.error().text);
@@ -75,7 +76,8 @@ Decision refusal(Verdict verdict, const std::string& reason, const char* otherwi
 }
 
 Decision unauthorized(const std::string& reason, bool has_token) {
-  return refusal(Verdict::Unauthorized, reason, has_token ? "the token is not good" : "credentials are needed for this",
+  return refusal(Verdict::Unauthorized, reason,
+                 has_token ? "the token is invalid" : "this request requires credentials",
                  has_token ? kInvalidToken : kNoToken);
 }
 

@@ -23,13 +23,13 @@ Result<Url> readUrl(const std::string& text) {
   auto url = urlOf(text);
   if (!url.ok()) return wrong("webhook.url", url.error().text);
   if (url->user.empty()) return url;
-  return wrong("webhook.url", "expected a URL without user and password: say webhook.secret instead");
+  return wrong("webhook.url", "expected a URL without a user name or password; use webhook.secret instead");
 }
 
 Result<std::vector<std::string>> readHeaders(const std::vector<std::string>& names) {
   std::vector<std::string> headers;
   for (auto name : names) {
-    if (!isHttpToken(name)) return wrong("webhook.headers", "expected names of headers, got \"" + name + "\"");
+    if (!isHttpToken(name)) return wrong("webhook.headers", "expected header names, got \"" + name + "\"");
     name = lowered(name);
     if (std::find(headers.begin(), headers.end(), name) == headers.end()) headers.push_back(std::move(name));
   }
@@ -151,7 +151,8 @@ Decision Judge::judge(const Answer& answer, const Question& question) {
 }
 
 Decision Judge::undecided(Action action) {
-  if (!config_.fails_open || action == Action::Admin) return unavailable("nobody can tell now who may do this");
+  if (!config_.fails_open || action == Action::Admin)
+    return unavailable("the authorization service is temporarily unavailable");
   counters_.let_in.add();
   return {.verdict = Verdict::Allow, .expires = std::chrono::system_clock::now() + kLetInFor, .anonymous = true};
 }

@@ -44,34 +44,41 @@ struct Counters {
   explicit Counters(Metrics& metrics) : metrics(metrics) {}
 
   Metrics& metrics;
-  Counter& accepted = metrics.counter("sse_webhook_accepted_total", "requests allowed by the endpoint");
+  Counter& accepted = metrics.counter("sse_webhook_accepted_total", "client requests that the auth webhook allowed");
   Counter& unauthorized = refused("unauthorized");
   Counter& forbidden = refused("forbidden");
-  Counter& undecided = metrics.counter("sse_webhook_undecided_total", "requests refused for now: no answer");
-  Counter& let_in = metrics.counter("sse_webhook_let_in_total", "requests allowed without an answer");
-  Counter& cache_hits = metrics.counter("sse_webhook_cache_hits_total", "requests decided by a remembered answer");
-  Counter& shared =
-      metrics.counter("sse_webhook_shared_total", "requests that waited for the answer to another like it");
-  Counter& overflow = metrics.counter("sse_webhook_overflow_total", "requests refused for now because too many waited");
-  Counter& questions = metrics.counter("sse_webhook_questions_total", "questions to the endpoint");
+  Counter& undecided = metrics.counter("sse_webhook_undecided_total",
+                                       "client requests rejected temporarily because the webhook did not respond");
+  Counter& let_in =
+      metrics.counter("sse_webhook_let_in_total",
+                      "client requests allowed without a webhook response, because webhook.on_failure is open");
+  Counter& cache_hits =
+      metrics.counter("sse_webhook_cache_hits_total", "client requests decided by a cached webhook response");
+  Counter& shared = metrics.counter("sse_webhook_shared_total",
+                                    "client requests that waited for an identical webhook call already in progress");
+  Counter& overflow = metrics.counter("sse_webhook_overflow_total",
+                                      "client requests rejected temporarily because webhook.queue was full");
+  Counter& questions = metrics.counter("sse_webhook_questions_total", "calls to the webhook");
   Counter& timeouts = failed("timeout");
   Counter& unreachable = failed("connection");
   Counter& nonsense = failed("answer");
-  Gauge& waiting = metrics.gauge("sse_webhook_waiting", "requests that wait for an answer");
-  Gauge& connections = metrics.gauge("sse_webhook_connections", "connections to the endpoint");
+  Gauge& waiting = metrics.gauge("sse_webhook_waiting", "client requests waiting for a webhook response");
+  Gauge& connections = metrics.gauge("sse_webhook_connections", "open connections to the webhook endpoint");
   Gauge& allowed_entries = remembered("allowed");
   Gauge& refused_entries = remembered("refused");
-  Histogram& seconds = metrics.histogram("sse_webhook_question_seconds", "from a question to its end");
+  Histogram& seconds = metrics.histogram("sse_webhook_question_seconds", "duration of webhook calls");
 
  private:
   Counter& refused(const char* reason) {
-    return metrics.counter("sse_webhook_refused_total", "requests refused by the endpoint", {{"reason", reason}});
+    return metrics.counter("sse_webhook_refused_total", "client requests that the auth webhook denied",
+                           {{"reason", reason}});
   }
   Counter& failed(const char* reason) {
-    return metrics.counter("sse_webhook_failures_total", "questions without a usable answer", {{"reason", reason}});
+    return metrics.counter("sse_webhook_failures_total", "webhook calls without a usable response",
+                           {{"reason", reason}});
   }
   Gauge& remembered(const char* outcome) {
-    return metrics.gauge("sse_webhook_cache_entries", "answers remembered", {{"outcome", outcome}});
+    return metrics.gauge("sse_webhook_cache_entries", "webhook responses in the cache", {{"outcome", outcome}});
   }
 };
 

@@ -71,10 +71,13 @@ void Webhook::warn(const Config& config) {
     exposed_.tell(*host_, {id, text, config.endpoint.shown});
   };
   if (config.fails_open) {
-    tell("webhook-fails-open", "while the endpoint does not answer, everybody may publish and subscribe");
+    tell("webhook-fails-open",
+         "webhook.on_failure is open, so anyone can publish and subscribe while the endpoint is unavailable");
   }
   if (config.endpoint.exposed) {
-    tell("webhook-plain-http", "tokens go to the endpoint as clear text, and whoever is in between can answer for it");
+    tell("webhook-plain-http",
+         "tokens are sent to the endpoint over plain HTTP, so an attacker on the network path could read them and "
+         "forge responses; use https");
   }
 }
 
@@ -101,9 +104,9 @@ void Webhook::told(const Error* problem) {
   const auto url = judge()->config().endpoint.shown;
   outage_.clear();
   if (problem == nullptr)
-    return host_->log().write(Level::Info, "webhook-back", "the endpoint answers again", {{"url", url}});
+    return host_->log().write(Level::Info, "webhook-back", "the auth webhook is available again", {{"url", url}});
   told_at_ = now;
-  const char* what = "the endpoint gives no answer that can be used";
+  const char* what = "the auth webhook is unavailable or returned an invalid response";
   host_->log().write(Level::Warning, "webhook-unavailable", what, {{"url", url}, {"what", text}});
   outage_.tell(*host_, {"webhook-unavailable", std::string(what) + ": " + text, url});
 }
@@ -120,7 +123,7 @@ Decision Webhook::check(const AuthRequest& request, std::function<void(Decision)
   if (waiting_->fetch_add(1) >= judge->config().queue) {
     waiting_->fetch_sub(1);
     counters_->overflow.add();
-    return judge->unavailable("too many requests wait to be decided");
+    return judge->unavailable("too many requests are waiting for authorization");
   }
   auto question = makeQuestion(request, judge->config().headers, host_->node().name);
   if (!question.ok()) {

@@ -111,7 +111,7 @@ class Collector {
     for (const auto& [section, count] : sections) {
       for (int i = 0; i < count && cursor_.good() && !answer_.cut; ++i) record(section);
     }
-    if (!cursor_.good()) return Error{Code::InvalidArgument, "a DNS answer: expected a whole message, got a part"};
+    if (!cursor_.good()) return Error{Code::InvalidArgument, "DNS response: the message is truncated"};
     if (!answer_.ttl) answer_.ttl = negative_;
     return std::move(answer_);
   }
@@ -188,7 +188,7 @@ class Collector {
 Result<Answer> parseAnswer(std::span<const unsigned char> message) {
   if (message.size() < kHeader || message.size() > 65'535) {
     return Error{Code::InvalidArgument,
-                 "a DNS answer: expected 12 to 65535 bytes, got " + std::to_string(message.size())};
+                 "DNS response: expected 12 to 65535 bytes, got " + std::to_string(message.size())};
   }
   return Collector(message).run();
 }

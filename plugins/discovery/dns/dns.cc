@@ -34,14 +34,15 @@ Result<void> Dns::configure(Host& host, std::string_view settings_json) {
 
 Result<void> Dns::start() {
   if (const int status = ares_library_init(ARES_LIB_INIT_ALL); status != ARES_SUCCESS) {
-    return Error{Code::System, "dns: c-ares does not start: " + std::string(ares_strerror(status))};
+    return Error{Code::System, "dns: cannot initialize c-ares: " + std::string(ares_strerror(status))};
   }
   library_ = true;
   auto& metrics = host_->metrics();
-  lookups_ = &metrics.counter("sse_dns_lookups_total", "lookups ended, well or not");
-  failures_ = &metrics.counter("sse_dns_lookup_failures_total", "lookups that failed, wholly or for one target");
-  failing_gauge_ = &metrics.gauge("sse_dns_failing", "1 while lookups fail and the last answer is kept");
-  members_gauge_ = &metrics.gauge("sse_dns_members", "endpoints known");
+  lookups_ = &metrics.counter("sse_dns_lookups_total", "completed lookups of dns.name, including failed ones");
+  failures_ =
+      &metrics.counter("sse_dns_lookup_failures_total", "lookups that failed, either entirely or for one target");
+  failing_gauge_ = &metrics.gauge("sse_dns_failing", "1 while lookups are failing");
+  members_gauge_ = &metrics.gauge("sse_dns_members", "endpoints known to discovery/dns");
   look();
   return {};
 }
@@ -100,14 +101,15 @@ void Dns::noteEmpty(const std::string& answer) {
   const bool empty = published_.empty();
   const bool changed = std::exchange(empty_, empty) != empty;
   if (!empty) return warnings_.withdraw(kNoRecords, target_.name);
-  const char* what = "the name has no records: no other node is known";
+  const char* what = "dns.name has no records, so no other nodes are known";
   warnings_.tell(*host_, {kNoRecords, std::string(what) + ": " + answer, target_.name});
   if (changed) host_->log().write(Level::Warning, kNoRecords, what, {{"name", target_.name}, {"answer", answer}});
 }
 
 void Dns::noteCut(bool cut) {
   if (cut && !cut_) {
-    host_->log().write(Level::Warning, "dns-too-many", "the name has more records than are followed",
+    host_->log().write(Level::Warning, "dns-too-many",
+                       "dns.name has too many records; those beyond the limit are ignored",
                        {{"name", target_.name}, {"limit", std::to_string(kMaxRecords)}});
   }
   cut_ = cut;
@@ -117,15 +119,14 @@ void Dns::noteFailing(bool failing, const std::string& problem) {
   failing_gauge_->set(failing ? 1 : 0);
   const bool changed = std::exchange(failing_, failing) != failing;
   if (failing) {
-    const char* what = ever_published_ ? "the name cannot be looked up; the last answer is kept"
-                                       : "the name cannot be looked up; it is tried again";
+    const char* what = ever_published_ ? "DNS lookup failed; using the last result" : "DNS lookup failed; retrying";
     warnings_.tell(*host_, {kFailed, std::string(what) + ": " + problem, target_.name});
     if (changed) {
       host_->log().write(Level::Warning, kFailed, what, {{"name", target_.name}, {"reason", problem}});
     }
   } else if (changed) {
     warnings_.withdraw(kFailed, target_.name);
-    host_->log().write(Level::Info, "dns-recovered", "the name can be looked up again", {{"name", target_.name}});
+    host_->log().write(Level::Info, "dns-recovered", "DNS lookups work again", {{"name", target_.name}});
   }
 }
 

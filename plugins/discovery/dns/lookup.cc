@@ -33,8 +33,7 @@ bool holds(const Answer& answer, Type type) {
 
 /// c-ares 1.18 goes on to the next server on SERVFAIL, NOTIMP and REFUSED, and in the end says that it reached none.
 std::string textOf(int status) {
-  return status == ARES_ECONNREFUSED ? "no DNS server can be reached, or each answers with a failure"
-                                     : ares_strerror(status);
+  return status == ARES_ECONNREFUSED ? "all DNS servers are unreachable or returned an error" : ares_strerror(status);
 }
 
 Reply replyOf(Type type, int status, const unsigned char* message, int length) {

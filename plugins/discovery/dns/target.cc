@@ -24,7 +24,7 @@ Error bad(const char* key, const char* expected, std::string_view got, const cha
 
 Error badServer(std::string_view text) {
   return bad("dns.server", "address:port of a DNS server", text,
-             "give a numeric address, an IPv6 one in brackets, as in 10.96.0.10:53");
+             "use an IP address, such as 10.96.0.10:53, with brackets around an IPv6 address");
 }
 
 bool isService(std::string_view text) {
@@ -54,15 +54,18 @@ Result<Target> readTarget(const Settings& settings) {
   target.name = settings.string("dns.name");
   if (target.name.empty()) {
     note({Code::InvalidArgument,
-          "dns.name: expected the name of a service, got none; set it, or leave dns out of discovery"});
+          "dns.name: expected the DNS name of a service, got none; set it, or remove dns from discovery"});
   } else if (!isName(target.name)) {
-    note(bad("dns.name", "a DNS name", target.name, "labels of letters, digits and hyphens, at most 253 bytes"));
+    note(bad("dns.name", "a DNS name", target.name,
+             "use labels of letters, digits and hyphens, at most 253 bytes in total"));
   }
   target.service = settings.string("dns.service");
   if (!isService(target.service)) {
-    note(bad("dns.service", "the name of a port", target.service, "it stands in _name._tcp: letters, digits, hyphens"));
+    note(bad("dns.service", "a port name", target.service,
+             "use only letters, digits and hyphens, because it becomes part of _name._tcp"));
   } else if (target.name.size() <= kMaxName && serviceName(target.service, target.name).size() > kMaxName) {
-    note(bad("dns.name", "room for the service before it", target.name, "at most 253 bytes together"));
+    note(bad("dns.name", "a name short enough for the SRV prefix", target.name,
+             "the prefix and the name may have at most 253 bytes together"));
   }
   if (settings.has("dns.port")) target.port = static_cast<std::uint16_t>(settings.integer("dns.port"));
   if (settings.has("dns.server")) {

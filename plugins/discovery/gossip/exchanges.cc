@@ -78,10 +78,10 @@ std::optional<Exchanges::Ended> Exchanges::answered(std::uint64_t call, const Re
 Result<void> Exchanges::merge(const Result<StreamMessage>& answer, const Endpoint& with, Clock::time_point now) {
   if (!answer.ok()) return answer.error();
   if (const auto* refusal = std::get_if<Refusal>(&*answer)) {
-    return Error{Code::PermissionDenied, "the peer refuses: " + refusal->text};
+    return Error{Code::PermissionDenied, "the peer rejected the request: " + refusal->text};
   }
   const auto* reply = std::get_if<PushPull>(&*answer);
-  if (reply == nullptr) return Error{Code::Unsupported, "the answer to a push/pull is none"};
+  if (reply == nullptr) return Error{Code::Unsupported, "the peer did not respond to a push/pull with its state"};
   return membership_.merge(reply->rows, &with, now);
 }
 

@@ -17,7 +17,8 @@
 namespace sse::gossip {
 namespace {
 
-constexpr const char* kNoAnswer = "closed without an answer; is that the gossip port, and is the label the same?";
+constexpr const char* kNoAnswer =
+    "the connection was closed without a response; check that this is the gossip port and that gossip.label matches";
 
 Error bad(std::string_view entry, std::string_view got) {
   return {Code::InvalidArgument, "gossip.hosts: expected host or host:port (an IPv6 address in brackets), got \"" +
@@ -29,7 +30,7 @@ std::string addressOf(const Settings& settings, const char* key, std::string& er
   const auto text = settings.string(key);
   auto bytes = addressBytes(text);
   if (!text.empty() && bytes.empty()) {
-    errors += std::string("\n") + key + ": expected a numeric address, got \"" + text + "\"";
+    errors += std::string("\n") + key + ": expected an IP address, got \"" + text + "\"";
   }
   const bool is_any = std::all_of(bytes.begin(), bytes.end(), [](char byte) { return byte == 0; });
   return is_any ? std::string() : bytes;
@@ -69,7 +70,7 @@ class StreamCall {
     if (::connect(fd_.get(), target.get(), target.size) != 0 && errno != EINPROGRESS) {
       return failLater(systemError("connect"));
     }
-    timer_ = loop_.after(limit_, [this] { finish(Error{Code::Timeout, "no answer in time"}); });
+    timer_ = loop_.after(limit_, [this] { finish(Error{Code::Timeout, "timed out waiting for a response"}); });
     watch_ = loop_.watch(fd_.get(), kWritable, [this](std::uint32_t) { write(); });
   }
 
@@ -103,13 +104,13 @@ class StreamCall {
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     // An HTTP port with TLS closes like that, and leaves unread what it was sent.
     const bool closed = got == 0 || (got < 0 && errno == ECONNRESET);
-    if (closed) return finish(Error{Code::Unavailable, decoder_.started() ? "the answer ended early" : kNoAnswer});
+    if (closed) return finish(Error{Code::Unavailable, decoder_.started() ? "the response was truncated" : kNoAnswer});
     if (got < 0) return finish(systemError("receive"));
     bytes_(static_cast<std::size_t>(got), 0);
     const std::string_view bytes(buffer.data(), static_cast<std::size_t>(got));
     if (!decoder_.started() && bytes.starts_with("HTTP/")) {
-      return finish(Error{Code::Unsupported, "an HTTP port answers there; expected the gossip port (" +
-                                                 std::to_string(Ports::kUsual) + ")"});
+      return finish(Error{Code::Unsupported,
+                          "this is an HTTP port; expected the gossip port (" + std::to_string(Ports::kUsual) + ")"});
     }
     auto message = decoder_.feed(bytes);
     if (!message.ok()) return finish(message.error());
@@ -156,7 +157,7 @@ Result<JoinHost> parseHost(std::string_view entry) {
   }
   if (rest.empty()) return made;
   made.port = parseNumber<std::uint16_t>(rest.substr(1)).value_or(0);
-  if (rest[0] != ':' || made.port == 0) return bad(entry, "the port is no number from 1 to 65535");
+  if (rest[0] != ':' || made.port == 0) return bad(entry, "the port is not a number from 1 to 65535");
   return made;
 }
 
@@ -271,7 +272,7 @@ void Gossip::startEngine() {
   settings.intervals = options_.intervals;
   settings.packet_room = roomBeside(*wire_, 0);
   host_->log().write(Level::Info, "gossip-started",
-                     options_.hosts.empty() ? "no peers: name one in gossip.hosts" : "gossip has begun",
+                     options_.hosts.empty() ? "no peers: set gossip.hosts to join a cluster" : "gossip started",
                      {{"advertise", text(settings.endpoint)},
                       {"hosts", std::to_string(options_.hosts.size())},
                       {"encrypted", wire_->keys.empty() ? "no" : "yes"}});
@@ -300,7 +301,7 @@ void Gossip::renewAddress(const Endpoint& asker) {
   const auto before = engine_->membership().us().endpoint;
   const Endpoint fresh{advertised(before.address, asker), before.port};
   if (fresh == before) return;
-  host_->log().write(Level::Info, "gossip-moved", "others reach this node by another address now",
+  host_->log().write(Level::Info, "gossip-moved", "this node's advertised address has changed",
                      {{"advertise", text(fresh)}, {"before", text(before)}});
   engine_->move(fresh.address, now());
 }
@@ -440,7 +441,7 @@ void Gossip::lookAlone() {
     return;
   }
   alone_ = true;
-  constexpr auto kText = "no host of gossip.hosts is there: this node serves alone until one is";
+  constexpr auto kText = "no host in gossip.hosts is reachable; this node runs alone until it can join one";
   host_->log().write(Level::Warning, "gossip-alone", kText, {});
   warnings_.tell(*host_, {"gossip-alone", kText, ""});
 }
@@ -508,10 +509,11 @@ Duration Gossip::clashLasts() const {
 Readiness Gossip::ready() const {
   if (clash_ && now() - *clash_ < clashLasts()) {
     return {false, "node.name: \"" + host_->node().name + "\" is also the name of the node at " + clash_with_ +
-                       ", which was there first; if that one has crashed, this node is ready once the others know"};
+                       ", which started first; if that node has crashed, this one becomes ready once the other nodes "
+                       "detect the crash"};
   }
   const bool joined = options_.hosts.empty() || engine_->joiner().joined() || met_ || alone_;
-  if (!joined) return {false, "gossip.hosts: none of them was reached yet"};
+  if (!joined) return {false, "gossip.hosts: no host has been reached yet"};
   return {};
 }
 
@@ -520,7 +522,7 @@ Result<void> Gossip::reload(std::string_view settings_json) {
   if (!options.ok()) return options.error();
   if (options->wire.keys.empty() != wire_->keys.empty()) {
     host_->log().write(Level::Warning, "reload-needs-restart",
-                       "gossip.secret_key: encryption begins and ends with a restart of all nodes");
+                       "gossip.secret_key: enabling or disabling encryption requires a restart of all nodes");
     return {};
   }
   options_.wire.keys = options->wire.keys;

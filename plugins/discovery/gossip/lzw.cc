@@ -139,7 +139,7 @@ Result<void> LzwDecoder::take(std::uint16_t code, std::string& out) {
   if (!literal && !repeat && code >= known_) return malformed("expected a known code, got " + std::to_string(code));
   const auto entry = repeat ? last_ : code;
   const std::size_t size = (entry < kClear ? 1 : size_[entry]) + std::size_t{repeat};
-  if (size > room_) return Error{Code::TooLarge, "lzw: expected fewer bytes, got more than the limit"};
+  if (size > room_) return Error{Code::TooLarge, "lzw: the decompressed data exceeds the size limit"};
   room_ -= size;
   const auto begin = out.size();
   append(entry, size - std::size_t{repeat}, out);

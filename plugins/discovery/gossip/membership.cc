@@ -110,7 +110,7 @@ void Membership::aliveAboutUs(const Alive& message, Member& us) {
   if (message.incarnation < us.incarnation) return;
   const bool same_data = message.meta == us.meta && message.versions == us.versions;
   if (message.incarnation == us.incarnation && same_data) return;
-  refute(us, message.incarnation, same_data ? "an earlier life" : "other data");
+  refute(us, message.incarnation, same_data ? "an earlier incarnation" : "outdated metadata");
 }
 
 void Membership::takeOver(const Alive& message, Member& member, Clock::time_point now) {

@@ -206,7 +206,7 @@ Result<PacketMessage> decode(std::string_view bytes) {
     case MessageType::User: return PacketMessage(UserMessage{std::string(body)});
     default: break;
   }
-  return Error{Code::Unsupported, "message: expected a type of packets, got " + std::to_string(type)};
+  return Error{Code::Unsupported, "message: expected a UDP message type, got " + std::to_string(type)};
 }
 
 Result<PushPullHead> decodePushPullHead(std::string_view map) {

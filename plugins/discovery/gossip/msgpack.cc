@@ -86,11 +86,11 @@ Result<std::size_t> sizeOf(std::string_view bytes) {
   const auto token = firstToken(bytes);
   if (token && token->values == 0 && token->family != Family::Reserved) {
     if (token->head + token->payload <= bytes.size()) return token->head + static_cast<std::size_t>(token->payload);
-    return broken("the end");
+    return broken("truncated data");
   }
   const auto size = ValueScanner().scan(bytes);
   if (!size.ok()) return size.error();
-  if (!*size) return broken("the end");
+  if (!*size) return broken("truncated data");
   return **size;
 }
 
@@ -152,9 +152,9 @@ Result<std::optional<std::size_t>> ValueScanner::scan(std::string_view bytes) {
     const auto token = firstToken(bytes.substr(position_));
     if (!token) return std::optional<std::size_t>();
     if (token->family == Family::Reserved) return broken("a reserved type");
-    if (token->values > 0 && depth_ == kMaxDepth) return broken("too deep a nesting");
+    if (token->values > 0 && depth_ == kMaxDepth) return broken("a value that is nested too deeply");
     values_ += token->values;
-    if (values_ > kMaxValues) return broken("one that holds too many others");
+    if (values_ > kMaxValues) return broken("a value with too many elements");
     --left_[depth_ - 1];
     position_ += token->head + token->payload;
     if (token->values > 0) left_[depth_++] = token->values;
@@ -165,9 +165,9 @@ Result<std::optional<std::size_t>> ValueScanner::scan(std::string_view bytes) {
 
 Result<MapReader> MapReader::open(std::string_view bytes) {
   const auto token = firstToken(bytes);
-  if (!token) return broken("the end");
+  if (!token) return broken("truncated data");
   if (token->family != Family::Map) return Error{Code::InvalidArgument, "msgpack: expected a map, got another type"};
-  if (token->values > ValueScanner::kMaxValues) return broken("one that holds too many others");
+  if (token->values > ValueScanner::kMaxValues) return broken("a value with too many elements");
   return MapReader(bytes.substr(token->head), token->number);
 }
 

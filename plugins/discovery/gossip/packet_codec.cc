@@ -94,7 +94,7 @@ class Unpacker {
   void drop(const char* text) { drop(Error{Code::InvalidArgument, text}); }
 
   [[nodiscard]] Result<std::string_view> withoutLabel(std::string_view packet) const {
-    const Error refused{Code::PermissionDenied, "packet: expected another label, got what has none or a different one"};
+    const Error refused{Code::PermissionDenied, "packet: the label is missing or differs from gossip.label"};
     if (packet.empty()) return Error{Code::InvalidArgument, "packet: expected a type byte, got nothing"};
     if (packet[0] != kLabelByte) {
       if (settings_.label.empty() || settings_.skip_inbound_label_check) return packet;
@@ -116,15 +116,15 @@ class Unpacker {
   void checkCrc(std::string_view packet) {
     if (packet.size() < kCrcHead || !startsWith(packet, MessageType::Crc)) return dispatch(packet, 0);
     const auto inner = packet.substr(kCrcHead);
-    if (crc32(inner) != bigEndian32(packet.substr(1, 4))) return drop("crc: expected that of the packet, got another");
+    if (crc32(inner) != bigEndian32(packet.substr(1, 4))) return drop("crc: checksum mismatch");
     dispatch(inner, 0);
   }
 
   void dispatch(std::string_view packet, std::size_t depth) {
-    if (depth > kMaxNesting) return drop("packet: expected fewer layers, got more than the limit");
+    if (depth > kMaxNesting) return drop("packet: nested too deeply");
     if (startsWith(packet, MessageType::Compound)) return takeApart(packet, depth);
     if (startsWith(packet, MessageType::Compress)) return decompress(packet, depth);
-    if (out_.messages.size() == kMaxMessages) return drop("packet: expected fewer messages, got more than the limit");
+    if (out_.messages.size() == kMaxMessages) return drop("packet: too many messages");
     auto message = decode(packet);
     if (!message.ok()) return drop(std::move(message).error());
     out_.messages.push_back(*std::move(message));
@@ -133,10 +133,10 @@ class Unpacker {
   void takeApart(std::string_view packet, std::size_t depth) {
     const std::size_t count = packet.size() < kCompoundHead ? 0 : static_cast<std::uint8_t>(packet[1]);
     auto at = kCompoundHead + kPartOverhead * count;
-    if (packet.size() < at) return drop("compound: expected the lengths of its parts, got the end");
+    if (packet.size() < at) return drop("compound: the list of part lengths is truncated");
     for (std::size_t i = 0; i < count; ++i) {
       const auto size = bigEndian32(packet.substr(kCompoundHead + kPartOverhead * i, kPartOverhead));
-      if (size > packet.size() - at) return drop("compound: expected a whole part, got the end");
+      if (size > packet.size() - at) return drop("compound: a part is truncated");
       dispatch(packet.substr(at, size), depth + 1);
       at += size;
     }
@@ -151,7 +151,7 @@ class Unpacker {
     // What was made in vain has cost as much.
     room_ -= inner.size();
     if (!decoded.ok()) return drop(decoded.error());
-    if (!decoder.ended()) return drop("compress: expected the end code, got the end of the buffer");
+    if (!decoder.ended()) return drop("compress: the compressed data is truncated");
     dispatch(inner, depth + 1);
   }
 

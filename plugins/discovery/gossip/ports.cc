@@ -27,7 +27,7 @@ Result<Descriptor> bound(int family, int type, const std::string& address, std::
   if (::bind(made.get(), local.get(), local.size) != 0) {
     const bool taken = errno == EADDRINUSE;
     auto error = systemError(where);
-    if (taken) error.text += "; another process has it: choose another gossip.port";
+    if (taken) error.text += "; another process is using this port; choose another gossip.port";
     return error;
   }
   return made;

@@ -16,18 +16,18 @@ void Reach::probed(const ProbeEnded& probe, const Endpoint& own) {
   if (!probe.ok) {
     if (way.answered || ++way.failures != kTries) return;
     return warn(kUnreached, probe.name,
-                "a node tells that it is at " + text(probe.at) +
-                    ", and does not answer there; open that port to this node, for UDP and TCP, or set "
-                    "gossip.advertise there");
+                "a node advertises the address " + text(probe.at) +
+                    ", but does not respond there; allow UDP and TCP from this node to that port, or set "
+                    "gossip.advertise on that node");
   }
   if (!std::exchange(way.answered, true)) warnings_.withdraw(kUnreached, probe.name);
   way.by_stream = probe.by_stream ? way.by_stream + 1 : 0;
   if (way.by_stream == 0) return warnings_.withdraw(kNoPackets, probe.name);
   if (way.by_stream != kTries) return;
   warn(kNoPackets, probe.name,
-       "UDP does not pass between " + text(own) + " (this node) and " + text(probe.at) +
-           ", only TCP does; open these ports for UDP on both sides, and if others do not reach this node at that "
-           "address, set gossip.advertise");
+       "UDP is blocked between " + text(own) + " (this node) and " + text(probe.at) +
+           ", although TCP works; open these ports for UDP on both sides, and set gossip.advertise if other nodes "
+           "cannot reach this node at that address");
 }
 
 void Reach::forgotten(const std::string& name) {

@@ -29,12 +29,12 @@ const char* reasonOf(const Error& error) {
 }
 
 Counter& droppedOf(Metrics& metrics, const char* reason) {
-  return metrics.counter("sse_gossip_packets_dropped_total", "datagrams and parts of them that were not used",
-                         {{"reason", reason}});
+  return metrics.counter("sse_gossip_packets_dropped_total", "UDP packets dropped", {{"reason", reason}});
 }
 
 Counter& refusedOf(Metrics& metrics, const char* reason) {
-  return metrics.counter("sse_gossip_streams_refused_total", "connections that were closed for what came on them",
+  return metrics.counter("sse_gossip_streams_refused_total",
+                         "gossip TCP connections closed because of their content or for lack of capacity",
                          {{"reason", reason}});
 }
 
@@ -56,9 +56,8 @@ Reporter::Reporter(Host& host) : host_(host) {
   }
   (void)droppedOf(metrics_, kUnsent);
   for (std::size_t i = 0; i < kStates.size(); ++i) {
-    members_[i] = &metrics_.gauge("sse_gossip_members", "nodes known, by state", {{"state", kStates[i]}});
-    changes_[i] = &metrics_.counter("sse_gossip_changes_total", "changes of a node's state, by the new one",
-                                    {{"state", kStates[i]}});
+    members_[i] = &metrics_.gauge("sse_gossip_members", "nodes known to discovery/gossip", {{"state", kStates[i]}});
+    changes_[i] = &metrics_.counter("sse_gossip_changes_total", "node state changes", {{"state", kStates[i]}});
   }
 }
 
@@ -71,7 +70,7 @@ bool Reporter::line(Level level, std::string_view id, std::string_view text, std
     return false;
   }
   const auto left_out = std::exchange(window.left_out, 0);
-  if (left_out > 0) detail += " (" + std::to_string(left_out) + " more such lines were left out)";
+  if (left_out > 0) detail += " (" + std::to_string(left_out) + " similar messages were suppressed)";
   host_.log().write(level, id, text, {{"name", std::move(name)}, {"detail", std::move(detail)}});
   return true;
 }
@@ -90,17 +89,18 @@ void Reporter::tell(const Event& event) {
         if constexpr (std::is_same_v<Told, ExchangeEnded>) tellExchange(one);
         if constexpr (std::is_same_v<Told, ProbeEnded>) tellProbe(one);
         if constexpr (std::is_same_v<Told, NameSettled>) {
-          line(Level::Info, "gossip-own-name-settled", "others know this node's name at its address now", {}, {});
+          line(Level::Info, "gossip-own-name-settled", "other nodes now know this node's name at its current address",
+               {}, {});
         }
         if constexpr (std::is_same_v<Told, Refuted>) {
           refutations_.add();
-          line(Level::Info, "gossip-refuted", "refuted what others said of this node", {}, one.what);
+          line(Level::Info, "gossip-refuted", "refuted a claim about this node", {}, one.what);
         }
         if constexpr (std::is_same_v<Told, ExchangeRefused>) {
-          warn("gossip-exchange-refused", {}, "a node's table was not taken over", one.error);
+          warn("gossip-exchange-refused", {}, "rejected a node's membership list", one.error);
         }
         if constexpr (std::is_same_v<Told, TableFull>) {
-          warn("gossip-table-full", {}, "there are more nodes than can be kept", one.name);
+          warn("gossip-table-full", {}, "the member table is full; additional nodes are ignored", one.name);
         }
       },
       event);
@@ -114,23 +114,26 @@ void Reporter::tellChange(const MemberChanged& change) {
     case NodeState::Alive:
       tellThere(where);
       if (change.before == NodeState::Alive) {
-        line(Level::Info, "gossip-member-updated", "a node has other data", member.name, where);
+        line(Level::Info, "gossip-member-updated", "a node's metadata has changed", member.name, where);
         return;
       }
       if (change.before == NodeState::Suspect) {
-        line(Level::Info, "gossip-member-refuted", "a suspect lives", member.name, where);
+        line(Level::Info, "gossip-member-refuted", "a suspect node is alive", member.name, where);
         return;
       }
       over(kDead, member.name);
-      line(Level::Info, "gossip-member-joined", "a node is there", member.name, where);
+      line(Level::Info, "gossip-member-joined", "a node has joined", member.name, where);
       return;
     case NodeState::Suspect:
-      line(Level::Info, "gossip-member-suspect", "a node does not answer", member.name, where);
+      line(Level::Info, "gossip-member-suspect", "a node is not responding", member.name, where);
       return;
     case NodeState::Dead:
-      if (!line(Level::Warning, kDead, "a node is gone without a goodbye", member.name, where)) return;
+      if (!line(Level::Warning, kDead, "a node has become unreachable without leaving the cluster", member.name, where))
+        return;
       host_.bus().publish(
-          Warned{kDead, "the node at " + where + " is gone without a goodbye: it crashed, or the network is cut",
+          Warned{kDead,
+                 "the node at " + where +
+                     " has become unreachable without leaving the cluster: it crashed, or there is a network partition",
                  member.name});
       return;
     case NodeState::Left: line(Level::Info, "gossip-member-left", "a node has left", member.name, where); return;
@@ -144,25 +147,25 @@ void Reporter::tellConflict(const NameConflict& conflict) {
     if (where == own_clash_ && now - own_clash_told_ < kClashAgain) return;
     own_clash_ = where;
     own_clash_told_ = now;
-    const auto* what = "another node has this node's name, or had it until it crashed a moment ago";
+    const auto* what = "another node has this node's name, or had it until a recent crash";
     if (!line(Level::Error, "gossip-own-name-clash", what, conflict.known.name, where)) return;
     host_.bus().publish(Warned{"gossip-own-name-clash", std::string(what) + ": " + where, conflict.known.name});
   } else {
     line(Level::Warning, "gossip-name-clash",
-         "two nodes have one name, or one has moved; the first address is kept while it lives", conflict.known.name,
-         where);
+         "two nodes have the same name, or a node has moved; the first address is used while it responds",
+         conflict.known.name, where);
   }
 }
 
 void Reporter::tellExchange(const ExchangeEnded& exchange) {
   const auto where = text(exchange.with);
   if (exchange.error.empty()) {
-    if (exchange.join) line(Level::Info, "gossip-joined", "a host was reached", {}, where);
+    if (exchange.join) line(Level::Info, "gossip-joined", "joined the cluster through a host", {}, where);
     tellThere(where);
   } else if (exchange.join) {
     tellUnjoined(where, exchange.error);
   } else {
-    warn(kUnswapped, where, "tables could not be swapped with a node", where + ": " + exchange.error);
+    warn(kUnswapped, where, "cannot exchange membership lists with a node", where + ": " + exchange.error);
   }
 }
 
@@ -170,7 +173,7 @@ void Reporter::tellExchange(const ExchangeEnded& exchange) {
 void Reporter::tellUnjoined(const std::string& where, const std::string& reason) {
   auto& told = unjoined_for_[where];
   if (told == reason) return;
-  constexpr const char* kText = "a host of gossip.hosts was not reached; it is tried again for as long as it is listed";
+  constexpr const char* kText = "cannot reach a host in gossip.hosts; retrying for as long as it is listed";
   if (!line(Level::Warning, kUnjoined, kText, {}, where + ": " + reason)) return;
   told = reason;
   unjoined_.tell(host_, {kUnjoined, std::string(kText) + ": " + where + ": " + reason, where});
@@ -214,18 +217,17 @@ void Reporter::stream(std::size_t in, std::size_t out) {
 
 void Reporter::refused(const std::string& from, const Error& error) {
   droppedOf(metrics_, reasonOf(error)).add();
-  warn("gossip-packet-dropped", hostOf(from), "a packet could not be used", from + ": " + error.text);
+  warn("gossip-packet-dropped", hostOf(from), "dropped a gossip packet", from + ": " + error.text);
 }
 
 void Reporter::refusedStream(const std::string& from, const Error& error) {
   refusedOf(metrics_, reasonOf(error)).add();
-  warn("gossip-stream-refused", hostOf(from), "a connection could not be used", from + ": " + error.text);
+  warn("gossip-stream-refused", hostOf(from), "rejected a gossip connection", from + ": " + error.text);
 }
 
 void Reporter::paused() {
   accept_paused_.add();
-  warn("gossip-accept-paused", {}, "no descriptors left for streams of other nodes",
-       "accepting is tried again every 100 ms");
+  warn("gossip-accept-paused", {}, "out of file descriptors for gossip connections", "retrying every 100 ms");
 }
 
 void Reporter::unsent() { droppedOf(metrics_, kUnsent).add(); }
@@ -236,8 +238,8 @@ void Reporter::open(const std::string& where) {
   open_ = where;
   if (open_.empty()) return;
   const auto* what =
-      "gossip is open at a public address: any host may join, and read what nodes say; set gossip.secret_key, or "
-      "gossip.bind to a private address";
+      "gossip is unencrypted on a public address, so any host can join and read its messages; set gossip.secret_key, "
+      "or set gossip.bind to a private address";
   line(Level::Warning, "gossip-open", what, {}, open_);
   host_.bus().publish(Warned{"gossip-open", what, open_, true});
 }

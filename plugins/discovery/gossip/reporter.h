@@ -85,18 +85,23 @@ class Reporter {
   std::array<Gauge*, 4> members_{};
   std::array<Counter*, 4> changes_{};
   Metrics& metrics_ = host_.metrics();
-  Gauge& score_ = metrics_.gauge("sse_gossip_health_score", "how far this node doubts itself; 0 is good");
-  Counter& packets_in_ = metrics_.counter("sse_gossip_packets_received_total", "datagrams received");
-  Counter& packets_out_ = metrics_.counter("sse_gossip_packets_sent_total", "datagrams sent");
-  Counter& bytes_in_ = metrics_.counter("sse_gossip_packet_bytes_received_total", "bytes of datagrams received");
-  Counter& bytes_out_ = metrics_.counter("sse_gossip_packet_bytes_sent_total", "bytes of datagrams sent");
-  Counter& stream_bytes_in_ = metrics_.counter("sse_gossip_stream_bytes_received_total", "bytes of streams received");
-  Counter& stream_bytes_out_ = metrics_.counter("sse_gossip_stream_bytes_sent_total", "bytes of streams sent");
+  Gauge& score_ = metrics_.gauge("sse_gossip_health_score",
+                                 "0 when healthy; rises when this node misses replies or other nodes suspect it");
+  Counter& packets_in_ = metrics_.counter("sse_gossip_packets_received_total", "UDP packets received");
+  Counter& packets_out_ = metrics_.counter("sse_gossip_packets_sent_total", "UDP packets sent");
+  Counter& bytes_in_ = metrics_.counter("sse_gossip_packet_bytes_received_total", "bytes received over UDP");
+  Counter& bytes_out_ = metrics_.counter("sse_gossip_packet_bytes_sent_total", "bytes sent over UDP");
+  Counter& stream_bytes_in_ =
+      metrics_.counter("sse_gossip_stream_bytes_received_total", "bytes received over gossip's TCP connections");
+  Counter& stream_bytes_out_ =
+      metrics_.counter("sse_gossip_stream_bytes_sent_total", "bytes sent over gossip's TCP connections");
   Counter& accept_paused_ =
-      metrics_.counter("sse_gossip_accept_paused_total", "times accepting streams paused for want of descriptors");
-  Counter& refutations_ = metrics_.counter("sse_gossip_refutations_total", "claims about this node that it refuted");
-  Counter& failed_probes_ = metrics_.counter("sse_gossip_probe_failures_total", "probes that nothing answered");
-  Histogram& rtt_ = metrics_.histogram("sse_gossip_probe_seconds", "time from a ping to its ack");
+      metrics_.counter("sse_gossip_accept_paused_total",
+                       "times that gossip stopped accepting connections because it ran out of file descriptors");
+  Counter& refutations_ =
+      metrics_.counter("sse_gossip_refutations_total", "claims about this node, such as \"suspect\", that it refuted");
+  Counter& failed_probes_ = metrics_.counter("sse_gossip_probe_failures_total", "pings that got no reply");
+  Histogram& rtt_ = metrics_.histogram("sse_gossip_probe_seconds", "round-trip time of pings");
 };
 
 }  // namespace sse::gossip

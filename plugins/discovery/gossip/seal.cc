@@ -99,8 +99,8 @@ Result<KeyRing> KeyRing::parse(std::string_view list) {
   for (std::size_t number = 1;; ++number) {
     const auto comma = list.find(',');
     auto key = keyOf(list.substr(0, comma));
-    const auto where = "key " + std::to_string(number) + ": expected 16, 24 or 32 bytes, plain or as base64, got ";
-    if (!key) return Error{Code::InvalidArgument, where + "base64 that is none"};
+    const auto where = "key " + std::to_string(number) + ": expected 16, 24 or 32 bytes, raw or base64, got ";
+    if (!key) return Error{Code::InvalidArgument, where + "invalid base64"};
     if (!isKeySize(key->size())) return Error{Code::InvalidArgument, where + std::to_string(key->size()) + " bytes"};
     ring.keys_.push_back(*std::move(key));
     if (comma == std::string_view::npos) return ring;
@@ -122,23 +122,24 @@ std::string KeyRing::seal(std::uint8_t version, std::string_view plain, std::str
 }
 
 Result<std::string> KeyRing::open(std::string_view box, std::string_view authenticated) const {
-  if (box.empty()) return Error{Code::InvalidArgument, "box: expected a version, got nothing"};
+  if (box.empty()) return Error{Code::InvalidArgument, "encrypted message: expected a version, got nothing"};
   const auto version = static_cast<std::uint8_t>(box[0]);
   if (version > kPlainBox)
-    return Error{Code::Unsupported, "box: expected version 0 or 1, got " + std::to_string(version)};
+    return Error{Code::Unsupported, "encrypted message: expected version 0 or 1, got " + std::to_string(version)};
   const auto least = boxOverhead(version);
   if (box.size() < least)
-    return Error{Code::InvalidArgument,
-                 "box: expected at least " + std::to_string(least) + " bytes, got " + std::to_string(box.size())};
+    return Error{Code::InvalidArgument, "encrypted message: expected at least " + std::to_string(least) +
+                                            " bytes, got " + std::to_string(box.size())};
   const auto cipher = box.substr(1 + kNonceSize, box.size() - 1 - kNonceSize - kTagSize);
   for (const auto& key : keys_) {
     std::string plain(cipher);
     std::string tag(box.substr(box.size() - kTagSize));
     if (!crypt(false, key, box.substr(1, kNonceSize), authenticated, plain, tag.data())) continue;
-    if (version == kPaddedBox && !unpad(plain)) return Error{Code::InvalidArgument, "box: expected padding, got none"};
+    if (version == kPaddedBox && !unpad(plain))
+      return Error{Code::InvalidArgument, "encrypted message: invalid padding"};
     return plain;
   }
-  return Error{Code::Unauthenticated, "box: expected one that a key opens, got none such"};
+  return Error{Code::Unauthenticated, "encrypted message: no key in gossip.secret_key can decrypt it"};
 }
 
 }  // namespace sse::gossip

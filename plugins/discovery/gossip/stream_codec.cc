@@ -46,7 +46,7 @@ class StreamParser {
         type_ = static_cast<MessageType>(static_cast<std::uint8_t>(pending_[at_++]));
         if (!isOfStreams(type_))
           return Error{Code::Unsupported,
-                       "stream: expected a type of streams, got " + std::to_string(static_cast<unsigned>(type_))};
+                       "stream: expected a TCP message type, got " + std::to_string(static_cast<unsigned>(type_))};
         expects_ = Expects::Map;
       }
       const auto map = wholeMap();
@@ -162,8 +162,8 @@ std::string boxHeader(std::size_t size) {
 }
 
 Error refusedBox(std::size_t size) {
-  return {Code::TooLarge,
-          "stream: expected a box of at most " + std::to_string(kMaxBox) + " bytes, got " + std::to_string(size)};
+  return {Code::TooLarge, "stream: expected an encrypted message of at most " + std::to_string(kMaxBox) +
+                              " bytes, got " + std::to_string(size)};
 }
 
 bool isType(char byte, MessageType type) { return byte == static_cast<char>(type); }
@@ -222,7 +222,7 @@ class StreamDecoder::Layers {
 
   Result<void> takeLabel() {
     if (buffer_.empty()) return {};
-    const Error refused{Code::PermissionDenied, "stream: expected another label, got none or a different one"};
+    const Error refused{Code::PermissionDenied, "stream: the label is missing or differs from gossip.label"};
     if (buffer_[0] != kLabelByte) {
       if (!settings_.label.empty() && !settings_.skip_inbound_label_check) return refused;
       due_ = Due::First;
@@ -240,12 +240,14 @@ class StreamDecoder::Layers {
   Result<void> takeFirst() {
     if (isType(buffer_[0], MessageType::Encrypt)) {
       if (settings_.keys.empty())
-        return refuse({Code::Unsupported, "stream: expected plain text, as no key is set, got encryption"});
+        return refuse(
+            {Code::Unsupported, "stream: the message is encrypted, but gossip.secret_key is not set on this node"});
       due_ = Due::Box;
       return {};
     }
     if (!settings_.keys.empty() && settings_.verify_incoming)
-      return refuse({Code::Unauthenticated, "stream: expected encryption, got plain text"});
+      return refuse(
+          {Code::Unauthenticated, "stream: the message is not encrypted, but gossip.secret_key is set on this node"});
     due_ = isType(buffer_[0], MessageType::Compress) ? Due::Compress : Due::Message;
     return {};
   }
@@ -269,7 +271,7 @@ class StreamDecoder::Layers {
     const auto size = scanner_.scan(rest);
     if (!size.ok()) return refuse(size.error());
     if (scanner_.least() > kMaxBox)
-      return refuse({Code::TooLarge, "stream: expected fewer compressed bytes, got more than the limit"});
+      return refuse({Code::TooLarge, "stream: the compressed data exceeds the size limit"});
     if (!*size) return std::optional<StreamMessage>();
     const auto packed = compressedBuffer(rest.substr(0, **size));
     if (!packed.ok()) return refuse(packed.error());
@@ -291,15 +293,14 @@ class StreamDecoder::Layers {
       if (!step.ok()) return step;
       message = *std::move(step);
     }
-    if (!decoder.ended())
-      return refuse({Code::InvalidArgument, "stream: expected the end code of compression, got the end"});
+    if (!decoder.ended()) return refuse({Code::InvalidArgument, "stream: the compressed data is truncated"});
     return message;
   }
 
   /// No more can come in a layer that is whole.
   static Step complete(Step step) {
     if (!step.ok() || *step) return step;
-    return Error{Code::InvalidArgument, "stream: expected a whole message, got the end of its layer"};
+    return Error{Code::InvalidArgument, "stream: the message is truncated"};
   }
 
   const WireSettings& settings_;

@@ -70,7 +70,8 @@ void StreamServer::makeWay() {
     return std::pair(!a.second->served(), a.second->number) < std::pair(!b.second->served(), b.second->number);
   };
   const auto& first = *std::min_element(streams_.begin(), streams_.end(), before)->second;
-  if (!first.served()) refuse(first, {Code::LimitReached, "another stream took its place before its answer was out"});
+  if (!first.served())
+    refuse(first, {Code::LimitReached, "closed to make room for another connection before the response was sent"});
   close(first);
 }
 
@@ -100,7 +101,7 @@ void StreamServer::readNext() {
 
 void StreamServer::arm(Stream& stream) {
   stream.timer = loop_.after(timeout_, [this, &stream] {
-    if (!stream.answered) refuse(stream, {Code::Timeout, "the request did not come in time"});
+    if (!stream.answered) refuse(stream, {Code::Timeout, "timed out waiting for the request"});
     close(stream);
   });
 }
@@ -119,7 +120,7 @@ void StreamServer::read(Stream& stream) {
   stream.bytes += size;
   bytes_ += size;
   if (bytes_ > kMaxBytes) {
-    refuse(stream, {Code::LimitReached, "too many bytes in requests that are not whole"});
+    refuse(stream, {Code::LimitReached, "too much data is buffered for incomplete requests"});
     return close(stream);
   }
   take(stream, {buffer.data(), size});

@@ -40,9 +40,7 @@ bool agree(const Versions& ours, const Versions& theirs) {
 Result<void> compatible(const std::vector<Row>& rows, const Versions& ours) {
   for (const auto& row : rows) {
     if (row.state == NodeState::Alive ? agree(ours, row.versions) : understands(ours, row.versions)) continue;
-    return Error{
-        Code::Unsupported,
-        "versions: expected protocol versions that this node shares, got others in the row of \"" + row.name + "\""};
+    return Error{Code::Unsupported, "versions: this node has no protocol version in common with \"" + row.name + "\""};
   }
   return {};
 }

@@ -43,8 +43,8 @@ Result<void> Hosts::configure(Host& host, std::string_view settings_json) {
 
 Result<void> Hosts::start() {
   alive_ = std::make_shared<bool>(true);
-  failures_ = &host_->metrics().counter("sse_hosts_resolve_failures_total", "names that did not resolve, at each try");
-  members_ = &host_->metrics().gauge("sse_hosts_members", "addresses known");
+  failures_ = &host_->metrics().counter("sse_hosts_resolve_failures_total", "failed attempts to resolve a host name");
+  members_ = &host_->metrics().gauge("sse_hosts_members", "addresses known to discovery/hosts");
   for (const auto& peer : peers_) {
     if (!peer.numeric) known_[peer.host] = {};
   }
@@ -93,8 +93,8 @@ void Hosts::noteAnswer(const std::string& name, std::vector<std::string> address
 }
 
 void Hosts::noteFailure(const std::string& name, bool first) {
-  const char* what = known_[name].empty() ? "a host name does not resolve; it is tried again"
-                                          : "a host name no longer resolves; its last answer is kept";
+  const char* what = known_[name].empty() ? "a host name does not resolve; retrying"
+                                          : "a host name no longer resolves; using the last result";
   failures_->add();
   warnings_.tell(*host_, {kUnresolved, what, name});
   if (first) host_->log().write(Level::Warning, kUnresolved, what, {{"host", name}});

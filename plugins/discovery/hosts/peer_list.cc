@@ -30,7 +30,7 @@ Result<Peer> parsePeer(std::string_view entry) {
   Peer peer;
   peer.host = bracketed ? entry.substr(1, close - 1) : entry.substr(0, colon);
   peer.port = parseNumber<std::uint16_t>(entry.substr(colon + 1)).value_or(0);
-  if (peer.port == 0) return bad(entry, "the port is no number from 1 to 65535");
+  if (peer.port == 0) return bad(entry, "the port is not a number from 1 to 65535");
   peer.numeric = isNumeric(peer.host);
   if (bracketed && !peer.numeric) return bad(entry, "no IPv6 address in the brackets");
   if (!peer.numeric && !isHostName(peer.host)) return bad(entry, "the host is neither a name nor an address");

@@ -64,7 +64,7 @@ void Connection::open(const std::string& url, std::function<void()> opened) {
                 [this, made, opened = std::move(opened), opening = std::weak_ptr(opening_)] {
                   if (opening.expired()) return;
                   connection_ = std::move(*made);
-                  if (!connection_) return fail("too many calls wait for a worker");
+                  if (!connection_) return fail("too many calls are waiting for a worker thread");
                   if (PQstatus(connection_.get()) != CONNECTION_OK) return fail(PQerrorMessage(connection_.get()));
                   PQsetnonblocking(connection_.get(), 1);
                   PQsetNoticeProcessor(connection_.get(), [](void*, const char*) {}, nullptr);
@@ -77,7 +77,7 @@ void Connection::run(const std::string& statements, std::function<void(const Row
   done_ = std::move(done);
   watch_.cancel();
   const bool sent = PQsendQuery(connection_.get(), statements.c_str()) == 1 && watch();
-  const std::string why = sent ? "no answer within 30 s" : PQerrorMessage(connection_.get());
+  const std::string why = sent ? "no response within 30 s" : PQerrorMessage(connection_.get());
   patience_ = host_.loop().after(sent ? kPatience : Duration(0), [this, why] { fail(why); });
 }
 

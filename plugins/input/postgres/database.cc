@@ -6,7 +6,7 @@ namespace sse::postgres {
 namespace {
 
 constexpr const char* kAway = "postgres-away";
-constexpr const char* kPooled = "notifications do not arrive, as behind PgBouncer in transaction mode";
+constexpr const char* kPooled = "notifications are not arriving, which is typical of PgBouncer in transaction mode";
 constexpr Duration kReconnect{1'000};
 constexpr Duration kNotificationWay{500};
 constexpr Duration kLastWords{500};
@@ -17,7 +17,7 @@ Database::Database(Host& host, Url url)
     : host_(host),
       url_(std::move(url)),
       statements_(host.node().name + " " + std::string(text(host.node().tag)), url_.schema()),
-      connected_(host.metrics().gauge("sse_postgres_connected", "1 while the node has a connection to the database")),
+      connected_(host.metrics().gauge("sse_postgres_connected", "1 while the node is connected to the database")),
       connection_(host, {[this](const std::string& why) { failed(url_.mask(why)); },
                          [this] { probing_ ? begin(true) : reader_.wake(); }}),
       probe_(host, {[this](const std::string&) { poll(kPooled); }}),
@@ -39,7 +39,7 @@ void Database::connect() {
 }
 
 void Database::greeted(const Rows& rows) {
-  if (rows.isTrue(0, "prepares")) return poll("transactions may be prepared here, and such a one must not notify");
+  if (rows.isTrue(0, "prepares")) return poll("prepared transactions are enabled, and they cannot use NOTIFY");
   rows.text(0, "process") == connection_.process() ? begin(true) : probe();
 }
 
@@ -59,7 +59,7 @@ void Database::endProbe() {
 }
 
 void Database::poll(const std::string& why) {
-  host_.log().write(Level::Info, "postgres-polling", why + ": polling every 100 ms");
+  host_.log().write(Level::Info, "postgres-polling", why + "; polling every 100 ms instead");
   begin(false);
 }
 
@@ -74,14 +74,14 @@ void Database::begin(bool notified) {
 void Database::recovered() {
   if (std::exchange(problem_, {}).empty()) return;
   warnings_.clear();
-  host_.log().write(Level::Info, "postgres-back", "the database can be read again");
+  host_.log().write(Level::Info, "postgres-back", "the database is available again");
 }
 
 void Database::failed(const std::string& why) {
   endProbe();
   reader_.interrupt();
   connected_.set(0);
-  const auto text = "the database cannot be read, and its events wait there: " + why;
+  const auto text = "cannot read from the database; events remain queued in the outbox table: " + why;
   if (std::exchange(problem_, why) != why) host_.log().write(Level::Warning, kAway, text);
   warnings_.tell(host_, {kAway, text, ""});
   timer_ = host_.loop().after(kReconnect, [this] { connect(); });

@@ -13,7 +13,7 @@ Inspector::Inspector(Host& host)
                                              [&](const Identity& id) { return text(id.origin) == epoch; });
                 }),
       split_(host.metrics().gauge("sse_postgres_split",
-                                  "1 while nodes that are not connected to each other use the same outbox table")),
+                                  "1 while nodes that are not connected to each other use the same outbox")),
       log_changed_(
           host.bus().subscribe<LogChanged>([this](const LogChanged& message) { detector_.followLog(message.log); })),
       link_changed_(host.bus().subscribe<LinkChanged>([this](const LinkChanged& message) {
@@ -23,11 +23,12 @@ Inspector::Inspector(Host& host)
 void Inspector::report(const Rows& found) {
   checkHolder(found);
   warn(found.isTrue(0, "old"), "postgres-old-tables",
-       "run the new postgres.sql in this database, also while nodes read: then sse_publish stays fast under an old "
-       "snapshot, and works in prepared transactions and from its owner's schema");
+       "the tables were created by an earlier release; run the new postgres.sql in this database (nodes can keep "
+       "running), so that sse_publish stays fast under an old snapshot, and works in prepared transactions and from "
+       "its owner's schema");
   warn(found.isTrue(0, "hides"), "postgres-row-security",
-       "row security may hide rows of sse_events from this node, and these wait; give its role all rows: "
-       "CREATE POLICY nodes ON sse_events TO its_role USING (true)");
+       "row-level security may hide rows of sse_events from this node, and hidden rows are not published; give the "
+       "node's role access to all rows: CREATE POLICY nodes ON sse_events TO its_role USING (true)");
   warn(found.has(0, "roles"), "postgres-open",
        "these roles can publish on every channel, or read or change events: " + found.text(0, "roles") +
            "; unless they need that, run: " + found.text(0, "revoke"));
@@ -47,7 +48,7 @@ void Inspector::checkHolder(const Rows& found) {
 
 void Inspector::reportKept(bool kept) {
   warn(kept, "postgres-keeps",
-       "this node reaches none of its peers, so published rows stay in sse_events until another node has them");
+       "this node cannot reach any of its peers, so published rows stay in sse_events until another node has them");
 }
 
 void Inspector::warn(bool holds, const char* id, std::string_view text) {

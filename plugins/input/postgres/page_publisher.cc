@@ -10,7 +10,7 @@ namespace sse::postgres {
 namespace {
 
 constexpr const char* kWaits = "postgres-waits";
-constexpr const char* kRowsHelp = "rows of the table, by what became of them";
+constexpr const char* kRowsHelp = "outbox rows processed, by outcome";
 
 /// Of two ids such as `12-0a1b2c3d`. False if their epochs differ, as nobody can tell then.
 bool isLater(std::string_view id, std::string_view other) {
@@ -112,7 +112,7 @@ bool PagePublisher::reopenOvertakenValues() {
 
 void PagePublisher::end() {
   if (!std::ranges::all_of(rows_, &Row::settled)) {
-    const auto text = "rows wait in the database until the node takes them: " + problem_;
+    const auto text = "rows are queued in the database, because the node cannot publish them yet: " + problem_;
     if (!std::exchange(warned_, true)) host_.log().write(Level::Warning, kWaits, text);
     warnings_.tell(host_, {kWaits, text, ""});
     timer_ = host_.loop().after(kAgain, [this] { offer(); });
@@ -128,7 +128,7 @@ void PagePublisher::reportRejected() {
   constexpr const char* kRejected = "postgres-refused";
   constexpr std::chrono::minutes kLogInterval{1};
   refused_.add(page_.refused.size());
-  const auto text = "a row cannot be published, and moves to sse_refused: " + page_.refused.begin()->second;
+  const auto text = "a row cannot be published and is being moved to sse_refused: " + page_.refused.begin()->second;
   host_.bus().publish(Warned{kRejected, text, ""});
   unlogged_rejections_ += page_.refused.size();
   const auto now = host_.loop().now();

@@ -20,10 +20,11 @@ Reader::Reader(Host& host, Connection& connection, const Statements& statements)
               step();
             }),
       inspector_(host),
-      reading_(host.metrics().gauge("sse_postgres_reading", "1 on the node that reads the table")),
-      lag_(
-          host.metrics().gauge("sse_postgres_lag_seconds", "age of the first row of the page that is being published")),
-      kept_(host.metrics().gauge("sse_postgres_kept_rows", "published rows that stay, as the node reaches no peer")),
+      reading_(host.metrics().gauge("sse_postgres_reading", "1 on the node that reads the outbox table")),
+      lag_(host.metrics().gauge("sse_postgres_lag_seconds",
+                                "age of the first row in the batch that is being published")),
+      kept_(host.metrics().gauge("sse_postgres_kept_rows",
+                                 "published rows that remain in the table because the node cannot reach any peer")),
       reach_changed_(host.bus().subscribe<ReachChanged>([this](const ReachChanged& message) {
         cut_off_ = message.cut_off;
         step();
@@ -102,9 +103,9 @@ void Reader::takeLease() {
     if (!rows.isTrue(0, "taken")) return step();
     if (rows.isTrue(0, "restored")) {
       host_.log().write(Level::Warning, "postgres-restored",
-                        "the tables come from a dump: all their rows count as new");
+                        "the tables were restored from a dump, so all of their rows will be published as new");
     }
-    host_.log().write(Level::Info, "postgres-reading", "this node reads the table of events");
+    host_.log().write(Level::Info, "postgres-reading", "this node is now reading the outbox table");
     hold(true);
     wake();
   });
@@ -112,9 +113,10 @@ void Reader::takeLease() {
 
 void Reader::repairOffset() {
   connection_.run(statements_.repairOffset(), [this](const Rows&) {
-    const Warned warned{"postgres-emptied",
-                        "sse_offset was emptied, and has its row again; events that waited in sse_events may be gone",
-                        ""};
+    const Warned warned{
+        "postgres-emptied",
+        "sse_offset was emptied, and its row has been recreated; events that were queued in sse_events may be lost",
+        ""};
     host_.log().write(Level::Warning, warned.id, warned.text);
     host_.bus().publish(warned);
     step();

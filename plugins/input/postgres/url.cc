@@ -67,7 +67,7 @@ Result<Url> Url::parse(std::string_view written) {
   }
   const auto port = settingOf(url.text_, "port");
   if (!port || written.empty()) {
-    return refusal("expected postgresql://user:password@host:5432/database, or key=value pairs of libpq" +
+    return refusal("expected postgresql://user:password@host:5432/database, or libpq key=value pairs" +
                    std::string(kEscapes));
   }
   if (port->find_first_not_of("0123456789, +") != kNone) {
@@ -111,8 +111,8 @@ Result<void> Url::readQuery(std::string_view query) {
     if (name == "ssl" && value != "true") parameter = "sslmode=" + (value == "false" ? "disable" : value);
     if (!settingOf("postgresql:///?" + parameter, "")) {
       const bool secret = behind_password || !suspects_.empty();
-      return refusal(secret ? "libpq cannot read one of the parameters" + std::string(kEscapes)
-                            : "libpq cannot read the parameter \"" + name + "\"; correct it, or leave it out");
+      return refusal(secret ? "libpq cannot parse one of the parameters" + std::string(kEscapes)
+                            : "libpq cannot parse the parameter \"" + name + "\"; correct or remove it");
     }
     behind_password = behind_password || name.ends_with("password");
     text_ += separator + parameter;

@@ -62,7 +62,7 @@ std::optional<Reply> outOfTurn(const Producer& producer, const Stream& stream, c
   const Producer known{producer.name, numberIn(place.substr(0, blank)).value_or(0),
                        numberIn(place.substr(std::min(blank + 1, place.size()))).value_or(0)};
   if (!place.empty() && producer.epoch < known.epoch) {
-    return refusal(403, "Producer-Epoch: a later one has taken over",
+    return refusal(403, "Producer-Epoch: a producer with a later epoch has taken over",
                    {{"Producer-Epoch", std::to_string(known.epoch)}});
   }
   if (!place.empty() && producer.epoch > known.epoch) {
@@ -72,7 +72,7 @@ std::optional<Reply> outOfTurn(const Producer& producer, const Stream& stream, c
   if (producer.seq == expected) return std::nullopt;
   if (producer.seq < expected) return reply(204, known.tell(endHeaders(stream.last(tail), stream.era, false)));
   return refusal(
-      409, "Producer-Seq: requests before it are missing",
+      409, "Producer-Seq: earlier sequence numbers are missing",
       {{"Producer-Expected-Seq", std::to_string(expected)}, {"Producer-Received-Seq", std::to_string(producer.seq)}});
 }
 
@@ -87,12 +87,12 @@ Next appendTo(const Appending& post, Stream& stream, const Tail& tail) {
   if (tail.ended) return toClosed(post, stream, endHeaders(stream.last(tail), stream.era, true));
   const bool has_event = !post.body.empty();
   if (has_event && !stream.hasType(post.type))
-    return refusal(409, "Content-Type: expected the stream's, " + stream.type);
+    return refusal(409, "Content-Type: expected the stream's content type, " + stream.type);
   if (auto answer = outOfTurn(post.producer, stream, tail)) return *std::move(answer);
   if (post.seq && !stream.seq.empty() && *post.seq <= stream.seq)
-    return refusal(409, "Stream-Seq: expected a greater one than the last");
+    return refusal(409, "Stream-Seq: must be greater than the previous value");
   if (has_event && stream.isJson() && !post.hasMessages()) {
-    return refusal(400, "body: expected JSON, and no empty array");
+    return refusal(400, "body: expected JSON other than an empty array");
   }
   const auto& producer = post.producer;
   if (post.seq) stream.seq = *post.seq;
@@ -126,8 +126,9 @@ Next append(const ProtocolRequest& request, const std::string& channel, const Li
   post.json = {request.is_json};
   if (has(request, "Stream-Seq")) post.seq = request.header("Stream-Seq");
   if (post.seq && post.seq->size() > kLongestName) return refusal(400, "Stream-Seq: expected at most 256 bytes");
-  if (post.body.empty() && !post.closes) return refusal(400, "body: expected one, or Stream-Closed: true");
-  if (!post.body.empty() && post.type.empty()) return refusal(400, "Content-Type: expected the stream's");
+  if (post.body.empty() && !post.closes) return refusal(400, "body: required unless Stream-Closed is true");
+  if (!post.body.empty() && post.type.empty())
+    return refusal(400, "Content-Type: required, and must match the stream's content type");
   const auto right = post.body.empty() ? Action::End : Action::Publish;
   return Change{channel, {right}, [post = std::move(kept)](const Tail& tail) {
                   auto stream = Stream::of(tail);

@@ -43,7 +43,7 @@ Result<void> readTimes(const ProtocolRequest& request, Stream& stream) {
   if (!has(request, "Stream-TTL")) return {};
   const auto seconds = numberIn(request.header("Stream-TTL"));
   if (!seconds) return invalid("Stream-TTL: expected a whole number of seconds");
-  if (!stream.expires.empty()) return invalid("Stream-TTL: expected it or Stream-Expires-At, got both");
+  if (!stream.expires.empty()) return invalid("Stream-TTL: cannot be combined with Stream-Expires-At");
   stream.ttl_s = static_cast<std::int64_t>(*seconds);
   return {};
 }
@@ -52,14 +52,14 @@ Result<void> readFork(const ProtocolRequest& request, Creation& creation) {
   const bool cut = has(request, "Stream-Fork-Sub-Offset");
   if (!has(request, "Stream-Forked-From")) {
     if (!cut && !has(request, "Stream-Fork-Offset")) return {};
-    return invalid("Stream-Forked-From: expected it beside the offset of a fork");
+    return invalid("Stream-Forked-From: required when a fork offset is specified");
   }
   const auto source = channelOf(request.header("Stream-Forked-From"));
   if (!source) return invalid("Stream-Forked-From: expected a path such as /v1/stream/NAME");
   creation.stream.source = *source;
   if (const auto offset = request.header("Stream-Fork-Offset"); !offset.empty()) {
     creation.offset = offset == "-1" ? Offset() : Offset::parse(offset);
-    if (!creation.offset) return invalid("Stream-Fork-Offset: expected an offset of the source");
+    if (!creation.offset) return invalid("Stream-Fork-Offset: expected an offset in the source stream");
   }
   const auto sub = cut ? numberIn(request.header("Stream-Fork-Sub-Offset")) : 0;
   if (!sub) return invalid("Stream-Fork-Sub-Offset: expected a whole number");
@@ -75,7 +75,7 @@ Result<void> checkLife(const Stream& stream, Duration keeps) {
     return {};
   return invalid(
       std::string(expires ? "Stream-Expires-At" : "Stream-TTL") + ": expected at most " + std::to_string(seconds) +
-      " s from now, as this node keeps nothing for longer: see max_age of its transport, or durable.max_age");
+      " s from now, which is this node's retention limit; see the transport's max_age option, or durable.max_age");
 }
 
 /// The stream's first event: a fork's part of the source's next one, and the body. Code::InvalidArgument: bad JSON.
@@ -135,14 +135,15 @@ Change createAs(const SharedCreation& creation, std::vector<Action> rights, bool
   return {creation->channel, std::move(rights), [creation, ready](const Tail& tail) -> Next {
             if (!tail.exists && !tail.taken) return ready ? make(creation, tail) : takeSource(creation);
             const auto stream = Stream::of(tail);
-            if (!stream) return refusal(409, "stream: its name is that of a channel with other events");
+            if (!stream) return refusal(409, "stream: its name is already used by a channel with other events");
             if (!stream->lives()) {
               return whenDead(creation->channel, tail, [creation, ready](int status) -> Next {
-                if (status == 410) return refusal(409, "stream: its name is in use for as long as it has forks");
+                if (status == 410) return refusal(409, "stream: its name cannot be reused while it has forks");
                 return createAs(creation, {}, ready);
               });
             }
-            if (!isSame(*creation, *stream, tail.ended)) return refusal(409, "stream: it exists with other terms");
+            if (!isSame(*creation, *stream, tail.ended))
+              return refusal(409, "stream: it already exists with a different configuration");
             return created(creation, false, tail.first, *stream,
                            endHeaders(stream->last(tail), stream->era, tail.ended));
           }};
@@ -150,7 +151,7 @@ Change createAs(const SharedCreation& creation, std::vector<Action> rights, bool
 
 /// Gives the fork a copy of the first bytes or messages of the source's next event.
 Next takePrefix(Creation fork, const Found& found) {
-  if (found.lost) return refusal(410, "Stream-Fork-Offset: the source's events there are not kept any more");
+  if (found.lost) return refusal(410, "Stream-Fork-Offset: the source's events at this offset are no longer retained");
   const auto sub = fork.stream.sub;
   const auto next = found.events.empty() ? std::string_view() : found.events.front().data;
   const auto prefix = fork.stream.isJson() ? firstMessages(messagesOf(next), sub) : next.substr(0, sub);
@@ -163,28 +164,31 @@ Next takePrefix(Creation fork, const Found& found) {
 
 Next inherit(Creation fork, const Stream& source, const Tail& tail) {
   auto& stream = fork.stream;
-  if (!stream.type.empty() && !source.hasType(stream.type)) return refusal(409, "Content-Type: expected the source's");
+  if (!stream.type.empty() && !source.hasType(stream.type))
+    return refusal(409, "Content-Type: must match the source stream's content type");
   if (stream.type.empty()) stream.type = source.type;
   fork.source_first = tail.first;
   if (!stream.ttl_s && stream.expires.empty())
     std::tie(stream.ttl_s, stream.expires) = std::tie(source.ttl_s, source.expires);
   stream.at = fork.offset ? fork.offset->number : source.last(tail);
   if (stream.at > source.last(tail) || (fork.offset && !source.era.has(*fork.offset))) {
-    return refusal(400, "Stream-Fork-Offset: expected an offset of the source");
+    return refusal(400, "Stream-Fork-Offset: expected an offset in the source stream");
   }
   if (fork.offset && !source.knows(*fork.offset, tail)) {
-    return refusal(410, "Stream-Fork-Offset: the source's events there are not kept any more");
+    return refusal(410, "Stream-Fork-Offset: the source's events at this offset are no longer retained");
   }
   const auto all = source.stretches(stream.source, tail, 0);
   auto rest = source.stretches(stream.source, tail, stream.at);
-  if (!all || !rest) return refusal(410, "Stream-Forked-From: its beginning is not kept any more");
+  if (!all || !rest)
+    return refusal(410, "Stream-Forked-From: the beginning of the source stream is no longer retained");
   for (auto stretch : *all) {
     stretch.last = std::min(stretch.last, stream.at);
     if (stretch.after < stretch.last) fork.inherited.push_back(std::move(stretch));
   }
   // A source that the release abd4bb8 has written last does not say how deep it is.
   stream.depth = std::max(source.depth + 1, fork.inherited.size());
-  if (stream.depth > kMostSources) return refusal(400, "Stream-Forked-From: expected at most 32 forks of forks");
+  if (stream.depth > kMostSources)
+    return refusal(400, "Stream-Forked-From: forks can be nested at most 32 levels deep");
   if (stream.sub == 0) return createAs(std::make_shared<const Creation>(std::move(fork)), {}, true);
   return Reading{*std::move(rest), {}, [fork](const Found& found) { return takePrefix(fork, found); }};
 }

@@ -30,7 +30,7 @@ class Durable final : public ChannelProtocol {
 
   Next answer(const ProtocolRequest& request) override {
     const auto channel = channelOf(request.path);
-    if (!channel) return refusal(404, "path: expected /v1/stream/NAME; subscriptions below __ds are not offered");
+    if (!channel) return refusal(404, "path: expected /v1/stream/NAME; subscriptions under __ds are not supported");
     if (request.method == "GET") return read(request, *channel, limits_);
     if (request.method == "POST") return append(request, *channel, limits_);
     if (request.method == "PUT") return create(request, *channel, limits_);

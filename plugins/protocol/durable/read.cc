@@ -56,7 +56,7 @@ Result<void> readQuery(std::string_view query, ReadParams& params) {
   params.live = live == "long-poll" ? Live::LongPoll : live == "sse" ? Live::Events : Live::No;
   if (params.live == Live::No && !live.empty() && live != "false") return invalid("live: expected long-poll or sse");
   if (offsets.empty() && params.live == Live::No) return {};
-  if (offsets.size() != 1) return invalid("offset: expected one");
+  if (offsets.size() != 1) return invalid("offset: expected exactly one offset parameter");
   if (offsets[0] != "-1") params.offset = Offset::parse(offsets[0]);
   if (!params.offset && offsets[0] != "now") return invalid("offset: expected -1, now, or a Stream-Next-Offset");
   return {};
@@ -238,9 +238,9 @@ Next readFrom(const SharedParams& params, const Stream& stream, const Tail& tail
   const Reader reader{params, stream, tail.first, offset.number, tail.ended};
   const bool known = stream.knows(offset, tail);
   const auto stretches = known ? stream.stretches(params->channel, tail, offset.number) : std::nullopt;
-  auto gone = refusal(410, "offset: the events behind it are not kept any more");
+  auto gone = refusal(410, "offset: the events after this offset are no longer retained");
   if (!stretches) return gone;
-  if (offset.number > last) return refusal(400, "offset: it is beyond the stream's end");
+  if (offset.number > last) return refusal(400, "offset: beyond the end of the stream");
   const auto then = [reader, stretches, last, gone](const Found& found) -> Next {
     if (found.events.empty() && found.lost) return gone;
     if (found.events.empty() && found.gone) return absent(404);

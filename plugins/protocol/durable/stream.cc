@@ -278,8 +278,8 @@ HeaderLines endHeaders(std::uint64_t last, const Era& era, bool closed) {
 }
 
 Next absent(int status) {
-  return refusal(status,
-                 status == 404 ? "stream: there is none of that name" : "stream: it is gone, and kept for its forks");
+  return refusal(status, status == 404 ? "stream: not found"
+                                       : "stream: it was deleted or has expired, and is retained only for its forks");
 }
 
 bool JsonCheck::accepts(std::string_view body) const {

@@ -120,7 +120,7 @@ class UnreadPatterns {
       if (told_.size() == kMost || !told_.insert(shown).second) return;
     }
     host.log().write(Level::Warning, "mercure-pattern-unread",
-                     "a token names topics by a pattern that this hub cannot read, and that gives no right",
+                     "a token contains a topic pattern that this hub cannot parse; that pattern grants no permission",
                      {{"pattern", shown}, {"reason", error.text}});
   }
 
@@ -204,7 +204,7 @@ Result<std::optional<Grants>> readClaim(const Json& claim, const TokenTerms& ter
 Result<std::vector<Selector>> readTopics(const Json& detail, const TokenTerms& terms) {
   const auto topics = detail.find("topics");
   if (topics == detail.end() || !topics->is_array() || topics->empty()) {
-    return bad("authorization_details: expected topics, a list that is not empty");
+    return bad("authorization_details: topics: expected a non-empty list");
   }
   std::vector<Selector> selectors;
   for (const auto& topic : *topics) {
@@ -235,7 +235,7 @@ Result<void> addDetail(const Json& detail, const TokenTerms& terms, Grants& gran
   const auto actions = detail.value("actions", Json());
   const auto is_text = [](const Json& action) { return action.is_string(); };
   if (!actions.is_array() || actions.empty() || !std::all_of(actions.begin(), actions.end(), is_text)) {
-    return bad("authorization_details: expected actions, a list of texts that is not empty");
+    return bad("authorization_details: actions: expected a non-empty list of strings");
   }
   const auto topics = readTopics(detail, terms);
   if (!topics) return topics.error();
@@ -264,7 +264,7 @@ bool isFor(const Json& claims, const std::vector<std::string>& audience) {
 
 Result<std::optional<Grants>> readDetails(const Json& claims, const TokenTerms& terms) {
   if (!isAccessToken(terms.type)) return bad("typ: expected at+jwt");
-  if (!claims.contains("exp")) return bad("exp: expected one");
+  if (!claims.contains("exp")) return bad("exp: this claim is required");
   if (!isFor(claims, terms.audience)) return bad("aud: expected " + terms.audience.front());
   Grants grants;
   const auto* details = memberOf(claims, "authorization_details");
@@ -361,8 +361,8 @@ class Readable final : public ChannelSet {
 
 /// What is wrong with an id that a publisher has chosen; empty: nothing.
 std::string idProblem(std::string_view id) {
-  if (!isVisible(id)) return "id: expected UTF-8 without control characters and invisible ones";
-  if (id.front() == '#') return "id: expected none that begins with #";
+  if (!isVisible(id)) return "id: expected UTF-8 without control or invisible characters";
+  if (id.front() == '#') return "id: must not start with #";
   return id == "earliest" ? "id: earliest is reserved" : "";
 }
 
@@ -381,7 +381,7 @@ Result<void> readUpdate(const Fields& fields, Publication& update) {
     if (isId(*id)) update.id = *id;
   }
   if (const auto* type = fields.find("type"); type != nullptr) {
-    if (*type == "mercure") return Error{Code::InvalidArgument, "type: mercure is for events of the hub itself"};
+    if (*type == "mercure") return Error{Code::InvalidArgument, "type: mercure is reserved for the hub's own events"};
     if (!isVisible(*type)) return Error{Code::InvalidArgument, "type: expected no control characters"};
     update.event = *type;
   }
@@ -506,7 +506,8 @@ class Mercure final : public Protocol {
     auto verified = grantsOf(request);
     if (auto* reply = std::get_if<Reply>(&verified)) return std::move(*reply);
     if (request.caller.by_cookie && request.header("Origin").empty() && request.header("Referer").empty()) {
-      return unauthorized(request, 403, "invalid_request", "Origin: expected one with a cookie");
+      return unauthorized(request, 403, "invalid_request",
+                          "Origin: this header or Referer is required when the token is sent in a cookie");
     }
     Fields fields;
     fields.add(request.body);
@@ -523,7 +524,7 @@ class Mercure final : public Protocol {
     const auto& grants = std::get<std::optional<Grants>>(verified);
     if (const auto* topic = grants ? grants->refused(update.channels) : nullptr) {
       return unauthorized(request, 403, "insufficient_scope",
-                          "the token does not allow to publish to the topic \"" + *topic + "\"");
+                          "the token does not allow publishing to the topic \"" + *topic + "\"");
     }
     update.judged = grants.has_value();
     update.reply = [own = update.id](const Result<std::string>& id) {
@@ -536,7 +537,7 @@ class Mercure final : public Protocol {
     const auto accept = request.header("Accept");
     const auto takes = [accept](const char* type) { return accept.find(type) != std::string_view::npos; };
     if (!accept.empty() && !takes("text/event-stream") && !takes("text/*") && !takes("*/*")) {
-      return problem(406, "Accept: expected text/event-stream, which is all that this path has");
+      return problem(406, "Accept: this path serves only text/event-stream");
     }
     auto verified = grantsOf(request);
     if (auto* reply = std::get_if<Reply>(&verified)) return std::move(*reply);
@@ -581,7 +582,7 @@ class Mercure final : public Protocol {
     const bool known = request.path.starts_with(kSubscriptions) && (below.empty() || below.front() == '/');
     if (!known || !subscriptions_) {
       return problem(404, "path: expected " + std::string(kHub) +
-                              (known ? "; mercure.subscriptions lets the hub list its subscriptions" : ""));
+                              (known ? "; to enable the subscription API, set mercure.subscriptions" : ""));
     }
     if (request.method != "GET" && request.method != "HEAD") return problem(405, "method: expected GET");
     if (request.caller.kind == Caller::Kind::Nobody) return unauthorized(request, 401, "", "expected a token");
@@ -589,7 +590,7 @@ class Mercure final : public Protocol {
     if (auto* reply = std::get_if<Reply>(&verified)) return std::move(*reply);
     const auto& grants = std::get<std::optional<Grants>>(verified);
     if (!grants || !anyMatches(grants->subscribe, request.path)) {
-      return unauthorized(request, 403, "insufficient_scope", "the token does not allow to subscribe to this path");
+      return unauthorized(request, 403, "insufficient_scope", "the token does not allow subscribing to this path");
     }
     const auto present = host_->present(collectionOf(request.path), kMostListed);
     const auto document = documentOf(request.path, present.clients);

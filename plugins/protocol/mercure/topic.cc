@@ -99,10 +99,10 @@ bool isReserved(std::string_view topic) {
 
 std::string topicProblem(std::string_view topic) {
   if (topic.empty() || !isVisible(topic)) {
-    return "topic: expected UTF-8 without control characters and invisible ones";
+    return "topic: expected UTF-8 without control or invisible characters";
   }
-  if (topic == "*") return "topic: * stands for every topic; publish to the topics themselves";
-  if (isReserved(topic)) return "topic: only the hub itself publishes below " + std::string(kHub);
+  if (topic == "*") return "topic: * matches every topic and cannot be published to; name the topics instead";
+  if (isReserved(topic)) return "topic: only the hub can publish to topics under " + std::string(kHub);
   return {};
 }
 

@@ -7,7 +7,7 @@
 namespace sse::nats {
 namespace {
 
-constexpr const char* kMissing = "messages of the consumer are missing";
+constexpr const char* kMissing = "the JetStream consumer missed messages";
 
 /// How many messages the consumer has sent, as its heartbeat tells; 0: this is no heartbeat.
 std::uint64_t sentBy(const Message& message) {

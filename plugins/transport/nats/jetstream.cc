@@ -43,7 +43,7 @@ enum : int {
 constexpr std::string_view kPassing[] = {"store is closed", "snapshot in progress"};
 
 Error errorOf(const Json& error) {
-  const auto text = error.value("description", std::string("an error without a text"));
+  const auto text = error.value("description", std::string("an error without a description"));
   switch (error.value("err_code", 0)) {
     case kNoMessage:
     case kNoStream: return {Code::NotFound, text};
@@ -65,9 +65,9 @@ Error errorOf(const Json& error) {
 
 /// The answer's JSON, or the error that it tells.
 Result<Json> read(const Message& answer) {
-  if (answer.status() == "503") return Error{Code::Unavailable, "no server answers for JetStream or for the stream"};
+  if (answer.status() == "503") return Error{Code::Unavailable, "no server responds for JetStream or for the stream"};
   auto json = Json::parse(answer.data(), nullptr, false);
-  if (!json.is_object()) return Error{Code::Unavailable, "expected an answer of JetStream, got something else"};
+  if (!json.is_object()) return Error{Code::Unavailable, "expected a JSON response from JetStream, got something else"};
   if (const auto error = json.find("error"); error != json.end() && error->is_object()) return errorOf(*error);
   return json;
 }
@@ -80,7 +80,7 @@ auto reading(const Message& answer, Read what) -> Result<decltype(what(Json()))>
   try {
     return what(*json);
   } catch (const Json::exception& problem) {
-    return Error{Code::Unavailable, std::string("an answer of JetStream: ") + problem.what()};
+    return Error{Code::Unavailable, std::string("invalid JetStream response: ") + problem.what()};
   }
 }
 
@@ -243,13 +243,13 @@ std::string resized(const StreamState& stream, std::uint64_t max_bytes) {
 }
 
 Result<void> checkValueStream(const StreamState& stream) {
-  if (!stream.led) return Error{Code::Unavailable, "the stream of values has no leader"};
+  if (!stream.led) return Error{Code::Unavailable, "the values stream has no leader"};
   const auto is = Json::parse(stream.config);
   const auto wanted = Json::parse(newValueStream(is.value("name", ""), 1, 0));
   for (const std::string key : {"subjects", "retention", "discard", "max_age", "max_msgs_per_subject"}) {
     const auto value = is.value(key, Json());
     if (value == wanted.at(key)) continue;
-    return invalid("the stream of values: " + key + ": expected " + wanted.at(key).dump() + ", got " + value.dump());
+    return invalid("the values stream: " + key + ": expected " + wanted.at(key).dump() + ", got " + value.dump());
   }
   return {};
 }

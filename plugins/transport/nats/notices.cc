@@ -62,7 +62,7 @@ bool Notices::forbidden(std::string_view text) {
   // The number of the subscription may follow.
   const std::string refusal(text.substr(0, place + subject.size()));
   if (!refusals_.insert_or_assign(refusal, host_.loop().now()).second) return true;
-  const std::string problem = "presence is not known on all nodes: the login lacks a right";
+  const std::string problem = "presence is not shared between nodes, because the NATS user lacks a permission";
   host_.log().write(Level::Warning, kRefused, problem, {{"what", refusal}});
   warnings_.tell(host_, {kRefused, problem + ": " + refusal, refusal});
   return true;

@@ -41,7 +41,7 @@ Result<std::string> serverOf(const std::string& text) {
   for (const auto scheme : {kPlain, kTls}) place.remove_prefix(place.starts_with(scheme) ? scheme.size() : 0);
   Url url{.port = 4222};
   if (!takeHostAndPort(place, url))
-    return invalid("nats.servers: expected host:port, as \"nats-1:4222\", got \"" + text + "\"");
+    return invalid("nats.servers: expected host:port, such as \"nats-1:4222\", got \"" + text + "\"");
   const auto host = url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]";
   return std::string(kPlain) + host + ":" + std::to_string(url.port);
 }
@@ -55,7 +55,7 @@ Result<void> checkStreamName(const std::string& name) {
 /// The host reads the files as it does for its own connections, so it says what is wrong with them.
 Result<void> checkTexts(Host& host, const Access& access) {
   if (!access.credentials.empty() && access.credentials.find("BEGIN USER NKEY SEED") == std::string::npos)
-    return invalid("nats.credentials: expected the text of a .creds file, with a JWT and a seed, got another one");
+    return invalid("nats.credentials: expected the contents of a .creds file, with a JWT and a seed");
   if (!access.tls) return {};
   const auto client = host.tlsClient({.options = "nats",
                                       .ca_file = access.ca_file,
@@ -123,7 +123,8 @@ std::uint64_t readAtStart(const StreamState& stream, Layout layout) {
 const char* adviceOn(const std::string& why) {
   if (why.find("storage") != std::string::npos) return ". See nats.max_bytes";
   if (why.find("overlap") == std::string::npos) return "";
-  return ". If that was made with another nats.pack, set the same here, or choose a new nats.stream";
+  return ". If the existing stream was created with a different nats.pack, use the same value here, or choose a new "
+         "nats.stream";
 }
 
 Duration pauseBeforeConnecting() {
@@ -165,7 +166,7 @@ class Nats final : public Transport {
     Clock::time_point at;
   };
   static constexpr auto kNever = Clock::time_point::max();
-  static constexpr const char* kNoQuorum = "the server has lost the others that have the stream";
+  static constexpr const char* kNoQuorum = "the NATS server has lost contact with the stream's other replicas";
 
   void connect();
   void opened(std::shared_ptr<Connection> connection);
@@ -286,12 +287,13 @@ void Nats::stop() {
 
 Readiness Nats::ready() const {
   if (started_) return {};
-  return {false, problem_.empty() ? "the newest events are being read" : problem_};
+  return {false, problem_.empty() ? "reading the newest events" : problem_};
 }
 
 void Nats::connect() {
   using Opened = Result<std::shared_ptr<Connection>>;
-  const auto outcome = std::make_shared<Opened>(Error{Code::Unavailable, "too many calls wait for a worker thread"});
+  const auto outcome =
+      std::make_shared<Opened>(Error{Code::Unavailable, "too many calls are waiting for a worker thread"});
   host_->offload([access = access_, outcome] { *outcome = Connection::open(access); },
                  [this, alive = std::weak_ptr<bool>(alive_), outcome] {
                    if (alive.expired()) return;
@@ -319,7 +321,7 @@ void Nats::follow(const StreamState& stream) {
       [this](const Message& answer) {
         health_.followed(host_->loop().now());
         const auto pending = readPending(answer);
-        if (!pending) return fail("the stream cannot be followed: " + pending.error().text);
+        if (!pending) return fail("cannot consume the stream: " + pending.error().text);
         if (*pending == 0) becomeCurrent();
       });
 }
@@ -375,7 +377,8 @@ void Nats::recognise(std::uint64_t ticket, std::uint64_t number) {
   ask("STREAM.MSG.GET", messageAt(number), [this, ticket, number](const Message& answer) {
     const auto first = readFound(answer);
     if (first && !hasContent(first->message, outbox_->idempotency(ticket))) {
-      outbox_->refused(ticket, {Code::Conflict, "the key has another content"}, host_->loop().now());
+      outbox_->refused(ticket, {Code::Conflict, "the idempotency key was already used for a different event"},
+                       host_->loop().now());
     } else {
       outbox_->stored(ticket, idOf(number), true);
     }
@@ -440,7 +443,7 @@ void Nats::checked(const Result<StreamState>& stream) {
 void Nats::findMissing() {
   ask("STREAM.MSG.GET", nextOf(terms_.name + ".>", feed_->last().number + 1), [this](const Message& answer) {
     const auto found = readFound(answer);
-    if (found && found->number > feed_->last().number) fail("the server does not send the newest events");
+    if (found && found->number > feed_->last().number) fail("the NATS server is not delivering the newest events");
   });
 }
 
@@ -483,8 +486,8 @@ void Nats::send() {
     } else {
       outbox_->refused(
           next->ticket,
-          {Code::TooLarge, "expected at most " + std::to_string(most) + " bytes with headers, got " +
-                               std::to_string(message.size()) + "; max_payload of the server is the limit"},
+          {Code::TooLarge, "expected at most " + std::to_string(most) + " bytes including headers, got " +
+                               std::to_string(message.size()) + "; the limit is the NATS server's max_payload"},
           now);
     }
   }
@@ -501,7 +504,7 @@ void Nats::tick() {
   if (connection_ && health_.isOverdue(now)) {
     // It explains the silence only if nothing was heard since.
     const bool forbidden = forbidden_.at >= health_.heard();
-    fail("the server does not answer" + (forbidden ? ": " + forbidden_.text : ""));
+    fail("the NATS server is not responding" + (forbidden ? ": " + forbidden_.text : ""));
   }
   if (now > ask_again_at_) askStream();
   if (health_.isTimeToAsk(now) || (current_ && outbox_->isOverdue(now))) checkStream();
@@ -553,8 +556,8 @@ void Nats::refused(const std::string& reason) {
 void Nats::warn(const std::string& what) {
   const auto reason = connection_ ? connection_->address() + ": " + what : what;
   if (problem_.empty()) {
-    host_->log().write(Level::Error, "nats-lost", "events cannot be stored: publishes wait, streams go on",
-                       {{"what", reason}});
+    host_->log().write(Level::Error, "nats-lost",
+                       "events cannot be stored; publishes are waiting, and streams stay open", {{"what", reason}});
     host_->bus().publish(LogAvailabilityChanged{false});
   }
   if (std::exchange(problem_, reason) != reason)
@@ -594,7 +597,7 @@ void Nats::makeStream(unsigned replicas) {
     if (outcome || outcome.error().code == Code::Conflict) return askStream();
     if (outcome.error().code == Code::Unsupported && replicas > 1) return makeStream(1);
     const auto& why = outcome.error().text;
-    fail("the stream " + terms_.nameAtServer() + " cannot be made: " + why + adviceOn(why));
+    fail("the stream " + terms_.nameAtServer() + " cannot be created: " + why + adviceOn(why));
   });
 }
 
@@ -628,7 +631,7 @@ void Nats::prove(const StreamState& stream) {
   if (doubt_until_ == kNever) doubt_until_ = host_->loop().now() + kDoubt;
   connection_->request(marksOf(terms_.name), "", [this, stream](const Message& answer) {
     const auto mark = readAcknowledgement(answer);
-    if (mark.number == 0) return fail("the stream takes nothing: " + mark.problem.text);
+    if (mark.number == 0) return fail("the stream rejects writes: " + mark.problem.text);
     const bool restored = stream.log != feed_->last().origin && host_->loop().now() >= doubt_until_;
     if (mark.number <= feed_->last().number || differs_ || restored) return rename(stream);
     reconnect(kAskAgain);
@@ -638,7 +641,7 @@ void Nats::prove(const StreamState& stream) {
 /// Numbers that are here will be given again, or have been. So the log gets another tag, and a message tells all nodes.
 void Nats::rename(const StreamState& stream) {
   host_->log().write(
-      Level::Error, "nats-events-lost", "the stream has lost events: clients that resume are told a gap",
+      Level::Error, "nats-events-lost", "the stream has lost events; clients that resume will receive a gap",
       {{"stream", terms_.name}, {"had", std::to_string(feed_->last().number)}, {"has", std::to_string(stream.last)}});
   describe(stream);
 }
@@ -648,7 +651,7 @@ void Nats::rename(const StreamState& stream) {
 void Nats::describe(const StreamState& stream) {
   ask("STREAM.UPDATE", renamed(stream, feed_->last().origin), [this](const Message& answer) {
     if (const auto outcome = readOutcome(answer); !outcome)
-      return fail("the description of the stream cannot be changed: " + outcome.error().text);
+      return fail("cannot update the stream's description: " + outcome.error().text);
     connection_->request(marksOf(terms_.name), "", [this](const Message&) { reconnect(Duration(0)); });
   });
 }
@@ -658,8 +661,11 @@ void Nats::compare(const StreamState& stream) {
   for (const auto& each : differences(stream, terms_)) text += (text.empty() ? "" : "; ") + each;
   const std::string id = "nats-stream-differs";
   if (text.empty()) return warnings_.withdraw(id, terms_.name);
-  if (!started_) host_->log().write(Level::Warning, id, "the stream is used as it is", {{"what", text}});
-  warnings_.tell(*host_, {id, "the stream " + terms_.name + " is used as it is: " + text, terms_.name});
+  if (!started_)
+    host_->log().write(Level::Warning, id, "the existing stream has different settings, and is used unchanged",
+                       {{"what", text}});
+  warnings_.tell(*host_, {id, "the stream " + terms_.name + " has different settings, and is used unchanged: " + text,
+                          terms_.name});
 }
 
 }  // namespace sse::nats

@@ -18,8 +18,8 @@ constexpr std::int64_t kForRemoval = 2;   ///< messages that are compacted
 constexpr Duration kAbandoned{1'000};     ///< without a new message of a chain
 constexpr Duration kBeforePurge{10'000};  ///< for nodes that began to load at the floor before
 
-Error away() { return {Code::Unavailable, "the connection to NATS has ended"}; }
-Error unreadable() { return {Code::Unavailable, "the stream of values cannot be read"}; }
+Error away() { return {Code::Unavailable, "the connection to NATS was closed"}; }
+Error unreadable() { return {Code::Unavailable, "the values stream cannot be read"}; }
 
 /// What a floor or a claim says; 0 if there is none.
 Result<std::uint64_t> readNumber(const Message& answer) {
@@ -69,7 +69,7 @@ void ValueStream::use(std::shared_ptr<Connection> connection) {
 bool ValueStream::forbidden(std::string_view text) {
   const auto has = [text](const std::string& part) { return text.find(part) != std::string_view::npos; };
   if (!has('"' + asking_.stream + '.') && !(has("\"$JS.API.") && has('.' + asking_.stream + '"'))) return false;
-  answer({.outcome = Error{Code::PermissionDenied, "the login lacks a right: " + std::string(text)}});
+  answer({.outcome = Error{Code::PermissionDenied, "the NATS user lacks a permission: " + std::string(text)}});
   return true;
 }
 
@@ -165,7 +165,8 @@ void ValueStream::onFetched() {
 /// Only another program or an older node can have stored an event so near the limit. It must not hold up all others.
 std::string_view ValueStream::storedOf(const CopyRow& row) const {
   if (row.bytes.size() + Chain::kHeaders <= connection_->maxPayload()) return row.bytes;
-  const std::string text = "a value is too large for max_payload of the server, so nodes that start will lack it";
+  const std::string text =
+      "a value exceeds the NATS server's max_payload and cannot be saved, so nodes that start later will not have it";
   host_.log().write(Level::Error, "nats-value-too-large", text, {{"channel", row.channel}});
   host_.bus().publish(Warned{"nats-value-too-large", text, "", true});
   return {};
@@ -236,7 +237,8 @@ void ValueStream::compact(std::uint64_t state) {
   for (const auto& [number, message] : std::exchange(source_->messages(), {})) {
     if (!message.subject().starts_with(of_rows_) || message.data().empty()) continue;
     if (message.data().size() + Chain::kHeaders > connection_->maxPayload()) {
-      return answer({.outcome = invalid("a saved value is larger than max_payload of the server; raise that again")});
+      return answer(
+          {.outcome = invalid("a saved value exceeds the NATS server's max_payload; restore the previous limit")});
     }
     chain_->repeat(message, number);
   }

@@ -74,7 +74,8 @@ class ValueStream {
   const std::string of_floor_;
   const std::string of_rows_;  ///< how their subjects begin
   const bool wanted_;
-  Counter& purges_ = host_.metrics().counter("sse_log_values_purges_total", "purges of removed values in NATS");
+  Counter& purges_ = host_.metrics().counter("sse_log_values_purges_total",
+                                             "times that removals were purged from the saved copy of current values");
   std::uint64_t ticket_ = 0;        ///< that is to be answered; 0: none
   std::shared_ptr<Source> source_;  ///< for compaction
   std::shared_ptr<Source> scan_;    ///< for the node's read of all rows, between whose pages it may save

@@ -121,7 +121,7 @@ void Versions::warn(const std::string& found) {
   const auto text =
       has_values_
           ? "servers" + older + ": a crash may bring back old values, and a cluster may lose events"
-          : "servers of a cluster" + older + ": if the network between them fails, events may be lost or change places";
+          : "servers in the NATS cluster" + older + ": a network failure between them can lose or reorder events";
   host_.log().write(Level::Warning, id, text, {{"servers", found}});
   warnings_.tell(host_, {id, text + ": " + found, ""});
 }

@@ -7,24 +7,27 @@ namespace sse::relay {
 /// The relay's metric cells. [any]
 struct Counters {
   explicit Counters(Metrics& metrics)
-      : links(metrics.gauge("sse_relay_links", "links to peers that are up, both directions counted")),
-        lag(metrics.gauge("sse_relay_lag_events", "entries that the slowest linked peer does not have yet")),
-        queued(metrics.gauge("sse_relay_queued_bytes", "bytes for peers that wait for their connections to take them")),
-        input(metrics.gauge("sse_relay_input_bytes", "buffers for frames of peers that have not come in full yet")),
-        events_sent(metrics.counter("sse_relay_events_sent_total", "events written to peers")),
-        events_received(metrics.counter("sse_relay_events_received_total", "events handed over by peers")),
-        bytes_sent(metrics.counter("sse_relay_sent_bytes_total", "bytes written to peers")),
-        bytes_received(metrics.counter("sse_relay_received_bytes_total", "bytes read from peers")),
-        reconnects(metrics.counter("sse_relay_reconnects_total", "dials after the first of each peer")),
-        refused(
-            metrics.counter("sse_relay_frames_refused_total", "malformed or unexpected frames; each closed a link")),
+      : links(metrics.gauge("sse_relay_links", "established links, two per peer")),
+        lag(metrics.gauge("sse_relay_lag_events", "events that the slowest connected peer does not have yet")),
+        queued(metrics.gauge("sse_relay_queued_bytes", "bytes queued for sending to peers")),
+        input(metrics.gauge("sse_relay_input_bytes", "memory used to buffer partially received messages from peers")),
+        events_sent(metrics.counter("sse_relay_events_sent_total", "events sent to peers")),
+        events_received(metrics.counter("sse_relay_events_received_total", "events received from peers")),
+        bytes_sent(metrics.counter("sse_relay_sent_bytes_total", "bytes sent to peers")),
+        bytes_received(metrics.counter("sse_relay_received_bytes_total", "bytes received from peers")),
+        reconnects(metrics.counter("sse_relay_reconnects_total",
+                                   "connection attempts, excluding the first attempt for each peer")),
+        refused(metrics.counter("sse_relay_frames_refused_total",
+                                "malformed or unexpected frames, each of which closed a link")),
         refused_connections(metrics.counter("sse_relay_refused_total",
-                                            "connections to the relay that ended before they were accepted")),
-        holes(metrics.counter("sse_relay_holes_total", "lost ranges that were sent to peers or received")),
+                                            "incoming relay connections that closed before they were accepted")),
+        holes(
+            metrics.counter("sse_relay_holes_total",
+                            "lost ranges of events reported to or by peers, excluding those in a node's initial sync")),
         refills(metrics.counter("sse_relay_refills_total",
-                                "times that a peer was asked for events of a node to which there is no link")),
-        original_lag(metrics.gauge("sse_relay_original_lag_events",
-                                   "entries that the slowest node of the original program does not have yet")),
+                                "requests to a peer for the events of a third node to which this node has no link")),
+        original_lag(
+            metrics.gauge("sse_relay_original_lag_events", "events that the slowest original node does not have yet")),
         posts_taken(posts(metrics, "taken")),
         posts_refused(posts(metrics, "refused")),
         posts_again(posts(metrics, "again")),
@@ -57,11 +60,10 @@ struct Counters {
 
  private:
   static Counter& posts(Metrics& metrics, const char* outcome) {
-    return metrics.counter("sse_relay_original_posts_total", "events posted to nodes of the original program",
-                           {{"outcome", outcome}});
+    return metrics.counter("sse_relay_original_posts_total", "events posted to original nodes", {{"outcome", outcome}});
   }
   static Counter& dropped(Metrics& metrics, const char* reason) {
-    return metrics.counter("sse_relay_original_dropped_total", "events that a node of the original program misses",
+    return metrics.counter("sse_relay_original_dropped_total", "events that an original node missed",
                            {{"reason", reason}});
   }
 };

@@ -13,7 +13,8 @@ constexpr std::size_t kMaxAnswer = 8192;
 
 /// Why there is no answer; a certificate that the peer does not accept is told only now.
 Error ended(const Error& error) {
-  if (error.code == Code::Unavailable) return {error.code, "the connection ended before the upgrade was answered"};
+  if (error.code == Code::Unavailable)
+    return {error.code, "the connection closed before the peer responded to the upgrade request"};
   return error;
 }
 
@@ -22,13 +23,15 @@ Error ended(const Error& error) {
 Result<Answerer> judgeUpgradeAnswer(std::string_view head) {
   const auto line = head.substr(0, head.find("\r\n"));
   const auto status = line.starts_with("HTTP/1.1 ") ? parseNumber<int>(line.substr(9, 3)) : std::nullopt;
-  if (!status || *status < 100 || *status > 599) return Error{Code::Unsupported, "no HTTP/1.1 answer to the upgrade"};
+  if (!status || *status < 100 || *status > 599)
+    return Error{Code::Unsupported, "the response to the upgrade request is not valid HTTP/1.1"};
   if (*status == 101) return Answerer::Relay;
   const bool ours = head.find("application/problem+json") != std::string_view::npos;
   if (*status >= 200 && *status < 500 && !ours) return Answerer::Original;
   const bool secure = *status == 400 && ours;
-  return Error{Code::Unsupported, "no relay there: the upgrade was answered with " + std::string(line.substr(9, 60)) +
-                                      (secure ? ", as a node does whose port speaks TLS, see relay.tls" : "")};
+  return Error{Code::Unsupported, "no relay at this address: the upgrade request returned " +
+                                      std::string(line.substr(9, 60)) +
+                                      (secure ? ", which suggests that the peer's port uses TLS; see relay.tls" : "")};
 }
 
 Dial::Dial(Host& host, Target target, Purpose purpose, Done done)
@@ -39,7 +42,8 @@ void Dial::start() {
   const bool v6 = address.find(':') != std::string::npos;
   request_ = "GET /relay HTTP/1.1\r\nHost: " + (v6 ? "[" + address + "]" : address) + ":" +
              std::to_string(target_.port) + "\r\nConnection: Upgrade\r\nUpgrade: " + target_.protocol + "\r\n\r\n";
-  timer_ = host_.loop().after(target_.timeout, [this] { finish(Error{Code::Timeout, "no answer in time"}); });
+  timer_ =
+      host_.loop().after(target_.timeout, [this] { finish(Error{Code::Timeout, "timed out waiting for a response"}); });
   connect(address, purpose_ == Purpose::Ask && target_.tls.client);
 }
 
@@ -53,7 +57,7 @@ void Dial::connect(const std::string& address, bool by_tls) {
 void Dial::connected(Result<std::unique_ptr<Stream>> stream) {
   if (!stream && stream.error().code == Code::Unsupported) {
     if (target_.tls.or_plain) return connect(std::string(dialer_.address()), false);
-    return finish(Error{Code::Unsupported, "the peer answers without TLS, see relay.tls"});
+    return finish(Error{Code::Unsupported, "the peer responded without TLS; see relay.tls"});
   }
   if (!stream) return finish(stream.error());
   stream_ = std::move(*stream);
@@ -83,13 +87,16 @@ void Dial::readAnswer() {
   }
   const auto end = answer_.find("\r\n\r\n");
   if (end == std::string::npos) {
-    if (answer_.size() > kMaxAnswer) finish(Error{Code::Unsupported, "no HTTP/1.1 answer to the upgrade"});
+    if (answer_.size() > kMaxAnswer)
+      finish(Error{Code::Unsupported, "the response to the upgrade request is not valid HTTP/1.1"});
     return;
   }
   const auto verdict = judgeUpgradeAnswer(std::string_view(answer_).substr(0, end + 4));
   if (!verdict.ok()) return finish(verdict.error());
   const bool relay = *verdict == Answerer::Relay;
-  if (!relay && tls_) return finish(Error{Code::Unsupported, "no relay there: TLS, and no upgrade"});
+  if (!relay && tls_)
+    return finish(Error{Code::Unsupported,
+                        "no relay at this address: the server uses TLS, but did not accept the upgrade request"});
   finish(Dialed{std::move(stream_), *verdict, relay ? answer_.substr(end + 4) : std::move(answer_), tls_});
 }
 

@@ -55,9 +55,9 @@ void Hub::refused(const std::string& address, const std::string& reason) {
   counters.refused_connections.add();
   const auto count = refusals_.pass(host.loop().now());
   if (count == 0) return;
-  host.log().write(Level::Warning, "relay-refused", "a connection to the relay ended before it was accepted",
+  host.log().write(Level::Warning, "relay-refused", "an incoming relay connection closed before it was accepted",
                    {{"address", address}, {"reason", reason}, {"count", std::to_string(count)}});
-  host.bus().publish(Warned{"relay-refused", "a connection to the relay was not accepted: " + reason, address});
+  host.bus().publish(Warned{"relay-refused", "an incoming relay connection was rejected: " + reason, address});
 }
 
 void Hub::ask(const CheckpointWanted& wanted, const std::vector<Link*>& links) {

@@ -20,7 +20,7 @@ namespace sse::relay {
 
 inline constexpr Duration kPingAfter{5'000};     ///< nothing said for so long: say something
 inline constexpr Duration kSilentAfter{15'000};  ///< nothing heard for so long: the link is broken
-inline constexpr const char* kSilent = "nothing heard for 15 s";
+inline constexpr const char* kSilent = "no data received for 15 s";
 
 /// The wait after a failed dial or post. It is doubled each time, up to the most.
 inline constexpr Duration kBackoffLeast{100};

@@ -26,7 +26,7 @@ void Inbound::onFrame(Frame frame, const std::shared_ptr<const void>& storage) {
   if (const auto* refusal = std::get_if<Refuse>(&frame)) {
     if (!accepted_) end_ = End::Refused;
     if (accepted_ && refusal->reason == kLeaving) end_ = End::Left;
-    return link_.fail((accepted_ ? "the peer closed: " : "the peer refused: ") + refusal->reason);
+    return link_.fail((accepted_ ? "the peer closed the link: " : "the peer rejected the link: ") + refusal->reason);
   }
   if (auto* hello = std::get_if<Hello>(&frame); hello != nullptr && !accepted_) return greeted(std::move(*hello));
   if (!accepted_ || !take(frame, storage)) link_.failUnexpected();
@@ -57,7 +57,7 @@ void Inbound::greeted(Hello hello) {
 void Inbound::refuse(const std::string& reason) {
   end_ = End::Distrusted;
   link_.say(Refuse{reason});
-  link_.fail("refused: " + reason);
+  link_.fail("rejected: " + reason);
 }
 
 void Inbound::want(const Want& want) {
@@ -74,7 +74,8 @@ void Inbound::wantValues() {
 void Inbound::mergeValues(const ValuePage& page) {
   if (!hub_.host.journal().values()->merge(page)) {
     const std::string text =
-        "this node was cut off for longer than removals stay, and may hold removed values; restart it";
+        "this node was disconnected for longer than removals are retained, so it may still have values that were "
+        "removed; restart it";
     hub_.host.log().write(Level::Error, "values-differ", text, {{"peer", theirs_.name}});
     hub_.host.bus().publish(Warned{"values-differ", text, "", true});
   }
@@ -192,7 +193,7 @@ void Inbound::count(const PeerCountsWanted& asked) {
 void Inbound::tick(Clock::time_point now) {
   if (!link_.open()) return;
   if (!accepted_) {
-    if (now - since_ > hub_.timeout) link_.fail("no greeting in time");
+    if (now - since_ > hub_.timeout) link_.fail("the handshake timed out");
   } else if (now - link_.heard() > kSilentAfter) {
     link_.fail(kSilent);
   } else if (now - link_.said() >= kPingAfter && link_.pending() == 0) {

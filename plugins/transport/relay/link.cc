@@ -73,7 +73,7 @@ void Link::flush() {
     if (*taken == 0) break;
     written(*taken);
   }
-  if (pending_ > kMaxPending + kMaxFrame) return fail("the peer does not read");
+  if (pending_ > kMaxPending + kMaxFrame) return fail("the peer is not reading from the connection");
   watch(!out_.empty());
 }
 
@@ -134,7 +134,7 @@ void Link::onReady(std::uint32_t ready) {
 void Link::readSome() {
   if (!takeFrames()) return;
   for (int i = 0; i < kReadsPerTurn; ++i) {
-    if (!makeRoom()) return fail("too many unfinished frames of all peers together");
+    if (!makeRoom()) return fail("too much data is buffered for incomplete frames from all peers");
     const auto got = stream_->read(std::span<char>(in_->data() + in_end_, in_->size() - in_end_));
     if (!got.ok())
       return fail(got.error().code == Code::Unavailable ? "the peer closed the connection"

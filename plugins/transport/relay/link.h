@@ -80,7 +80,7 @@ class Link {
   /// Closes because of a frame that does not belong where it came, and tells the owner. [control]
   void failUnexpected() {
     counters_.refused.add();
-    fail("an unexpected frame came");
+    fail("received an unexpected frame");
   }
   /// Closes and tells the owner why. [control]
   void fail(const std::string& reason);

@@ -128,7 +128,7 @@ void Member::foundOriginal(Dialed dialed) {
   if (!hub_.allowsOriginal(numeric_)) {
     poster_.reset();
     kind_ = Kind::Unknown;
-    return broken("no relay there, and relay.original_nodes does not list " + numeric_, true);
+    return broken("no relay at this address, and relay.original_nodes does not list " + numeric_, true);
   }
   kind_ = Kind::Original;
   state_ = State::Original;
@@ -140,7 +140,7 @@ void Member::foundOriginal(Dialed dialed) {
   if (!std::exchange(was_up_, true)) {
     synced_ = true;
     report(LinkChanged::State::Connected);
-    hub_.host.log().write(Level::Info, "relay-original-up", "posting to a node of the original program",
+    hub_.host.log().write(Level::Info, "relay-original-up", "forwarding events to a davidsbond/sse-cluster node",
                           {{"peer", name()}, {"address", peer_.key}});
   }
   poster_->connect(std::move(dialed.stream), std::move(dialed.received));
@@ -181,12 +181,13 @@ void Member::broken(const std::string& reason, bool refused) {
 }
 
 void Member::warnBroken(const std::string& reason, bool refused) {
-  std::string what = "no link with a peer: " + reason;
+  std::string what = "cannot establish a link to a peer: " + reason;
   if (was_up_) {
-    what = "the link to a peer is lost: " + reason + "; it is dialed again";
+    what = "lost the link to a peer: " + reason + "; reconnecting";
   } else if (!refused) {
     what = "a peer cannot be reached: " + reason +
-           "; open its port to this node, or correct its address (hosts.peers here, gossip.advertise there)";
+           "; allow this node to connect to its port, or correct its address (hosts.peers on this node, or "
+           "gossip.advertise on the peer)";
   }
   const bool expected = reading.left && !refused;
   if (was_up_ || reported_->state != LinkChanged::State::Broken || reported_->reason != reason) {
@@ -229,9 +230,9 @@ void Member::checkUnread(Clock::time_point now) {
   if (unread == std::exchange(unread_, unread)) return;
   if (!unread) return unread_warnings_.clear();
   const auto port = std::to_string(hub_.host.node().http_port);
-  const auto text = "a peer does not read this node's events; open port " + port +
-                    " of this node to it, and see that it knows the right address (gossip.advertise here, hosts.peers "
-                    "there)";
+  const auto text = "a peer is not reading this node's events; allow it to connect to port " + port +
+                    " of this node, and check that it has the right address (gossip.advertise on this node, or "
+                    "hosts.peers on the peer)";
   hub_.host.log().write(Level::Warning, "relay-unread", text, {{"peer", name()}, {"address", peer_.key}});
   unread_warnings_.tell(hub_.host, {"relay-unread", text, name()});
 }

@@ -29,7 +29,7 @@ Outbound::Outbound(Hub& hub, Owner& owner, Upgraded upgraded)
 void Outbound::onFrame(Frame frame, const std::shared_ptr<const void>& /*storage*/) {
   if (const auto* refusal = std::get_if<Refuse>(&frame)) {
     left_ = refusal->reason == kLeaving;
-    return link_.fail((left_ ? "the peer closed: " : "the peer refused: ") + refusal->reason);
+    return link_.fail((left_ ? "the peer closed the link: " : "the peer rejected the link: ") + refusal->reason);
   }
   if (auto* hello = std::get_if<Hello>(&frame); hello != nullptr && state_ == State::Greeting) {
     return greeted(std::move(*hello));
@@ -95,7 +95,7 @@ void Outbound::wanted() {
   was_fed_ = true;
   acked_position_ = cursor();
   if (!older_by_) older_by_ = hub_.olderBy(theirs_.age);
-  hub_.host.log().write(Level::Info, "relay-feed-begun", "a peer reads this node's events",
+  hub_.host.log().write(Level::Info, "relay-feed-begun", "a peer has started reading this node's events",
                         {{"peer", theirs_.name}, {"address", remote_}});
   owner_.onFeeding(*this);
   if (hub_.state == NodeStateChanged::State::Leaving) beginHandover();
@@ -167,7 +167,7 @@ void Outbound::tell(std::uint64_t ticket, const PresenceChange& change) {
 void Outbound::tick(Clock::time_point now, const Checkpoint& checkpoint) {
   if (!link_.open()) return;
   if (!up()) {
-    if (now - since_ > hub_.timeout) link_.fail("no greeting in time");
+    if (now - since_ > hub_.timeout) link_.fail("the handshake timed out");
     return;
   }
   if (now - link_.heard() > kSilentAfter) return link_.fail(kSilent);

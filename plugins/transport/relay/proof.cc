@@ -46,14 +46,16 @@ Result<void> checkSecrets(std::string_view text) {
   if (secrets.size() < 2) return {};
   const auto wrong = [](const std::string& what) { return Error{Code::InvalidArgument, "cluster.secret: " + what}; };
   if (secrets.size() > kMostSecrets) {
-    return wrong("expected at most " + std::to_string(kMostSecrets) + " lines, each a secret, got " +
+    return wrong("expected at most " + std::to_string(kMostSecrets) + " secrets, one per line, got " +
                  std::to_string(secrets.size()));
   }
   for (const auto& secret : secrets) {
-    if (secret.starts_with('#')) return wrong("expected no comment in several lines, as each is a secret");
+    if (secret.starts_with('#'))
+      return wrong("comments are not allowed in a list of secrets, because every line is used as a secret");
     if (secret.size() >= kLeastOfSeveral) continue;
     return wrong("expected at least " + std::to_string(kLeastOfSeveral) +
-                 " bytes in each of several lines, as each is a secret, got one of " + std::to_string(secret.size()));
+                 " bytes per line, because every line is used as a secret, got a line of " +
+                 std::to_string(secret.size()));
   }
   return {};
 }

@@ -35,13 +35,13 @@ Result<PeerTls> tlsOf(const Settings& settings, Host& host) {
   if (!tls.ok()) return tls;
   if (!tls->client_names.empty() && !host.node().http_tls) {
     return Error{Code::InvalidArgument,
-                 "relay.client_names: peers show certificates only to a port that speaks TLS: expected tls.certificate "
-                 "and tls.client_ca too, or no relay.client_names"};
+                 "relay.client_names: requires tls.certificate and tls.client_ca, because peers present certificates "
+                 "only to a TLS port; set them, or remove relay.client_names"};
   }
   if (tls->only() && !settings.list("relay.original_nodes").empty()) {
     return Error{Code::InvalidArgument,
-                 "relay.original_nodes: nodes of davidsbond/sse-cluster know no TLS, and peers are dialed by it alone: "
-                 "expected none, or relay.tls to be prefer or off"};
+                 "relay.original_nodes: davidsbond/sse-cluster nodes do not support TLS, but this node connects to "
+                 "peers only with TLS; remove the option, or set relay.tls to prefer or off"};
   }
   return tls;
 }
@@ -305,8 +305,8 @@ void Peers::accept(Upgraded upgraded) {
   if (std::ranges::count_if(all, unproven) >= kMaxUnproven) {
     // Without a word: if it is a member, it is to dial again soon.
     auto& oldest = (*std::ranges::find_if(all, unproven))->link();
-    oldest.fail("another one took its place: of those that are not accepted yet " + std::to_string(kMaxUnproven) +
-                " are kept");
+    oldest.fail("closed to make room for a newer connection; at most " + std::to_string(kMaxUnproven) +
+                " connections may be waiting for a handshake");
   }
   all.push_back(std::make_unique<Outbound>(hub_, static_cast<Outbound::Owner&>(*this), std::move(upgraded)));
   followJournal();
@@ -348,7 +348,8 @@ void Peers::onClosed(Outbound& link) {
 void Peers::doubt(const Tag& peer) {
   for (const auto& [key, member] : links_.members) {
     const bool old = member->inbound() != nullptr && hub_.host.loop().now() - member->since() >= kPingAfter;
-    if (old && member->peer().tag == peer) member->inbound()->link().fail("the peer lost its own connection");
+    if (old && member->peer().tag == peer)
+      member->inbound()->link().fail("the peer's connection to this node broke, so this one is reopened too");
   }
 }
 
@@ -375,7 +376,7 @@ void Peers::leaveReplaced() {
     };
     if (hub_.stopping || member.inbound() == nullptr || std::ranges::any_of(links_.outbound, is_it)) continue;
     if (std::ranges::any_of(links_.outbound, is_heir)) {
-      member.inbound()->link().fail("another process has come in its place");
+      member.inbound()->link().fail("the peer was replaced by a new process");
     }
   }
 }

@@ -125,7 +125,7 @@ void Syncs::askForRest(const std::vector<Member*>& up) {
   const bool recopy = recopies_.due(by_recopy ? &chosen->peer().tag : nullptr, hub_.host.loop().now());
   if (chosen == nullptr || by_recopy != recopy) return;
   hub_.counters.refills.add();
-  if (recopy) return chosen->link().fail("it has events of a node that is gone which are missing here");
+  if (recopy) return chosen->link().fail("reconnecting to copy missing events of a node that has left");
   chosen->want(restOf(*chosen));
 }
 

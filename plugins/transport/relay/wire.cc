@@ -414,7 +414,7 @@ Result<std::optional<FrameHead>> decodeHead(std::string_view bytes, const FrameL
     return Error{Code::InvalidArgument, "frame: expected a type from 1 to 26, got " + std::to_string(type)};
   }
   if ((limits.never & bitsOf({static_cast<FrameType>(type)})) != 0) {
-    return Error{Code::InvalidArgument, "frame: expected none of type " + std::to_string(type) + " from this side"};
+    return Error{Code::InvalidArgument, "frame: type " + std::to_string(type) + " is not allowed from this side"};
   }
   if (size > limits.body) {
     return Error{Code::TooLarge,

@@ -154,7 +154,7 @@ TEST_CASE("a plugin that takes other credentials than tokens says so itself") {
   AuthRequest token;
   token.token = "x";
   CHECK(AuthChain({&cookie}).check(token, {}).reason ==
-        "no credentials that this node knows; expected the cookie \"session\"");
+        "the credentials are not recognized by any auth plugin of this node; expected the cookie \"session\"");
 }
 
 TEST_CASE("a plugin that throws denies, and nobody is asked after it") {

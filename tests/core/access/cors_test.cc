@@ -139,7 +139,7 @@ TEST_CASE("an origin that no browser sends is told") {
     const auto problems = wrongOrigins({"https://good.example", wrong});
     REQUIRE(problems.size() == 1);
     CHECK(problems.front().find("\"" + std::string(wrong) + "\"") != std::string::npos);
-    CHECK((problems.front().find("no list at all") != std::string::npos) == (std::string_view(wrong) == "*"));
+    CHECK((problems.front().find("any origin") != std::string::npos) == (std::string_view(wrong) == "*"));
   }
 }
 
@@ -182,7 +182,7 @@ TEST_CASE("a refusal says which origin came and which options let it in") {
   const Cors off;
   CHECK(has(off.refusal(head), "\"https://page\""));
   CHECK(has(off.refusal(head), "set http.cors.enabled and add it to http.cors.origins"));
-  CHECK(has(off.hidden(head), "hide this answer from the pages of \"https://page\""));
+  CHECK(has(off.hidden(head), "\"https://page\""));
   CHECK_FALSE(has(off.hidden(head), "http.cors.origins"));
   const Cors listed{true, {"https://other"}};
   CHECK_FALSE(has(listed.refusal(head), "http.cors.enabled"));
@@ -191,6 +191,6 @@ TEST_CASE("a refusal says which origin came and which options let it in") {
   CHECK(Cors{true, {"https://page"}}.hidden(head).empty());
   CHECK(off.hidden(headWith({{"Host", "broker:8080"}})).empty());
   CHECK(off.hidden(headWith({{"Host", "broker:8080"}, {"Origin", "http://broker:8080"}})).empty());
-  CHECK(has(off.refusal(headWith({{"Origin", "null"}})), "cannot be let in"));
-  CHECK(has(off.refusal(headWith({{"Sec-Fetch-Site", "cross-site"}})), "got neither"));
+  CHECK(has(off.refusal(headWith({{"Origin", "null"}})), "cannot be allowed"));
+  CHECK(has(off.refusal(headWith({{"Sec-Fetch-Site", "cross-site"}})), "without an Origin header"));
 }

@@ -103,7 +103,7 @@ TEST_CASE("credentials in a place where they are not read are found, and nothing
     if (authorization != nullptr) REQUIRE(head.add("Authorization", authorization));
     return missedCredentials(head);
   };
-  CHECK(missed("x=1&token=a.b.c", nullptr) == "\"token\" in the query is not read; expected access_token");
+  CHECK(missed("x=1&token=a.b.c", nullptr) == "\"token\" in the query is ignored; send the token as access_token");
   CHECK(missed("jwt=a", nullptr).find("\"jwt\"") == 0);
   for (const char* bare : {"a.b.c", "Bearer", "Bearer:x"}) CHECK(missed("", bare).find("Authorization: ") == 0);
   for (const char* whole : {"Bearer x", "Basic YTpi"}) CHECK(missed("", whole).empty());

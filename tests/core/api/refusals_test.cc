@@ -64,7 +64,7 @@ TEST_CASE("reasons that strangers make up neither fill the log nor the memory") 
   World world;
   for (std::size_t i = 0; i < 10 * Refusals::kMostReasons; ++i) world.add(std::string(i, 'r'), kStart);
   CHECK(world.log.lines(kId).size() == Refusals::kMostReasons + 1);
-  CHECK(world.log.lines(kId).back().text.find("too many") == 0);
+  CHECK(world.log.lines(kId).back().text.find("other reasons") == 0);
   world.refusals.tell(world.log, kStart + 60s);
   CHECK(world.field("count") == std::to_string(9 * Refusals::kMostReasons - 1));
   CHECK(world.refusals.rows().size() == Refusals::kMostReasons + 1);

@@ -160,7 +160,7 @@ TEST_CASE_FIXTURE(Fixture, "a handler that throws is counted, reported and logge
   CHECK(metrics.counter("sse_bus_handler_failures_total", "", {{"owner", "discovery/zoo"}}).value() == 4);
   REQUIRE(failures.size() == 4);
   CHECK(failures[0] == "discovery/zoo: boom");
-  CHECK(failures[1] == "discovery/zoo: something that is no std::exception");
+  CHECK(failures[1] == "discovery/zoo: an exception of an unknown type");
   auto lines = log.lines("bus-handler-failed");
   REQUIRE(lines.size() == 2);
   CHECK(lines[0].fields["owner"] == "discovery/zoo");

@@ -54,7 +54,7 @@ TEST_CASE("the token of the variable is sent where no flag has another") {
 TEST_CASE("a token that no header can carry is refused, and not shown") {
   for (const auto* text : {"a b", "a\r\nX: y", "\xC3\xBC"}) {
     const auto told = errorOf("http://h/", {{"token", text}});
-    CHECK(told.starts_with("--token: expected no blanks"));
+    CHECK(told.starts_with("--token: must not contain"));
     CHECK(told.find(text) == std::string::npos);
   }
   const Variable variable("a\nb");
@@ -65,11 +65,12 @@ TEST_CASE("flags that would do nothing are refused") {
   for (const auto* flag : {"ca-file", "server-name", "certificate", "key", "insecure"}) {
     CAPTURE(flag);
     const auto told = errorOf("http://h/", {{flag, "x"}});
-    CHECK(told == "--" + std::string(flag) + ": expected an https URL beside it");
+    CHECK(told == "--" + std::string(flag) + ": requires an https URL");
   }
   for (const auto* flag : {"ca-file", "server-name"}) {
     const auto told = errorOf("https://h/", {{flag, "x"}, {"insecure", "true"}});
-    CHECK(told == "--" + std::string(flag) + ": --insecure checks nothing; leave one of them out");
+    CHECK(told ==
+          "--" + std::string(flag) + ": cannot be combined with --insecure, which disables certificate verification");
   }
   CHECK(parse("https://h/", {{"certificate", "x"}, {"key", "x"}, {"insecure", "true"}}).ok());
   CHECK(errorOf("https://h/", {{"ca-file", ""}}) == "--ca-file: expected a value, got none");

@@ -121,7 +121,7 @@ TEST_CASE("where the node doubts that an object was meant as text, that is said 
   const auto ran = publish({.url = server.url("/"), .data = "-"}, "text\n{\"data\":1}\n{\"data\":2}\n");
   CHECK(ran.code == 0);
   CHECK(ran.out == "7-abc\n7-abc\n7-abc\n");
-  CHECK(has(ran.err, "publish: sent as text"));
+  CHECK(has(ran.err, "sent as text"));
   CHECK(has(ran.err, "--event"));
   CHECK(ran.err.find('\n') == ran.err.size() - 1);
 }

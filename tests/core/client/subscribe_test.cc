@@ -97,7 +97,7 @@ TEST_CASE("an answer broken off is told and tried again") {
   Run run;
   CHECK(run.untilPrinted({server.url("/x"), "", false}, "data: x") == 0);
   CHECK(has(run.err.str(), server.url("/x")));
-  CHECK(has(run.err.str(), "next try in 1 ms"));
+  CHECK(has(run.err.str(), "retrying in 1 ms"));
 }
 
 TEST_CASE("a server that cannot be reached is tried again, ever later") {
@@ -107,9 +107,9 @@ TEST_CASE("a server that cannot be reached is tried again, ever later") {
     url = server.url("/x");
   }
   Run run;
-  CHECK(run.until({url, "", false}, [&] { return has(run.err.str(), "next try in "); }) == 0);
+  CHECK(run.until({url, "", false}, [&] { return has(run.err.str(), "retrying in "); }) == 0);
   CHECK(has(run.err.str(), "Connection refused"));
-  CHECK(has(run.err.str(), "next try in 3000 ms"));
+  CHECK(has(run.err.str(), "retrying in 3000 ms"));
 }
 
 TEST_CASE("failures in a row double the wait") {
@@ -117,7 +117,7 @@ TEST_CASE("failures in a row double the wait") {
   HttpStub server(
       [&](const std::string&) { return ++asked == 1 ? stream("retry: 1\n\n", true) : test::Answer{"", true}; });
   Run run;
-  CHECK(run.until({server.url("/x"), "", false}, [&] { return has(run.err.str(), "next try in 8 ms"); }) == 0);
+  CHECK(run.until({server.url("/x"), "", false}, [&] { return has(run.err.str(), "retrying in 8 ms"); }) == 0);
   for (const auto* wait : {" 1 ms", " 2 ms", " 4 ms"}) CHECK(has(run.err.str(), wait));
 }
 

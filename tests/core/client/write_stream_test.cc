@@ -53,7 +53,7 @@ TEST_CASE("a stream is sent again with the same key after a refusal for now, and
   const auto ran = streamed(streamTo(server.url("/publish/c?a=b"), flags), "one\n");
   CHECK(ran.code == 0);
   CHECK(ran.out == "7-abc\n");
-  CHECK(has(ran.err, "503 Service Unavailable: drains; trying again"));
+  CHECK(has(ran.err, "503 Service Unavailable: drains; retrying"));
   const auto requests = server.requests();
   CHECK(requests.at(0).starts_with("PUT /publish/c?a=b&new=true&ttl=1000ms HTTP/1.1\r\n"));
   CHECK(has(requests.at(0), "Idempotency-Key: "));
@@ -67,7 +67,7 @@ TEST_CASE("a stream goes on at the next address of a name") {
   command.access.names = [](const std::string&) { return std::vector<std::string>{"no address", "127.0.0.1"}; };
   const auto ran = streamed(command, "one");
   CHECK(ran.code == 0);
-  CHECK(has(ran.err, "trying again"));
+  CHECK(has(ran.err, "retrying"));
 }
 
 TEST_CASE("a stream that is refused for good is not sent again") {
@@ -89,7 +89,7 @@ TEST_CASE("a stream command is made of the words of the command line") {
   CHECK(nodes.at(2).target == "/x/publish/c");
   CHECK(streamTo("http://a").key != streamTo("http://a").key);
   CHECK_FALSE(meansStream({{"event", "tick"}}));
-  CHECK(has(parseStream({"http://a", "-"}, {{"new", "true"}}).error().text, "expected --stream"));
+  CHECK(has(parseStream({"http://a", "-"}, {{"new", "true"}}).error().text, "requires --stream"));
   CHECK_FALSE(parseStream({"http://a", "data"}, {{"stream", "true"}}).ok());
   CHECK_FALSE(parseStream({"http://a?end=false"}, {{"stream", "true"}}).ok());
   const std::map<std::string, std::string> wrong{

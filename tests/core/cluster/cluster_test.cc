@@ -28,7 +28,7 @@ struct World {
                   {[this](const Tag& peer) { reached.push_back(peer); }, [this] { ++settled; }}};
 
   /// Whether the node has settled because every peer was heard out, and not by the time limit.
-  bool whole() { return host.log().lines("cluster-settled").at(0).text != "not every peer answered in time"; }
+  bool whole() { return host.log().lines("cluster-settled").at(0).text != "some peers did not respond in time"; }
   template <typename Message>
   void say(Message message) {
     bus.publish(std::move(message));

@@ -196,7 +196,7 @@ TEST_CASE("a node that connected by itself is listed while it is connected, as o
   REQUIRE(world.table.view(world.now).nodes.size() == 1);
   CHECK(world.table.view(world.now).nodes[0].address.empty());
   CHECK(world.table.view(world.now).nodes[0].link == LinkChanged::State::Connecting);
-  CHECK(world.table.view(world.now).nodes[0].reason.find("discovery") == 0);
+  CHECK(world.table.view(world.now).nodes[0].reason.find("not discovered") != std::string::npos);
   auto gone = brokenLink("");
   gone.tag = tagOf("t");
   world.table.link(gone, world.now);

@@ -40,7 +40,8 @@ TEST_CASE("health has the admin port where there is one, which speaks no TLS") {
 }
 
 TEST_CASE("a port that nobody can know is told") {
-  CHECK(addressBy({{"http.port", "0"}}) == "http.port: 0 is any free port; expected the URL of the node");
+  CHECK(addressBy({{"http.port", "0"}}) ==
+        "http.port: the port is 0, so it is chosen at startup; pass the node's URL instead");
 }
 
 }  // namespace sse::command

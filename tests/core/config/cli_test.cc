@@ -103,17 +103,17 @@ TEST_CASE("a command may be meant by another name, by its beginning or by a file
 TEST_CASE("mistakes are told with what to do") {
   CHECK(errorOf({"strat"}) == "command line: unknown command \"strat\"; did you mean sse-cluster start?");
   CHECK(errorOf({"x"}) == "command line: unknown command \"x\"; see sse-cluster --help");
-  CHECK(errorOf({"--http.port", "80"}) == "command line: expected a command first (start?); see sse-cluster --help");
+  CHECK(errorOf({"--http.port", "80"}) ==
+        "command line: expected a command, such as start, as the first argument; see sse-cluster --help");
   CHECK(errorOf({"publish", "u", "--evnt", "x"}) ==
         "command line: unknown flag --evnt for publish; did you mean --event?");
   CHECK(errorOf({"publish", "u", "--http.port=1"}) ==
-        "command line: --http.port is an option of nodes, and publish takes none; name the node's file by -c FILE, or "
-        "write "
-        "a URL in place of the channel");
-  CHECK(errorOf({"start", "--config", "a", "--config", "b"}) == "command line: --config is given twice");
-  CHECK(errorOf({"publish", "u", "--id=1", "--id=2"}) == "command line: --id is given twice");
+        "command line: --http.port is a node option, which publish does not accept; pass the node's configuration with "
+        "-c FILE, or use a URL instead of the channel name");
+  CHECK(errorOf({"start", "--config", "a", "--config", "b"}) == "command line: --config is specified twice");
+  CHECK(errorOf({"publish", "u", "--id=1", "--id=2"}) == "command line: --id is specified twice");
   CHECK(errorOf({"start", "a", "b"}) ==
-        "command line: expected sse-cluster start [FILE] [--OPTION VALUE ...], got 2 arguments that are no flags");
+        "command line: expected sse-cluster start [FILE] [--OPTION VALUE ...], got 2 positional arguments");
   CHECK(errorOf({"start", "a", "-c", "b"}) == "command line: expected one configuration file, got b and a");
   CHECK(errorOf({"subscribe"}).starts_with("command line: expected sse-cluster subscribe CHANNEL|URL"));
   for (const Words& words : {Words{"start", "--config"}, Words{"start", "--config="}, Words{"start", "--config", "--x"},

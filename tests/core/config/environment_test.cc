@@ -17,8 +17,8 @@ TEST_CASE("what Kubernetes sets for a service is passed over with a warning") {
   auto loaded = sources.load();
   CHECK(loaded.errors.empty());
   CHECK(loaded.values.integer("http.port") == 7);
-  CHECK(loaded.warnings == Texts{"environment HTTP_PORT: passed over, as Kubernetes sets it for a service named http; "
-                                 "to set the option use SSE_CLUSTER_HTTP_PORT"});
+  CHECK(loaded.warnings == Texts{"environment HTTP_PORT: ignored, because Kubernetes sets it for a service named http; "
+                                 "to set the option, use SSE_CLUSTER_HTTP_PORT"});
   CHECK(sources.variable("HTTP_SERVER_PORT", "9").load().values.integer("http.port") == 9);
   loaded = sources.variable("SSE_CLUSTER_HTTP_PORT", "8").load();
   CHECK(loaded.values.integer("http.port") == 8);
@@ -44,7 +44,7 @@ TEST_CASE("variables with the program's name that mean nothing are told, but for
     sources.variable(name, "1");
   }
   sources.variable("SSE_CLUSTER_PORT", "tcp://10.0.0.1:80");
-  const std::string why = ": passed over, as no option has this variable";
+  const std::string why = ": ignored, because it matches no option";
   auto loaded = sources.load();
   CHECK(loaded.errors.empty());
   CHECK(loaded.warnings == Texts{"environment SSE_CLUSTER_COOKIE" + why + "; did you mean SSE_CLUSTER_AUTH_COOKIE?",
@@ -65,8 +65,7 @@ TEST_CASE("two variables of one option must agree") {
   Sources sources;
   CHECK(sources.variable("HTTP_PORT", "7").variable("HTTP_SERVER_PORT", "7").errors().empty());
   CHECK(sources.variable("HTTP_SERVER_PORT", "8").errors() ==
-        Texts{"environment HTTP_SERVER_PORT: expected the same as in HTTP_PORT, which sets http.port too; unset one of "
-              "them"});
+        Texts{"environment HTTP_SERVER_PORT: conflicts with HTTP_PORT, which also sets http.port; unset one of them"});
 }
 
 }  // namespace sse::config

@@ -82,13 +82,13 @@ TEST_CASE("comments are passed over, and lines count on") {
 
 TEST_CASE("a comment without an end and a # behind a value are errors with their place") {
   CHECK(parseFile("{\n/* x }", never).error.starts_with(":2:"));
-  CHECK(parseFile("{\n# x\n\"a\": 1 # y\n}", never).error.starts_with(":3:8: not JSON"));
+  CHECK(parseFile("{\n# x\n\"a\": 1 # y\n}", never).error.starts_with(":3:8: invalid JSON"));
 }
 
 TEST_CASE("deep nesting is refused without deep recursion") {
   std::string objects;
   for (int i = 0; i < 100'000; ++i) objects += "{\"a\":";
-  CHECK(parseFile(objects, never).error == ":1: expected at most 32 objects in one another");
+  CHECK(parseFile(objects, never).error == ":1: objects are nested more than 32 levels deep");
   CHECK(parseFile("{\"a\":" + std::string(500'000, '[') + std::string(500'000, ']') + "}", never).error.empty());
 }
 

@@ -108,7 +108,7 @@ TEST_CASE("unknown keys and flags are errors with the nearest key, or ignored wh
   CHECK(sources.errors() == Texts{"command line --htp.port: unknown flag; did you mean --http.port?",
                                   "command line --\"a\\nb\": unknown flag",
                                   "a.json:3: gossip.prot: unknown key; did you mean gossip.port?",
-                                  "a.json:6: jwt.issuer: unknown key; nothing that is loaded has options under \"jwt\"",
+                                  "a.json:6: jwt.issuer: unknown key; no loaded plugin has options under \"jwt\"",
                                   "a.json:6: nonsense: unknown key", "a.json:6: x: unknown key"});
   CHECK(sources.load(coreRegistry(), Unknown::Ignore).errors.empty());
 }
@@ -134,26 +134,25 @@ TEST_CASE("wrong values in a file name file, line and key path, what was expecte
   "drain": {"window": "2h"},
   "gossip": {"port": 65536, "hosts": ["a", ["b"]]}
 })");
-  CHECK(
-      sources.errors() ==
-      Texts{"a.json:3: http.port: expected a whole number from 0 to 65535, got \"x\"",
-            "a.json:5: http.cors.enabled: expected true or false, got 1",
-            "a.json:7: http.server.port: the same as http.port, set twice, first on line 3",
-            "a.json:8: auth: expected a list of texts, got an item 1", "a.json:9: auth.cookie: expected text, got 5",
-            "a.json:10: publish.wait: expected journal or peers, got \"never\"",
-            ("a.json:11: history.max_age: expected a duration in ms, s, m, h or d (\"15s\"), got 15; write it with its "
-             "unit, in quotes"),
-            "a.json:12: history.budget: expected a size in B, KiB, MiB or GiB (\"64MiB\"), got \"1XB\"",
-            "a.json:13: drain.window: expected a duration of at most 1h in ms, s, m, h or d (\"15s\"), got \"2h\"",
-            "a.json:14: gossip.port: expected a whole number from 0 to 65535, got 65536",
-            "a.json:14: gossip.hosts: expected a list of texts, got an item []"});
+  CHECK(sources.errors() ==
+        Texts{"a.json:3: http.port: expected a whole number from 0 to 65535, got \"x\"",
+              "a.json:5: http.cors.enabled: expected true or false, got 1",
+              "a.json:7: http.server.port: an alias of http.port, set twice, first on line 3",
+              "a.json:8: auth: expected a list of strings, got an item 1",
+              "a.json:9: auth.cookie: expected text, got 5",
+              "a.json:10: publish.wait: expected journal or peers, got \"never\"",
+              ("a.json:11: history.max_age: expected a duration in ms, s, m, h or d (\"15s\"), got 15; write it as a "
+               "string with a unit"),
+              "a.json:12: history.budget: expected a size in B, KiB, MiB or GiB (\"64MiB\"), got \"1XB\"",
+              "a.json:13: drain.window: expected a duration of at most 1h in ms, s, m, h or d (\"15s\"), got \"2h\"",
+              "a.json:14: gossip.port: expected a whole number from 0 to 65535, got 65536",
+              "a.json:14: gossip.hosts: expected a list of strings, got an item []"});
 }
 
 TEST_CASE("numbers in quotes, null, fractions and huge numbers are no whole numbers") {
   const std::string expected = "a.json:1: http.port: expected a whole number from 0 to 65535, got ";
   CHECK(Sources().file(R"({"http.port": "80"})").errors() == Texts{expected + "\"80\"; write it without quotes"});
-  CHECK(Sources().file(R"({"http.port": null})").errors() ==
-        Texts{expected + "null; leave the key out for its default"});
+  CHECK(Sources().file(R"({"http.port": null})").errors() == Texts{expected + "null; omit the key to use the default"});
   CHECK(Sources().file(R"({"http.port": 80.0})").errors() == Texts{expected + "80.0"});
   CHECK(Sources().file(R"({"http.port": -1})").errors() == Texts{expected + "-1"});
   CHECK(Sources().file(R"({"http.port": 18446744073709551615})").errors() == Texts{expected + "18446744073709551615"});
@@ -167,8 +166,8 @@ TEST_CASE("an object where a value belongs and a value where an object belongs a
         Texts{"a.json:2: http.port: expected a whole number from 0 to 65535, got an object",
               "a.json:3: http.prot: unknown key; did you mean http.port?"});
   CHECK(Sources().file(R"({"http": 5, "gossip": []})").errors() ==
-        Texts{"a.json:1: http: expected an object with the options under it, got \"number\"",
-              "a.json:1: gossip: expected an object with the options under it, got \"array\""});
+        Texts{"a.json:1: http: expected an object containing options, got \"number\"",
+              "a.json:1: gossip: expected an object containing options, got \"array\""});
 }
 
 TEST_CASE("a value set twice in a file is an error") {
@@ -178,10 +177,10 @@ TEST_CASE("a value set twice in a file is an error") {
 
 TEST_CASE("files that are no JSON objects are told with line and column") {
   CHECK(Sources().file("{\n  \"http.port\": 1,\n}").errors() ==
-        Texts{"a.json:3:1: not JSON: syntax error while parsing object key - unexpected '}'; expected string literal; "
-              "remove the comma before it"});
+        Texts{"a.json:3:1: invalid JSON: syntax error while parsing object key - unexpected '}'; expected string "
+              "literal; remove the comma before it"});
   CHECK(Sources().file("{\n  \"http.port\": 1\n  \"a\": 2\n}").errors() ==
-        Texts{"a.json:3:5: not JSON: syntax error while parsing object - unexpected string literal; expected '}'; "
+        Texts{"a.json:3:5: invalid JSON: syntax error while parsing object - unexpected string literal; expected '}'; "
               "is a comma missing before it?"});
   CHECK(Sources().file("{\"node.name\": \"M\xFCller\"}").errors().at(0).ends_with("; save the file as UTF-8"));
   CHECK(Sources().file("{\"http.port\": 1,,}").errors().at(0).ends_with("; remove the comma before it"));
@@ -196,23 +195,23 @@ TEST_CASE("files that are no JSON objects are told with line and column") {
             .file("http:\n  port: 1\n")
             .errors()
             .at(0)
-            .ends_with("; the file must be JSON, as {\"http\": {\"port\": 8080}}"));
-  CHECK(Sources().file(" \n").errors().at(0).ends_with("; the file is empty: {} is a configuration, too"));
+            .ends_with("; the file must be JSON, such as {\"http\": {\"port\": 8080}}"));
+  CHECK(Sources().file(" \n").errors().at(0).ends_with("; the file is empty; use {} for the default configuration"));
   CHECK(Sources().file("{\"http.port\": 70000,\n  \"a\": tru }").errors() ==
         Texts{"a.json:1: http.port: expected a whole number from 0 to 65535, got 70000",
-              "a.json:2:11: not JSON: syntax error while parsing value - invalid literal"});
+              "a.json:2:11: invalid JSON: syntax error while parsing value - invalid literal"});
   CHECK(Sources().file("[1]").errors() == Texts{"a.json:1: expected an object, got array"});
   CHECK(Sources().file("5").errors() == Texts{"a.json:1: expected an object, got number"});
   CHECK(Sources().file("").errors().size() == 1);
   CHECK(Sources().file("{} {}").errors().size() == 1);
-  CHECK(Sources().file("{\"http.port\": 1e999}").errors() == Texts{"a.json:1:19: not JSON: number overflow"});
+  CHECK(Sources().file("{\"http.port\": 1e999}").errors() == Texts{"a.json:1:19: invalid JSON: number overflow"});
 }
 
 TEST_CASE("a syntax error does not repeat what may be a secret") {
   const auto errors = Sources().file("{\"gossip.secret_key\": \"hush\nhush\"}").errors();
   REQUIRE(errors.size() == 1);
   CHECK(errors[0].find("hush") == std::string::npos);
-  CHECK(errors[0].starts_with("a.json:1:28: not JSON: "));
+  CHECK(errors[0].starts_with("a.json:1:28: invalid JSON: "));
 }
 
 TEST_CASE("a file that cannot be had is an error") {
@@ -278,7 +277,8 @@ TEST_CASE("choices go in any case and by their usual short names") {
 
 TEST_CASE("a flag given twice is an error, also by its alias") {
   CHECK(Sources().flag("http.port", "1").flag("http.server.port", "2").errors() ==
-        Texts{"command line --http.server.port: given twice; a list is one flag with commas"});
+        Texts{"command line --http.server.port: specified twice; to pass a list, use one flag with comma-separated "
+              "values"});
 }
 
 TEST_CASE("all errors of all sources are reported at once") {
@@ -296,12 +296,12 @@ TEST_CASE("an empty text or list is no value, also in the place of a default") {
   CHECK(!Sources().flag("auth.cookie", "").load().values.has("auth.cookie"));
   CHECK(!Sources().file(R"({"auth": []})").load().values.has("auth"));
   CHECK(Sources().file(R"({"gossip.hosts": ["a", ""]})").errors() ==
-        Texts{"a.json:1: gossip.hosts: expected a list of texts, got \"\""});
+        Texts{"a.json:1: gossip.hosts: expected a list of strings, got \"\""});
 }
 
 TEST_CASE("text that is not UTF-8 is refused") {
   CHECK(Sources().flag("auth.cookie", "\xff").errors() ==
-        Texts{"command line --auth.cookie: expected text, got bytes that are not UTF-8"});
+        Texts{"command line --auth.cookie: expected text, got invalid UTF-8"});
   CHECK(Sources().flag("gossip.hosts", "\xff").errors().size() == 1);
 }
 
@@ -314,8 +314,8 @@ TEST_CASE("a secret may stand in a file that its twin names") {
   CHECK(loaded.values.list("gossip.secret_key") == Texts{"one", "two"});
   CHECK(loaded.values.source("gossip.secret_key").ends_with("a.json:2"));
   CHECK(sources.variable("GOSSIP_SECRET_KEY", "three").errors() ==
-        Texts{"file a.json:2: gossip.secret_key_file: gossip.secret_key is set too (environment GOSSIP_SECRET_KEY); "
-              "keep one"});
+        Texts{"file a.json:2: gossip.secret_key_file: gossip.secret_key is also set (environment GOSSIP_SECRET_KEY); "
+              "remove one of them"});
 }
 
 TEST_CASE("files of secrets that are missing or empty are errors") {
@@ -329,7 +329,7 @@ TEST_CASE("files of secrets that are missing or empty are errors") {
 
 TEST_CASE("no error shows a secret") {
   CHECK(Sources().file(R"({"gossip.secret_key": 12345})").errors() ==
-        Texts{"a.json:1: gossip.secret_key: expected a list of texts, got a value that is not shown"});
+        Texts{"a.json:1: gossip.secret_key: expected a list of strings, got a secret value (not shown)"});
 }
 
 TEST_CASE("plugins get their own options as checked JSON") {

@@ -57,7 +57,7 @@ TEST_CASE("a variable and a flag take a list of objects as JSON") {
 TEST_CASE("a short variable that holds no list may be another program's, and stops no node") {
   const auto loaded = Sources().variable("GROUPS", "a,b").load(withGroups());
   CHECK(groupsOf(loaded).empty());
-  CHECK(loaded.warnings == Texts{"environment GROUPS: passed over: expected a list of objects as JSON, got \"a,b\""});
+  CHECK(loaded.warnings == Texts{"environment GROUPS: ignored: expected a list of objects as JSON, got \"a,b\""});
 }
 
 TEST_CASE("what is wrong with an object is told with its place") {
@@ -74,5 +74,5 @@ TEST_CASE("what is wrong with an object is told with its place") {
   CHECK(errorsOf(R"({"groups": [{"name": "a", "histroy": {}}]})") ==
         Texts{"a.json:1: groups: item 1: \"histroy\": unknown key"});
   CHECK(errorsOf(R"({"groups": [{"name": "a", "name": "b"}]})") ==
-        Texts{"a.json:1: expected each key once, got \"name\" again"});
+        Texts{"a.json:1: duplicate key \"name\"; keep only one"});
 }

@@ -61,7 +61,7 @@ TEST_CASE("illegal keys are refused") {
   CHECK(problemsOf(option) == Texts{"p: option \"\": expected a key, got none"});
   option.key = "config";
   CHECK(problemsOf(option) ==
-        Texts{"p: option \"config\": expected another key: this one is a flag of the program itself"});
+        Texts{"p: option \"config\": this key is reserved for a command-line flag; choose another"});
 }
 
 TEST_CASE("a default must be a legal value of its own row") {
@@ -100,17 +100,17 @@ TEST_CASE("a name that another row has is refused, and nothing of the table is t
   const auto rows = registry.rows().size();
   const Option same_key[] = {good(),
                              {.key = "http.port", .type = OptionType::String, .default_text = nullptr, .help = "x"}};
-  CHECK(registry.add("p", same_key) == Texts{"p: option \"http.port\": key \"http.port\" is taken by option "
-                                             "\"http.port\" of core"});
+  CHECK(registry.add("p", same_key) ==
+        Texts{"p: option \"http.port\": key \"http.port\" is already used by option \"http.port\" of core"});
   const Option alias[] = {
       {.key = "p.y", .type = OptionType::String, .default_text = nullptr, .help = "x", .aliases = "gossip.port"}};
   CHECK(registry.add("p", alias) ==
-        Texts{"p: option \"p.y\": alias \"gossip.port\" is taken by option \"gossip.port\" of gossip"});
+        Texts{"p: option \"p.y\": alias \"gossip.port\" is already used by option \"gossip.port\" of gossip"});
   const Option variable[] = {{.key = "gossip-port", .type = OptionType::String, .default_text = nullptr, .help = "x"}};
   CHECK(registry.add("p", variable) == Texts{"p: option \"gossip-port\": environment variable \"GOSSIP_PORT\" is "
-                                             "taken by option \"gossip.port\" of gossip"});
+                                             "already used by option \"gossip.port\" of gossip"});
   const Option twice[] = {good(), good()};
-  CHECK(registry.add("p", twice) == Texts{"p: option \"p.x\": key \"p.x\" is taken by option \"p.x\" of p"});
+  CHECK(registry.add("p", twice) == Texts{"p: option \"p.x\": key \"p.x\" is already used by option \"p.x\" of p"});
   CHECK(registry.rows().size() == rows);
   CHECK(registry.problems().size() == 4);
 }

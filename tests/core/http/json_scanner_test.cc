@@ -62,8 +62,7 @@ void mutate(std::string& text, std::mt19937& random) {
 
 }  // namespace
 
-constexpr const char* kIncomplete =
-    "body: expected data or retry, got neither; JSON of your own is sent as {\"data\": …}";
+constexpr const char* kIncomplete = "body: expected data or retry, got neither; wrap your own JSON as {\"data\": …}";
 
 TEST_CASE("JSON of every kind is valid") {
   for (const auto* good : {"0",
@@ -219,9 +218,9 @@ TEST_CASE("all but data or retry may be left out or null, and data may be null i
 }
 
 TEST_CASE("a known member twice is an error, others may repeat") {
-  CHECK(refusalOfJson("{\"data\":1,\"data\":1}") == "body: data: expected once, got a second");
-  CHECK(refusalOfJson("{\"data\":1,\"d\\u0061ta\":1}") == "body: data: expected once, got a second");
-  CHECK(refusalOfJson("{\"\\u0064ata\":1,\"data\":1}") == "body: data: expected once, got a second");
+  CHECK(refusalOfJson("{\"data\":1,\"data\":1}") == "body: data: specified more than once");
+  CHECK(refusalOfJson("{\"data\":1,\"d\\u0061ta\":1}") == "body: data: specified more than once");
+  CHECK(refusalOfJson("{\"\\u0064ata\":1,\"data\":1}") == "body: data: specified more than once");
   CHECK(refusalOfJson("{\"data\":1,\"id\":\"a\",\"id\":null}").find("id") != std::string::npos);
   CHECK(refusalOfJson("{\"data\":1,\"event\":\"a\",\"event\":\"a\"}").find("event") != std::string::npos);
   CHECK(refusalOfJson("{\"retry\":1,\"retry\":1}").find("retry") != std::string::npos);
@@ -249,11 +248,11 @@ TEST_CASE("other members are named, as many and as long as is sensible") {
 TEST_CASE("a publish that is none says what was expected") {
   CHECK(refusalOfJson("{}") == kIncomplete);
   CHECK(refusalOfJson("{\"id\":\"a\"}") == kIncomplete);
-  CHECK(refusalOfJson("[1]") == "body: byte 0: expected an object, as {\"data\": \"hello\"}");
-  CHECK(refusalOfJson("") == "body: byte 0: expected an object, as {\"data\": \"hello\"}");
-  CHECK(refusalOfJson("\"data\"") == "body: byte 0: expected an object, as {\"data\": \"hello\"}");
+  CHECK(refusalOfJson("[1]") == "body: byte 0: expected an object, such as {\"data\": \"hello\"}");
+  CHECK(refusalOfJson("") == "body: byte 0: expected an object, such as {\"data\": \"hello\"}");
+  CHECK(refusalOfJson("\"data\"") == "body: byte 0: expected an object, such as {\"data\": \"hello\"}");
   CHECK(refusalOfJson("{\"data\":1} x") == "body: byte 11: expected nothing after the value");
-  CHECK(refusalOfJson("{\"data\":}") == "body: byte 8: expected a JSON value, or a digit of one");
+  CHECK(refusalOfJson("{\"data\":}") == "body: byte 8: expected a JSON value or a digit");
   CHECK(refusalOfJson("{\"data\":\"\xFF\"}") == "body: byte 9: expected UTF-8");
   CHECK(refusalOfJson("{\"data\":1,\"other\":01}").find("byte 19") != std::string::npos);
   CHECK(refusalOfJson("{\"data\":1,\"id\":5}").starts_with("body: id: expected a string"));

@@ -82,12 +82,13 @@ TEST_CASE("another method is told of the paths where it is") {
 
 TEST_CASE("who asks for an unknown path is told how paths begin") {
   CHECK(match(Method::Get, "/events").problem.detail ==
-        "path: expected one that begins with /subscribe, /channel, /publish, /status or /");
+        "path: expected a path that starts with /subscribe, /channel, /publish, /status or /");
 }
 
 TEST_CASE("who writes a slash in a name is told how") {
   const std::string expected =
-      "path: expected /channel/{channel} or /channel/{channel}/client/{client}; in a name, write a slash as %2F";
+      "path: expected /channel/{channel} or /channel/{channel}/client/{client}; to include a slash in a name, write "
+      "%2F";
   CHECK(match(Method::Get, "/channel/a/b").problem.detail == expected);
   CHECK(match(Method::Get, "/channel/").problem.detail == expected);
   CHECK(match(Method::Get, "/status/").problem.detail == "path: expected /status");

@@ -106,7 +106,7 @@ TEST_CASE_FIXTURE(Leaving,
   next();
   loop.advance(1s);
   CHECK(steps.back() == "end turns");
-  CHECK(test::has(readiness.reason(), "draining: waits for hamburg"));
+  CHECK(test::has(readiness.reason(), "draining: waiting for hamburg"));
   CHECK(log.lines("awaits-peers").size() == 1);
   bus.publish(PeersAcknowledged{7});
   loop.advance(1ms);

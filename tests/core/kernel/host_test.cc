@@ -47,7 +47,7 @@ TEST_CASE_FIXTURE(Fixture, "what callbacks throw goes to the failure handler, ea
   loop.advance(Duration(5));
   loop.ready(7, kReadable);
   REQUIRE(failures.size() == 3);
-  CHECK(has(failures[0], "no std::exception"));
+  CHECK(has(failures[0], "unknown type"));
   CHECK(has(failures[1], "timer"));
   CHECK(has(failures[2], "watch"));
 }

@@ -39,7 +39,7 @@ TEST_CASE("a missing plugin's problem lists every path tried and what there is")
   const auto opened = catalogue.open(Kind::Auth, "tmae");
   REQUIRE(opened.problems.size() == 1);
   const auto& problem = opened.problems[0];
-  CHECK(has(problem, "auth/tmae: expected a plugin of this name, found none; tried "));
+  CHECK(has(problem, "auth/tmae: expected a plugin with this name, found none; tried "));
   CHECK(has(problem, test::kZoo + "/auth-tmae.so, /nowhere/auth-tmae.so; available: bad-options, "));
   CHECK(has(problem, "; did you mean tame?"));
 }
@@ -47,14 +47,14 @@ TEST_CASE("a missing plugin's problem lists every path tried and what there is")
 TEST_CASE("without folders and plugins the problem says so") {
   const auto opened = PluginCatalogue({}, {}).open(Kind::Transport, "relay");
   REQUIRE(opened.problems.size() == 1);
-  CHECK(has(opened.problems[0], "tried no folder; available: none; correct the option transport or plugins.path"));
+  CHECK(has(opened.problems[0], "tried no directories; available: none; correct the option transport or plugins.path"));
 }
 
 TEST_CASE("a name that is no name never becomes a path") {
   for (const auto* name : {"../tame", "Tame", "", "a b", "a/b"}) {
     const auto opened = PluginCatalogue({test::kZoo}, {}).open(Kind::Auth, name);
     REQUIRE(opened.problems.size() == 1);
-    CHECK(has(opened.problems[0], "expected a plugin's name of lower case letters, digits and dashes"));
+    CHECK(has(opened.problems[0], "expected a plugin name"));
   }
 }
 
@@ -79,7 +79,7 @@ TEST_CASE("a link that leads nowhere is a problem, though a later folder has the
   std::filesystem::remove_all(own);
   CHECK(opened.descriptor == nullptr);
   REQUIRE(opened.problems.size() == 1);
-  CHECK(has(opened.problems[0], link.string() + ": expected a library, found a link to " + target));
+  CHECK(has(opened.problems[0], link.string() + ": expected a library, found a broken symbolic link to " + target));
 }
 
 TEST_CASE("available lists plugin files only, each plugin once") {

@@ -222,7 +222,8 @@ TEST_CASE_FIXTURE(Recorded, "who does not take the old settings back is told of"
   fail_at = "carrier reload new, guard reload old";
   CHECK(plugins.reload(all("new"), all("old")) ==
         Told{"transport/carrier: zoo.key: expected better, got worse",
-             "auth/guard: zoo.key: expected better, got worse; so it may have the new settings, restart the node"});
+             "auth/guard: zoo.key: expected better, got worse; the plugin may still be using the rejected settings, so "
+             "restart the node"});
 }
 
 TEST_CASE_FIXTURE(Recorded, "the interfaces of the kinds are at hand while the set lives") {

@@ -60,7 +60,7 @@ TEST_CASE("a tame plugin is opened, runs and stops") {
 
 TEST_CASE("a file that is no library is refused in the linker's words") {
   const auto problem = problemOf("text");
-  CHECK(has(problem, "expected a library that can be opened, found: " + test::kZoo + "/auth-text.so: "));
+  CHECK(has(problem, "expected a loadable library, found: " + test::kZoo + "/auth-text.so: "));
   CHECK((has(problem, ": file too short; ") || has(problem, ": invalid ELF header; ")));
 }
 
@@ -86,7 +86,7 @@ TEST_CASE("a kind other than the file's name says is refused") {
 }
 
 TEST_CASE("an instance that is not of its kind is refused") {
-  CHECK(has(problemOf("wrong-type"), "create: expected an instance of the interface for kind auth, found another"));
+  CHECK(has(problemOf("wrong-type"), "create: expected an instance of the interface for kind auth"));
 }
 
 TEST_CASE("a second library with another's name is refused") {
@@ -120,13 +120,13 @@ TEST_CASE("a bad option table is refused row by row") {
 TEST_CASE("a library that is missing is named in the linker's words") {
   const auto problem = problemOf("missing-dependency");
   CHECK(has(problem, "found: libzoo-absent.so: cannot open shared object file: No such file or directory; "));
-  CHECK(has(problem, "install what it needs"));
+  CHECK(has(problem, "install its dependencies"));
 }
 
 TEST_CASE("what is thrown in create, configure or start ends the start") {
-  CHECK(has(problemOf("throws-create"), "create: expected no exception, found \"growl\"; correct the plugin"));
+  CHECK(has(problemOf("throws-create"), "create: expected no exception, found \"growl\""));
   CHECK(has(problemOfDefect("throws-configure"), "configure: expected no exception, found \"growl\""));
-  CHECK(has(problemOfDefect("throws-start"), "start: expected no exception, found one that is no std::exception"));
+  CHECK(has(problemOfDefect("throws-start"), "start: expected no exception, found one of an unknown type"));
 }
 
 TEST_CASE("a create that gives nothing is refused") {

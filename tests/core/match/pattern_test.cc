@@ -59,9 +59,9 @@ TEST_CASE("a right is needed on what all names begin with") {
 
 TEST_CASE("a wrong URL pattern is refused with what was expected") {
   CHECK(Pattern::url("/a/(\\d").error().text ==
-        "\"/a/(\\d\": path: expected a regular expression as (\\d+), got \"(\\d\"");
+        "\"/a/(\\d\": path: expected a regular expression such as (\\d+), got \"(\\d\"");
   CHECK(Pattern::url("(").error().code == Code::InvalidArgument);
-  CHECK(Pattern::url("/:id/:id").error().text == "\"/:id/:id\": path: expected each name once, got :id twice");
+  CHECK(Pattern::url("/:id/:id").error().text == "\"/:id/:id\": path: expected unique variable names, got :id twice");
   CHECK(Pattern::url("/{a{b}}").error().code == Code::InvalidArgument);
   CHECK(Pattern::url("/(?=a)").error().code == Code::InvalidArgument);
   CHECK(Pattern::url("/(a(?=b))").error().code == Code::Unsupported);

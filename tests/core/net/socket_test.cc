@@ -80,7 +80,7 @@ TEST_CASE("a socket stream reads, writes in parts, and tells the end from nothin
 
 TEST_CASE("messages name the options of the socket") {
   const net::ListenSettings admin{.address = "localhost", .options = "admin"};
-  CHECK(net::checkAddress(admin).error().text == "admin.address: expected a numeric address, got \"localhost\"");
+  CHECK(net::checkAddress(admin).error().text == "admin.address: expected an IP address, got \"localhost\"");
   for (const auto* good : {"", "127.0.0.1", "::1"}) CHECK(net::checkAddress({.address = good}));
   const auto first = listenOn({.address = "127.0.0.1", .share = false});
   const auto second =

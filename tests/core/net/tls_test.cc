@@ -173,7 +173,7 @@ TEST_CASE("a certificate that its authority did not sign is refused, and the cli
   const auto told = pair.client->read(into);
   REQUIRE(!told.ok());
   CHECK(told.error().code == Code::Unauthenticated);
-  CHECK(told.error().text.find("the other side refused: ") != std::string::npos);
+  CHECK(told.error().text.find("the other side rejected the connection: ") != std::string::npos);
 }
 
 TEST_CASE("a client that writes to who refused it and closed is told of the refusal") {
@@ -191,7 +191,7 @@ TEST_CASE("a client that writes to who refused it and closed is told of the refu
   const auto told = pair.client->write(std::span(&part, 1));
   REQUIRE(!told.ok());
   CHECK(told.error().code == Code::Unauthenticated);
-  CHECK(told.error().text.find("the other side refused: ") != std::string::npos);
+  CHECK(told.error().text.find("the other side rejected the connection: ") != std::string::npos);
 }
 
 TEST_CASE("a client that checks nothing takes any certificate") {
@@ -214,7 +214,7 @@ TEST_CASE("files that cannot be used are named together with their options") {
     return made.error().text;
   };
   CHECK(problem({.options = "relay", .ca_file = "/nowhere"}) == "relay.ca_file: /nowhere: No such file or directory");
-  CHECK(problem({.options = "relay", .client_certificate = world.own}).starts_with("relay.client_key: expected it"));
+  CHECK(problem({.options = "relay", .client_certificate = world.own}).starts_with("relay.client_key: must be set"));
   CHECK(problem({.options = "relay", .client_certificate = world.own, .client_key = world.own})
             .starts_with("relay.client_key: " + world.own));
 }
@@ -226,7 +226,7 @@ TEST_CASE("a file of the port that cannot be read is told as the system tells it
   port.keys = {world.own};
   CHECK(net::TlsContext::create(port).error().text == "tls.certificate: /nowhere: No such file or directory");
   port.certificates = {"/"};
-  CHECK(net::TlsContext::create(port).error().text == "tls.certificate: /: expected a file in PEM, got a directory");
+  CHECK(net::TlsContext::create(port).error().text == "tls.certificate: /: expected a PEM file, got a directory");
 }
 
 TEST_CASE("an encrypted key is refused in words, and nobody is asked for its pass phrase") {
@@ -235,7 +235,7 @@ TEST_CASE("an encrypted key is refused in words, and nobody is asked for its pas
   for (const auto* how : {"pkcs8 -topk8", "ec -aes256"}) {
     CAPTURE(how);
     const auto key = Certificates::encrypt(world.own, how);
-    const auto what = key + ": the key is encrypted; expected one without a pass phrase";
+    const auto what = key + ": the key is encrypted; expected a key without a passphrase";
     net::TlsSettings port;
     port.certificates = {world.own};
     port.keys = {key};
@@ -259,5 +259,6 @@ TEST_CASE("what is wrong with a key beside its encryption is told as ever") {
   net::TlsSettings port;
   port.certificates = {world.own};
   port.keys = {other + ".key"};
-  CHECK(net::TlsContext::create(port).error().text.ends_with("expected the key of " + world.own + ", got another one"));
+  CHECK(net::TlsContext::create(port).error().text.ends_with("the key does not match the certificate " + world.own +
+                                                             "; use the key that belongs to it"));
 }

@@ -68,7 +68,7 @@ TEST_CASE("a bad label or another type aborts") {
     metrics.gauge("sse_api_total", "");
   });
   CHECK(type.aborted);
-  CHECK(has(type.errors, "metric sse_api_total: expected the type"));
+  CHECK(has(type.errors, "metric sse_api_total: already registered"));
 }
 
 TEST_CASE("the process tells of itself by Prometheus's names") {

@@ -59,7 +59,8 @@ TEST_CASE("a variable of a URI Template stands for one value") {
 }
 
 TEST_CASE("what is no pattern is refused with what was expected") {
-  CHECK(ChannelPattern::wildcard("news").error().text == "expected a pattern with *, as news/*; got \"news\"");
+  CHECK(ChannelPattern::wildcard("news").error().text ==
+        "expected a pattern containing *, such as news/*; got \"news\"");
   CHECK(ChannelPattern::uriTemplate("news").error().code == Code::InvalidArgument);
   for (const char* form : {"{+path}", "{?q}", "{a,b}", "{", "{}", "a{b"}) {
     CAPTURE(form);

@@ -82,7 +82,7 @@ TEST_CASE("where no address works, the error has the reason of each, in the same
   world.begin();
   REQUIRE(world.loop.runUntil([&] { return world.dialer.address() == kOther; }));
   world.loop.skip(60s);
-  CHECK(world.end() == "127.0.0.2: no answer in time; 127.0.0.3: Connection refused");
+  CHECK(world.end() == "127.0.0.2: connection timed out; 127.0.0.3: Connection refused");
   CHECK(world.outcome->error().code == Code::Timeout);
 }
 
@@ -108,7 +108,7 @@ TEST_CASE("a look-up that hangs ends with the time, and its late answer does not
   });
   world.begin();
   world.loop.skip(60s);
-  CHECK(world.end() == "somewhere: the name was not resolved in time");
+  CHECK(world.end() == "somewhere: DNS lookup timed out");
   answer();
   CHECK(world.dialer.address().empty());
 }

@@ -115,7 +115,7 @@ TEST_CASE("a request on a connection that the server gave up just then is sent o
     REQUIRE(web.until([&] { return asked->answers > 0; }));
     CHECK(asked->answer->ok() == repeatable);
     CHECK(web.server.asked.size() == (repeatable ? 3 : 2));
-    if (!repeatable) CHECK(asked->answer->error().text == "the connection was closed without an answer");
+    if (!repeatable) CHECK(asked->answer->error().text == "the connection was closed without a response");
   }
 }
 
@@ -141,7 +141,7 @@ TEST_CASE("a server that answers too slowly is given up at the time limit, and s
   web.loop.skip(5s);
   REQUIRE(web.until([&] { return slow->answers > 0 && waits->answers > 0; }));
   CHECK(slow->code() == Code::Timeout);
-  CHECK(slow->answer->error().text == "no answer within 5000 ms");
+  CHECK(slow->answer->error().text == "no response within 5000 ms");
   CHECK(waits->code() == Code::Timeout);
   web.arrived(2);
   web.server.say(2, Endpoint::ok("hello"));
@@ -154,7 +154,7 @@ TEST_CASE("an answer that is too large is refused by what its head says") {
   const auto answer = web.ask({.url = web.server.url()});
   REQUIRE_FALSE(answer.ok());
   CHECK(answer.error().code == Code::TooLarge);
-  CHECK(answer.error().text == "answer: expected at most 4 bytes");
+  CHECK(answer.error().text == "response: expected at most 4 bytes");
   CHECK(web.refused_answers.value() == 1);
   CHECK(web.open.value() == 0);
 }
@@ -162,14 +162,14 @@ TEST_CASE("an answer that is too large is refused by what its head says") {
 TEST_CASE("what is no answer, or half of one, is an error that says what came") {
   Web web;
   web.server.answer = "SSH-2.0-OpenSSH\r\n\r\n";
-  CHECK(web.ask({.url = web.server.url()}).error().text == "expected an answer by HTTP/1.1, got \"SSH-2.0-OpenSSH\"");
+  CHECK(web.ask({.url = web.server.url()}).error().text == "expected an HTTP/1.1 response, got \"SSH-2.0-OpenSSH\"");
   web.server.answer.clear();
   const auto half = web.get();
   web.arrived(2);
   web.server.say(2, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhel");
   web.server.hangUp(2);
   REQUIRE(web.until([&] { return half->answers > 0; }));
-  CHECK(half->answer->error().text == "the answer broke off");
+  CHECK(half->answer->error().text == "the response was truncated");
 }
 
 TEST_CASE("a redirect is an answer and is not followed") {
@@ -211,7 +211,8 @@ TEST_CASE("a name that does not resolve is an error, and so is a host that has n
   });
   CHECK(web.ask({.url = "http://nowhere.test/"}).error().text == "nowhere.test: Name or service not known");
   web.host.offloadWith([&](const auto&, auto done) { web.loop.post(std::move(done)); });
-  CHECK(web.ask({.url = "http://nowhere.test/"}).error().text == "nowhere.test: too many calls wait for a worker");
+  CHECK(web.ask({.url = "http://nowhere.test/"}).error().text ==
+        "nowhere.test: too many calls are waiting for a worker thread");
 }
 
 TEST_CASE("where nobody listens, the error names the address") {
@@ -267,7 +268,8 @@ TEST_CASE("what would spoil a request is refused, and no secret is repeated") {
   Web web;
   for (const auto& [request, text] : std::vector<std::pair<HttpRequest, std::string>>{
            {{.url = "ftp://a/"}, "expected an http or https URL"},
-           {{.url = "http://ann:pw@a/"}, "expected a URL without user and password; say Authorization in the headers"},
+           {{.url = "http://ann:pw@a/"},
+            "expected a URL without a user name or password; use an Authorization header instead"},
            {{.url = "http://a/", .method = "GET /"}, "method: expected one like GET, got \"GET /\""},
            {{.url = "http://a/", .headers = {{"A B", "c"}}}, "headers: expected the name of a header, got \"A B\""},
            {{.url = "http://a/", .headers = {{"host", "c"}}},

@@ -56,8 +56,8 @@ TEST_CASE("an answer is found however its bytes come") {
 }
 
 TEST_CASE("what is no answer by HTTP/1.1 is refused, and told what it was") {
-  CHECK(refusalOf("SSH-2.0-OpenSSH\r\n\r\n") == "expected an answer by HTTP/1.1, got \"SSH-2.0-OpenSSH\"");
-  CHECK(refusalOf("\x15\x03\x01\r\n\r\n") == "expected an answer by HTTP/1.1, got \"???\"");
+  CHECK(refusalOf("SSH-2.0-OpenSSH\r\n\r\n") == "expected an HTTP/1.1 response, got \"SSH-2.0-OpenSSH\"");
+  CHECK(refusalOf("\x15\x03\x01\r\n\r\n") == "expected an HTTP/1.1 response, got \"???\"");
   refusalOf("HTTP/2.0 200 OK\r\n\r\n");
   refusalOf("HTTP/1.1 999 X\r\n\r\n");
   refusalOf("HTTP/1.1 2000 X\r\n\r\n");
@@ -73,8 +73,8 @@ TEST_CASE("what is no answer by HTTP/1.1 is refused, and told what it was") {
 }
 
 TEST_CASE("a huge answer is refused before it is there") {
-  CHECK(refusalOf(ok("Content-Length: 65537\r\n\r\n")) == "answer: expected at most 65536 bytes");
-  CHECK(refusalOf(ok("X: " + std::string(17'000, 'x'))) == "head of the answer: expected at most 16384 bytes");
+  CHECK(refusalOf(ok("Content-Length: 65537\r\n\r\n")) == "response: expected at most 65536 bytes");
+  CHECK(refusalOf(ok("X: " + std::string(17'000, 'x'))) == "response headers: expected at most 16384 bytes");
   refusalOf(ok("\r\n" + std::string(66'000, 'x')));
   refusalOf(ok("Transfer-Encoding: chunked\r\n\r\n" + std::string(2'000, '0')));
   std::string chunks = ok("Transfer-Encoding: chunked\r\n\r\n");
@@ -89,8 +89,8 @@ TEST_CASE("an answer may end with its connection, and only where that is how its
   CHECK_FALSE(whole.reusable());
   AnswerReader cut(kLargest);
   CHECK_FALSE(cut.take(ok("Content-Length: 9\r\n\r\n{}")).value().has_value());
-  CHECK(cut.end().error().text == "the answer broke off");
-  CHECK(AnswerReader(kLargest).end().error().text == "the connection was closed without an answer");
+  CHECK(cut.end().error().text == "the response was truncated");
+  CHECK(AnswerReader(kLargest).end().error().text == "the connection was closed without a response");
 }
 
 TEST_CASE("interim answers are passed over, and a connection is used again only where nothing speaks against it") {

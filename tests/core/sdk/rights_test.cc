@@ -44,7 +44,7 @@ TEST_CASE("who may publish may end, and the right to end gives nothing else") {
   const std::vector<std::string_view> both = {"a", "run-7"};
   CHECK(rights.allows(Action::End, both, "7"));
   CHECK_FALSE(rights.allows(Action::End, {}, "7"));
-  CHECK(rights.missing(Action::End, both, "8") == "no pattern of \"publish\" or \"end\" fits the channel \"run-7\"");
+  CHECK(rights.missing(Action::End, both, "8") == "no pattern in \"publish\" or \"end\" matches the channel \"run-7\"");
   for (const auto action : {Action::Publish, Action::Subscribe, Action::Admin}) {
     CHECK_FALSE(rights.allows(action, {&both[1], 1}, "7"));
   }
@@ -64,9 +64,9 @@ TEST_CASE("the first channel that lacks a right is named") {
   const auto missing = [&rights](std::vector<std::string_view> channels) {
     return rights.missing(Action::Subscribe, channels, "7");
   };
-  CHECK(missing({"a", "me-7", "me-8", "c"}) == "no pattern of \"subscribe\" fits the channel \"me-8\"");
-  CHECK(missing({"b", "\1a/"}) == "no pattern of \"subscribe\" fits the channel \"a/*\"");
-  CHECK(missing({}) == "\"subscribe\" has no \"*\", which this needs");
+  CHECK(missing({"a", "me-7", "me-8", "c"}) == "no pattern in \"subscribe\" matches the channel \"me-8\"");
+  CHECK(missing({"b", "\1a/"}) == "no pattern in \"subscribe\" matches the channel \"a/*\"");
+  CHECK(missing({}) == "\"subscribe\" does not contain \"*\", which this request requires");
 }
 
 TEST_CASE("a token comes by header, else by query, else by cookie") {

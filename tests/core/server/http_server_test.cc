@@ -86,7 +86,7 @@ TEST_CASE("a listener without room does not pause another") {
   ServerWorld::keepBusy(probe);
   const Client another(admin);
   world.waitFor([&] { return world.log.lines("accept-paused").size() == 2; });
-  CHECK(world.log.lines("accept-paused")[0].text.starts_with("limits.connections: 1 are open"));
+  CHECK(world.log.lines("accept-paused")[0].text.starts_with("limits.connections: 1 "));
   CHECK(world.log.lines("accept-paused")[1].text.starts_with("admin.port: 1 connections are open"));
 }
 

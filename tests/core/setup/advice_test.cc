@@ -30,7 +30,7 @@ TEST_CASE("options of a plugin that is not loaded are told, with what comes of i
   const auto advice = setup::adviceOn(valuesOf({{"jwt.secret", std::string(32, 's')}, {"jwt.issuer", "me"}}));
   REQUIRE(advice.size() == 1);
   CHECK(std::string(advice[0].id) == "options-unused");
-  for (const auto* part : {"jwt.secret, jwt.issuer", "everybody may do everything", "auth (open)"}) {
+  for (const auto* part : {"jwt.secret, jwt.issuer", "anyone can do everything", "auth (open)"}) {
     CAPTURE(part);
     CHECK(has(advice[0].text, part));
   }
@@ -101,9 +101,9 @@ TEST_CASE("a protocol is told what the transport does not carry for its applicat
     return texts;
   };
   const auto one = texts({{"protocol", "mercure"}}, {.restricted = true});
-  CHECK(has(one, "transport: relay carries no events for several channels"));
-  CHECK_FALSE(has(one, "for some clients only"));
-  CHECK(has(texts({{"protocol", "mercure"}}, {.several = true}), "for some clients only"));
+  CHECK(has(one, "transport: relay does not support events for several channels"));
+  CHECK_FALSE(has(one, "restricted to some clients"));
+  CHECK(has(texts({{"protocol", "mercure"}}, {.several = true}), "restricted to some clients"));
   CHECK(texts({{"protocol", "mercure"}}, {.several = true, .restricted = true}).empty());
   CHECK(texts({}, {}).empty());
 }
@@ -113,8 +113,8 @@ TEST_CASE("what asks for presence is named where the transport does not tell it"
     const auto values = valuesOf(std::move(flags));
     return setup::whyNoPresence(values, guarantees, setup::askingForPresence(values, protocol));
   };
-  CHECK(has(why({{"presence.channels", "room/*"}}, {}), "presence.channels: presence has to reach"));
-  CHECK(has(why({}, {}, true), "a protocol: presence has to reach"));
+  CHECK(has(why({{"presence.channels", "room/*"}}, {}), "presence.channels: presence updates must reach"));
+  CHECK(has(why({}, {}, true), "a protocol: presence updates must reach"));
   CHECK(why({}, {}).empty());
   CHECK(why({{"presence.channels", "room/*"}}, {.presence = true}).empty());
   CHECK(why({{"presence.channels", "room/*"}}, {.one_node = true}).empty());
@@ -123,8 +123,8 @@ TEST_CASE("what asks for presence is named where the transport does not tell it"
 TEST_CASE("the summary says where the node listens, who may do what and how it finds others") {
   const auto summary = [](Flags flags) { return setup::summaryOf(valuesOf(std::move(flags))); };
   CHECK(summary({}) ==
-        "http://0.0.0.0:8080 · auth open (everybody may do everything) · no peers: name one in gossip.hosts");
-  CHECK(has(summary({{"gossip.hosts", "10.0.0.1"}}), "· peers by gossip"));
+        "http://0.0.0.0:8080 · auth open (anyone can do everything) · no peers: set gossip.hosts to join a cluster");
+  CHECK(has(summary({{"gossip.hosts", "10.0.0.1"}}), "· peers via gossip"));
   CHECK(summary({{"http.address", "127.0.0.1"},
                  {"http.port", "8443"},
                  {"tls.certificate", "c.pem"},
@@ -132,7 +132,7 @@ TEST_CASE("the summary says where the node listens, who may do what and how it f
                  {"open.subscribe", "*"},
                  {"discovery", "hosts"},
                  {"hosts.peers", "127.0.0.1:8443,b:8443,c:8443"}}) ==
-        "https://127.0.0.1:8443 · auth jwt, then open (read only) · 2 peers by hosts");
+        "https://127.0.0.1:8443 · auth jwt, then open (read only) · 2 peers via hosts");
   CHECK(summary({{"http.address", "::1"},
                  {"http.port", "0"},
                  {"open.subscribe", "news"},

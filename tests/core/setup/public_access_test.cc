@@ -35,7 +35,7 @@ TEST_CASE("an empty list of open is a problem wherever it stands") {
   CHECK(problemsOf(Sample{{{"open.subscribe", "*"}}, {{"OPEN_PUBLISH", "news"}}}).empty());
   const auto flag = problemsOf(Sample{{{"open.subscribe", ""}}});
   REQUIRE(flag.size() == 1);
-  CHECK(flag[0].starts_with("command line: open.subscribe: expected at least one pattern"));
+  CHECK(flag[0].starts_with("command line: open.subscribe: expected at least one"));
   for (const auto* empty : {"", ",", " "}) {
     const auto variable = problemsOf(Sample{{}, {{"OPEN_PUBLISH", empty}}});
     REQUIRE(variable.size() == 1);

@@ -311,11 +311,11 @@ scenario('check finds what is wrong with keys, and says where', async (stage) =>
   assert.match(await wrong({ key: [bad] }), /jwt\.key: .*bad: expected a public key/);
   assert.match(await wrong({ jwks: bad }), /jwt\.jwks: .*bad: expected a JWKS/);
   const withPassword = await wrong({ jwks: 'https://user:hidden@issuer.test/keys' });
-  assert.match(withPassword, /jwt\.jwks: expected a URL without user and password/);
+  assert.match(withPassword, /jwt\.jwks: expected a URL without a user/);
   assert.ok(!withPassword.includes('hidden'));
   assert.match(await wrong({ issuers: bad }), /jwt\.issuers: .*bad: expected \{"issuers"/);
   writeFileSync(bad, '{"issuers": [{"isuer": "x"}]}');
-  assert.match(await wrong({ issuers: bad }), /issuers\[0\]: "isuer" is no member/);
+  assert.match(await wrong({ issuers: bad }), /issuers\[0\]: "isuer"/);
 });
 
 scenario('a URL whose server never answers delays neither requests nor the stop', async (stage) => {

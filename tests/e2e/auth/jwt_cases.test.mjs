@@ -12,11 +12,12 @@ const secret = 'a secret of sixty-four bytes, so that it does for HS512 as well.
 const claims = { sub: '7', sse: { publish: ['news'] } };
 
 const accepted = 'accepted';
-const unknownKey = "the token's key is not known";
-const wrongSignature = "the token's signature is wrong";
-const wrongSecret = `${wrongSignature}; often the secret was read with its line break, which the node leaves out`;
-const otherAlgorithm = 'token header: alg is none that is accepted';
-const extension = 'token header: crit names extensions, and none is understood';
+const unknownKey = "the token's signing key is unknown";
+const wrongSignature = "the token's signature is invalid";
+const wrongSecret =
+  `${wrongSignature}; check whether the signer's secret ends with a line break, which the node removes`;
+const otherAlgorithm = 'token header: alg is not an accepted algorithm';
+const extension = 'token header: crit extensions are not supported';
 const otherParts = 'token: expected three parts';
 
 /** A token by the key of `signer`, with `header` over the header that its tokens have. */

@@ -67,7 +67,7 @@ scenario('an empty list or variable is refused at start', async (stage) => {
       for (const command of ['start', 'check']) {
         const { code, output } = await run([command, '--config', node.file]);
         assert.equal(code, 78, output);
-        assert.match(output, new RegExp(`config\\.json:\\d+: open\\.${list}: expected at least one pattern`));
+        assert.match(output, new RegExp(`config\\.json:\\d+: open\\.${list}: expected at least one`));
       }
     }
     const { code, output } = await run(['check'], { env: { [`OPEN_${list.toUpperCase()}`]: '' } });

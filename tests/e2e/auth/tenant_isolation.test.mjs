@@ -305,7 +305,7 @@ for (const path of ['/subscribe', '/.well-known/mercure']) {
     const query = Array.from({ length: 20 }, (_, n) => `match_urlpattern=/(.{1,999})x${n}`).join('&');
     const answer = await call(node, 'GET', `${path}?${query}`);
     assert.equal(answer.status, 400);
-    assert.match(answer.json().detail, /fewer or smaller regular expressions/);
+    assert.match(answer.json().detail, /regular expressions are too/);
     assert.equal(await reached(node, 'size of expressions'), 1);
   });
 }

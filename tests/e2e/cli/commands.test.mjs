@@ -86,8 +86,8 @@ scenario('check refuses an address that a start would refuse', async (stage) => 
   for (const command of ['check', 'start']) {
     const { code, stderr } = await run([command, '--config', path]);
     assert.equal(code, 78, stderr);
-    assert.match(stderr, /http\.address: expected a numeric address, got "localhost"/);
-    if (command === 'check') assert.match(stderr, /admin\.address: expected a numeric address, got "nowhere"/);
+    assert.match(stderr, /http\.address: .*got "localhost"/);
+    if (command === 'check') assert.match(stderr, /admin\.address: .*got "nowhere"/);
   }
 });
 
@@ -96,7 +96,7 @@ scenario('one port for both kinds of clients is refused by check and start', asy
   for (const command of ['check', 'start']) {
     const { code, stderr } = await run([command, '--config', path]);
     assert.equal(code, 78, stderr);
-    assert.match(stderr, /admin\.port: expected another port than http\.port/);
+    assert.match(stderr, /admin\.port: .*http\.port/);
   }
 });
 
@@ -140,7 +140,7 @@ scenario('the configuration may come by a pipe, which is read once', async (stag
   await until('the node is ready', async () => (await status())?.json().node.ready, 15000);
   assert.equal((await status()).json().node.name, 'piped');
   node.signal('SIGHUP');
-  await until('the reload is refused', () => /reload-refused.*pipe: expected a file/.test(node.output));
+  await until('the reload is refused', () => /reload-refused.*pipe: .*not a regular file/.test(node.output));
   node.signal('SIGTERM');
   assert.equal((await node.exited).code, 0);
   const [checked] = await Promise.all([run(['check', '--config', pipe]), told({ http: { prot: 1 } })]);

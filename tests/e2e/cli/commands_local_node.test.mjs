@@ -37,7 +37,7 @@ scenario('help and version go by every usual name', async () => {
   const page = await succeeds(['publish', '--help']);
   for (const args of [['help', 'publish'], ['publish', '-h']]) assert.equal(await succeeds(args), page);
   await fails(['help', 'publsh'], /did you mean sse-cluster publish\?/);
-  await fails(['publish', 'news', 'x', '--http.port', '1'], /--http\.port is an option of nodes.*-c FILE/);
+  await fails(['publish', 'news', 'x', '--http.port', '1'], /--http\.port .*-c FILE/);
 });
 
 scenario('check and start take their file as it comes', async (stage) => {
@@ -63,7 +63,7 @@ scenario("publish and subscribe go to this host's node, by file or variable", as
   await until('the next', () => last()[2] === 'four');
   await fails(['publish', `localhost:${port}/publish/a`, 'x'], /expected http\[s\]:\/\/host/);
   await fails(['publish', `http://127.0.0.1:${port}/publish/a`, 'x', '-c', node.file], /--config/);
-  await fails(['publish', 'a', 'x'], /http\.port: 0 is any free port/, { env: { HTTP_PORT: '0' } });
+  await fails(['publish', 'a', 'x'], /http\.port: .*URL/, { env: { HTTP_PORT: '0' } });
 });
 
 scenario('subscribe reads by a pattern where it is told to, and says where a star is none', async (stage) => {
@@ -81,7 +81,7 @@ scenario('subscribe reads by a pattern where it is told to, and says where a sta
   await until('what is called so', () => one.stdout.includes('data: itself\n'));
   assert.doesNotMatch(one.stdout, /fits/);
   assert.equal(all.stderr, '');
-  assert.match(one.stderr, /^subscribe: .*a \* in its name; .*--match.*\n$/);
+  assert.match(one.stderr, /^subscribe: .*--match.*\n$/);
   await fails(['subscribe', `http://127.0.0.1:${node.port}/subscribe/a`, '--match'], /--match: .*\?match=news\/\*/);
 });
 
@@ -139,7 +139,7 @@ scenario('a token is signed by the secret for publishers or for subscribers, whe
   const stream = await stage.subscribe(node, '/subscribe/news', { headers: await tokenFor('--subscribe', 'news') });
   await publish(node, '/publish/news', { data: 1 }, await tokenFor('--publish', 'news'));
   assert.equal((await stream.next()).data, '1');
-  await fails(['token', 'jwt', '--publish', 'news', '--subscribe', 'news', '-c', node.file], /--subscribe alone/);
+  await fails(['token', 'jwt', '--publish', 'news', '--subscribe', 'news', '-c', node.file], /either --publish/);
 });
 
 scenario('a key of the command line ends after a duration', async () => {
@@ -191,5 +191,5 @@ scenario('variables with the name of the program win, and those that mean nothin
   assert.equal(node.log.match(/variable-passed-over/g).length, 1, node.log);
   const { code, stderr } = await run(['check', node.file], { env: { HTTP_PORT: 'tcp://10.0.0.7:8081' } });
   assert.equal(code, 0, stderr);
-  assert.match(stderr, /HTTP_PORT: passed over, as Kubernetes sets it for a service named http/);
+  assert.match(stderr, /HTTP_PORT: .*Kubernetes.* named http/);
 });

@@ -100,7 +100,7 @@ scenario('nothing is missing or twice after kill -9 of the only node, with disk'
   const writer = await Writer.begun(stage, node, 'run');
   const read = reader(stage, node);
   await bothEnd(writer, read, await writeThrough(writer, read, () => node.kill().then(() => node.start())));
-  assert.match(writer.stderr, /trying again/);
+  assert.match(writer.stderr, /retrying/);
 });
 
 const misfortunes = {
@@ -115,7 +115,7 @@ for (const [what, misfortune] of Object.entries(misfortunes)) {
     await until('b knows it', async () => (await call(b, 'GET', '/channels/run')).json().growth);
     const read = reader(stage, b);
     await bothEnd(writer, read, await writeThrough(writer, read, () => misfortune(a)));
-    assert.match(writer.stderr, /trying again/);
+    assert.match(writer.stderr, /retrying/);
     await Promise.all([a.kill(), b.kill()]); // b would wait for its peer before it stops
   });
 }
@@ -203,7 +203,7 @@ scenario('a stream goes by TLS with a token, and is not tried again where either
     const refused = new Writer(stage, url('publish'), some);
     assert.equal((await refused.exited).code, 1);
     assert.match(refused.stderr, why);
-    assert.doesNotMatch(refused.stderr, /trying again/);
+    assert.doesNotMatch(refused.stderr, /retrying/);
   }
   const text = 'a line of a log\n'.repeat(100_000);
   assert.equal(await new Writer(stage, url('publish'), flags).finish(text), 0);

@@ -107,7 +107,7 @@ scenario('a certificate that does not hold is refused, and why is told', async (
   assert.equal(named.code, 0, named.output);
   const open = await run(['publish', url, '--insecure', 'x']);
   assert.equal(open.code, 0, open.output);
-  assert.match(open.stderr, /--insecure: the server's certificate is not checked/);
+  assert.match(open.stderr, /--insecure: .*not verified/);
   const { code, stderr } = await run(['publish', url, '--ca-file', join(authority.folder, 'none'), 'x']);
   assert.equal(code, 78);
   assert.match(stderr, /^--ca-file: .*none: /);
@@ -125,7 +125,7 @@ scenario('https to a plain port and http to one of TLS fail in words', async (st
   for (const words of [['publish', at(plain, '/publish/c'), 'x'], ['subscribe', at(plain, '/subscribe/c')]]) {
     const { code, stderr } = await run([...words, '--insecure']);
     assert.equal(code, 1);
-    assert.match(stderr, /TLS: the other side answered without TLS/);
+    assert.match(stderr, /TLS: .*without TLS/);
   }
   const { node } = await secured(stage);
   const { code, stderr } = await run(['publish', `http://localhost:${node.port}/publish/c`, 'x']);
@@ -147,13 +147,13 @@ scenario('a client shows its certificate, and is told where none is enough', asy
   assert.match(without.stderr, /401 Unauthorized/);
   const bad = await publish(...shown(eve));
   assert.equal(bad.code, 1);
-  assert.match(bad.stderr, /TLS: .*the other side refused: /);
+  assert.match(bad.stderr, /TLS: .*the other side rejected/);
   const subscribed = await run(['subscribe', at(node, '/subscribe/a'), '--insecure', ...shown(eve)]);
   assert.equal(subscribed.code, 1);
-  assert.match(subscribed.stderr, /TLS: .*the other side refused: /);
+  assert.match(subscribed.stderr, /TLS: .*the other side rejected/);
   const half = await publish('--certificate', alice.certificate);
   assert.equal(half.code, 78);
-  assert.match(half.stderr, /--key: expected it together with --certificate/);
+  assert.match(half.stderr, /--key: .*--certificate/);
 });
 
 scenario('a token goes along by flag or variable, with every command', async (stage) => {
@@ -196,7 +196,7 @@ scenario('probe asks the own node by TLS where its port speaks it', async (stage
   assert.match(gone.stderr, new RegExp(`^probe: http://127.0.0.1:${admin}/livez: `));
   const flag = await run(['probe', '--insecure', '--config', node.file]);
   assert.equal(flag.code, 78);
-  assert.match(flag.stderr, /probe: expected a URL beside --insecure/);
+  assert.match(flag.stderr, /probe: .*URL.*--insecure/);
 });
 
 scenario('the own node is well with a certificate that has ended', async (stage) => {

@@ -69,7 +69,7 @@ library('a link that leads nowhere, though the installation has that plugin', as
   rmSync(join(path, 'transport-relay.so'));
   symlinkSync('/nowhere/relay.so', join(path, 'transport-relay.so'));
   for (const config of [{}, { relay: { timeout: '5s' } }]) {
-    assert.match(await refused(stage, path, config), /transport-relay\.so: .*a link to \/nowhere\/relay\.so/);
+    assert.match(await refused(stage, path, config), /transport-relay\.so: .*link to \/nowhere\/relay\.so/);
   }
 });
 

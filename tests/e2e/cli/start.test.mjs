@@ -103,15 +103,15 @@ scenario('a configuration file that is missing, a folder, empty, no JSON, or not
   assert.match(await say('folder'), /folder: cannot be read: Is a directory/);
   assert.match(await say('folder/file/config.json'), /cannot be read: Not a directory/);
   assert.match(await say('secret'), /secret: cannot be read: Permission denied/);
-  assert.match(await say('folder/file'), /folder\/file:1:1: not JSON/);
+  assert.match(await say('folder/file'), /folder\/file:1:1: invalid JSON/);
 });
 
 scenario('a name that is too long, or is more than a word on a line', async () => {
   for (const [name, got] of [
     ['n'.repeat(256), '256 bytes'],
     ['a\nb', 'a control character'],
-    [' a', 'a space at an end'],
-    ['a ', 'a space at an end'],
+    [' a', 'a leading or trailing space'],
+    ['a ', 'a leading or trailing space'],
     ['a\u0085b', 'a control character'],
   ]) {
     const told = await refused(['--node.name', name]);

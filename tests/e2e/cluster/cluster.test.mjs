@@ -326,7 +326,7 @@ scenario(
     await b.program.freeze();
     const request = { body: '{"data":1}', headers: json, timeout: 20000 };
     const answer = await call(a, 'POST', '/publish/c', request);
-    assert.match(assertProblem(answer, 503).detail, /publish\.wait: .*it stays published/);
+    assert.match(assertProblem(answer, 503).detail, /^publish\.wait: .*was published/);
     assert.match(answer.headers['retry-after'], /^\d+$/);
     assert.equal((await reader.next()).data, '1');
     b.program.signal('SIGCONT');

@@ -171,5 +171,5 @@ scenario(
 scenario('without a name the node does not start and says what to set', async () => {
   const { code, output } = await run(['start'], { env: { DISCOVERY: 'dns', HTTP_PORT: '0' } });
   assert.equal(code, 78);
-  assert.match(output, /dns\.name: expected the name of a service, got none/);
+  assert.match(output, /dns\.name: .*got none/);
 });

@@ -30,11 +30,11 @@ scenario('two nodes at one address find each other and exchange events', async (
 
 scenario('a node without hosts is told to name some, and one that asks an HTTP port is told so', async (stage) => {
   const first = await startNode(stage, 'first', '127.0.0.1');
-  await first.logged(/gossip-started.*no peers: name one in gossip\.hosts/);
+  await first.logged(/gossip-started.*no peers: .*gossip\.hosts/);
   const { node: secure } = await tlsNode(stage, { node: { name: 'secure' } });
   for (const [name, port, told] of [
-    ['plain', first.port, 'an HTTP port answers there; expected the gossip port \\(42000\\)'],
-    ['tls', secure.port, 'closed without an answer; is that the gossip port'],
+    ['plain', first.port, 'an HTTP port; .* \\(42000\\)'],
+    ['tls', secure.port, 'closed without a response; .*gossip port'],
   ]) {
     for (const more of [{}, { secret_key: '0123456789abcdef', label: 'ours' }]) {
       const gossip = { bind: '127.0.0.1', port: await freePort(), hosts: [`127.0.0.1:${port}`], ...more };

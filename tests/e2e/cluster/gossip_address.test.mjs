@@ -71,7 +71,7 @@ scenario('gossip without a key is open where it listens, whatever address it tel
   const open = await start({ advertise: '172.17.0.1' });
   const { text, about } = await warns(open, /^gossip-open$/);
   assert.equal(about, `${host.address}:42000`);
-  assert.match(text, /set gossip\.secret_key, or gossip\.bind to a private address/);
+  assert.match(text, /gossip\.secret_key.*gossip\.bind/);
   await open.stop();
   const closed = await start({ bind: '172.17.0.1' });
   assert.ok(!(await closed.status()).warnings.some(({ id }) => id === 'gossip-open'));

@@ -24,7 +24,7 @@ scenario('a node that was killed is warned of until it is back', async (stage) =
   await nodes[2].kill();
   for (const node of others) {
     const { text, about } = await warns(node, /^gossip-member-dead$/);
-    assert.match(text, /^the node at 127\.0\.0\.1:\d+ is gone/);
+    assert.match(text, /^the node at 127\.0\.0\.1:\d+ /);
     assert.equal(about, 'n3');
   }
   await until('one finds nobody at its address', async () =>

@@ -36,7 +36,7 @@ async function apart(stage, drain = {}, threads = 2) {
 const takesNoMore = (node) =>
   until('it takes no more', async () => {
     const answer = await call(node, 'POST', '/publish/c', { body: 'x', headers: text }).catch(() => ({}));
-    return answer.status === 503 && /leaving/.test(answer.body);
+    return answer.status === 503 && /node: shutting down/.test(answer.body);
   });
 
 scenario('a link that is broken when a node stops is waited for, and nothing is lost', async (stage) => {
@@ -78,10 +78,10 @@ scenario('a peer that stays away is told in the log, and holds the stop up for d
   await takesNoMore(a);
   const { status, body } = await call(a, 'GET', '/readyz');
   assert.equal(status, 503);
-  assert.match(body, /draining: waits for b to take what was published here/);
+  assert.match(body, /draining: waiting for b\b/);
   assert.equal((await within('a ends', a.program.exited, 20000)).code, 0);
   assert.ok(Date.now() - begin >= 3000, 'it waited');
-  assert.match(a.log, /awaits-peers.*waits for b/);
+  assert.match(a.log, /awaits-peers.*waiting for b/);
   assert.match(a.log, /left-behind/);
 });
 

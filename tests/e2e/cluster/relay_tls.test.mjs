@@ -132,7 +132,7 @@ scenario('an authority that is not trusted is told on both sides', async (stage)
     { ca: ours, ...secured(ours) },
   ]);
   await tells(a, /the other side.s certificate is not accepted: /);
-  await until('b tells', () => /tls-failed.*refused: unknown CA/.test(b.log));
+  await until('b tells', () => /tls-failed.*unknown CA/.test(b.log));
   await until('a warns', () => lines(a, 'relay-link-failed').some((line) => line.includes('not accepted')));
 });
 
@@ -170,8 +170,8 @@ scenario('without relay.server_name the address that is dialed must be in the ce
 scenario('a peer without TLS and one that expects it are both told what to look at', async (stage) => {
   const authority = new Authority(stage);
   const [a, b] = await started(stage, [{ ca: authority, ...secured(authority) }, {}]);
-  await tells(a, /the peer answers without TLS, see relay\.tls/);
-  await tells(b, /as a node does whose port speaks TLS, see relay\.tls/);
+  await tells(a, /without TLS; see relay\.tls/);
+  await tells(b, /port uses TLS; see relay\.tls/);
 });
 
 scenario('relay.tls prefer links nodes while a cluster changes to TLS', async (stage) => {
@@ -194,7 +194,7 @@ scenario('a peer without one of relay.client_names is refused, and both sides sa
     { ca: authority, ...mutual(secured(authority)) },
     { ca: authority, ...secured(authority) },
   ]);
-  await tells(b, /the peer refused: a client certificate is expected/);
+  await tells(b, /peer rejected .*relay\.client_certificate/);
   const refusal = (line) => line.includes('a client certificate is expected');
   await until('a tells', () => lines(a, 'relay-refused').some(refusal));
   await until('a reads b, which asks nobody for a certificate', () => lines(a, 'relay-link-up').length === 1);
@@ -239,7 +239,7 @@ scenario('a client certificate that the peer does not accept is told where it wa
     { ca: ours, ...secured(ours) },
     { ca: ours, ...secured(ours, { relay }) },
   ]);
-  await tells(b, /TLS (read|write): the other side refused: /);
+  await tells(b, /TLS (read|write): the other side rejected/);
   await until('a tells', () => /tls-failed.*other side.s certificate is not accepted/.test(a.log));
 });
 
@@ -254,9 +254,9 @@ scenario('files and settings that cannot be used are refused at the start and by
   ]);
   for (const [node, problem] of [
     [a, /relay\.ca_file: \/nowhere\.pem: /],
-    [c, /relay\.original_nodes: .*know no TLS/],
+    [c, /relay\.original_nodes: .*relay\.tls/],
     [plain, /relay\.ca_file: \/nowhere\.pem: /],
-    [named, /relay\.client_names: .*expected tls\.certificate/],
+    [named, /relay\.client_names: .*tls\.certificate/],
   ]) {
     node.spawn();
     assert.equal((await node.program.exited).code, 78);

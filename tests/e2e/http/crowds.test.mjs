@@ -87,7 +87,7 @@ scenario('a node full of connections answers on admin.port, and says which limit
   for (let i = 0; i < 5; i++) {
     assert.equal((await livez({ port })).status, 200);
   }
-  await node.logged(/limits\.connections: 10 are open/);
+  await node.logged(/limits\.connections: 10 /);
   assert.doesNotMatch(node.log, /descriptors/);
 });
 

@@ -219,7 +219,7 @@ scenario('a publish from a foreign page is 403 unless its origin is allowed', as
 /** By what a new user sends: the body, its type, and what the answer says to do. */
 const mistakes = {
   "Go's names": ['{"Data":"hi","Event":"e"}', json, /expected data, got "Data"; write the name in lower case/],
-  'JSON of their own': ['{"price":12}', json, /got only "price"; JSON of your own is sent as \{"data": …\}/],
+  'JSON of their own': ['{"price":12}', json, /got only "price"; .*\{"data": …\}/],
   "Python's quotes": ["{'temp': 21}", json, /name in double quotes/],
   'a broken multipart': ['--x\r\n', { 'content-type': 'multipart/form-data' }, /curl -F data=hello/],
 };
@@ -229,7 +229,7 @@ scenario('a body that is nearly an event is told what to write', async (stage) =
     assert.match(assertProblem(await post(node, '/publish/c', body, headers), 400).detail, advice, who);
   const form = { 'content-type': 'application/x-www-form-urlencoded' };
   const answer = (await post(node, '/publish/c', 'price=12', form)).json();
-  assert.match(answer.hint, /no field data/);
+  assert.match(answer.hint, /no field named data/);
   assert.deepEqual(Object.keys((await post(node, '/publish/c', 'hello', form)).json()), ['id']);
 });
 

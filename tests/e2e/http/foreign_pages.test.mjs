@@ -102,7 +102,7 @@ scenario('origins that can match nothing are told at start', async (stage) => {
   }
   const all = await said('*', 'https://good.example/');
   assert.equal(all.code, 78);
-  assert.match(all.output, /"\*"; no list at all/);
+  assert.match(all.output, /"\*"; .*any origin/);
   assert.match(all.output, /"https:\/\/good\.example\/"/, 'every one is told');
   const node = stage.prepare({ http: { cors: { enabled: true, origins: ['*'] } } });
   node.spawn();

@@ -88,7 +88,7 @@ scenario('a reload changes the certificate and no stream ends', async (stage) =>
   const fresh = authority.issue('DNS:a.example');
   copyFileSync(fresh.certificate, files.certificate[0]);
   node.program.signal('SIGHUP');
-  await until('half a pair is refused', () => /reload-refused.*tls\.key: .*expected the key of/.test(node.log));
+  await until('half a pair is refused', () => /reload-refused.*tls\.key: .*does not match/.test(node.log));
   assert.equal((await connect(stage, node)).getPeerCertificate().serialNumber, before);
   copyFileSync(fresh.key, files.key[0]);
   node.program.signal('SIGHUP');

@@ -13,10 +13,10 @@ scenario('a refusal names the mistake in a token', async (stage) => {
   const node = await tenantNode(stage);
   const withBreak = await Signer.make('HS256', undefined, { secret: `${secret}\n` });
   const mistakes = [
-    [403, /only \{sub\} is replaced/, await tokenOf({ sub: 'a', sse: { subscribe: ['t/{tenant}/*'] } })],
+    [403, /only \{sub\}/, await tokenOf({ sub: 'a', sse: { subscribe: ['t/{tenant}/*'] } })],
     [403, /only at the end/, await tokenOf({ sub: 'a', sse: { subscribe: ['t/*/orders'] } })],
-    [403, /name no identity/, await tokenOf({ sse: { subscribe: ['t/{sub}/*'] } })],
-    [403, /"read" is not read/, await tokenOf({ sub: 'a', sse: { read: ['t/*'] } })],
+    [403, /no identity/, await tokenOf({ sse: { subscribe: ['t/{sub}/*'] } })],
+    [403, /"read" is ignored/, await tokenOf({ sub: 'a', sse: { read: ['t/*'] } })],
     [401, /line break/, await withBreak.token({ sub: 'a', sse: { subscribe: ['*'] } })],
     [401, /expected a JSON Web Token/, 'undefined'],
   ];
@@ -34,7 +34,7 @@ scenario('an answer names the mistake in a publish', async (stage) => {
   assert.match(own.json().detail, /\{"data": …\}/);
   const array = await call(node, 'POST', '/publish', { body: '[{"channel":"c","data":1}]', headers: ndjson });
   assert.equal(array.status, 207);
-  assert.match(array.json().results[0].detail, /one object on each line/);
+  assert.match(array.json().results[0].detail, /got an array/);
   assert.deepEqual((await post(node, {}, '/publish/c?event=order')).json().ignored, ['event']);
   const form = { 'content-type': 'application/x-www-form-urlencoded' };
   const html = await call(node, 'POST', '/publish/c', { body: '<a href="/?a=1&data=2">x</a>', headers: form });

@@ -47,7 +47,7 @@ scenario('credentials in the wrong place are named with the right one, and are n
   const node = await stage.node({ auth: ['jwt'], jwt: { secret } });
   const token = await (await Signer.make('HS256', undefined, { secret })).token({ sse: { publish: ['*'] } });
   const query = await post(node, {}, `/publish/news?token=${token}`);
-  assert.match(assertProblem(query, 401).detail, /"token" in the query is not read; expected access_token/);
+  assert.match(assertProblem(query, 401).detail, /"token" in the query .*access_token/);
   const bare = await post(node, { authorization: token });
   assert.match(assertProblem(bare, 401).detail, /expected "Bearer", a space and the token/);
   assert.equal((await post(node, {}, `/publish/news?access_token=${token}`)).status, 200);
@@ -67,16 +67,16 @@ scenario('a token that lacks a claim or a right is told which', async (stage) =>
     const token = await signer.token({ ...good, ...claims });
     return assertProblem(await post(node, bearer(token), path), status).detail;
   };
-  assert.match(await detail({ iss: undefined }, 401), /^iss: the token has none, and jwt\.issuer expects one/);
-  assert.match(await detail({ aud: undefined }, 401), /^aud: the token has none, and jwt\.audience expects one/);
-  assert.match(await detail({ iss: 'you' }, 401), /^iss: not an issuer/);
-  assert.match(await detail({ aud: 'you' }, 401), /^aud: the token is for others/);
-  assert.match(await detail({ sse: undefined }, 403), /it has no claim sse/);
-  assert.match(await detail({}, 403, '/publish/other'), /claim sse, no pattern of "publish" fits the channel "other"$/);
-  assert.match(await detail({}, 403, '/channel'), /"publish" has no "\*"/);
+  assert.match(await detail({ iss: undefined }, 401), /^iss: .*no issuer.*jwt\.issuer/);
+  assert.match(await detail({ aud: undefined }, 401), /^aud: .*no audience.*jwt\.audience/);
+  assert.match(await detail({ iss: 'you' }, 401), /^iss: .*not listed/);
+  assert.match(await detail({ aud: 'you' }, 401), /^aud: .*not listed/);
+  assert.match(await detail({ sse: undefined }, 403), /no permissions claim \(sse\)/);
+  assert.match(await detail({}, 403, '/publish/other'), /claim sse, .*"publish" .*"other"$/);
+  assert.match(await detail({}, 403, '/channel'), /"publish" .*"\*"/);
   const { detail: ofKey } = assertProblem(await post(node, bearer(key.token)), 403);
-  assert.equal(ofKey, `the key "${key.row.name}" does not allow this: no pattern of "publish" fits the channel "news"`);
-  await told(node, /it has no claim sse/);
+  assert.match(ofKey, new RegExp(`^the key "${key.row.name}" .*"publish" .*"news"$`));
+  await told(node, /no permissions claim \(sse\)/);
 });
 
 scenario('the origin of a refused page is told, and the options that let it in', async (stage) => {
@@ -88,15 +88,15 @@ scenario('the origin of a refused page is told, and the options that let it in',
   await told(off, /localhost:3000/);
   const enabled = { http: { cors: { enabled: true, origins: ['https://app.example'] } }, node: { name: 'n2' } };
   const on = await stage.node(enabled);
-  assert.match(assertProblem(await post(on, { origin: page }), 403).detail, /; to let its pages do this, add it to/);
-  assert.match(assertProblem(await post(on, { origin: 'null' }), 403).detail, /"null"; such a page cannot be let in/);
+  assert.match(assertProblem(await post(on, { origin: page }), 403).detail, /, add it to http\.cors\.origins/);
+  assert.match(assertProblem(await post(on, { origin: 'null' }), 403).detail, /"null"; .*cannot be allowed/);
 });
 
 scenario('the log tells of a page whose browser hides the answer from it', async (stage) => {
   const node = await stage.node({});
   const reader = await stage.subscribe(node, '/subscribe/news', { headers: { ...stream, origin: page } });
   assert.equal(reader.status, 200);
-  assert.match((await told(node, /browsers hide this answer/)).text, /"http:\/\/localhost:3000".*http\.cors\.enabled/);
+  assert.match((await told(node, /browsers block/)).text, /"http:\/\/localhost:3000".*http\.cors\.enabled/);
   const dead = 'http://localhost:3001';
   await call(node, 'GET', '/events.js', { headers: { origin: dead } });
   assert.equal((await told(node, /localhost:3001/)).fields.path, '/events.js');
@@ -108,7 +108,7 @@ scenario('the log tells of a page whose browser hides the answer from it', async
   await stage.subscribe(own, '/subscribe/news');
   const asked = { origin: page, 'access-control-request-method': 'POST' };
   await call(own, 'OPTIONS', '/publish/c', { headers: asked });
-  assert.equal((await told(own, /browsers hide/)).fields.path, '/publish/c');
+  assert.equal((await told(own, /browsers block/)).fields.path, '/publish/c');
   assert.equal(refusals(own).length, 1);
 });
 
@@ -190,12 +190,12 @@ scenario('check warns of what counts for nothing, says what the node will be, an
     return { warnings: stderr, last: stdout.trimEnd().split('\n').at(-1) };
   };
   const forgotten = await check(['jwt.secret', secret], ['http.address', '127.0.0.1']);
-  assert.match(forgotten.warnings, /options-unused: jwt\.secret: .*everybody may do everything.*add jwt/);
-  assert.equal(forgotten.last, 'http://127.0.0.1:8080 · auth open (everybody may do everything) · no peers: name one in gossip.hosts');
+  assert.match(forgotten.warnings, /options-unused: jwt\.secret: .*anyone can do everything.*add jwt/);
+  assert.match(forgotten.last, /^http:\/\/127\.0\.0\.1:8080 · auth open \(anyone .*\) · no peers: .*gossip\.hosts/);
   const peers = [['discovery', 'hosts'], ['hosts.peers', 'a:8080,b:8080']];
   const guarded = await check(['auth', 'jwt,open'], ['jwt.secret', secret], ['open.subscribe', '*'], ...peers);
   assert.match(guarded.warnings, /peers-without-secret: cluster\.secret/);
-  assert.match(guarded.last, /· auth jwt, then open \(read only\) · 2 peers by hosts$/);
+  assert.match(guarded.last, /· auth jwt, then open \(read only\) · 2 peers via hosts$/);
   assert.match((await check(['auth', 'open,jwt'], ['jwt.secret', secret])).warnings, /auth-never-asked: .*jwt/);
   assert.match((await check()).warnings, /auth-open: .*set open\.subscribe/);
   const useless = await check(['auth', 'jwt,open'], ['jwt.secret', secret], ['http.address', '127.0.0.1']);

@@ -43,8 +43,8 @@ for (const [what, secrets] of [
     await Promise.all(nodes.map((node) => node.start()));
     for (const node of nodes) {
       // Until the other one listens, the warning says that it cannot be reached.
-      const { text } = await warns(node, /^relay-link-failed$/, /^no link/);
-      assert.match(text, /^no link with a peer: .*cluster\.secret .*: set the same one on both nodes$/);
+      const { text } = await warns(node, /^relay-link-failed$/, /^cannot establish/);
+      assert.match(text, /cluster\.secret .*: set the same one on both nodes$/);
       await node.logged(/relay-link-failed/);
     }
     const reader = await stage.subscribe(nodes[1], '/subscribe/c');
@@ -242,7 +242,7 @@ scenario('/status has the time of the last reload that was taken', async (stage)
 });
 
 for (const [path, advice] of [
-  ['/subscribe/news/*', /"news\/\*" is the name of one channel.*match=/],
+  ['/subscribe/news/*', /"news\/\*" .*single channel.*match=/],
   ['/subscribe?channel=news/*', /match=/],
   ['/subscribe?channel=a,b', /"a,b".*channel=news&channel=sport/],
 ]) {

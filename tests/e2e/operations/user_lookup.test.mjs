@@ -145,7 +145,7 @@ released('a released node is named as silent, and stays linked', async (stage, r
   assert.deepEqual(brief(await lookUp(a, 'ann')), ['a 0', 'b silent']);
   await publish(a, '/publish/c', { data: 1 });
   assert.equal((await reader.next()).data, '1');
-  assert.doesNotMatch(b.log, /frame: expected/);
+  assert.doesNotMatch(b.log, /frame: /);
 }, { only: (release) => !release.supports('user-lookup') });
 
 released("a released node and today's find each other's users", async (stage, release) => {
@@ -170,7 +170,7 @@ scenario('a tried token gets the verdict of a real request, and only admin on * 
     const tried = (await call(node, 'GET', `/auth/try?channel=${channel}`, { headers })).json();
     const real = await call(node, 'GET', `/events?channel=${channel}`, { headers: token ? bearer(token) : {} });
     assert.equal(tried.status, real.status);
-    assert.equal(tried.reason, real.json().detail ?? 'the token has this right');
+    assert.equal(tried.reason, real.json().detail ?? 'the token has this permission');
   }
   for (const path of ['/users/ann', '/auth/try?channel=news']) {
     assertProblem(await call(node, 'GET', path, { headers: { 'try-token': root.token } }), 401);

@@ -66,7 +66,7 @@ describe('input/postgres', { concurrency: 3 }, () => {
     await database.emptied();
   });
 
-  scenario('a row that cannot be published moves to sse_refused, and the next one comes', async (stage) => {
+  scenario('a row that cannot be published sse_refused, and the next one comes', async (stage) => {
     const made = await server.database(schema, "ENCODING 'SQL_ASCII' TEMPLATE template0");
     const { database, node, reader, publish } = await begin(stage, { limits: { body: '1KiB' } }, made);
     await call(node, 'PUT', '/publish/over', { body: 'all', headers: { 'content-type': 'text/plain' } });
@@ -84,7 +84,7 @@ describe('input/postgres', { concurrency: 3 }, () => {
     assert.equal(await node.metric('sse_postgres_rows_total{outcome="refused"}'), reasons.length);
     await database.query("SELECT sse_publish('c', 'again', 'gap')");
     await database.emptied();
-    await node.logged(/postgres-refused.*moves to sse_refused: channel/);
+    await node.logged(/postgres-refused.*sse_refused: channel/);
     assert.equal(node.log.match(/postgres-refused/g).length, 1, 'the line is rate-limited');
   });
 

@@ -191,7 +191,7 @@ describe('presence.hook', { concurrency: 8 }, () => {
     const url = ['--presence.hook.url', 'http://127.0.0.1:9/hook'];
     const secret = ['--presence.hook.secret', 's'];
     for (const [args, problem] of [
-      [url, /presence\.hook\.secret: expected one/],
+      [url, /presence\.hook\.secret: required/],
       [[...url, ...secret], /no channel has presence/],
       [['--presence.hook.url', 'ftp://x', ...secret], /expected an http or https URL/],
     ]) {

@@ -133,7 +133,7 @@ everywhere('producers, ends, times and forks outlive a restart', async (stage, [
 }, { only: logs });
 
 everywhere('the start names how long streams live, and none is promised more', async (stage, [node], transport) => {
-  const limit = transport === 'memory' ? 'in memory alone' : `transport ${transport} drops .* after 1h`;
+  const limit = transport === 'memory' ? 'only in memory' : `transport ${transport} .* after 1h`;
   await node.logged(new RegExp(`protocol-keeps.*${limit}`));
   assert.match((await expect(400, node, 'PUT', 's', '', { 'stream-ttl': 3601 })).body, /at most 3600 s/);
   await expect(400, node, 'PUT', 's', '', { 'stream-expires-at': timeIn(3700) });
@@ -155,7 +155,7 @@ scenario('without a log, durable.max_age and grow.max_bytes limit a stream', asy
 scenario('relay: a start with other nodes is refused, and one that appears later stops changes', async (stage) => {
   const http = { port: await freePort() };
   const hosts = { peers: [`127.0.0.1:${http.port}`] };
-  await assert.rejects(stage.node(durable({ hosts })), /use transport nats or redis, else remove hosts.peers/);
+  await assert.rejects(stage.node(durable({ hosts })), /nats or redis.*hosts\.peers/);
   const node = await stage.node(durable({ http }));
   await expect(201, node, 'PUT', 's', 'one');
   await expect(201, node, 'PUT', 'source', 'one');

@@ -27,13 +27,13 @@ withEach('a writer moves with its key: nothing twice, nothing missing', async (s
   const readers = await readersAt(stage, nodes);
   const first = new Put(stage, a, '/publish/run', key()).write('one ');
   await Promise.all(nodes.map((node) => has(node, 'run', 4)));
-  assertRefused(await put(b, '/publish/run', 'uno two', key()), 422, /another body/);
+  assertRefused(await put(b, '/publish/run', 'uno two', key()), 422, 'key-reused');
   first.write('two ');
   await Promise.all(nodes.map((node) => has(node, 'run', 8)));
   const { headers } = await call(c, 'HEAD', '/publish/run', { headers: key() });
   assert.deepEqual([headers['upload-offset'], headers['upload-complete']], ['8', '?0']);
-  assertRefused(await put(b, '/publish/run', 'x', from(9)), 409, /at most 8/);
-  assertRefused(await put(b, '/publish/run', 'TWO x', from(4)), 422, /another body/);
+  assertRefused(await put(b, '/publish/run', 'x', from(9)), 409, /^Upload-Offset: .* 8/);
+  assertRefused(await put(b, '/publish/run', 'TWO x', from(4)), 422, 'key-reused');
   const second = new Put(stage, b, '/publish/run', key()).write('one two three ');
   assertRefused(await first.answer(), 503, /another request/);
   await has(c, 'run', 14);
@@ -42,7 +42,7 @@ withEach('a writer moves with its key: nothing twice, nothing missing', async (s
   assert.deepEqual(done, { status: 200, bytes: 18, events: 4, ended: true });
   await assertEach(readers, ['one ', 'two ', 'three ', 'four', '[done]']);
   assert.deepEqual(await put(a, '/publish/run', 'one two three four', key()), { ...done, id });
-  assertRefused(await put(a, '/publish/run', 'one two three four!', key()), 422, /another body/);
+  assertRefused(await put(a, '/publish/run', 'one two three four!', key()), 422, 'key-reused');
   for (const node of nodes) {
     assert.equal((await call(node, 'POST', '/publish/run', { body: 'late', headers: text })).status, 409);
     assert.equal((await stage.subscribe(node, '/subscribe/run', { lastEventId: readers[0].events[4].id })).status, 204);
@@ -58,7 +58,7 @@ withEach('a stop at any node ends the writer, and one channel serves a whole cha
   assert.equal((await stop(b, 'run')).status, 200);
   assert.deepEqual([(await first.answer()).status, first.answered.ended], [409, 'stopped']);
   await assertEach(readers, ['one', '[stopped]']);
-  assertRefused(await put(c, '/publish/run', 'x'), 409, /new=true/);
+  assertRefused(await put(c, '/publish/run', 'x'), 409, 'new-required');
   const second = new Put(stage, b, '/publish/run?new=true', key('2')).write('second');
   await Promise.all(nodes.map((node) => has(node, 'run', 6)));
   readers = await readersAt(stage, nodes);

@@ -163,7 +163,7 @@ for (const pack of [true, false]) {
       await stage.node(config({ nats: { pack: !pack } }));
       const other = stage.prepare(config({ nats: { pack } }));
       other.spawn();
-      await other.logged(/another nats\.pack, set the same here, or choose a new nats\.stream/);
+      await other.logged(/different nats\.pack.*nats\.stream/);
     },
     { skip: noNats },
   );

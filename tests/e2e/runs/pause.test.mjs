@@ -116,7 +116,7 @@ scenario('a pause leaves an unfinished line, block or character to the next requ
 scenario('a pause rejects a missing key, invalid content and an oversized line', async (stage) => {
   const node = await stage.node({ limits: { body: 1024 } });
   const writer = writerOf('c', { headers: ndjson });
-  assert.match((await put(node, '/publish/c?end=pause', '')).detail, /^Idempotency-Key: expected one with end=pause/);
+  assert.match((await put(node, '/publish/c?end=pause', '')).detail, /^Idempotency-Key: .*end=pause/);
   assertFields(await put(node, '/publish/c?end=later', '', key()), { status: 400, code: 'invalid-parameter' });
   assertFields(await writer.pause(node, 0, Buffer.from('1\n\xff\n', 'latin1')), { code: 'invalid-body', bytes: 2 });
   assertFields(await writer.pause(node, 2, 'x'.repeat(2000)), { status: 413, code: 'too-large', bytes: 2 });

@@ -71,7 +71,7 @@ scenario('a body that is refused half-way tells what was published', async (stag
   assert.deepEqual([long.events, long.bytes], [500, lines(500).length]);
   assertRefused(await put(node, '/publish/b', Buffer.from([0x61, 0xff])), 400, /UTF-8/);
   assertRefused(await put(node, '/publish/c', 'event: gap\ndata: x\n\n', blocks), 400, /reserved/);
-  assertRefused(await put(node, '/publish/e', '{"error":"no key"}', blocks), 400, /no block/);
+  assertRefused(await put(node, '/publish/e', '{"error":"no key"}', blocks), 400, 'invalid-body');
   assertRefused(await put(node, '/publish/d', '{}', { 'content-type': 'application/json' }), 415, /POST/);
   for (const query of ['ttl=10', 'writer_timeout=2h', 'end=maybe', 'new=1']) {
     assertRefused(await put(node, `/publish/d?${query}`, 'x'), 400, new RegExp(`^${query.split('=')[0]}: expected`));

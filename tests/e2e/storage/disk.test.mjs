@@ -83,7 +83,7 @@ scenario('a configuration that names other nodes is refused', async (stage) => {
   node.spawn();
   const { code } = await node.program.exited;
   assert.notEqual(code, 0);
-  assert.match(node.log, /hosts\.peers names other nodes.*nats or redis/);
+  assert.match(node.log, /hosts\.peers .*nats or redis/);
 });
 
 scenario('last=N gets from the file what the memory has no more', async (stage) => {

@@ -111,7 +111,7 @@ scenario(
     for (const node of nodes) await warns(node, /^nats-presence-refused$/);
     const reason = (node) => until('a reason', () => /.*nats-lost.*/.exec(node.log)?.[0]);
     server.signal('SIGSTOP');
-    assert.match(await reason(nodes[0]), /the server does not answer/);
+    assert.match(await reason(nodes[0]), /not responding/);
     assert.doesNotMatch(await reason(nodes[0]), /Permissions/);
     server.signal('SIGCONT');
     for (const node of nodes) await stopsWarning(node, lost);

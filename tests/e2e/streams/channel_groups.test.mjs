@@ -23,11 +23,11 @@ scenario('a group behind one that has all its channels is told', async (stage) =
     writeFileSync(file, JSON.stringify({ channels: matches.map((match) => ({ match, presence: true })) }));
     const { code, output } = await run(['check', file]);
     assert.equal(code, 0, output);
-    return output.match(/item \d \([^)]*\) counts for nothing, as item \d/g);
+    return output.match(/item \d \([^)]*\) has no effect, because item \d/g);
   };
   assert.deepEqual(await warned('room/*', 'room/1', 'room/2/*', 'news'), [
-    'item 2 (room/1) counts for nothing, as item 1',
-    'item 3 (room/2/*) counts for nothing, as item 1',
+    'item 2 (room/1) has no effect, because item 1',
+    'item 3 (room/2/*) has no effect, because item 1',
   ]);
   assert.equal(await warned('room/1', 'room/*', '*/1', '*'), null);
 });

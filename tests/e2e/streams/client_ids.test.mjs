@@ -96,7 +96,7 @@ scenario(
     const node = await farNode(stage);
     await lostStreams(stage, node, ['one']);
     const { detail } = assertProblem(await call(node, 'GET', pathOf('one')), 409);
-    assert.match(detail, /already; with an identity .* several devices/);
+    assert.match(detail, /^client: .*several devices/);
     await until('the dead stream is closed', async () => (await streams(node)) === 0, 3000);
     const again = await stage.subscribe(node, pathOf('one'), { headers: { accept: '*/*' }, raw: true });
     assert.equal(again.status, 200);

@@ -70,7 +70,7 @@ scenario('what is no pattern is refused with an example', async (stage) => {
   for (const [query, example] of [
     ['match=news', /news\/\*/],
     ['match_template=news', /\{id\}/],
-    ['match_urlpattern=/:id/:id', /each name once/],
+    ['match_urlpattern=/:id/:id', /:id twice/],
     ['', /match=news/],
   ]) {
     const answer = await call(node, 'GET', `/subscribe?${query}`);

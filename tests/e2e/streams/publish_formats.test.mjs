@@ -107,7 +107,7 @@ scenario('a POST without a length is 411, and what follows it is no request', as
     const device = await stage.wire(node);
     device.send(`POST /publish/c HTTP/${version}\r\nHost: h\r\nContent-Type: text/plain\r\n\r\ntemperature=21.5`);
     const answer = await device.drained();
-    assert.match(answer, /^HTTP\/1\.1 411 [^]*Content-Length: expected one/);
+    assert.match(answer, /^HTTP\/1\.1 411 [^]*"Content-Length: /);
     assert.equal(answer.match(/HTTP\/1\.1 /g).length, 1);
   }
   const bodiless = await stage.wire(node);

@@ -38,8 +38,8 @@ scenario('of a ready block, only the name and the data reach a stream', async (s
 scenario('a body that is not one good block is refused as a whole', async (stage) => {
   const node = await stage.node();
   const cases = [
-    ['', /begins with data:/],
-    ['<p>a</p>', /begins with data:/],
+    ['', /starts with data:/],
+    ['<p>a</p>', /starts with data:/],
     ['data: 1\n\ndata: 2\n\n', /one event/],
     ['event: gap\ndata: 1', /reserved/],
     ['data: 1\revent: token-expiring', /reserved/],

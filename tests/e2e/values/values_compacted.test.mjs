@@ -127,7 +127,7 @@ scenario(
   async (stage) => {
     const server = await NatsServer.start(stage, 'mappings { "sse-values.state": "sse-values.elsewhere" }');
     const node = await stage.node({ ...latest, transport: 'nats', nats: { servers: [server.address] } });
-    await until('the warning', () => /values-unsaved.*has just acknowledged/.test(node.log));
+    await until('the warning', () => /values-unsaved.*just acknowledged/.test(node.log));
   },
   { skip: missing },
 );

@@ -59,7 +59,7 @@ withLogs(
     post(node, 'news', '2').catch(() => {});
     await until('the publish waits', () => node.metric('sse_log_waiting'));
     await node.stop();
-    assert.match(node.log, /stops before all changes of values are saved/);
+    assert.match(node.log, /values-unsaved.*stopping before/);
   },
   ['redis'],
 );
@@ -236,7 +236,7 @@ scenario(
     const server = await NatsServer.start(stage, settings(ofLog));
     const nats = { servers: [server.address], user: 'sse', password: 'right' };
     const node = await stage.node({ ...latest, transport: 'nats', nats });
-    assert.match((await warns(node, 'values-unsaved')).text, /lacks a right.*STREAM\.INFO\.sse-values/);
+    assert.match((await warns(node, 'values-unsaved')).text, /permission.*STREAM\.INFO\.sse-values/);
     await set(node, 'news', '1');
     await until('values are rejected', async () => (await call(node, 'DELETE', '/publish/s/1')).status === 503);
     server.configure(settings([...ofLog, ...ofCopy, 'sse-values.>']));

@@ -29,19 +29,21 @@ void Answers::askOne(Auth& auth, const Question& question, std::size_t at) {
   const std::lock_guard lock(shared_->mutex);
   auto& faults = shared_->faults;
   if (!thrown.empty()) {
-    faults.push_back("expected no exception from check, found " + thrown + "; refuse what cannot be understood");
+    faults.push_back("expected no exception from check, found " + thrown +
+                     "; reject input that cannot be parsed instead of throwing");
     decision.verdict = Decision::Verdict::Abstain;
   }
   if (slow) {
     faults.push_back("expected check to return within " + std::to_string(slowestCall().count()) +
-                     " ms, found one that took longer; say Later and answer from a worker");
+                     " ms, found a call that took longer; return Later and call answer from a worker");
   }
   if (decision.verdict == Decision::Verdict::Later) {
     shared_->later[at] = true;
     return;
   }
   if (shared_->came[at] > 0) {
-    faults.push_back("expected no call of answer beside a verdict, found one; call it only after Later");
+    faults.push_back(
+        "expected no call of answer after check returned a verdict, found one; call it only after returning Later");
   }
   shared_->decisions[at] = decision;
 }
@@ -53,12 +55,13 @@ void Answers::answered(Shared& shared, std::size_t at, Decision decision) {
   }
   if (++shared.came[at] > 1) {
     shared.faults.emplace_back(
-        "expected answer to be called exactly once, found a second call; drop it after the first");
+        "expected answer to be called exactly once, found a second call; discard the callback after the first call");
     return;
   }
   const bool decided = shared.decisions[at].verdict != Decision::Verdict::Later;
   if (decided) {
-    shared.faults.emplace_back("expected no call of answer beside a verdict, found one; call it only after Later");
+    shared.faults.emplace_back(
+        "expected no call of answer after check returned a verdict, found one; call it only after returning Later");
   }
   shared.decisions[at] = std::move(decision);
 }

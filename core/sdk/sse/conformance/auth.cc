@@ -28,7 +28,7 @@ void finish(Instance& instance, const Answers& answers) {
   auto& check = instance.check();
   const bool all = instance.runUntil([&] { return answers.open() == 0; }, kSoon);
   check.expect(all, "each Later to be answered within " + std::to_string(kSoon.count()) + " s",
-               std::to_string(answers.open()) + " without an answer", "call answer whatever happens");
+               std::to_string(answers.open()) + " without an answer", "call answer on every code path");
   instance.pass(1min, 1s);
   for (const auto& fault : answers.faults()) check.fail(fault);
 }
@@ -48,7 +48,7 @@ void expectKnown(Check& check, const std::vector<Decision>& decisions) {
     const auto& challenge = decision.challenge;
     const bool clean = challenge.find('\r') == std::string::npos && challenge.find("\n\n") == std::string::npos &&
                        !challenge.starts_with('\n') && !challenge.ends_with('\n');
-    check.expect(clean, "challenges of one line each", inQuotes(challenge), "put a single \\n between two of them");
+    check.expect(clean, "challenges of one line each", inQuotes(challenge), "separate challenges with a single \\n");
   }
 }
 
@@ -68,7 +68,7 @@ void checkSame(Check& check, const Subject& subject) {
   const auto second = ask(instance, questions);
   for (std::size_t i = 0; i < first.size(); ++i) {
     const bool same = first[i].verdict == second[i].verdict && first[i].identity == second[i].identity;
-    check.expect(same, "the same answer to the same question",
+    check.expect(same, "the same decision for the same request",
                  std::string(nameOf(first[i].verdict)) + ", then " + nameOf(second[i].verdict),
                  "decide from the request alone");
   }
@@ -84,9 +84,9 @@ void checkGarbage(Check& check, const Subject& subject) {
   for (std::size_t i = 0; i < questions.size(); ++i) {
     // Whoever needs no credentials is let in with bad ones too.
     if (anonymous[static_cast<std::size_t>(questions[i].action)].verdict == Verdict::Allow) continue;
-    check.expect(decisions[i].verdict != Verdict::Allow, "garbage never to be allowed",
+    check.expect(decisions[i].verdict != Verdict::Allow, "invalid credentials never to be allowed",
                  "Allow for " + inQuotes(questions[i].authorization + questions[i].cookie + questions[i].access_token),
-                 "allow only after the credentials have been found good");
+                 "return Allow only after verifying the credentials");
   }
 }
 
@@ -94,7 +94,8 @@ void checkGarbage(Check& check, const Subject& subject) {
 void checkEnding(Check& check, const Subject& subject) {
   Instance instance(check, subject);
   if (!instance.run()) return;
-  if (!instance.as<Auth>().judgesEnding()) return check.skip("judgesEnding() is false, so it is asked for publishing");
+  if (!instance.as<Auth>().judgesEnding())
+    return check.skip("judgesEnding() is false, so the publish permission is checked instead");
   auto questions = garbageQuestions();
   std::erase_if(questions, [](const Question& question) { return question.action != Action::Publish; });
   questions.push_back({.action = Action::Publish});
@@ -105,11 +106,12 @@ void checkEnding(Check& check, const Subject& subject) {
   const bool everybody = ending.back().verdict == Verdict::Allow;
   for (std::size_t i = 0; i < questions.size(); ++i) {
     const bool allowed = ending[i].verdict == Verdict::Allow;
-    check.expect(allowed || publishing[i].verdict != Verdict::Allow, "Allow to end for who may publish",
-                 nameOf(ending[i].verdict), "count the right to publish for Action::End, too");
-    check.expect(!allowed || everybody, "garbage never to be allowed to end",
+    check.expect(allowed || publishing[i].verdict != Verdict::Allow,
+                 "Allow for ending a run when publishing is allowed", nameOf(ending[i].verdict),
+                 "accept the publish permission for Action::End too");
+    check.expect(!allowed || everybody, "invalid credentials never to be allowed to end a run",
                  "Allow for " + inQuotes(questions[i].authorization + questions[i].cookie + questions[i].access_token),
-                 "allow only after the credentials have been found good");
+                 "return Allow only after verifying the credentials");
   }
 }
 
@@ -136,8 +138,8 @@ void checkThreads(Check& check, const Subject& subject) {
     for (std::size_t i = 0; i < decisions.size(); ++i) {
       const auto& expected = alone[i % alone.size()];
       check.expect(decisions[i].verdict == expected.verdict && decisions[i].identity == expected.identity,
-                   std::string("the answer of one thread, ") + nameOf(expected.verdict) + ", from all",
-                   nameOf(decisions[i].verdict), "guard what check reads and writes");
+                   std::string("the single-threaded decision, ") + nameOf(expected.verdict) + ", on all threads",
+                   nameOf(decisions[i].verdict), "synchronize the state that check reads and writes");
     }
   }
 }
@@ -148,10 +150,10 @@ void checkAuth(Report& report, const Subject& subject) {
   const auto run = [&](const char* name, void (*body)(Check&, const Subject&)) {
     return report.run(name, [&](Check& check) { body(check, subject); });
   };
-  if (!run("auth: each question is answered, at once or exactly once later", checkAnswers)) return;
-  run("auth: the same question gets the same answer", checkSame);
-  run("auth: credentials that are garbage are survived and never allowed", checkGarbage);
-  run("auth: who may publish may end, and garbage may not", checkEnding);
+  if (!run("auth: each request gets exactly one decision, immediately or later", checkAnswers)) return;
+  run("auth: the same request gets the same decision", checkSame);
+  run("auth: invalid credentials cause no crash and are never allowed", checkGarbage);
+  run("auth: publishers may end runs, and invalid credentials may not", checkEnding);
   run("auth: check may be called from many threads at once", checkThreads);
 }
 

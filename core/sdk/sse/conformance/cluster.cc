@@ -58,8 +58,9 @@ bool Cluster::link() {
   const bool filled = runUntil([this] { return allFilled(); });
   for (const auto& member : members_) member->node.ready();
   turn(1);
-  return check_.expect(filled, "a LinkChanged with `filled` for each peer", linksAsText(),
-                       "dial the address of PeerAdded, take connections in accept, and tell of each change");
+  return check_.expect(
+      filled, "a LinkChanged with `filled` for each peer", linksAsText(),
+      "connect to the address in PeerAdded, handle incoming connections in accept, and report each link change");
 }
 
 void Cluster::breakAll() {

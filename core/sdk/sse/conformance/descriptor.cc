@@ -12,7 +12,7 @@ namespace sse::conformance {
 namespace {
 
 constexpr const char* kRebuild = "rebuild the plugin against this SDK with the same compiler";
-constexpr const char* kFillIn = "fill it in, in the plugin's SSE_DEFINE_PLUGIN";
+constexpr const char* kFillIn = "set it in the plugin's SSE_DEFINE_PLUGIN";
 constexpr const char* kTable = "correct the plugin's option table";
 
 std::string shown(const char* text) { return text == nullptr ? "nothing" : inQuotes(text); }
@@ -65,18 +65,18 @@ void checkContent(Check& check, const Subject& subject) {
   if (check.failed() || is.name == nullptr || subject.file.empty()) return;
   const auto file = subject.file.substr(subject.file.find_last_of('/') + 1);
   const auto wanted = std::string(kindName(is.kind)) + "-" + is.name + ".so";
-  check.expect(file == wanted, "the file " + wanted, file, "name the file after its descriptor");
+  check.expect(file == wanted, "the file " + wanted, file, "name the file to match its descriptor");
 }
 
 void checkNumbers(Check& check, const Option& option, const std::string& where) {
   const bool texts = option.type == OptionType::String || option.type == OptionType::List;
-  check.expect(option.min <= option.max, where + ": min <= max", "the contrary", kTable);
+  check.expect(option.min <= option.max, where + ": min <= max", "min > max", kTable);
   const bool choices = option.choices != nullptr && *option.choices != '\0';
   check.expect(!choices || texts, where + ": choices only for strings and lists", "another type", kTable);
   check.expect(!option.secret || texts, where + ": secret only for strings and lists", "another type", kTable);
   check.expect(!option.secret || option.default_text == nullptr, where + ": no default for a secret", "one", kTable);
   const bool marked = option.secret || !texts || !soundsSecret(option.key);
-  check.expect(marked, where + ": .secret = true where the key says so", "a value that would be shown", kTable);
+  check.expect(marked, where + ": .secret = true for a key that names a secret", "a value that would be shown", kTable);
 }
 
 void checkOption(Check& check, const Option& option, std::string_view plugin) {
@@ -88,7 +88,7 @@ void checkOption(Check& check, const Option& option, std::string_view plugin) {
   const auto prefix = std::string(plugin) + ".";
   check.expect(isWords(key, '.', "_-"), where + ": lower case letters, digits, _ and -, dots between its parts",
                "something else", kTable);
-  check.expect(key.starts_with(prefix), where + ": a key that begins with " + prefix, "another beginning", kTable);
+  check.expect(key.starts_with(prefix), where + ": a key that begins with " + prefix, "a different prefix", kTable);
   if (!check.expect(static_cast<int>(option.type) <= static_cast<int>(OptionType::List), where + ": a known type",
                     std::to_string(static_cast<int>(option.type)), kTable)) {
     return;
@@ -115,11 +115,10 @@ void checkTable(Check& check, const PluginDescriptor& is) {
 
 bool checkDescriptor(Report& report, const Subject& subject) {
   const auto& is = *subject.descriptor;
-  return report.run("descriptor: is made for this SDK by this compiler", [&](Check& check) {
-    checkLayout(check, is);
-  }) && report.run("descriptor: names kind, name, version and summary", [&](Check& check) {
-    checkContent(check, subject);
-  }) && report.run("descriptor: the option table is well-formed", [&](Check& check) { checkTable(check, is); });
+  return report.run("descriptor: matches this SDK and compiler", [&](Check& check) { checkLayout(check, is); }) &&
+         report.run("descriptor: names kind, name, version and summary",
+                    [&](Check& check) { checkContent(check, subject); }) &&
+         report.run("descriptor: the option table is well-formed", [&](Check& check) { checkTable(check, is); });
 }
 
 }  // namespace sse::conformance

@@ -26,18 +26,18 @@ std::string shown(const Member& member) { return inQuotes(member.address + ":" +
 void expectValid(Check& check, const Member& member) {
   const bool text = member.address.find_first_of(" \t\r\n/[]@") == std::string::npos;
   check.expect(!member.address.empty() && text, "members with a host name or a numeric address without brackets",
-               shown(member), "publish the endpoint as it is dialled");
+               shown(member), "publish the address that other nodes connect to");
   check.expect(member.http_port != 0, "members with a port", shown(member), "publish the port of the HTTP endpoint");
 }
 
 void expectValid(Check& check, const MembershipChanged& message, const Subject& subject) {
   check.expect(message.source == subject.descriptor->name, "messages with source " + inQuotes(subject.descriptor->name),
-               inQuotes(message.source), "fill in the plugin's name");
+               inQuotes(message.source), "set source to the plugin's name");
   for (const auto& member : message.members) expectValid(check, member);
   for (std::size_t i = 0; i < message.members.size(); ++i) {
     for (std::size_t j = i + 1; j < message.members.size(); ++j) {
       check.expect(!same(message.members[i], message.members[j]), "each member once",
-                   shown(message.members[i]) + " twice", "drop repeats before publishing");
+                   shown(message.members[i]) + " twice", "remove duplicates before publishing");
     }
   }
 }
@@ -46,9 +46,9 @@ void expectChanges(Check& check, const std::vector<MembershipChanged>& heard) {
   for (std::size_t i = 1; i < heard.size(); ++i) {
     const auto& a = heard[i - 1].members;
     const auto& b = heard[i].members;
-    check.expect(!std::equal(a.begin(), a.end(), b.begin(), b.end(), same), "a message only where the list changed",
+    check.expect(!std::equal(a.begin(), a.end(), b.begin(), b.end(), same), "a message only when the list changes",
                  "the same list of " + std::to_string(b.size()) + " members again",
-                 "compare with what was published last");
+                 "compare the list with the last one published");
   }
 }
 
@@ -65,7 +65,7 @@ bool heardAny(Instance& instance, const Heard& heard) {
 std::string notReady(Instance& instance) {
   Readiness ready;
   instance.call("ready", [&] { ready = instance.plugin().ready(); });
-  return ready.ready ? "none" : "none; the plugin says it is not ready: " + inQuotes(ready.reason);
+  return ready.ready ? "none" : "none; the plugin reports that it is not ready: " + inQuotes(ready.reason);
 }
 
 bool started(Instance& instance, Heard& heard) {
@@ -74,7 +74,7 @@ bool started(Instance& instance, Heard& heard) {
   instance.host().info().http_port = 8080;
   if (!instance.run()) return false;
   return instance.check().expect(heardAny(instance, heard), "a first MembershipChanged soon after start",
-                                 notReady(instance), "publish what is known, even the empty list");
+                                 notReady(instance), "publish the known members, even if the list is empty");
 }
 
 void checkFirst(Check& check, const Subject& subject) {
@@ -104,7 +104,7 @@ void checkJumps(Check& check, const Subject& subject) {
   }
   const auto more = heard->size() - before;
   check.expect(more < kMostAtOnce, "few messages after the clock jumps", std::to_string(more),
-               "take the time that passed as one interval");
+               "treat the elapsed time as a single interval");
   expectChanges(check, *heard);
 }
 
@@ -117,7 +117,7 @@ void checkEnd(Check& check, const Subject& subject) {
   const auto before = heard->size();
   instance.pass(1h, 1min);
   check.expect(heard->size() == before, "no MembershipChanged after stop", std::to_string(heard->size() - before),
-               "look at a weak reference, which stop ends, before publishing");
+               "before publishing, check a weak reference that stop invalidates");
 }
 
 }  // namespace
@@ -128,7 +128,7 @@ void checkDiscovery(Report& report, const Subject& subject) {
   };
   if (!run("discovery: members are published soon after start, under the plugin's name, and valid", checkFirst)) return;
   run("discovery: a list that has not changed is not published again", checkUnchanged);
-  run("discovery: a clock that jumps does no harm", checkJumps);
+  run("discovery: clock jumps are tolerated", checkJumps);
   run("discovery: nothing is published after stop", checkEnd);
 }
 

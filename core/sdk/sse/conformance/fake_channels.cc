@@ -20,12 +20,13 @@ bool isChannelName(std::string_view name) {
 void demandGood(const Reading& reading, const std::string& channel) {
   const auto& all = reading.stretches;
   const auto swapped = [](const auto& one, const auto& next) { return next.last != 0 && next.last < one.last; };
-  demand(!all.empty() && all.back().channel == channel,
-         "expected a last stretch of the Change's channel, found none; only a Change asks for rights");
+  demand(
+      !all.empty() && all.back().channel == channel,
+      "expected the last stretch to be in the Change's channel, found none; permissions are checked only for a Change");
   demand(std::ranges::adjacent_find(all, swapped) == all.end(),
-         "expected stretches in the order of their numbers, found another; put the oldest first");
+         "expected stretches in ascending order, found a different order; put the oldest first");
   demand(!reading.bare || (reading.then != nullptr && reading.more != nullptr),
-         "expected a bare Reading with then and more, found one without; then answers clients of HTTP/1.0");
+         "expected a bare Reading to set both then and more, found one missing; then is used for HTTP/1.0 clients");
   demand(reading.bare || (reading.then == nullptr) != (reading.more == nullptr),
          "expected a Reading with then or more, found none or both; set one of them");
 }
@@ -36,9 +37,9 @@ Reply FakeChannels::run(Next step) {
   std::string channel;
   const std::size_t most_steps = 1000 + 8 * channels.size();
   for (std::size_t i = 0; !std::holds_alternative<Reply>(step); ++i) {
-    demand(i < most_steps, "expected an answer, found 1000 steps without one; do not try again after an error");
+    demand(i < most_steps, "expected a response, found 1000 steps without one; do not retry after an error");
     demand(!std::holds_alternative<Edit>(step),
-           "expected an Edit from decide only, found another; begin with a Change");
+           "expected an Edit only from decide, found one elsewhere; start with a Change");
     if (const auto* change = std::get_if<Change>(&step)) {
       channel = change->channel;
       step = look(*change);
@@ -58,7 +59,7 @@ Next FakeChannels::look(const Change& change) {
   const auto kind = change.decide(tail).index();
   auto next = change.decide(tail);
   demand(next.index() == kind,
-         "expected the same kind of step for the same Tail, found another; let decide change nothing by itself");
+         "expected the same kind of step for the same Tail, found a different one; decide must have no side effects");
   const auto* edit = std::get_if<Edit>(&next);
   if (edit == nullptr) return next;
   demand(edit->then != nullptr, "expected an Edit with then, found none; set it");
@@ -67,8 +68,8 @@ Next FakeChannels::look(const Change& change) {
 
 Result<std::uint64_t> FakeChannels::make(const std::string& name, const Edit& edit) {
   if (refusal) return *refusal;
-  if (taken.contains(name)) return Error{Code::AlreadyExists, "channel: it has events of publishers"};
-  if (!channels.contains(name) && !edit.makes) return Error{Code::NotFound, "channel: it has not been made"};
+  if (taken.contains(name)) return Error{Code::AlreadyExists, "channel: it already contains ordinary published events"};
+  if (!channels.contains(name) && !edit.makes) return Error{Code::NotFound, "channel: it does not exist"};
   number_ += 2;  // as if other channels had events, too
   if (edit.erases) {
     channels.erase(name);

@@ -21,7 +21,7 @@ class FakeHttp {
 
   /// What a request is answered with.
   std::function<Answer(const HttpRequest& request)> answer = [](const HttpRequest& request) -> Answer {
-    return Error{Code::Unavailable, "the test has no answer to " + request.method + " " + request.url};
+    return Error{Code::Unavailable, "the test has no response for " + request.method + " " + request.url};
   };
   /// Requests wait for `release`, or for the end of their time.
   bool holds = false;
@@ -66,7 +66,7 @@ class FakeHttp {
       const auto end = [&http = http_, weak](Answer answer) {
         if (const auto waits = weak.lock()) http.finish(waits, std::move(answer));
       };
-      const auto limit = "no answer within " + std::to_string(request.timeout.count()) + " ms";
+      const auto limit = "no response within " + std::to_string(request.timeout.count()) + " ms";
       call->end = loop_.after(request.timeout, [end, limit] { end(Error{Code::Timeout, limit}); });
       if (!http_.holds) loop_.post([end, answer = http_.answer(request)] { end(answer); });
     }

@@ -42,7 +42,7 @@ std::string settingsOf(Check& check, const Subject& subject) {
   const auto& is = *subject.descriptor;
   auto json = settingsJson({is.options, is.option_count}, values);
   if (json) return *json;
-  check.fail(json.error().text + "; correct what was given with --set, or the default in the option table");
+  check.fail(json.error().text + "; correct the --set value, or the default in the option table");
   return {};
 }
 
@@ -67,7 +67,7 @@ void Instance::create() {
   if (!check_.expect(plugin_ != nullptr, "an instance from create", "nullptr", "return a new plugin")) return;
   if (isOfKind(plugin_, kind)) return;
   check_.fail(std::string("expected an instance of the interface for kind ") + kindName(kind) +
-              ", found another; derive the plugin from the interface of its kind");
+              ", found a different type; derive the plugin from the interface for its kind");
   call("destroy", [this] { subject_.descriptor->destroy(std::exchange(plugin_, nullptr)); });
 }
 
@@ -76,8 +76,8 @@ bool Instance::configure() {
   if (json.empty()) return false;
   const auto done = configure(json);
   if (done || done.error().code == Code::Internal) return done.ok();
-  return check_.expect(false, "the settings to be taken", "the refusal " + inQuotes(done.error().text),
-                       "give the plugin what it needs with --set key=value");
+  return check_.expect(false, "the settings to be accepted", "the error " + inQuotes(done.error().text),
+                       "provide the required options with --set key=value");
 }
 
 Result<void> Instance::configure(const std::string& settings_json) {
@@ -91,7 +91,7 @@ bool Instance::start() {
   call("start", [&] { done = plugin_->start(); });
   running_ = done.ok();
   const auto found = done.ok() ? std::string() : inQuotes(done.error().text);
-  return check_.expect(done.ok(), "start to succeed", found, "give the plugin what it needs with --set key=value");
+  return check_.expect(done.ok(), "start to succeed", found, "provide the required options with --set key=value");
 }
 
 void Instance::drain() {

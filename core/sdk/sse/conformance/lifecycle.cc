@@ -37,7 +37,7 @@ void checkCreate(Check& check, const Subject& subject) {
   const auto before = heapBytes();
   for (int i = 0; i < kManyTimes; ++i) is.destroy(is.create());
   const auto grown = std::max(heapBytes(), before) - before;
-  check.expect(grown < kLeakBytes, "destroy to free what create made",
+  check.expect(grown < kLeakBytes, "destroy to free everything that create allocated",
                std::to_string(grown) + " bytes more after " + std::to_string(kManyTimes) + " instances",
                "free it in the plugin's destructor");
 }
@@ -83,13 +83,14 @@ void checkNothingLeft(Check& check, const Subject& subject) {
   expectNone(check, after.subscriptions, before.subscriptions, "subscriptions", "cancel their registrations in stop");
   const auto calls = instance.activity();
   const bool ended = instance.runUntil([&] { return instance.held().offloaded == 0; });
-  check.expect(ended, "offloaded work to end", "some that runs for 10 s", "bound what it waits for");
+  check.expect(ended, "offloaded work to finish", "work still running after 10 s",
+               "add a timeout to whatever it waits for");
   instance.host().bus().publish(NodeStateChanged{});
   const auto own = instance.activity() - calls;
   instance.pass(24h, 1h);
   const auto more = instance.activity() - calls - own;
   check.expect(more == 0, "nothing to run after stop", std::to_string(more) + " calls of the host",
-               "let posted calls and what comes back from offload look at a weak reference that stop ends");
+               "in posted calls and offload callbacks, check a weak reference that stop invalidates");
 }
 
 struct Process {
@@ -115,11 +116,12 @@ void checkProcess(Check& check, const Subject& subject) {
   (void)waiting.runUntil([&] { return threads().size() <= before.threads.size(); }, 500ms);
   const Process after;
   check.expect(after.threads.size() <= before.threads.size(), "no thread left after stop and destroy",
-               std::to_string(after.threads.size() - before.threads.size()) + " after three lives",
+               std::to_string(after.threads.size() - before.threads.size()) + " after three start and stop cycles",
                "join it in stop, or use Host::offload");
-  check.expect(after.descriptors.size() <= before.descriptors.size(), "no descriptor left after stop and destroy",
-               std::to_string(after.descriptors.size() - before.descriptors.size()) + " after three lives",
-               "close it in stop");
+  check.expect(
+      after.descriptors.size() <= before.descriptors.size(), "no descriptor left after stop and destroy",
+      std::to_string(after.descriptors.size() - before.descriptors.size()) + " after three start and stop cycles",
+      "close it in stop");
 }
 
 void checkNoRoom(Check& check, const Subject& subject) {
@@ -154,8 +156,8 @@ void checkNames(Check& check, const Subject& subject) {
   live(instance);
   instance.stop();
   expectTidyNames(instance);
-  check.expect(instance.host().metrics().names().size() <= before, "all metrics to be there soon after start",
-               "new ones as time passes", "make them in start, with labels from a fixed set");
+  check.expect(instance.host().metrics().names().size() <= before, "all metrics to be registered soon after start",
+               "new metrics appearing later", "register them in start, with labels from a fixed set");
 }
 
 }  // namespace
@@ -164,15 +166,15 @@ bool checkLifecycle(Report& report, const Subject& subject) {
   const auto run = [&](const char* name, void (*body)(Check&, const Subject&)) {
     return report.run(name, [&](Check& check) { body(check, subject); });
   };
-  if (!run("life: instances are made and freed without leaks", checkCreate)) return false;
+  if (!run("life: instances are created and destroyed without leaks", checkCreate)) return false;
   checkSettings(report, subject);
-  run("life: stop without start and a second stop do no harm", checkStops);
-  run("life: it starts, drains and stops while the clock runs and jumps", checkDrain);
+  run("life: calling stop twice or without start is safe", checkStops);
+  run("life: start, drain and stop work while the clock runs and jumps", checkDrain);
   run("life: nothing is left and nothing runs after stop", checkNothingLeft);
   run("life: no threads and no descriptors are left behind", checkProcess);
-  run("life: a host without room for blocking calls does no harm", checkNoRoom);
+  run("life: a full worker queue is tolerated", checkNoRoom);
   run("life: several instances run side by side", checkSideBySide);
-  run("names: metrics and log lines are named as they should be", checkNames);
+  run("names: metrics and log messages follow the naming conventions", checkNames);
   return true;
 }
 

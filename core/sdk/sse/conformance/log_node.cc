@@ -22,8 +22,8 @@ void LogNode::take(const LogChanged& message) {
 
 bool LogNode::run() {
   if (!instance_.run()) return false;
-  return instance_.check().expect(instance_.runUntil([this] { return current_; }), "a LogChanged that says Current",
-                                  "none in 10 s", "publish it once the newest events have been handed over");
+  return instance_.check().expect(instance_.runUntil([this] { return current_; }), "a LogChanged with state Current",
+                                  "none in 10 s", "publish it after delivering the newest events");
 }
 
 std::vector<LogNode::Outcome> LogNode::offer(const std::vector<Entry>& entries) {

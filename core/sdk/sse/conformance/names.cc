@@ -40,8 +40,8 @@ void expectTidyNames(Instance& instance) {
                std::to_string(metrics.size()), "use labels from a fixed set");
   for (const auto& line : instance.host().log().lines()) {
     check.expect(isLogId(line.id), "log ids of lower case letters, digits and dashes", inQuotes(line.id),
-                 "give the line a stable id");
-    check.expect(!line.text.empty(), "a text for people in each log line", "none at " + inQuotes(line.id), "write one");
+                 "give the message a stable ID");
+    check.expect(!line.text.empty(), "a description in each log message", "none at " + inQuotes(line.id), "add one");
   }
 }
 

@@ -89,7 +89,7 @@ Result<std::string> settingsJson(std::span<const Option> options, const Values& 
   for (const auto& [key, value] : values) {
     bool known = false;
     for (const auto& option : options) known = known || key == option.key;
-    if (!known) return Error{Code::NotFound, key + ": expected a key of the plugin's option table, found none such"};
+    if (!known) return Error{Code::NotFound, key + ": no such key in the plugin's option table"};
   }
   return json + "}";
 }

@@ -40,26 +40,27 @@ bool isClean(std::string_view text) { return text.find_first_of("\r\n") == std::
 void expectHeaders(Check& check, const HeaderLines& headers) {
   const bool clean =
       std::ranges::all_of(headers, [](const auto& line) { return isHttpToken(line.first) && isClean(line.second); });
-  check.expect(clean, "headers of one line each", "a line break or a bad name", "escape what came from a client");
+  check.expect(clean, "headers of one line each", "a line break or a bad name",
+               "escape values that come from the client");
 }
 
 void expectChannels(Check& check, const std::vector<std::string>& channels) {
   const bool named = !channels.empty() && std::ranges::all_of(channels, [](const std::string& name) {
     return !name.empty() && name.size() <= 256 && isClean(name);
   });
-  check.expect(named, "channels of 1 to 256 bytes without line breaks", "others", "refuse such requests by a Reply");
+  check.expect(named, "channels of 1 to 256 bytes without line breaks", "others", "reject such requests with a Reply");
 }
 
 void expectReply(Check& check, const Reply& reply) {
   check.expect(reply.status >= 200 && reply.status <= 599, "a status from 200 to 599", std::to_string(reply.status),
-               "answer with one of HTTP");
+               "return a valid HTTP status");
   expectHeaders(check, reply.headers);
   expectHeaders(check, {{"Content-Type", reply.type}});
 }
 
 void expectQuick(Check& check, bool slow) {
-  check.expect(!slow, "an answer within " + std::to_string(slowestCall().count()) + " ms", "a longer wait",
-               "do nothing that blocks");
+  check.expect(!slow, "a response within " + std::to_string(slowestCall().count()) + " ms", "a longer wait",
+               "do not block");
 }
 
 void expectGood(Check& check, const Answer& answer) {
@@ -177,7 +178,7 @@ void checkClaimed(Check& check, const Subject& subject) {
   const bool paths = !claim.paths.empty() && std::ranges::all_of(claim.paths, [](const std::string& path) {
     return path.size() > 1 && path.starts_with('/') && !path.ends_with('/');
   });
-  check.expect(paths, "paths as \"/hub\"", "none or others", "name each without a slash at its end");
+  check.expect(paths, "paths such as \"/hub\"", "none or others", "list each path without a trailing slash");
 }
 
 void checkRequests(Check& check, const Subject& subject) {
@@ -199,8 +200,8 @@ void checkCallers(Check& check, const Subject& subject) {
     });
   }
   for (auto& thread : threads) thread.join();
-  check.expect(std::ranges::count(same, 1) == kCallers, "the answers of one thread from all", "others",
-               "guard what requests read and write");
+  check.expect(std::ranges::count(same, 1) == kCallers, "the single-threaded responses on all threads", "others",
+               "synchronize the state that requests read and write");
 }
 
 /// Calls `each` with a plugin that keeps channels, for every errand. Skips the check if they make no channel.
@@ -209,14 +210,14 @@ void withErrands(Check& check, const Subject& subject,
   Instance instance(check, subject);
   if (!instance.run()) return;
   auto& protocol = instance.as<Protocol>();
-  if (protocol.withChannels() == nullptr) return check.skip("it is no ChannelProtocol");
+  if (protocol.withChannels() == nullptr) return check.skip("the plugin is not a ChannelProtocol");
   FakeChannels channels;
   bool made = false;
   for (const auto& errand : errandsOf(protocol)) {
     each(protocol, channels, errand);
     made = made || !channels.channels.empty();
   }
-  if (!made) check.skip("no request of the suite makes a channel; try yours with FakeChannels");
+  if (!made) check.skip("none of the suite's requests creates a channel; test your own requests with FakeChannels");
 }
 
 void checkTroubles(Check& check, const Subject& subject) {
@@ -233,8 +234,8 @@ void checkTroubles(Check& check, const Subject& subject) {
     const bool makes = none && !channels.channels.empty() && !errand.reads();
     for (auto& each : troubled) {
       const auto status = send(check, protocol, each, errand).status;
-      check.expect(!makes || !each.refusal || status >= 400, "a refusal where the Edit fails", std::to_string(status),
-                   "look at the result in Edit::then");
+      check.expect(!makes || !each.refusal || status >= 400, "an error response when the Edit fails",
+                   std::to_string(status), "check the result in Edit::then");
     }
   });
 }
@@ -258,8 +259,8 @@ void checkOwning(Check& check, const Subject& subject) {
     const auto late = send(check, protocol, other, errand, true);
     // A plugin may have such a byte for reasons of its own.
     check.expect(late.status == good.status && (!hasStale(late, other) || hasStale(good, channels)),
-                 "the same answer when the request's bytes are gone", "another",
-                 "capture copies: no views, and not the request");
+                 "the same response after the request's buffer is freed", "another",
+                 "capture copies instead of views or references to the request");
   });
 }
 
@@ -270,10 +271,10 @@ void checkProtocol(Report& report, const Subject& subject) {
     return report.run(name, [&](Check& check) { body(check, subject); });
   };
   if (!run("protocol: it claims paths", checkClaimed)) return;
-  run("protocol: every request gets a good answer at once", checkRequests);
+  run("protocol: every request gets a valid response without blocking", checkRequests);
   run("protocol: handle may be called from many threads at once", checkCallers);
-  run("protocol: steps cope with Edits that fail and events that are missing", checkTroubles);
-  run("protocol: steps own what they need of the request", checkOwning);
+  run("protocol: steps handle failed Edits and missing events", checkTroubles);
+  run("protocol: steps copy the request data that they need", checkOwning);
 }
 
 }  // namespace sse::conformance

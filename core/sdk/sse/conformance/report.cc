@@ -28,7 +28,8 @@ bool Report::run(const std::string& check, const std::function<void(Check&)>& bo
   if (begun_) begun_(check);
   Check under_way;
   const auto thrown = thrownBy([&] { body(under_way); });
-  if (!thrown.empty()) under_way.fail("expected the check to end, found an exception of its own: " + thrown);
+  if (!thrown.empty())
+    under_way.fail("expected the check to finish, found an exception in the check itself: " + thrown);
   Outcome outcome{check, Outcome::Verdict::Passed, std::move(under_way.findings_)};
   if (!outcome.findings.empty()) {
     outcome.verdict = Outcome::Verdict::Failed;
@@ -51,7 +52,7 @@ std::string thrownBy(const std::function<void()>& call) {
   } catch (const std::exception& error) {
     return inQuotes(error.what());
   } catch (...) {
-    return "one that is no std::exception";
+    return "an exception of an unknown type";
   }
 }
 

@@ -9,7 +9,7 @@
 namespace sse::conformance {
 namespace {
 
-constexpr const char* kNameKey = "begin the error's text with the key: \"relay.timeout: expected …, got …\"";
+constexpr const char* kNameKey = "start the error message with the key: \"relay.timeout: expected …, got …\"";
 
 std::span<const Option> optionsOf(const Subject& subject) {
   return {subject.descriptor->options, subject.descriptor->option_count};
@@ -25,8 +25,9 @@ bool namesKey(const std::string& text, std::span<const Option> options) {
 /// A refusal must name what to change.
 void expectNamed(Check& check, const Result<void>& done, const Subject& subject, const std::string& given) {
   if (done || done.error().code == Code::Internal) return;
-  check.expect(namesKey(done.error().text, optionsOf(subject)), given + " to be taken, or refused with the key's name",
-               inQuotes(done.error().text), kNameKey);
+  check.expect(namesKey(done.error().text, optionsOf(subject)),
+               given + " to be accepted, or rejected with an error that names the key", inQuotes(done.error().text),
+               kNameKey);
 }
 
 void checkDefaults(Check& check, const Subject& subject) {
@@ -42,8 +43,8 @@ void checkGiven(Check& check, const Subject& subject) {
   const auto before = instance.held();
   const auto calls = instance.activity();
   if (!instance.configure()) return;
-  check.expect(instance.held() == before && instance.activity() == calls, "configure to begin nothing",
-               "timers, watches, messages or work", "begin it in start");
+  check.expect(instance.held() == before && instance.activity() == calls, "configure to start nothing",
+               "timers, watches, messages or work", "start them in start instead");
 }
 
 /// JSON values that the table lets through and that a plugin may not have thought of.
@@ -87,8 +88,8 @@ void checkReload(Check& check, const Subject& subject) {
   Result<void> done;
   instance.call("reload", [&] { done = instance.plugin().reload(json); });
   const bool fine = done.ok() || namesKey(done.error().text, optionsOf(subject));
-  check.expect(fine, "reload to take the settings, or name the key", done.ok() ? "" : inQuotes(done.error().text),
-               kNameKey);
+  check.expect(fine, "reload to accept the settings, or to name the rejected key",
+               done.ok() ? "" : inQuotes(done.error().text), kNameKey);
 }
 
 }  // namespace
@@ -97,10 +98,10 @@ void checkSettings(Report& report, const Subject& subject) {
   const auto run = [&](const char* name, void (*body)(Check&, const Subject&)) {
     report.run(name, [&](Check& check) { body(check, subject); });
   };
-  run("settings: the defaults are taken, or the key that lacks a value is named", checkDefaults);
-  run("settings: the given ones are taken, and nothing is begun", checkGiven);
-  run("settings: what the table lets through is taken or refused by its key", checkOdd);
-  run("settings: a reload without changes is no failure", checkReload);
+  run("settings: the defaults are accepted, or the error names the missing key", checkDefaults);
+  run("settings: the --set values are accepted, and configure starts nothing", checkGiven);
+  run("settings: any value that the option table allows is accepted, or the error names its key", checkOdd);
+  run("settings: a reload without changes succeeds", checkReload);
 }
 
 }  // namespace sse::conformance

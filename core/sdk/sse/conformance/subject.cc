@@ -9,8 +9,8 @@ Result<const PluginDescriptor*> openPlugin(const std::string& file) {
   const auto path = file.find('/') == std::string::npos ? "./" + file : file;
   void* const library = ::dlopen(path.c_str(), RTLD_NOW | RTLD_LOCAL);
   if (library == nullptr) {
-    return Error{Code::NotFound, file + ": expected a library that can be opened, found: " + ::dlerror() +
-                                     "; rebuild the plugin on a system like this one, or install what it needs"};
+    return Error{Code::NotFound, file + ": expected a loadable library, found: " + ::dlerror() +
+                                     "; rebuild the plugin for this system, or install its dependencies"};
   }
   const void* const symbol = ::dlsym(library, "sse_plugin");
   if (symbol == nullptr) {

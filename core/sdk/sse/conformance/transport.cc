@@ -18,13 +18,13 @@ bool isToken(std::string_view text) {
 std::string reasonToSkip(const Subject& subject) {
   Check unheard;
   Instance instance(unheard, subject);
-  if (!instance.made() || !instance.configure()) return "it does not take its settings";
+  if (!instance.made() || !instance.configure()) return "the plugin rejects its settings";
   auto& transport = instance.as<Transport>();
   if (!transport.upgrades().empty()) return {};
   const auto is = transport.guarantees();
   return std::string("upgrades() names no protocol, and guarantees() says ") +
          (is.ordered ? "ordered" : "not ordered") + (is.durable ? ", durable" : ", not durable") +
-         ": its events travel outside of the node's port";
+         ": its events do not pass through the node's port";
 }
 
 Guarantees guaranteesOf(const Subject& subject) {
@@ -37,13 +37,13 @@ void checkLog(Report& report, const Subject& subject) {
   const auto run = [&](const char* name, void (*body)(Check&, const Subject&)) {
     return report.run(name, [&](Check& check) { body(check, subject); });
   };
-  if (!run("log: events are numbered, and handed over once, in order, unchanged", checkLogEvents)) return;
-  run("log: an Idempotency-Key gives the first event's number", checkLogKeys);
+  if (!run("log: events are numbered, and delivered once, in order and unchanged", checkLogEvents)) return;
+  run("log: a repeated Idempotency-Key returns the first event's number", checkLogKeys);
   run("log: older events are read page by page", checkLogOlder);
-  run("log: events for several channels are in each of them", checkLogLabels);
+  run("log: events for several channels appear in each of them", checkLogLabels);
   const auto promised = guaranteesOf(subject);
-  if (promised.marks) run("log: marks come back whole, also of events without a body", checkLogMarks);
-  if (promised.durable) run("log: it goes on after a restart", checkLogRestart);
+  if (promised.marks) run("log: marks are preserved, including those of events without a body", checkLogMarks);
+  if (promised.durable) run("log: the log continues after a restart", checkLogRestart);
 }
 
 void checkOffer(Check& check, const Subject& subject) {
@@ -56,20 +56,22 @@ void checkOffer(Check& check, const Subject& subject) {
   std::vector<std::string> upgrades;
   instance.call("upgrades", [&] { upgrades = transport.upgrades(); });
   for (const auto& protocol : upgrades) {
-    check.expect(isToken(protocol), "protocols that fit into an Upgrade header", inQuotes(protocol), "rename it");
+    check.expect(isToken(protocol), "protocol names that are valid in an Upgrade header", inQuotes(protocol),
+                 "rename it");
   }
   if (!instance.start()) return;
   instance.turn();
   const auto after = transport.guarantees();
-  check.expect(before.ordered == after.ordered && before.durable == after.durable, "guarantees that stay",
-               "others after start", "answer from what the plugin is, not from its state");
-  check.expect(transport.upgrades() == upgrades, "the same protocols after start", "others", "fix them in configure");
+  check.expect(before.ordered == after.ordered && before.durable == after.durable, "constant guarantees",
+               "different ones after start", "return guarantees that do not depend on the plugin's state");
+  check.expect(transport.upgrades() == upgrades, "the same protocols after start", "others",
+               "determine them in configure");
 }
 
 }  // namespace
 
 void checkTransport(Report& report, const Subject& subject) {
-  report.run("transport: says what it offers", [&](Check& check) { checkOffer(check, subject); });
+  report.run("transport: declares its guarantees and protocols", [&](Check& check) { checkOffer(check, subject); });
   if (guaranteesOf(subject).log) return checkLog(report, subject);
   const auto reason = reasonToSkip(subject);
   const auto run = [&](const char* name, void (*body)(Check&, const Subject&)) {
@@ -80,13 +82,13 @@ void checkTransport(Report& report, const Subject& subject) {
   };
   if (!run("transport: events of all kinds arrive once, in order, unchanged, both ways", checkEvents)) return;
   run("transport: many and large events arrive", checkVolume);
-  run("transport: a node that starts gets what its peer has, and the peer's checkpoint", checkFill);
-  run("transport: a broken connection goes on without loss or repeat", checkResume);
-  run("transport: what is no longer kept is told as a hole", checkHole);
-  run("transport: a peer that was removed is left alone", checkRemoved);
-  run("transport: strangers' bytes are survived", checkStrangers);
-  run("transport: a peer that stands still costs no memory and delays nobody", checkStuckPeer);
-  run("transport: only what every peer has is acknowledged", checkAcknowledged);
+  run("transport: a starting node receives its peer's events and checkpoint", checkFill);
+  run("transport: a broken connection resumes without loss or duplicates", checkResume);
+  run("transport: evicted events are reported as a hole", checkHole);
+  run("transport: a removed peer is disconnected", checkRemoved);
+  run("transport: invalid data from unknown clients is tolerated", checkStrangers);
+  run("transport: a stalled peer uses bounded memory and does not delay others", checkStuckPeer);
+  run("transport: events are acknowledged only when every peer has them", checkAcknowledged);
 }
 
 }  // namespace sse::conformance

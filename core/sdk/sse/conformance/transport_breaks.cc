@@ -45,7 +45,7 @@ std::vector<std::string> bodies(int from, int to) {
 
 bool expectBroken(Check& check, Cluster& cluster) {
   return check.expect(broken(cluster), "a LinkChanged without `filled` when the connection breaks", "none in 20 s",
-                      "tell of each change of the link");
+                      "report each link change");
 }
 
 /// Bytes that no protocol begins with, and some that look like one.
@@ -91,53 +91,59 @@ void checkResume(Check& check, const Subject& subject) {
   Cluster cluster(check, subject, 2);
   if (!cluster.ok() || !cluster.link()) return;
   publish(cluster[0], 1, 10);
-  if (!check.expect(has(cluster, 1, "10"), "the events at the peer", "none in 20 s", "see the checks before")) return;
+  if (!check.expect(has(cluster, 1, "10"), "the events at the peer", "none in 20 s", "fix the earlier failures first"))
+    return;
   for (int round = 1; round <= 3; ++round) {
     cut(cluster);
     if (!expectBroken(check, cluster)) return;
     publish(cluster[0], round * 10 + 1, round * 10 + 10);
     mend(cluster);
-    if (!check.expect(has(cluster, 1, std::to_string(round * 10 + 10)), "the events of a break when it is over",
-                      "not all in 20 s", "dial again, and read on from where the link stood")) {
+    if (!check.expect(has(cluster, 1, std::to_string(round * 10 + 10)),
+                      "the events published during an outage to arrive after it", "not all in 20 s",
+                      "reconnect, and resume from the link's last position")) {
       return;
     }
   }
-  check.expect(cluster[1].repeats == 0, "each event once", std::to_string(cluster[1].repeats) + " again",
-               "keep the position up to which events were handed over");
-  check.expect(cluster[1].journal().bodies() == bodies(1, 40), "all events in their order", "others or another order",
-               "keep the position up to which events were handed over");
+  check.expect(cluster[1].repeats == 0, "each event once", std::to_string(cluster[1].repeats) + " duplicates",
+               "track the position of the last delivered event");
+  check.expect(cluster[1].journal().bodies() == bodies(1, 40), "all events in their order",
+               "different events or a different order", "track the position of the last delivered event");
 }
 
 void checkHole(Check& check, const Subject& subject) {
   Cluster cluster(check, subject, 2);
   if (!cluster.ok() || !cluster.link()) return;
   publish(cluster[0], 1, 10);
-  if (!check.expect(has(cluster, 1, "10"), "the events at the peer", "none in 20 s", "see the checks before")) return;
+  if (!check.expect(has(cluster, 1, "10"), "the events at the peer", "none in 20 s", "fix the earlier failures first"))
+    return;
   cut(cluster);
   if (!expectBroken(check, cluster)) return;
   publish(cluster[0], 11, 30);
   cluster[0].journal().forget(25);
   mend(cluster);
-  if (!check.expect(has(cluster, 1, "30"), "the events that are still kept", "not all in 20 s", "dial again")) return;
+  if (!check.expect(has(cluster, 1, "30"), "the events that are still retained", "not all in 20 s",
+                    "reconnect after a failure"))
+    return;
   const auto& holes = cluster[1].holes;
   const Identity lost{cluster[0].tag(), 25};
   check.expect(std::find(holes.begin(), holes.end(), lost) != holes.end(),
                "PeerEvents with a hole up to number 25, the newest event that is lost",
                holes.empty() ? "none" : "one up to " + std::to_string(holes.back().number),
-               "look at JournalRead::hole and ::lost");
+               "check JournalRead::hole and ::lost");
   auto expected = bodies(1, 10);
   expected.push_back("hole " + std::string(text(lost.origin)) + " 25");
   const auto kept = bodies(26, 30);
   expected.insert(expected.end(), kept.begin(), kept.end());
-  check.expect(cluster[1].journal().bodies() == expected, "what is kept behind the hole, once and in order",
-               "something else", "tell the hole where it is");
+  check.expect(cluster[1].journal().bodies() == expected, "the retained events after the hole, once and in order",
+               "something else", "report the hole at its position among the events");
 }
 
 void checkRemoved(Check& check, const Subject& subject) {
   Cluster cluster(check, subject, 2);
   if (!cluster.ok() || !cluster.link()) return;
   publish(cluster[0], 1, 1);
-  if (!check.expect(has(cluster, 1, "1"), "the event at the peer", "none in 20 s", "see the checks before")) return;
+  if (!check.expect(has(cluster, 1, "1"), "the event at the peer", "none in 20 s", "fix the earlier failures first"))
+    return;
   cluster[0].remove(cluster[1]);
   cluster[1].remove(cluster[0]);
   cluster.pass(1s);
@@ -145,11 +151,11 @@ void checkRemoved(Check& check, const Subject& subject) {
   publish(cluster[1], 3, 3);
   cluster.pass(1min);
   check.expect(!cluster[1].has("2") && !cluster[0].has("3"), "no events between peers that were removed",
-               "one that arrived", "close the link and stop dialling when PeerRemoved comes");
+               "one that arrived", "close the link and stop reconnecting on PeerRemoved");
   cluster[0].add(cluster[1]);
   cluster[1].add(cluster[0]);
   const bool back = has(cluster, 1, "2") && has(cluster, 0, "3");
-  check.expect(back, "the events when the peer is added again", "not all in 20 s", "dial whenever PeerAdded comes");
+  check.expect(back, "the events when the peer is added again", "not all in 20 s", "connect on every PeerAdded");
 }
 
 void checkStrangers(Check& check, const Subject& subject) {
@@ -160,13 +166,14 @@ void checkStrangers(Check& check, const Subject& subject) {
   publish(cluster[0], 1, 1);
   publish(cluster[1], 2, 2);
   const bool works = has(cluster, 1, "1") && has(cluster, 0, "2");
-  check.expect(works, "the other links to work on", "an event that did not arrive", "end only the connection at fault");
-  check.expect(cluster[0].holes.empty() && cluster[0].repeats == 0, "nothing from strangers in the journal",
-               "holes or events", "hand over nothing before the greeting has been checked");
+  check.expect(works, "the other links to keep working", "an event that did not arrive",
+               "close only the faulty connection");
+  check.expect(cluster[0].holes.empty() && cluster[0].repeats == 0, "nothing from unknown clients in the journal",
+               "holes or events", "deliver nothing before the handshake is verified");
   cluster.pass(10min);
   const auto open = std::count_if(ends.begin(), ends.end(), [](const auto& end) { return !end->drained(); });
-  check.expect(open == 0, "connections that never greet to be closed within 10 minutes",
-               std::to_string(open) + " that are open", "give the greeting a time limit");
+  check.expect(open == 0, "connections without a handshake to be closed within 10 minutes",
+               std::to_string(open) + " still open", "add a handshake timeout");
 }
 
 }  // namespace sse::conformance

@@ -65,15 +65,16 @@ std::string difference(const Entry& a, const Entry& b) {
 void expectSame(Check& check, const ClusterNode& from, const ClusterNode& at) {
   const auto sent = arrived(from, from.tag());
   const auto got = arrived(at, from.tag());
-  check.expect(at.repeats == 0, "each event once", std::to_string(at.repeats) + " again",
-               "read on from where the link stands");
-  check.expect(at.holes.empty(), "no hole, as everything is kept", std::to_string(at.holes.size()),
-               "tell a hole only where JournalRead says so");
+  check.expect(at.repeats == 0, "each event once", std::to_string(at.repeats) + " duplicates",
+               "resume from the link's last position");
+  check.expect(at.holes.empty(), "no hole, because all events are retained", std::to_string(at.holes.size()),
+               "report a hole only when JournalRead has one");
   const auto end = std::mismatch(sent.begin(), sent.end(), got.begin(), got.end());
   if (end.first == sent.end() && end.second == got.end()) return;
   const auto what = end.second == got.end() ? "one missing" : difference(*end.first, *end.second);
-  check.expect(false, "the peer's events in its order, each as it was",
-               what + " at event " + std::to_string(end.first - sent.begin() + 1), "hand over what the journal gave");
+  check.expect(false, "the peer's events, in order and unchanged",
+               what + " at event " + std::to_string(end.first - sent.begin() + 1),
+               "deliver exactly what the journal returned");
 }
 
 /// Waits until the last event of each has come to the other.
@@ -90,7 +91,7 @@ void expectBoth(Check& check, Cluster& cluster) {
   const bool all = settled(cluster);
   expectSame(check, cluster[0], cluster[1]);
   expectSame(check, cluster[1], cluster[0]);
-  check.expect(all, "the last event at the other node", "none in 20 s", "read the journal when EventsAppended comes");
+  check.expect(all, "the last event at the other node", "none in 20 s", "read the journal on EventsAppended");
 }
 
 bool contains(const std::vector<CheckpointReceived>& received, const Tag& node, std::uint64_t position) {
@@ -145,17 +146,18 @@ void checkFill(Check& check, const Subject& subject) {
     if (changed.filled) whole = fresh.journal().highest(old.tag()) >= 100;
   });
   const bool filled = cluster.runUntil([&] { return fresh.filledFrom(old); });
-  if (!check.expect(filled, "a LinkChanged with `filled`", "none in 20 s", "tell it when all has been handed over")) {
+  if (!check.expect(filled, "a LinkChanged with `filled`", "none in 20 s",
+                    "publish it after all events have been delivered")) {
     return;
   }
-  check.expect(whole, "`filled` behind all events that the peer had", "it before the last of them",
-               "publish it behind the PeerEvents");
+  check.expect(whole, "`filled` after all of the peer's events", "`filled` before the last event",
+               "publish it after the PeerEvents");
   expectSame(check, old, fresh);
   const auto link = fresh.link(old);
   check.expect(link.tag == old.tag() && !link.name.empty(), "the peer's tag and name in LinkChanged", "others or none",
-               "fill them in from the peer's greeting");
+               "set them from the peer's handshake");
   const bool told = cluster.runUntil([&] { return contains(*fresh.checkpoints, old.tag(), 100); });
-  check.expect(told, "a CheckpointReceived of the peer at what has arrived", "none in 20 s",
+  check.expect(told, "a CheckpointReceived from the peer that matches the received events", "none in 20 s",
                "send Journal::checkpoint() with the events");
 }
 

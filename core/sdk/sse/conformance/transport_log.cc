@@ -61,8 +61,8 @@ bool isSame(const Entry& a, const Entry& b) {
 
 bool allTaken(Check& check, const std::vector<LogNode::Outcome>& outcomes, std::size_t expected) {
   const auto taken = std::ranges::count_if(outcomes, [](const auto& outcome) { return outcome.id.number > 0; });
-  return check.expect(static_cast<std::size_t>(taken) == expected, std::to_string(expected) + " events to be taken",
-                      std::to_string(taken), "answer each ticket of EventsOffered by EventsTaken");
+  return check.expect(static_cast<std::size_t>(taken) == expected, std::to_string(expected) + " events to be accepted",
+                      std::to_string(taken), "respond to each ticket of EventsOffered with EventsTaken");
 }
 
 }  // namespace
@@ -76,11 +76,11 @@ void checkLogEvents(Check& check, const Subject& subject) {
   const auto& events = node.events();
   const auto first = std::ranges::find(events, outcomes.front().id, &Entry::id);
   const bool same = std::equal(first, events.end(), offered.begin(), offered.end(), isSame);
-  check.expect(same, "the events as they were offered, in their order", "others", "hand them over unchanged");
+  check.expect(same, "the events as they were offered, in their order", "others", "deliver them unchanged");
   const bool ordered = std::ranges::is_sorted(events, {}, [](const Entry& event) { return event.id.number; });
   const bool of_log = std::ranges::all_of(events, [&](const Entry& event) { return event.id.origin == node.log(); });
   check.expect(ordered && of_log, "PeerEvents in the order of their numbers, with the tag of the log", "others",
-               "number them by the log");
+               "use the log's sequence numbers");
 }
 
 void checkLogKeys(Check& check, const Subject& subject) {
@@ -90,13 +90,13 @@ void checkLogKeys(Check& check, const Subject& subject) {
   Entry other = first;
   other.idempotency.back() = '2';
   const auto outcomes = node.offer({first, first, other});
-  if (!check.expect(outcomes.size() == 3, "three outcomes", std::to_string(outcomes.size()), "answer each ticket"))
+  if (!check.expect(outcomes.size() == 3, "three outcomes", std::to_string(outcomes.size()), "respond to each ticket"))
     return;
   check.expect(outcomes[1].repeated && outcomes[1].id == outcomes[0].id, "the first event's id for a repeated key",
                "another", "look for events with the same `idempotency`");
   check.expect(outcomes[2].id.number == 0 && outcomes[2].problem.code == Code::Conflict,
-               "Code::Conflict for a key with another content", "another outcome",
-               "compare the bytes of `idempotency` behind the first 16");
+               "Code::Conflict for a key that is reused with different content", "another outcome",
+               "compare the bytes of `idempotency` after the first 16");
 }
 
 void checkLogOlder(Check& check, const Subject& subject) {
@@ -112,22 +112,22 @@ void checkLogOlder(Check& check, const Subject& subject) {
   if (!allTaken(check, outcomes, entries.size())) return;
   std::erase_if(entries, [](const Entry& entry) { return entry.channel == "other"; });
   const auto older = node.older("c", outcomes.front().id.number - 1, outcomes.back().id.number);
-  check.expect(std::ranges::equal(older, entries, isSame),
-               "all events of the channel and to all channels, in their order",
-               std::to_string(older.size()) + " others", "answer OlderEventsWanted by pages, each with `upto`");
+  check.expect(std::ranges::equal(older, entries, isSame), "all events of the channel and all broadcasts, in order",
+               std::to_string(older.size()) + " others",
+               "respond to OlderEventsWanted with pages that each set `upto`");
   const auto every = node.older(std::string(kEveryChannel), outcomes.front().id.number - 1, outcomes.back().id.number);
   check.expect(every.size() == outcomes.size(), std::to_string(outcomes.size()) + " events of every channel",
-               std::to_string(every.size()), "take kEveryChannel for all channels");
+               std::to_string(every.size()), "treat kEveryChannel as all channels");
   const auto newest = outcomes.back().id.number;
   check.expect(node.beforeNewest("c", newest) == newest - 1, "the number before the newest event for `last` = 1",
-               "another", "answer OlderEventsWanted with `last` by `upto`, without events");
+               "another", "when OlderEventsWanted has `last`, respond with `upto` and no events");
 }
 
 void checkLogLabels(Check& check, const Subject& subject) {
   LogNode node(check, subject, "a");
   if (!node.run()) return;
   const auto offered = node.carried(eventsOfSeveral());
-  if (offered.empty()) return check.skip("the transport carries no such events");
+  if (offered.empty()) return check.skip("the transport does not support such events");
   const auto outcomes = node.offer(offered);
   if (!allTaken(check, outcomes, offered.size()) || !node.reach(outcomes.back().id.number)) return;
   const auto& events = node.events();
@@ -138,7 +138,7 @@ void checkLogLabels(Check& check, const Subject& subject) {
   const auto older = node.older("c", outcomes.front().id.number - 1, outcomes.back().id.number);
   check.expect(std::ranges::equal(older, offered, isSame),
                "each of them among the older events of each of its channels", std::to_string(older.size()) + " others",
-               "find them by more_channels, too");
+               "also search more_channels");
 }
 
 void checkLogMarks(Check& check, const Subject& subject) {
@@ -148,7 +148,7 @@ void checkLogMarks(Check& check, const Subject& subject) {
   const auto outcomes = node.offer(offered);
   if (!allTaken(check, outcomes, offered.size()) || !node.reach(outcomes.back().id.number)) return;
   const auto is_whole = [](const Entry& a, const Entry& b) { return isSame(a, b) && a.idempotency == b.idempotency; };
-  const char* const advice = "keep an `idempotency` of more than 24 bytes, or do not declare Guarantees::marks";
+  const char* const advice = "preserve an `idempotency` of more than 24 bytes, or do not declare Guarantees::marks";
   const auto& events = node.events();
   const auto first = std::ranges::find(events, outcomes.front().id, &Entry::id);
   check.expect(std::equal(first, events.end(), offered.begin(), offered.end(), is_whole), "PeerEvents with their marks",
@@ -158,10 +158,10 @@ void checkLogMarks(Check& check, const Subject& subject) {
                "older events with their marks", "others", advice);
   check.expect(node.beforeNewest("c", newest) == outcomes[2].id.number - 1,
                "the number before the newest event with a body for `last` = 1", "another",
-               "do not count events without a body, which nobody is shown");
+               "do not count events without a body, which subscribers never see");
   const auto again = node.offer({offered[2]});
   check.expect(again.size() == 1 && again[0].repeated && again[0].id == outcomes[2].id,
-               "the first event's id for a repeated mark", "another", "treat a mark as any `idempotency`");
+               "the first event's id for a repeated mark", "another", "treat a mark like any other `idempotency`");
 }
 
 void checkLogRestart(Check& check, const Subject& subject) {
@@ -177,14 +177,14 @@ void checkLogRestart(Check& check, const Subject& subject) {
   LogNode node(check, subject, "a");
   if (!node.run()) return;
   check.expect(node.log() == log, "the same log after a restart", "another tag",
-               "change the tag only if a number may mean another event");
+               "change the tag only if event numbers may be reused");
   const bool last = node.reach(outcomes.back().id.number);
-  check.expect(last, "the newest events to be handed over at start", "none",
-               "read them before LogChanged says Current");
+  check.expect(last, "the newest events to be delivered at start", "none",
+               "read them before publishing LogChanged with state Current");
   const auto next = node.offer({{.channel = "c", .body = bodyOf(1)}});
   if (!allTaken(check, next, 1)) return;
-  check.expect(next[0].id.number > outcomes.back().id.number, "numbers that go on after a restart",
-               std::to_string(next[0].id.number), "keep the highest number with the log");
+  check.expect(next[0].id.number > outcomes.back().id.number, "numbers that continue after a restart",
+               std::to_string(next[0].id.number), "store the highest number with the log");
 }
 
 }  // namespace sse::conformance

@@ -27,8 +27,8 @@ std::uint64_t acknowledged(const std::vector<PeersAcknowledged>& heard) {
 void expectRising(Check& check, const std::vector<PeersAcknowledged>& heard) {
   const bool rising =
       std::is_sorted(heard.begin(), heard.end(), [](const auto& a, const auto& b) { return a.position < b.position; });
-  check.expect(rising, "positions of PeersAcknowledged that only grow", "one that went back",
-               "publish only what is greater than before");
+  check.expect(rising, "positions in PeersAcknowledged that only increase", "one that decreased",
+               "publish a position only if it is greater than the last one");
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ void checkStuckPeer(Check& check, const Subject& subject) {
     const auto position = from.publish({.channel = "c", .body = "data: " + std::string(kBody, 'x') + "\n"});
     if (i % static_cast<int>(kKept / 2) != 0) continue;
     const bool came = cluster.runUntil([&] { return live.journal().highest(from.tag()) >= position; });
-    if (!check.expect(came, "events at the peer that reads", "none in 20 s while another peer stands still",
+    if (!check.expect(came, "events at the peer that reads", "none in 20 s while another peer is stalled",
                       "never wait for one link before serving the next")) {
       return;
     }
@@ -53,11 +53,11 @@ void checkStuckPeer(Check& check, const Subject& subject) {
     keepFew(live);
     most = std::max(most, heapBytes());
   }
-  check.expect(most - before < kMostMemory, "memory that does not grow with what a peer has not read",
+  check.expect(most - before < kMostMemory, "memory use that does not grow with a peer's unread events",
                std::to_string((most - before) >> 20) + " MiB more",
-               "keep a position in the journal for each link, and queue only what the socket takes");
-  check.expect(live.holes.empty() && live.repeats == 0, "the peer that reads to lack nothing", "holes or repeats",
-               "serve each link from a position of its own");
+               "keep a journal position for each link, and queue only what the socket accepts");
+  check.expect(live.holes.empty() && live.repeats == 0, "the reading peer to receive every event once",
+               "holes or duplicates", "track a separate position for each link");
 }
 
 void checkAcknowledged(Check& check, const Subject& subject) {
@@ -69,21 +69,21 @@ void checkAcknowledged(Check& check, const Subject& subject) {
   const auto first = cluster[0].journal().head();
   const bool known = cluster.runUntil([&] { return acknowledged(*heard) >= first; }, Duration(20));
   if (!check.expect(known, "PeersAcknowledged for what all peers have", "none in 20 s",
-                    "publish it when the last peer has said so")) {
+                    "publish it when the last peer has acknowledged")) {
     return;
   }
   cluster.freeze(kSlow);
   cluster[0].publish("2");
   const auto second = cluster[0].journal().head();
   const bool there = cluster.runUntil([&] { return cluster[1].has("2"); });
-  check.expect(there, "the event at the peer that reads", "none in 20 s", "see the checks before");
+  check.expect(there, "the event at the peer that reads", "none in 20 s", "fix the earlier failures first");
   cluster.pass(Duration(2'000));
   check.expect(acknowledged(*heard) < second, "no acknowledgement while one peer lacks the event", "one",
-               "take the least position of all live links");
+               "use the lowest position of all live links");
   cluster.thaw(kSlow);
   const bool all = cluster.runUntil([&] { return acknowledged(*heard) >= second; }, Duration(20));
   check.expect(all, "PeersAcknowledged once the last peer has the event", "none in 20 s",
-               "publish it when the last peer has said so");
+               "publish it when the last peer has acknowledged");
   expectRising(check, *heard);
 }
 

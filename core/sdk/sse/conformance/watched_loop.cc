@@ -41,8 +41,9 @@ Registration WatchedLoop::watch(int fd, std::uint32_t interest, std::function<vo
 
 void WatchedLoop::post(std::function<void()> call) {
   ++calls_;
-  loop_.post(
-      [this, call = std::move(call)] { guardCallback("a posted call, a message's handler or done-work", call); });
+  loop_.post([this, call = std::move(call)] {
+    guardCallback("a posted call, a message handler or an offload callback", call);
+  });
 }
 
 bool WatchedLoop::guard(const std::string& what, Duration limit, const std::function<void()>& call) {
@@ -53,8 +54,9 @@ bool WatchedLoop::guard(const std::string& what, Duration limit, const std::func
     faults_.push_back("expected no exception from " + what + ", found " + thrown + "; catch it inside the plugin");
   }
   if (passed > limit) {
-    faults_.push_back("expected " + what + " to return within " + std::to_string(limit.count()) +
-                      " ms, found one that took longer; hand what blocks to Host::offload, and split what is long");
+    faults_.push_back(
+        "expected " + what + " to return within " + std::to_string(limit.count()) +
+        " ms, found a call that took longer; move blocking work to Host::offload, and split up long computations");
   }
   return thrown.empty();
 }

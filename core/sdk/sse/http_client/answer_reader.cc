@@ -81,7 +81,8 @@ Result<std::optional<HttpAnswer>> AnswerReader::take(std::string_view bytes) {
 
 Result<HttpAnswer> AnswerReader::end() {
   if (part_ == Part::UntilEnd) return std::move(answer_);
-  return Error{Code::Unavailable, begun_ ? "the answer broke off" : "the connection was closed without an answer"};
+  return Error{Code::Unavailable,
+               begun_ ? "the response was truncated" : "the connection was closed without a response"};
 }
 
 /// Whether it may go on at once.
@@ -102,13 +103,13 @@ Result<bool> AnswerReader::readHead() {
   const auto end = rest_.find("\r\n\r\n");
   // Of the end that is not whole three bytes may be there.
   if (std::min(end, rest_.size() - std::min<std::size_t>(rest_.size(), 3)) > kMaxHead) {
-    return tooLarge("head of the answer", kMaxHead);
+    return tooLarge("response headers", kMaxHead);
   }
   if (end == std::string::npos) return false;
   const std::string head = rest_.substr(0, end + 2);
   const std::string_view first = std::string_view(head).substr(0, head.find("\r\n"));
   const auto status = statusOf(first);
-  if (!status) return unexpected("expected an answer by HTTP/1.1", first);
+  if (!status) return unexpected("expected an HTTP/1.1 response", first);
   rest_.erase(0, end + 4);
   if (*status < 200) return true;
   answer_.status = *status;
@@ -144,7 +145,7 @@ Result<bool> AnswerReader::beginLength(const std::string& text) {
   std::string repeated = first;
   while (repeated.size() < text.size()) repeated += ", " + first;
   if (!length || repeated != text) return unexpected("content-length: expected a whole number", text);
-  if (*length > largest_) return tooLarge("answer", largest_);
+  if (*length > largest_) return tooLarge("response", largest_);
   left_ = *length;
   return true;
 }
@@ -153,7 +154,7 @@ Result<bool> AnswerReader::beginLength(const std::string& text) {
 Result<std::optional<std::string_view>> AnswerReader::line() const {
   const auto end = rest_.find("\r\n");
   const auto size = end == std::string::npos ? rest_.size() - (rest_.ends_with('\r') ? 1 : 0) : end;
-  if (size > kMaxLine) return tooLarge("line of the answer", kMaxLine);
+  if (size > kMaxLine) return tooLarge("response line", kMaxLine);
   if (end == std::string::npos) return std::optional<std::string_view>();
   return std::optional(std::string_view(rest_).substr(0, end));
 }
@@ -164,7 +165,7 @@ Result<bool> AnswerReader::readChunkSize() {
   if (!*text) return false;
   const auto size = numberOf(withoutSpaceAround((*text)->substr(0, (*text)->find(';'))), 16);
   if (!size) return unexpected("expected the size of a chunk", **text);
-  if (*size > largest_) return tooLarge("answer", largest_);
+  if (*size > largest_) return tooLarge("response", largest_);
   rest_.erase(0, (*text)->size() + 2);
   left_ = *size;
   part_ = *size == 0 ? Part::Trailer : Part::Chunk;
@@ -192,7 +193,7 @@ Result<bool> AnswerReader::moveBody() {
   const auto taken = part_ == Part::UntilEnd ? rest_.size() : std::min<std::uint64_t>(left_, rest_.size());
   answer_.body.append(rest_, 0, taken);
   rest_.erase(0, taken);
-  if (answer_.body.size() > largest_) return tooLarge("answer", largest_);
+  if (answer_.body.size() > largest_) return tooLarge("response", largest_);
   if (part_ == Part::UntilEnd) return false;
   left_ -= taken;
   if (left_ > 0) return false;

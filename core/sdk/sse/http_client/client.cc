@@ -18,9 +18,11 @@ void Client::send(const HttpRequest& request, Done done) {
 Result<void> Client::start(const HttpRequest& request, Done& done) {
   const auto url = urlOf(request.url);
   if (!url.ok()) return url.error();
-  if (!url->user.empty()) return invalid("expected a URL without user and password; say Authorization in the headers");
+  if (!url->user.empty())
+    return invalid("expected a URL without a user name or password; use an Authorization header instead");
   if (url->tls && !terms_.settings.tls) {
-    return Error{Code::Unsupported, "expected an http URL, got https: give the client what Host::tlsClient makes"};
+    return Error{Code::Unsupported,
+                 "an https URL requires TLS settings; pass the result of Host::tlsClient to the HTTP client"};
   }
   auto message = messageOf(request, *url);
   if (!message.ok()) return message.error();

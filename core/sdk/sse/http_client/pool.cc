@@ -93,7 +93,7 @@ void Pool::expire(const Call* call) {
   }
   if (!ended) return;
   dispatch();
-  ended->done(Error{Code::Timeout, "no answer within " + std::to_string(ended->timeout.count()) + " ms"});
+  ended->done(Error{Code::Timeout, "no response within " + std::to_string(ended->timeout.count()) + " ms"});
 }
 
 void Pool::remove(const Lane* lane) {

@@ -23,8 +23,7 @@ struct AllowedOriginals {
       if (entry == "*") {
         allowed.any = true;
       } else if (allowed.addresses.emplace_back(canonicalAddress(entry)).empty()) {
-        return Error{Code::InvalidArgument,
-                     "relay.original_nodes: expected numeric addresses or *, got \"" + entry + "\""};
+        return Error{Code::InvalidArgument, "relay.original_nodes: expected IP addresses or *, got \"" + entry + "\""};
       }
     }
     return allowed;

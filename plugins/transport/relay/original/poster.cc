@@ -52,7 +52,8 @@ void Poster::connect(std::unique_ptr<Stream> stream, std::optional<std::string> 
 
 void Poster::awaitAnswer() {
   answer_.emplace(kLongestAnswer);
-  limit_ = hub_.host.loop().after(hub_.timeout, [this] { end(PosterOwner::End::Broken, "no answer in time"); });
+  limit_ = hub_.host.loop().after(hub_.timeout,
+                                  [this] { end(PosterOwner::End::Broken, "timed out waiting for a response"); });
 }
 
 void Poster::onAnswerBytes(std::string_view bytes) {
@@ -75,7 +76,7 @@ bool Poster::readMore() {
   auto got = journal.read(batch_end_, Scope::Own, kPostEvents, kPostBytes);
   if (got.hole && got.lost > lost_told_) {
     lost_told_ = got.lost;
-    drop("it fell away from the history first", hub_.counters.dropped_history);
+    drop("it was evicted from the history before it could be sent", hub_.counters.dropped_history);
   }
   const bool moved = got.next > batch_end_;
   batch_end_ = std::max(got.next, batch_end_);
@@ -158,10 +159,10 @@ void Poster::read() {
   if (!got.ok()) {
     if (!answer_) return end(PosterOwner::End::Idle, "the node closed the connection");
     if (const auto answer = answer_->end()) return answered(answer->status, false);
-    return end(PosterOwner::End::Broken, "the connection ended before the answer: " + got.error().text);
+    return end(PosterOwner::End::Broken, "the connection closed before the response: " + got.error().text);
   }
   if (*got == 0) return;
-  if (!answer_) return end(PosterOwner::End::Idle, "the node said something that was not asked for");
+  if (!answer_) return end(PosterOwner::End::Idle, "the node sent unexpected data");
   onAnswerBytes({buffer.data(), *got});
 }
 
@@ -177,7 +178,7 @@ void Poster::answered(int status, bool reusable) {
     judge(status);
     owner_.onAnswered();
   }
-  if (over) return end(PosterOwner::End::Used, "the node closes after an answer");
+  if (over) return end(PosterOwner::End::Used, "the node closes the connection after each response");
   watch();
   pump();
   owner_.onProgress();
@@ -198,17 +199,17 @@ void Poster::judge(int status) {
   }
   if (no_route) {
     counters.posts_refused.add();
-    drop("the node has no such path", counters.dropped_route);
+    drop("the node does not have this route", counters.dropped_route);
     return advance();
   }
   if (status >= 500 || status == 429 || status == 408) {
     counters.posts_again.add();
     if (++tries_ < kMostTries) return tryLater();
-    drop("the node kept answering with an error", counters.dropped_tries);
+    drop("the node kept returning errors", counters.dropped_tries);
     return advance();
   }
   counters.posts_refused.add();
-  drop("the node refused it", counters.dropped_refused);
+  drop("the node rejected it", counters.dropped_refused);
   advance();
 }
 
@@ -232,7 +233,8 @@ void Poster::drop(const char* reason, Counter& counter) {
   counter.add();
   const auto count = drops_.pass(hub_.host.loop().now());
   if (count == 0) return;
-  hub_.host.log().write(Level::Warning, "relay-original-dropped", "a node of the original program misses an event",
+  hub_.host.log().write(Level::Warning, "relay-original-dropped",
+                        "an event could not be delivered to a davidsbond/sse-cluster node",
                         {{"peer", peer_.name.empty() ? peer_.key : peer_.name},
                          {"address", peer_.key},
                          {"reason", reason},
@@ -242,7 +244,7 @@ void Poster::drop(const char* reason, Counter& counter) {
 void Poster::renew() {
   if (!connected()) return;
   last_ = true;
-  if (!busy()) end(PosterOwner::End::Used, "the connection is made anew");
+  if (!busy()) end(PosterOwner::End::Used, "reconnecting");
 }
 
 void Poster::close() {
@@ -262,7 +264,7 @@ void Poster::end(PosterOwner::End how, const std::string& reason) {
   if (lost) {
     hub_.counters.posts_again.add();
     if (++unanswered_ >= kMostUnanswered) {
-      drop("the node did not answer", hub_.counters.dropped_tries);
+      drop("the node did not respond", hub_.counters.dropped_tries);
       advance();
     }
   }

@@ -39,7 +39,7 @@ TEST_CASE("of a client that does not say what it sends, JSON, a form or text is 
     const auto data = [type](std::string_view body) { return std::string(*parsePublish(type, body)->data); };
     CHECK(data(R"({"data":"hello"})") == R"("hello")");
     CHECK(data("\n {\"data\":1}") == "1");
-    CHECK(parsePublish(type, "{data=1").error().text == "body: byte 1: expected a member's name in double quotes");
+    CHECK(parsePublish(type, "{data=1").error().text == "body: byte 1: expected a member name in double quotes");
     CHECK(data("data=a+b%21") == "a b!");
     CHECK(data("event=e&data=a%0D%0Ab") == "a\r\nb");
     CHECK(data("data=100% sure") == "100% sure");

@@ -12,9 +12,9 @@ namespace sse::test {
 
 /// What a case expects: `kAccepted`, or how the reason of the refusal begins.
 inline constexpr std::string_view kAccepted = "accepted";
-inline constexpr std::string_view kWrongSignature = "the token's signature is wrong";
+inline constexpr std::string_view kWrongSignature = "the token's signature is invalid";
 /// There is no key for the algorithm that the token names.
-inline constexpr std::string_view kNoKey = "the token's key is not known";
+inline constexpr std::string_view kNoKey = "the token's signing key is unknown";
 
 /// What tokens claim where it does not matter.
 inline const nlohmann::json kClaims = {{"sub", "me"}};

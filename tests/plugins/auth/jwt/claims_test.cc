@@ -97,7 +97,7 @@ TEST_CASE("a whole number is a name like its digits") {
   }
   for (const auto* bad : {"7.0", "7e3", "18446744073709551616", "true", "null", "[7]", "{}"}) {
     CAPTURE(bad);
-    CHECK(identity_of(bad) == "sub: expected text, or a whole number of at most 64 bits");
+    CHECK(identity_of(bad) == "sub: expected a string, or a whole number of at most 64 bits");
   }
 }
 
@@ -106,8 +106,8 @@ TEST_CASE("a claim that is missing is told apart from one that does not fit") {
   by.names = {"a"};
   by.audience = {"b"};
   const auto reason = [&](const Json& claims) { return jwt::readClaims(claims, by).error().text; };
-  CHECK(reason({{"aud", "b"}}) == "iss: the token has none, and jwt.issuer expects one");
-  CHECK(reason({{"iss", "x"}}).find("iss: not an issuer") == 0);
-  CHECK(reason({{"iss", "a"}}) == "aud: the token has none, and jwt.audience expects one");
-  CHECK(reason({{"iss", "a"}, {"aud", "x"}}).find("aud: the token is for others") == 0);
+  CHECK(reason({{"aud", "b"}}) == "iss: the token has no issuer, but jwt.issuer requires one");
+  CHECK(reason({{"iss", "x"}}).find("iss: the token's issuer") == 0);
+  CHECK(reason({{"iss", "a"}}) == "aud: the token has no audience, but jwt.audience requires one");
+  CHECK(reason({{"iss", "a"}, {"aud", "x"}}).find("aud: the token's audience") == 0);
 }

@@ -21,11 +21,11 @@ struct Text {
   std::string_view expected;
 };
 
-constexpr std::string_view kNoHeader = "token header: expected a JSON object that names no member twice";
-constexpr std::string_view kNoPayload = "token payload: expected a JSON object that names no member twice";
+constexpr std::string_view kNoHeader = "token header: expected a JSON object without duplicate keys";
+constexpr std::string_view kNoPayload = "token payload: expected a JSON object without duplicate keys";
 constexpr std::string_view kNoAlg = "token header: expected a string alg";
-constexpr std::string_view kOtherAlg = "token header: alg is none that is accepted";
-constexpr std::string_view kCrit = "token header: crit names extensions";
+constexpr std::string_view kOtherAlg = "token header: alg is not an accepted algorithm";
+constexpr std::string_view kCrit = "token header: crit";
 constexpr std::string_view kNoKid = "token header: expected a string kid";
 
 std::string nested(int depth) {

@@ -59,8 +59,8 @@ TEST_CASE("a key is for what its alg, use and key_ops say") {
                 {"alg none", {{"alg", "none"}}, kNoKey},
                 {"alg null", {{"alg", nullptr}}, kNoKey},
                 {"alg, a list", {{"alg", Json::array({"RS256"})}}, kNoKey},
-                {"alg of another type of key", {{"alg", "ES256"}}, "keys[0]: the key is not one for ES256"},
-                {"alg of secrets", {{"alg", "HS256"}}, "keys[0]: the key is not one for HS256"},
+                {"alg of another type of key", {{"alg", "ES256"}}, "keys[0]: the key cannot be used with ES256"},
+                {"alg of secrets", {{"alg", "HS256"}}, "keys[0]: the key cannot be used with HS256"},
                 {"use for signatures", {{"use", "sig"}}, kAccepted},
                 {"use for encryption", {{"use", "enc"}}, kNoKey},
                 {"use in upper case", {{"use", "SIG"}}, kNoKey},
@@ -87,7 +87,7 @@ TEST_CASE("an RSA key has numbers that can be trusted") {
                 {"n with a zero in front", {{"n", base64Url('\0' + decoded(n))}}, kAccepted},
                 {"n padded", {{"n", n + "=="}}, "keys[0]: n: expected bytes in base64url"},
                 {"n, a number", {{"n", 7}}, "keys[0]: n: expected bytes in base64url"},
-                {"n that can be broken", {{"n", base64Url(brokenModulus())}}, "keys[0]: expected an RSA key, got"},
+                {"n that can be broken", {{"n", base64Url(brokenModulus())}}, "keys[0]: the RSA key is vulnerable"},
                 {"n too large", {{"n", base64Url(std::string(2050, '\xff'))}}, "keys[0]: n, e: too large"},
                 {"e of one", {{"e", base64Url("\x01")}}, "keys[0]: expected an odd RSA exponent above 1"},
                 {"e that is even", {{"e", base64Url("\x02")}}, "keys[0]: expected an odd RSA exponent above 1"},
@@ -103,13 +103,13 @@ TEST_CASE("an EC key is a point on its curve") {
   const std::string zeros = base64Url(std::string(32, '\0'));
   checkKeys(signer,
             {
-                {"x and y swapped", {{"x", y}, {"y", x}}, "keys[0]: expected a public key that is valid"},
-                {"x and y of zeros", {{"x", zeros}, {"y", zeros}}, "keys[0]: expected a public key that is valid"},
+                {"x and y swapped", {{"x", y}, {"y", x}}, "keys[0]: expected a valid public key"},
+                {"x and y of zeros", {{"x", zeros}, {"y", zeros}}, "keys[0]: expected a valid public key"},
                 {"x with a zero in front", {{"x", base64Url('\0' + decoded(x))}}, "keys[0]: x, y: expected 32 bytes"},
                 {"y padded", {{"y", y + "="}}, "keys[0]: y: expected bytes in base64url"},
                 {"another curve", {{"crv", "P-384"}}, "keys[0]: x, y: expected 48 bytes"},
                 {"a curve that is not known", {{"crv", "secp256k1"}}, kNoKey},
-                {"alg of another curve", {{"alg", "ES384"}}, "keys[0]: the key is not one for ES384"},
+                {"alg of another curve", {{"alg", "ES384"}}, "keys[0]: the key cannot be used with ES384"},
             });
 }
 
@@ -122,7 +122,7 @@ TEST_CASE("an Ed25519 key has 32 bytes") {
                 {"a byte more", {{"x", base64Url(bytes + '\0')}}, "keys[0]: x: expected a public key of Ed25519"},
                 {"another curve", {{"crv", "Ed448"}}, "keys[0]: x: expected a public key of Ed448"},
                 {"a curve for encryption", {{"crv", "X25519"}}, kNoKey},
-                {"alg of another type of key", {{"alg", "ES256"}}, "keys[0]: the key is not one for ES256"},
+                {"alg of another type of key", {{"alg", "ES256"}}, "keys[0]: the key cannot be used with ES256"},
             });
 }
 
@@ -133,6 +133,6 @@ TEST_CASE("a secret is strict base64url and for HMAC alone") {
                 {"use for encryption", {{"use", "enc"}}, kNoKey},
                 {"k padded", {{"k", signer.jwk()["k"].get<std::string>() + "=="}}, "keys[0]: k: expected bytes"},
                 {"k, empty", {{"k", ""}}, "keys[0]: k: expected bytes in base64url"},
-                {"alg of public keys", {{"alg", "RS256"}}, "keys[0]: the key is not one for RS256"},
+                {"alg of public keys", {{"alg", "RS256"}}, "keys[0]: the key cannot be used with RS256"},
             });
 }

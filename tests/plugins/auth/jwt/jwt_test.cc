@@ -257,7 +257,7 @@ TEST_CASE("keys of a URL that cannot be used are passed over and told once for e
   REQUIRE(told().size() == 1);
   const auto what = told()[0].fields.at("what");
   CHECK(what.starts_with(
-      "keys[0]: expected an RSA key of 2048 to 16384 bits, got 1024; keys[2].kid: another key has it"));
+      "keys[0]: expected an RSA key of 2048 to 16384 bits, got 1024; keys[2].kid: already used by another key"));
   CHECK(what.find("keys[3]: expected a public key, got a secret; keys[4]: expected an object") != std::string::npos);
   world.loop.advance(2h);
   CHECK(world.plugin.reload(World::settings(kUrl).dump()).ok());
@@ -278,6 +278,7 @@ TEST_CASE("where no key of a URL can be used, it is told why") {
   const auto lines = world.host.log().lines("jwt-keys-unavailable");
   REQUIRE(lines.size() == 1);
   const auto what = lines[0].fields.at("what");
-  CHECK(what.starts_with("keys: expected one for verifying, got none: keys[0]: x, y: expected 32 bytes each; keys[1]"));
+  CHECK(
+      what.starts_with("keys: expected a verification key, got none: keys[0]: x, y: expected 32 bytes each; keys[1]"));
   CHECK(what.ends_with("and 92 more"));
 }

@@ -69,11 +69,11 @@ TEST_CASE("the hash is SHA-256") {
 TEST_CASE("a file is taken whole, or the error names the row and the member") {
   CHECK(problemOf({{"tokens", {row("a"), row("b")}}}).empty());
   CHECK(problemOf(Json::array()).find("expected {\"tokens\"") != std::string::npos);
-  CHECK(problemOf({{"tokens", {row("a"), row("a")}}}).starts_with("tokens[1]: hash: the same"));
+  CHECK(problemOf({{"tokens", {row("a"), row("a")}}}).starts_with("tokens[1]: hash: duplicate"));
   CHECK(problemOf({{"tokens", {row("a", {{"hash", "sha256:12"}})}}}).starts_with("tokens[0]: hash: expected"));
   CHECK(problemOf({{"tokens", {row("a", {{"name", ""}})}}}).starts_with("tokens[0]: name: expected"));
   CHECK(problemOf({{"tokens", {row("a", {{"publish", "x"}})}}}).starts_with("tokens[0]: publish: expected a list"));
-  CHECK(problemOf({{"tokens", {row("a", {{"token", "x"}})}}}) == "tokens[0]: \"token\" is no member of a token");
+  CHECK(problemOf({{"tokens", {row("a", {{"token", "x"}})}}}) == "tokens[0]: \"token\" is not a valid token setting");
   for (const auto* time :
        {"tomorrow", "2027-02-31T00:00:00Z", "2027-01-01", "2027-01-01T00:00:00", "1960-01-01T00:00:00Z"}) {
     CAPTURE(time);
@@ -190,9 +190,9 @@ TEST_CASE("a row is for a token or for a certificate whose name can be one") {
     return Json{{"name", "a"}, {"certificate", std::move(certificate)}};
   };
   CHECK(problemOf({{"tokens", {with("CN=a"), with("URI:spiffe://a/b"), with("IP:::1")}}}).empty());
-  CHECK(problemOf({{"tokens", {with("CN=a"), with("CN=a")}}}).starts_with("tokens[1]: certificate: the same"));
+  CHECK(problemOf({{"tokens", {with("CN=a"), with("CN=a")}}}).starts_with("tokens[1]: certificate: duplicate"));
   CHECK(problemOf({{"tokens", {row("a", {{"certificate", "CN=a"}})}}})
-            .starts_with("tokens[0]: certificate: expected it"));
+            .starts_with("tokens[0]: certificate: expected either"));
   for (const auto* bad : {"alice", "DNS:", "=a"}) {
     CAPTURE(bad);
     CHECK(problemOf({{"tokens", {with(bad)}}}).starts_with("tokens[0]: certificate: expected a subject"));

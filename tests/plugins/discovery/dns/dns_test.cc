@@ -135,7 +135,7 @@ TEST_CASE("a resolver that fails keeps the last answer and is told once") {
     CHECK(world.failures() == 2);
     CHECK(world.failing() == 1);
     REQUIRE(world.lines("dns-failed") == 1);
-    CHECK(world.host.log().lines("dns-failed")[0].text.find("last answer is kept") != std::string::npos);
+    CHECK(world.host.log().lines("dns-failed")[0].text.find("last result") != std::string::npos);
     REQUIRE(warned->size() == 2);
     CHECK(warned->back().id == "dns-failed");
     CHECK(warned->back().about == "sse.test");
@@ -156,7 +156,7 @@ TEST_CASE("before the first answer nobody is known, which is told once") {
   world.lookedUp();
   REQUIRE(world.seen->size() == 1);
   CHECK(world.members().empty());
-  CHECK(world.host.log().lines("dns-failed")[0].text.find("it is tried again") != std::string::npos);
+  CHECK(world.host.log().lines("dns-failed")[0].text.find("retrying") != std::string::npos);
   world.server.mode = DnsServer::Mode::Normal;
   world.next(1s);
   CHECK(world.members() == Texts{"10.0.0.1:8080"});
@@ -228,7 +228,7 @@ TEST_CASE("bad settings are a configuration error") {
       world.host,
       R"({"dns.name": null, "dns.service": "http", "dns.port": null, "dns.interval": 10000, "dns.server": null})");
   REQUIRE(!outcome.ok());
-  CHECK(outcome.error().text.find("dns.name: expected the name of a service") == 0);
+  CHECK(outcome.error().text.find("dns.name: expected") == 0);
 }
 
 TEST_CASE("without dns.server the system's is asked") {

@@ -65,7 +65,7 @@ TEST_CASE("a name of the search list that fails does not hide the next, but then
   for (const auto type : {test::kDnsA, test::kDnsAaaa}) world.server.at("sse.a.test", type) = {2};
   const auto failed = world.look({"sse.a.test", "sse"});
   CHECK(failed.kind == Outcome::Kind::Failed);
-  CHECK(failed.problem.ends_with(" failure"));  // the rest of the text depends on the version of c-ares
+  CHECK(failed.problem.ends_with(" an error"));  // the rest of the text depends on the version of c-ares
   world.server.addresses("sse", {"10.0.0.2"});
   CHECK(world.look({"sse.a.test", "sse"}).kind == Outcome::Kind::Addresses);
 }

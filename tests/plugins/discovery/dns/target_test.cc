@@ -46,16 +46,16 @@ TEST_CASE("port and server are taken") {
 
 TEST_CASE("without a name the error says what to do") {
   CHECK(errorOf({{"dns.name", nullptr}}) ==
-        "dns.name: expected the name of a service, got none; set it, or leave dns out of discovery");
+        "dns.name: expected the DNS name of a service, got none; set it, or remove dns from discovery");
 }
 
 TEST_CASE("names that cannot be asked for are refused, all at once") {
   CHECK(errorOf({{"dns.name", "sse.test:80"}}).find("dns.name: expected a DNS name, got \"sse.test:80\"") == 0);
-  CHECK(errorOf({{"dns.service", "a.b"}}).find("dns.service: expected the name of a port, got \"a.b\"") == 0);
+  CHECK(errorOf({{"dns.service", "a.b"}}).find("dns.service: expected a port name, got \"a.b\"") == 0);
   CHECK(errorOf({{"dns.service", ""}}).find("dns.service: ") == 0);
   std::string longest;
   while (longest.size() < 252) longest += "a.";
-  CHECK(errorOf({{"dns.name", longest + "a"}}).find("dns.name: expected room for the service") == 0);
+  CHECK(errorOf({{"dns.name", longest + "a"}}).find("dns.name: expected a name short enough") == 0);
   const auto both = errorOf({{"dns.name", "a b"}, {"dns.server", "localhost"}});
   CHECK(both.find("dns.name: ") == 0);
   CHECK(both.find("\ndns.server: ") != std::string::npos);

@@ -44,7 +44,8 @@ TEST_CASE("that a node is gone is told in a sentence, until it is back") {
   world.becomes(NodeState::Dead, NodeState::Suspect);
   REQUIRE(world.told->size() == 1);
   CHECK(world.told->front().text ==
-        "the node at 10.0.0.2:7946 is gone without a goodbye: it crashed, or the network is cut");
+        "the node at 10.0.0.2:7946 has become unreachable without leaving the cluster: it crashed, or there is a "
+        "network partition");
   CHECK(world.told->front().about == "b");
   CHECK(!world.over("gossip-member-dead", "b"));
   world.becomes(NodeState::Alive, NodeState::Dead);

@@ -140,9 +140,9 @@ TEST_CASE("keys are read as they are or as base64") {
 }
 
 TEST_CASE("keys of other sizes are refused without showing them") {
-  CHECK(refusal("secretsecret") == "key 1: expected 16, 24 or 32 bytes, plain or as base64, got 12 bytes");
-  CHECK(refusal("0123456789abcdef,") == "key 2: expected 16, 24 or 32 bytes, plain or as base64, got 0 bytes");
-  CHECK(refusal("base64:!!!!") == "key 1: expected 16, 24 or 32 bytes, plain or as base64, got base64 that is none");
+  CHECK(refusal("secretsecret") == "key 1: expected 16, 24 or 32 bytes, raw or base64, got 12 bytes");
+  CHECK(refusal("0123456789abcdef,") == "key 2: expected 16, 24 or 32 bytes, raw or base64, got 0 bytes");
+  CHECK(refusal("base64:!!!!") == "key 1: expected 16, 24 or 32 bytes, raw or base64, got invalid base64");
   for (const auto* list :
        {",", "base64:", "base64:MDEy", "base64:MDEyMzQ1Njc4OWFiY2RlZg", "raw:", "MDEy", "0123456789abcdef,short"})
     CHECK(!KeyRing::parse(list).ok());

@@ -99,7 +99,7 @@ TEST_CASE("a name that stops resolving keeps its last answer, is logged once, an
   REQUIRE(warned->size() == 3);
   CHECK(warned->back().id == "hosts-unresolved");
   CHECK(warned->back().about == "a");
-  CHECK(warned->back().text.find("its last answer is kept") != std::string::npos);
+  CHECK(warned->back().text.find("last result") != std::string::npos);
   (*world.names)["a"] = {"10.0.0.1"};
   world.loop.advance(10s);
   CHECK(warned->size() == 3);

@@ -98,7 +98,7 @@ TEST_CASE("unfinished frames of all peers together are bounded") {
   const std::string large(2'000'000, 'x');
   a.publish(large);
   REQUIRE(loop.runUntil([&] { return b.link(a).state == LinkChanged::State::Broken; }));
-  CHECK(b.link(a).reason == "too many unfinished frames of all peers together");
+  CHECK(b.link(a).reason == "too much data is buffered for incomplete frames from all peers");
   CHECK(input.value() == relay::Link::kMaxInput - 100'000);
   CHECK_FALSE(b.has(large));
   input.set(0);

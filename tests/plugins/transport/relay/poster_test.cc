@@ -317,7 +317,7 @@ TEST_CASE("relay.original_nodes takes numeric addresses and *") {
   CHECK(relay.configure(host, test::relaySettings(R"(["*", "10.0.0.1", "::1"])", 1)).ok());
   const auto outcome = relay.configure(host, test::relaySettings(R"(["o1.local"])", 1));
   REQUIRE(!outcome.ok());
-  CHECK(outcome.error().text == "relay.original_nodes: expected numeric addresses or *, got \"o1.local\"");
+  CHECK(outcome.error().text == "relay.original_nodes: expected IP addresses or *, got \"o1.local\"");
 }
 
 TEST_CASE("a stopping node posts what is left") {

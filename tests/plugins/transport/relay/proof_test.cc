@@ -49,12 +49,12 @@ TEST_CASE("of several secrets none is short, and they are few") {
   CHECK(checkSecrets("short\n").ok());
   CHECK(checkSecrets(good + "\n" + good).ok());
   CHECK(checkSecrets(good + "\n\nanda=\n").error().text ==
-        "cluster.secret: expected at least 8 bytes in each of several lines, as each is a secret, got one of 5");
+        "cluster.secret: expected at least 8 bytes per line, because every line is used as a secret, got a line of 5");
   CHECK(checkSecrets("# a comment of length\n" + good).error().text ==
-        "cluster.secret: expected no comment in several lines, as each is a secret");
+        "cluster.secret: comments are not allowed in a list of secrets, because every line is used as a secret");
   std::string many;
   for (int i = 0; i < 5; ++i) many += good + "\n";
-  CHECK(checkSecrets(many).error().text == "cluster.secret: expected at most 4 lines, each a secret, got 5");
+  CHECK(checkSecrets(many).error().text == "cluster.secret: expected at most 4 secrets, one per line, got 5");
 }
 
 TEST_CASE("a secret is never none where there is any text") {

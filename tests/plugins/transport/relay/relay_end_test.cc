@@ -156,7 +156,7 @@ TEST_CASE("a peer that does not prove itself is not taken at its word") {
   Node b(loop, "b", "bbbb", "another");
   a.add(b);
   REQUIRE(loop.runUntil([&] { return a.link(b).state == LinkChanged::State::Broken; }));
-  CHECK(a.link(b).reason == "refused: cluster.secret differs: set the same one on both nodes");
+  CHECK(a.link(b).reason == "rejected: cluster.secret differs: set the same one on both nodes");
   CHECK(a.link(b).name.empty());
   CHECK(a.link(b).tag == Tag{});
 }
@@ -254,7 +254,7 @@ TEST_CASE("a stopping node hands over everything and a last checkpoint") {
   a.stop();
   other.join();
   CHECK(broken);
-  CHECK(b.link(a).reason == "the peer closed: the node is leaving");
+  CHECK(b.link(a).reason == "the peer closed the link: the node is leaving");
   const auto checkpoint = b.host.journal().checkpointOf(a.host.node().tag, 9999);
   REQUIRE(checkpoint.has_value());
   CHECK(checkpoint->position == 301);

@@ -24,10 +24,11 @@ TEST_CASE("nodes with the same secret link and nodes with another do not") {
   a.add(none);
   REQUIRE(loop.runUntil([&] { return refused(other, a) && refused(none, a) && refused(a, none); }));
   const std::string one_side = "cluster.secret is set on one side only: set the same one on both nodes";
-  CHECK(other.link(a).reason == "refused: cluster.secret differs: set the same one on both nodes");
-  CHECK(none.link(a).reason == "the peer refused: " + one_side);
-  CHECK(a.link(none).reason == "refused: " + one_side);
-  CHECK(a.host.log().lines("relay-link-failed").at(0).text == "no link with a peer: refused: " + one_side);
+  CHECK(other.link(a).reason == "rejected: cluster.secret differs: set the same one on both nodes");
+  CHECK(none.link(a).reason == "the peer rejected the link: " + one_side);
+  CHECK(a.link(none).reason == "rejected: " + one_side);
+  CHECK(a.host.log().lines("relay-link-failed").at(0).text ==
+        "cannot establish a link to a peer: rejected: " + one_side);
   CHECK(!a.host.log().lines("relay-refused").empty());
   a.publish("private");
   REQUIRE(loop.runUntil([&] { return same.has("private"); }));
@@ -52,7 +53,8 @@ TEST_CASE("another secret is told by the side that is dialed, though it dials it
   other.add(a);
   REQUIRE(loop.runUntil([&] { return !a.host.log().lines("relay-refused").empty(); }));
   auto told = a.host.log().lines("relay-refused");
-  CHECK(told[0].fields["reason"] == "the peer refused: cluster.secret differs: set the same one on both nodes");
+  CHECK(told[0].fields["reason"] ==
+        "the peer rejected the link: cluster.secret differs: set the same one on both nodes");
 }
 
 TEST_CASE("a reload with wrong original nodes is refused") {
@@ -60,6 +62,6 @@ TEST_CASE("a reload with wrong original nodes is refused") {
   Node a(loop, "a", "aaaa");
   const auto wrong = a.relay.reload(test::relaySettings(R"(["nonsense"])"));
   REQUIRE(!wrong.ok());
-  CHECK(wrong.error().text == "relay.original_nodes: expected numeric addresses or *, got \"nonsense\"");
+  CHECK(wrong.error().text == "relay.original_nodes: expected IP addresses or *, got \"nonsense\"");
   CHECK(a.relay.reload(test::relaySettings(R"(["127.0.0.9"])")).ok());
 }

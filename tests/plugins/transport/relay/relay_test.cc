@@ -250,8 +250,8 @@ TEST_CASE("a node whose auth asks for credentials links with nobody who proves n
   a.add(stranger);
   const auto broken = [](Node& from, Node& to) { return from.link(to).state == LinkChanged::State::Broken; };
   REQUIRE(loop.runUntil([&] { return broken(stranger, a) && broken(a, stranger); }));
-  CHECK(stranger.link(a).reason.find("the peer refused: auth asks for credentials") == 0);
-  CHECK(a.link(stranger).reason.find("refused: auth asks for credentials") == 0);
+  CHECK(stranger.link(a).reason.find("the peer rejected the link: auth asks for credentials") == 0);
+  CHECK(a.link(stranger).reason.find("rejected: auth asks for credentials") == 0);
   CHECK(!stranger.has("private"));
   CHECK(!a.has("evil"));
 }
