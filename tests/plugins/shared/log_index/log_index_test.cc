@@ -331,3 +331,33 @@ TEST_CASE("trimming releases the memory of directories") {
   index.trim(10'000);
   CHECK(index.memoryUsage() == empty);
 }
+
+TEST_CASE("a page is complete wherever it starts in a list, also if its limit is exactly one list") {
+  const Hasher hasher("log");
+  LogIndex index(hasher, 4096, 0);
+  EventView event;
+  event.channel = "even";
+  for (std::uint64_t number = 2; number <= 4096; number += 2) index.add(event, {.number = number});
+  const auto block = index.nextBlock().value().bytes;
+  index.addBlock(*Directory::decode(hasher, block));
+  for (std::uint64_t start = 2044; start <= 2052; ++start) {
+    for (const auto direction : {Direction::Forward, Direction::Backward}) {
+      const auto range = direction == Direction::Forward ? Range{start, 4096} : Range{0, start};
+      const auto plan = index.plan({{hasher.channel("even")}, range, Directory::kListLength, direction});
+      std::vector<std::string> bytes;
+      bytes.reserve(plan.slices.size());
+      for (const auto& slice : plan.slices) bytes.push_back(block.substr(slice.offset, slice.size));
+      const auto page = resolve(hasher, plan, bytes);
+      CHECK(page.locations.size() == page.range.upto / 2 - page.range.after / 2);
+    }
+  }
+}
+
+TEST_CASE("a block that arrives ahead of the tail does not make the tail's events missing") {
+  const Hasher hasher("log");
+  LogIndex index(hasher, 8, 0);
+  index.add(EventView{}, {.number = 3});
+  index.addBlock(*Directory::decode(hasher, encodeBlock(hasher, {8, 16}, {})));
+  CHECK(!index.firstMissing());
+  CHECK((index.tail() == Range{0, 3}));
+}
