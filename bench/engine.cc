@@ -191,7 +191,7 @@ double nodeRate(Cluster cluster, size_t events, Figures& figures) {
   const double rate = static_cast<double>(events) / secondsSince(started);
   const int64_t late = nowNs();
   cluster.add();
-  figures["a new node is ready after, s"] = secondsSince(late);
+  figures["startup time of a new node (s)"] = secondsSince(late);
   return rate;
 }
 
@@ -207,7 +207,7 @@ double median(std::vector<double> values) {
 
 Options parse(const std::vector<std::string>& arguments) {
   Options options;
-  if (arguments.empty()) usage("expected an engine");
+  if (arguments.empty()) usage("expected nats or redis");
   options.name = arguments[0];
   if (options.name != "nats" && options.name != "redis") usage("expected nats or redis, got " + options.name);
   options.engine = options.name == "nats" ? Engine::Nats : Engine::Redis;
@@ -246,7 +246,7 @@ int main(int argc, char** argv) {
     nodes["events/s"] = nodeRate(cluster(), options.events, nodes);
     for (const auto& [name, value] : bare) all[name]["bare"].push_back(value);
     for (const auto& [name, value] : nodes) all[name]["nodes"].push_back(value);
-    for (const auto& [name, value] : bare) all[name]["nodes : bare"].push_back(nodes[name] / value);
+    for (const auto& [name, value] : bare) all[name]["nodes / bare"].push_back(nodes[name] / value);
   }
   std::cout << options.name << ", medians of " << options.runs << " runs with " << options.events << " events\n";
   for (const auto& [name, columns] : all) {

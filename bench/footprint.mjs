@@ -1,5 +1,5 @@
-// Measures the memory and disk space of a current value and of an idempotency key, for docs/sizing.md.
-// Usage: node bench/footprint.mjs. It needs redis-server, nats-server and a build (or SSE_BINARY).
+// Measures the memory and disk space of a current value, an idempotency key, an event and a chunk, for docs/sizing.md.
+// Usage: node bench/footprint.mjs [TRANSPORT...]. It needs redis-server, nats-server and a build (or SSE_BINARY).
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -42,6 +42,10 @@ const transports = {
       log: async () => ({ server: Number((await server.cli('info', 'memory')).match(/used_memory:(\d+)/)[1]) }),
     };
   },
+  async 'redis with batches'(stage) {
+    const storage = await transports.redis(stage);
+    return { ...storage, options: { ...storage.options, batch: true } };
+  },
   async nats(stage) {
     const server = await NatsServer.start(stage);
     const usage = async (/** @type {string} */ stream) => ({
@@ -54,14 +58,15 @@ const transports = {
 
 /**
  * Publishes events to a new node, and returns the growth in bytes per event.
- * @param {string} transport
- * @param {{count: number, size: number, values?: boolean, keys?: boolean}} load
+ * @param {string} setup A key of `transports`. Its first word is the transport.
+ * @param {{count: number, size: number, values?: boolean, keys?: boolean, run?: boolean}} load
  * @returns {Promise<Usage>}
  */
-async function measure(transport, { count, size, values = false, keys = false }) {
+async function measure(setup, { count, size, values = false, keys = false, run = false }) {
   const stage = new Stage();
   try {
-    const storage = await transports[transport](stage);
+    const [transport] = setup.split(' ');
+    const storage = await transports[setup](stage);
     // A small history keeps the events themselves out of the node's memory.
     const config = { ...latest, history: { budget: '1MiB' }, transport, [transport]: storage.options };
     const node = await stage.node(config);
@@ -81,7 +86,12 @@ async function measure(transport, { count, size, values = false, keys = false })
       const response = await call(node, 'POST', '/publish', { body, headers, timeout: 30_000 });
       assert.equal(response.status, 200, response.body);
     };
-    for (let first = 0; first < count; first += perRequest) await publish(first);
+    const writeRun = async (/** @type {number} */ first) => {
+      const body = `"${'x'.repeat(size - 2)}"\n`.repeat(perRequest);
+      const response = await call(node, 'PUT', `/publish/chat/${first}`, { body, headers: ndjson, timeout: 30_000 });
+      assert.equal(response.status, 200, response.body);
+    };
+    for (let first = 0; first < count; first += perRequest) await (run ? writeRun : publish)(first);
     await saved();
     // Replaced values leave unused space behind.
     for (let first = 0; values && first < count; first += 2 * perRequest) await publish(first);
@@ -100,11 +110,14 @@ function print(title, usage) {
   console.log(`${title}: ${cells.join(', ')}`);
 }
 
-for (const transport of Object.keys(transports)) {
+for (const transport of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(transports)) {
   for (const [count, size] of [[200_000, 100], [50_000, 1000], [10_000, 8200]]) {
     print(`${transport}, a value of ${size} B`, await measure(transport, { count, size, values: true }));
   }
   const plain = await measure(transport, { count: 150_000, size: 100 });
   const keyed = await measure(transport, { count: 150_000, size: 100, keys: true });
   print(`${transport}, a key`, Object.fromEntries(Object.keys(plain).map((name) => [name, keyed[name] - plain[name]])));
+  if (transport === 'relay') continue;
+  print(`${transport}, an event of 150 B`, await measure(transport, { count: 150_000, size: 150 }));
+  print(`${transport}, a chunk of 150 B`, await measure(transport, { count: 150_000, size: 150, run: true }));
 }

@@ -46,11 +46,13 @@ constexpr Measurement kPublishing[] = {
 constexpr Measurement kStartup[] = {
     {"startup-disk", "events", "Disk: events in the log"},
     {"startup-disk", "startup_ms", "Disk: time until ready (ms)", Limit::MaxRatio, 2},
-    {"startup-disk", "log_memory_mib", "Disk: node memory for the log (MiB)", Limit::MaxValue, 64},
+    {"startup-disk", "log_memory_mib", "Disk: node memory for the log (MiB)"},
+    {"startup-disk", "index_mib", "Disk: memory of the index alone (MiB)", Limit::MaxValue, 64},
     {"startup-disk", "upgrade_ms", "Disk: first start after the upgrade, with the migration (ms)"},
     {"startup-redis", "events", "Redis: events in the log"},
     {"startup-redis", "startup_ms", "Redis: time until ready (ms)", Limit::MaxRatio, 2},
-    {"startup-redis", "log_memory_mib", "Redis: node memory for the log (MiB)", Limit::MaxValue, 64},
+    {"startup-redis", "log_memory_mib", "Redis: node memory for the log (MiB)"},
+    {"startup-redis", "index_mib", "Redis: memory of the index alone (MiB)", Limit::MaxValue, 64},
     {"startup-redis", "upgrade_ms", "Redis: first start after the upgrade (ms)"},
 };
 

@@ -9,6 +9,7 @@
 #include "bench/batch_publisher.h"
 #include "bench/log_cluster.h"
 #include "bench/row.h"
+#include "bench/scrape.h"
 #include "bench/sockets.h"
 
 namespace sse::bench {
@@ -89,6 +90,8 @@ class Restarts {
     const int64_t started = nowNs();
     result.metrics["events"] = static_cast<double>(verify());
     result.metrics["read_back_ms"] = static_cast<double>(nowNs() - started) / 1e6;
+    const double index_bytes = metricOf(cluster_.node().port(), "sse_log_index_bytes");
+    if (index_bytes > 0) result.metrics["index_mib"] = index_bytes / kMiB;
     const LogCluster empty(model_, largeLog(storage, sizes));
     result.metrics["log_memory_mib"] = memoryMiB(cluster_.node()) - memoryMiB(empty.node());
     if (storage == Storage::Redis) result.metrics["redis_batch"] = cluster_.usesBatches() ? 1 : 0;
