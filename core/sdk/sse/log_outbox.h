@@ -80,14 +80,14 @@ class LogOutbox {
       // After a pause of the process, this can run before `expire`. The event could then undo a newer change.
       if (place->second.offered + terms_.patience < now) {
         const auto& why = place->second.problem;
-        reject(place->first, notStored(why.empty() ? "it has waited too long" : why));
+        reject(place->first, notStored(why.empty() ? "it timed out waiting for storage" : why));
         continue;
       }
       if (place->first > barred_ || !place->second.event.isOfInput()) {
         change(place, State::Sent);
         return Next{place->first, place->second.event};
       }
-      reject(place->first, notStored("an earlier one has to be repeated first"));
+      reject(place->first, notStored("an earlier event must be retried first"));
     }
     return std::nullopt;
   }
@@ -175,9 +175,9 @@ class LogOutbox {
         accept(ticket, publish.id, publish.repeated);
       } else if (publish.state == State::Waiting) {
         const auto& why = publish.problem.empty() ? problem : publish.problem;
-        reject(ticket, notStored(why.empty() ? "too many wait" : why));
+        reject(ticket, notStored(why.empty() ? "too many events are waiting for storage" : why));
       } else {
-        reject(ticket, unknown("no answer of the server in time" + (problem.empty() ? "" : ": " + problem)));
+        reject(ticket, unknown("the server did not respond in time" + (problem.empty() ? "" : ": " + problem)));
       }
     }
   }
@@ -229,7 +229,7 @@ class LogOutbox {
 
   static Error notStored(const std::string& why) { return {Code::Unavailable, "the event is not stored: " + why}; }
   static Error unknown(const std::string& why) {
-    return {Code::Unavailable, why + "; the event may be stored, so repeat it with the same Idempotency-Key"};
+    return {Code::Unavailable, why + "; the event may be stored, so retry with the same Idempotency-Key"};
   }
 
   void barBehind(std::uint64_t ticket) {

@@ -128,7 +128,7 @@ TEST_CASE("what was on its way when the connection broke is never sent again") {
   CHECK(outcomes[0].id.number == 1);
   CHECK(outcomes[1].ticket == 2);
   CHECK(outcomes[1].problem.code == Code::Unavailable);
-  CHECK(outcomes[1].problem.text.find("repeat it with the same Idempotency-Key") != std::string::npos);
+  CHECK(outcomes[1].problem.text.find("retry with the same Idempotency-Key") != std::string::npos);
   CHECK(world.next() == 0);
 }
 

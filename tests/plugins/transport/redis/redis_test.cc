@@ -103,7 +103,7 @@ TEST_CASE("a publish whose answer was lost and that is not in the log is refused
   const auto outcome = world.outcome();
   CHECK(outcome.id.number == 0);
   CHECK(outcome.problem.code == Code::Unavailable);
-  CHECK(outcome.problem.text.find("repeat it with the same Idempotency-Key") != std::string::npos);
+  CHECK(outcome.problem.text.find("retry with the same Idempotency-Key") != std::string::npos);
   CHECK(world.server.appended.size() == 1);
 }
 
@@ -143,7 +143,7 @@ TEST_CASE("a publisher who waited behind others is told so, and not a problem th
     }
     return !problem.empty();
   }));
-  CHECK(problem == "redis: the event is not stored: too many wait");
+  CHECK(problem == "redis: the event is not stored: too many events are waiting for storage");
 }
 
 TEST_CASE("a master without replicas is left for the one that the sentinels name") {
