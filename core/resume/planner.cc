@@ -16,6 +16,13 @@ Start startAfter(std::uint64_t after, Start::Basis basis, std::string_view id, c
   return start;
 }
 
+/// The position after which the node's memory has every event of the channels, and every broadcast.
+std::uint64_t completeAfter(const Channels& channels) {
+  auto floor = channels.broadcasts().floor;
+  for (std::size_t i = 0; i < channels.size(); ++i) floor = std::max(floor, channels.extent(i).floor);
+  return floor;
+}
+
 Plan startWithoutId(const ResumeRequest& request, const Channels& channels) {
   Start start;
   start.past_until = channels.head();
@@ -26,10 +33,12 @@ Plan startWithoutId(const ResumeRequest& request, const Channels& channels) {
     start.wants_all_kept = request.takes_gaps;
   } else if (request.last) {
     const auto newest = channels.newest(*request.last);
-    const bool more = channels.isCountedByLog() && newest.events < *request.last;
+    // An old event of one channel can outlive newer ones of another, so memory can count only as far as it is complete.
+    const auto counted = channels.isCountedByLog() ? std::max(newest.before, completeAfter(channels)) : newest.before;
+    const bool more = channels.isCountedByLog() && (newest.events < *request.last || counted > newest.before);
     if (more && !request.log_says) return AskLog{*request.last};
     start.basis = Start::Basis::Last;
-    start.after = more ? std::min(*request.log_says, newest.before) : newest.before;
+    start.after = more ? std::min(*request.log_says, counted) : newest.before;
   }
   return start;
 }

@@ -346,6 +346,22 @@ TEST_CASE("where a returning client starts") {
   }
 }
 
+TEST_CASE("the last events are counted in memory only as far back as it has the events of every channel") {
+  NodeB node;
+  node.log = true;
+  ResumeRequest request{{}, 5};
+  node.gone(1, 4);
+  CHECK(std::get<Start>(plan(request, node, node)).after == 4);
+
+  node.gone(1, 7);
+  CHECK(std::holds_alternative<AskLog>(plan(request, node, node)));
+  request.log_says = 6;
+  CHECK(std::get<Start>(plan(request, node, node)).after == 6);
+  // The event log can have fewer events than memory.
+  request.log_says = 8;
+  CHECK(std::get<Start>(plan(request, node, node)).after == 7);
+}
+
 TEST_CASE("what is gone is told once, and again when more is gone") {
   NodeB node;
   node.gone(0, 4);

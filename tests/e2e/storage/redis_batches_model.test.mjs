@@ -17,8 +17,6 @@ class Model {
   /** The events in the log's order. `channels` loses those that are deleted, and is undefined for a broadcast. */
   events = [];
   runs = [];
-  /** Excludes queries with `last=N`, which start no later than the oldest broadcast in a node's memory. */
-  broadcasts = false;
   #count = 0;
   #random = randomOf(seed);
 
@@ -63,7 +61,7 @@ class Model {
     for (let i = 0; i < steps; i += 1) {
       const [node, choice, channel] = [this.#pick(this.nodes), this.#below(20), this.#pick(names)];
       if (choice === 0) await this.#delete(node);
-      else if (choice === 1 && this.broadcasts) await this.#publishOne(node, '/channel', {});
+      else if (choice === 1) await this.#publishOne(node, '/channel', {});
       else if (choice === 2) await this.#publishOne(node, clientPath(channel), { channels: [channel], client: 'ann' });
       else if (choice <= 5) await this.#writeRun(node);
       else await this.#publishBatch(node);
@@ -83,7 +81,7 @@ class Model {
 
   /** Returns a random subscription, and the events that it must receive. */
   #randomQuery() {
-    const kind = this.#pick(['names', 'client', 'run', 'pattern', this.broadcasts ? 'names' : 'last']);
+    const kind = this.#pick(['names', 'client', 'run', 'pattern', 'last']);
     const channels = kind === 'run' ? [this.#pick(this.runs), names[0]] : this.#channels(kind === 'client' ? 1 : 3);
     const isWanted = (name) => (kind === 'pattern' ? name.startsWith('a/') : channels.includes(name));
     const matches = (event) => (event.channels?.some(isWanted) ?? true) && (!event.client || kind === 'client');
@@ -138,7 +136,6 @@ scenario(
     await model.write(10);
     await switchedToBatches(model.nodes);
     for (let round = 0; round < 3; round += 1) {
-      model.broadcasts = round === 2;
       await model.write(30);
       await model.check(`round ${round}`, 15);
       await model.damageBlocks();
