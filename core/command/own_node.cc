@@ -1,5 +1,7 @@
 #include "command/own_node.h"
 
+#include <algorithm>
+
 #include "kernel/setup.h"
 
 namespace sse::command {
@@ -36,6 +38,9 @@ std::string linesToTry(const config::Values& values, std::uint16_t http_port) {
   std::string text = "\nReady. The node is at " + url + "\n\n";
   text += "Subscribe in another terminal:\n\n  curl -N " + url + "/subscribe/news\n\n";
   text += "Then publish an event:\n\n  curl -d hello " + url + "/publish/news\n\n";
+  const auto auth = values.list("auth");
+  if (std::ranges::find(auth, "open") == auth.end())
+    text += "This node requires credentials. Add -H 'Authorization: Bearer TOKEN' to both commands.\n\n";
   const auto console = values.has("admin.port") ? addressOf(values, Port::Health) : Result<std::string>(url);
   if (values.boolean("console.enabled") && console)
     text += "Or do both in the browser console:\n\n  " + *console + "/console\n\n";

@@ -27,6 +27,12 @@ scenario('the lines that dev prints work as they stand', async (stage) => {
   assert.equal((await program.exited).code, 0, program.output);
 });
 
+scenario('dev mentions the Authorization header only if its commands need credentials', async (stage) => {
+  const guarded = await startDev(stage, ['dev', '--auth', 'jwt', '--jwt.secret', 's'.repeat(32)]);
+  assert.match(guarded.program.stdout, /Authorization: Bearer/);
+  assert.doesNotMatch((await startDev(stage, ['dev'])).program.stdout, /Authorization/);
+});
+
 scenario('it has one port, on loopback, that every page may read; also after a reload', async (stage) => {
   const node = await startDev(stage, ['dev']);
   const { stdout } = await run(['-Hlntup'], { program: 'ss' });
