@@ -106,7 +106,7 @@ uint64_t BatchPublisher::verify(uint16_t port, uint64_t log_bytes) const {
 void fillLog(const Server& node, uint64_t log_bytes, size_t channels) {
   Series series{.events = log_bytes / kLogEventBytes + 1, .channels = channels, .number = 0};
   if (node.kind() == ServerKind::Hub) {
-    series.headers = "Authorization: Bearer " + bearerToken(R"("mercure":{"publish":["*"]})") + "\r\n";
+    series.headers = "Authorization: Bearer " + bearerToken() + "\r\n";
   }
   publishSeries({node.port()}, series, {.events = kFillBatchEvents});
 }
