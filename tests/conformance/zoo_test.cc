@@ -183,6 +183,13 @@ TEST_CASE("a discovery plugin that tells nonsense is found") {
   expectFound("discovery", "tells-on", "discovery: nothing is published", "expected no MembershipChanged after stop");
 }
 
+TEST_CASE("--only selects a check by its name in version 0.2.0") {
+  const auto verdict = runTool(kZoo + "loaded/protocol-broken.so --set broken.defect=none --only 'a good answer'");
+  CAPTURE(verdict.text);
+  CHECK(verdict.says("protocol: every request gets a valid response"));
+  CHECK(verdict.says("2 passed, 0 failed"));
+}
+
 TEST_CASE("a protocol whose steps break a rule is found") {
   const auto sound = runTool(kZoo + "loaded/protocol-broken.so --set broken.defect=none --only protocol:");
   CAPTURE(sound.text);
