@@ -210,9 +210,11 @@ Drain::Http Node::drainOfHttp() {
   // Publishes that the log of a transport has yet to take are answered in a later turn.
   const auto end_turns = [this](std::function<void()> done) {
     if (replica_.log() == nullptr) return loops_.afterTurns(std::move(done));
-    loops_.afterTurns([this, done = std::move(done)] {
+    const auto flush = [this, done = std::move(done)] {
       replica_.log()->flush(parts_.values.duration("drain.flush"), [this, done] { loops_.afterTurns(done); });
-    });
+    };
+    // An Appender can hand its publishes to the log one turn after it has accepted them.
+    loops_.afterTurns([this, flush] { loops_.afterTurns(flush); });
   };
   return {.close_port = [this] { loops_.onEach([](NodeLoop& each) { each.server.closeListeners(); }); },
           .reopen_port = reopen,

@@ -66,14 +66,20 @@ void Appender::appendNow(std::span<channel::Submission> submissions, Source sour
 
 void Appender::appendToLog(Submissions submissions, Source source, Done done) {
   if (admit(submissions, source)) shared_.journal.review(submissions);
-  shared_.log->append(std::move(submissions), [this, source, done = std::move(done)](Submissions stored) mutable {
+  auto on_stored = [this, source, done = std::move(done)](Submissions stored) mutable {
     loop_.post([this, source, done = std::move(done), outcomes = std::move(stored)]() mutable {
       shared_.journal.review(outcomes);
       findExpiredRetries(outcomes);
       count(outcomes, source);
       answerFromLog(outcomes, source, std::move(done));
     });
-  });
+  };
+  queued_.push_back({std::move(submissions), std::move(on_stored)});
+  if (queued_.size() == 1) loop_.post([this] { flush(); });
+}
+
+void Appender::flush() {
+  if (!queued_.empty()) shared_.log->append(std::exchange(queued_, {}));
 }
 
 /// The event log never sees an expired event, so it cannot recognize a retry. The journal knows the keys too.
@@ -166,10 +172,12 @@ std::function<void(bool)> Appender::onThisThread(std::function<void(bool)> done)
 }
 
 void Appender::recover(std::string channel, std::function<void(bool known)> done) {
+  flush();
   shared_.log->recover({std::move(channel)}, onThisThread(std::move(done)));
 }
 
 void Appender::catchUp(std::function<void(bool current)> done, Duration for_peers) {
+  flush();
   if (shared_.hasLog()) return shared_.log->catchUp(onThisThread(std::move(done)));
   shared_.await_arrivals([done = onThisThread(std::move(done))] { done(true); }, for_peers);
 }

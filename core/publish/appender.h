@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "channel/submission.h"
+#include "publish/event_log.h"
 #include "publish/peer_waits.h"
 #include "publish/shared.h"
 #include "publish/source.h"
@@ -85,6 +86,9 @@ class Appender {
   /// Returns false, and sets the error on every submission, if the node's state rejects `source`.
   bool admit(std::span<channel::Submission> submissions, Source source) const;
   void appendToLog(Submissions submissions, Source source, Done done);
+  /// Appends to an event log are collected during one iteration of the loop, so that the control thread wakes once and
+  /// the transport stores them together. This function sends them. Queries call it first, so that they overtake none.
+  void flush();
   void findExpiredRetries(Submissions& outcomes) const;
   void answerFromLog(const Submissions& outcomes, Source source, Done done);
   void awaitPeers(Submissions submissions, Done done);
@@ -95,6 +99,7 @@ class Appender {
   Loop& loop_;
   const std::function<void()> appended_;
   PeerWaits waits_;
+  std::vector<EventLog::Append> queued_;  ///< until `flush`
 };
 
 /// Error message for a request when Appender::recover or Appender::catchUp has failed.

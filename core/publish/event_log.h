@@ -18,9 +18,12 @@ class EventLog {
   virtual ~EventLog() = default;
 
   using Done = std::function<void(std::vector<channel::Submission> submissions)>;
-  /// Appends the submissions in order, skipping those whose `problem` is already set. Calls `done` once, on any thread,
-  /// with the outcome of each. [any]
-  virtual void append(std::vector<channel::Submission> submissions, Done done) = 0;
+  struct Append {
+    std::vector<channel::Submission> submissions;  ///< those whose `problem` is already set are skipped
+    Done done;                                     ///< called once, on any thread, with the outcome of each
+  };
+  /// Stores the submissions of all `appends` in order. Each Append completes independently of the others. [any]
+  virtual void append(std::vector<Append> appends) = 0;
 
   /// Finds the position just before the last `count` events of `channels`, including broadcasts. If the log cannot be
   /// queried, reports the position at which the journal starts. Calls `done` once, on any thread. [any]

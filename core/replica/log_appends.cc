@@ -31,16 +31,27 @@ LogAppends::LogAppends(Bus& bus, Loop& control, Metrics& metrics)
       late_(metrics.counter("sse_log_unanswered_total", "publishes that the transport did not confirm in time")),
       subscription_(bus.subscribe<EventsTaken>([this](const EventsTaken& message) { onTaken(message); })) {}
 
-void LogAppends::append(std::vector<channel::Submission> submissions, Done done) {
-  auto batch = std::make_shared<Batch>();
-  batch->submissions = std::move(submissions);
-  batch->done = std::move(done);
-  for (const auto& submission : batch->submissions) {
-    batch->open += submission.problem ? 0 : 1;
-    batch->bytes += submission.entry->footprint();
+void LogAppends::append(std::vector<publish::EventLog::Append> appends) {
+  std::vector<std::shared_ptr<Batch>> batches;
+  batches.reserve(appends.size());
+  for (auto& [submissions, done] : appends) {
+    auto batch = std::make_shared<Batch>();
+    batch->submissions = std::move(submissions);
+    batch->done = std::move(done);
+    for (const auto& submission : batch->submissions) {
+      batch->open += submission.problem ? 0 : 1;
+      batch->bytes += submission.entry->footprint();
+    }
+    if (batch->open == 0) {
+      batch->done(std::move(batch->submissions));
+    } else {
+      batches.push_back(std::move(batch));
+    }
   }
-  if (batch->open == 0) return batch->done(std::move(batch->submissions));
-  control_.post([this, batch] { offer(batch); });
+  if (batches.empty()) return;
+  control_.post([this, batches = std::move(batches)] {
+    for (const auto& batch : batches) offer(batch);
+  });
 }
 
 void LogAppends::offer(const std::shared_ptr<Batch>& batch) {

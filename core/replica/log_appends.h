@@ -29,7 +29,7 @@ class LogAppends {
 
   /// Implements EventLog::append. A submission fails with Code::Unavailable if it has expired, too much is in flight or
   /// the transport does not respond in time. After a timeout, the event may still have been stored. [any]
-  void append(std::vector<channel::Submission> submissions, Done done);
+  void append(std::vector<publish::EventLog::Append> appends);
   /// Calls `done` as soon as no publish is in flight. After `limit`, fails those that still are with Code::Unavailable.
   /// Only one call may be pending at a time. [control]
   void flush(Duration limit, std::function<void()> done);

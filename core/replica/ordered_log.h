@@ -43,9 +43,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   explicit OrderedLog(Parts parts);
   ~OrderedLog() override;
 
-  void append(std::vector<channel::Submission> submissions, Done done) override {
-    appends_.append(std::move(submissions), std::move(done));
-  }
+  void append(std::vector<Append> appends) override { appends_.append(std::move(appends)); }
   void beforeLast(std::vector<std::string> channels, std::size_t count,
                   std::function<void(std::uint64_t position)> done) override {
     pages_.beforeLast(std::move(channels), count, parts_.journal.head(), std::move(done));

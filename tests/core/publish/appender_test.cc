@@ -17,20 +17,24 @@ namespace {
 
 /// Stores at once whatever it is given.
 struct ReadyLog final : publish::EventLog {
-  void append(publish::Submissions submissions, Done done) override {
-    for (auto& each : submissions) {
-      if (each.problem) continue;
-      each.outcome = channel::Submission::Outcome::Appended;
-      each.identity = {test::kFar, ++stored};
+  void append(std::vector<Append> appends) override {
+    calls += std::to_string(appends.size()) + " appends, ";
+    for (auto& [submissions, done] : appends) {
+      for (auto& each : submissions) {
+        if (each.problem) continue;
+        each.outcome = channel::Submission::Outcome::Appended;
+        each.identity = {test::kFar, ++stored};
+      }
+      done(std::move(submissions));
     }
-    done(std::move(submissions));
   }
   void beforeLast(std::vector<std::string>, std::size_t, std::function<void(std::uint64_t)>) override {}
   void reaches(std::uint64_t, std::function<void(bool)>) override {}
   void recover(std::vector<std::string>, std::function<void(bool)>) override {}
-  void catchUp(std::function<void(bool)>) override {}
+  void catchUp(std::function<void(bool)>) override { calls += "catch up, "; }
 
   std::uint64_t stored = 0;
+  std::string calls;
 };
 
 enum class Way { Alone, Peers, PeersAndWait, Log };
@@ -112,6 +116,20 @@ TEST_CASE("what becomes of an event, by its source, the node's state and the tra
       CHECK(fates == (serves ? row.serving : row.not_serving));
     }
   }
+}
+
+TEST_CASE("the appends of one loop iteration reach the event log together, and no query overtakes them") {
+  Gate gate(Way::Log);
+  for (int i = 0; i < 3; ++i) gate.append(Source::Post);
+  gate.loop.run();
+  CHECK(gate.log.calls == "3 appends, ");
+
+  gate.append(Source::Post);
+  gate.appender.catchUp([](bool) {});
+  gate.append(Source::Post);
+  gate.loop.run();
+  CHECK(gate.log.calls == "3 appends, 1 appends, catch up, 1 appends, ");
+  CHECK(gate.log.stored == 5);
 }
 
 TEST_CASE("a node without a peer asks for no reports") {
