@@ -45,15 +45,15 @@ test('ports of gossip are told by their number, which no merge of containers can
 refused({
   'nodes outside whose label is not told': [
     { ...gossip({ hosts: ['203.0.113.7'] }), networkPolicy: let_in },
-    /config\.gossip\.hosts: nodes outside .*203\.0\.113\.7.*ns\/my-sse-cluster.*say config\.gossip\.label/,
+    /config\.gossip\.hosts: .*203\.0\.113\.7.*ns\/my-sse-cluster.*config\.gossip\.label/,
   ],
   'nodes outside that are not let in': [
     gossip(outside),
-    /networkPolicy\.extraIngress: lets no gossip of config\.gossip\.hosts in; say a rule/,
+    /networkPolicy\.extraIngress: .*config\.gossip\.hosts/,
   ],
   'nodes outside that are not let out to': [
     { ...gossip(outside), networkPolicy: { ...let_in, egress: { enabled: true } } },
-    /networkPolicy\.egress\.extra: lets nobody reach config\.gossip\.hosts/,
+    /networkPolicy\.egress\.extra: .*config\.gossip\.hosts/,
   ],
 });
 

@@ -44,7 +44,7 @@ test('a new installation with disk has no autoscaler', () =>
   withCluster([], (cluster) => {
     const kinds = render(disk(), ...cluster).map((one) => one.kind);
     assert.ok(!kinds.includes('HorizontalPodAutoscaler'));
-    assert.throws(() => render({ config: { transport: 'disk' } }, ...cluster), /replicaCount: .*say replicaCount: 1/);
+    assert.throws(() => render({ config: { transport: 'disk' } }, ...cluster), /replicaCount: .*replicaCount: 1/);
   }));
 
 const shared = (transport, options, more) => ({ config: { transport, [transport]: options }, ...more });
@@ -58,19 +58,19 @@ const upgraded = (from, to) =>
   );
 
 test('another transport needs a planned gap where there are several pods', async () => {
-  const said = /config\.transport: pods with relay and pods with disk .*planned gap/;
+  const said = /config\.transport: .*relay .*disk .*downtime/;
   await assert.rejects(upgraded({}, disk()), said);
   assert.ok(await upgraded({}, disk({ allowSplit: true })));
   assert.ok(await upgraded({ replicaCount: 1 }, disk()));
-  await assert.rejects(upgraded({ replicaCount: 1 }, nats('a:1')), /pods with relay and pods with nats/);
+  await assert.rejects(upgraded({ replicaCount: 1 }, nats('a:1')), /config\.transport: .*relay .*nats/);
 });
 
 test('pods of an upgrade keep their events in one place', async () => {
   const before = nats('a:1', 'b:1');
   assert.ok(await upgraded(before, nats('b:1', 'c:1')));
-  await assert.rejects(upgraded(before, nats('c:1')), /config\.nats\.servers: c:1 is another server than a:1, b:1/);
+  await assert.rejects(upgraded(before, nats('c:1')), /config\.nats\.servers: .*c:1.*a:1, b:1/);
   const renamed = shared('nats', { servers: ['a:1'], stream: 'shop' });
-  await assert.rejects(upgraded(before, renamed), /config\.nats\.stream: pods with "sse" and pods with "shop"/);
+  await assert.rejects(upgraded(before, renamed), /config\.nats\.stream: .*"sse" .*"shop"/);
   const unlinked = { ...before, secret: { clusterSecret: 'between-nodes' } };
   assert.ok(await upgraded(before, unlinked), 'they have no links that a secret could break');
 });
@@ -116,43 +116,46 @@ test('without such a transport there is neither volume nor server', () => {
 refused({
   'several nodes with disk': [
     { config: { transport: 'disk' } },
-    /replicaCount: config\.transport: disk keeps the events of one node; say replicaCount: 1, or .*nats or redis/,
+    /replicaCount: config\.transport: disk .*replicaCount: 1, .*nats or redis/,
   ],
   'durable with the relay': [{ config: { protocol: ['durable'] } }, /config\.protocol: durable .*nats or redis/],
-  'an autoscaler with disk': [disk({ autoscaling: { enabled: true } }), /autoscaling\.enabled: .*leave autoscaling/],
-  'disk that looks for others': [disk({ config: { discovery: 'dns' } }), /config\.discovery: .*for dns to find/],
+  'an autoscaler with disk': [disk({ autoscaling: { enabled: true } }), /autoscaling\.enabled: .*disk/],
+  'disk that looks for others': [disk({ config: { discovery: 'dns' } }), /config\.discovery: .*disk.* dns /],
   'disk that names others': [
     disk({ config: { gossip: { hosts: ['a'] }, hosts: { peers: ['a:1'] } } }),
-    /config\.gossip\.hosts: .*leave it out[^]*config\.hosts\.peers: /,
+    /config\.gossip\.hosts: .*disk[^]*config\.hosts\.peers: /,
   ],
   'a folder of yours for disk': [disk({ config: { disk: { path: '/a' } } }), /config\.disk\.path: .*existingClaim/],
-  'a folder by a variable': [disk({ extraEnv: [{ name: 'DISK_PATH', value: '/a' }] }), /extraEnv: DISK_PATH would win/],
+  'a folder by a variable': [
+    disk({ extraEnv: [{ name: 'DISK_PATH', value: '/a' }] }),
+    /extraEnv: DISK_PATH .*override/,
+  ],
   'a volume that is too small': [
     disk({ config: { disk: { max_size: '2GiB' } } }),
-    /persistence\.size: 2Gi has no room for config\.disk\.max_size, 2GiB; it takes at least 2112Mi/,
+    /persistence\.size: 2Gi .*config\.disk\.max_size, 2GiB.* 2112Mi/,
   ],
-  'a claim that nobody uses': [{ persistence: { existingClaim: 'mine' } }, /existingClaim: nobody writes to mine/],
+  'a claim that nobody uses': [{ persistence: { existingClaim: 'mine' } }, /existingClaim: .* mine;/],
   'servers that nobody names': [
     { config: { transport: 'nats' } },
-    /config\.nats\.servers: say where your servers are, as \[nats\.example\.org:4222\], or engine\.enabled: true/,
+    /config\.nats\.servers: .*\[nats\.example\.org:4222\].*engine\.enabled: true/,
   ],
   'servers of yours and of the chart': [
     { ...nats('a:1'), engine: { enabled: true } },
-    /engine\.enabled: config\.nats names servers of yours/,
+    /engine\.enabled: config\.nats .*own servers/,
   ],
-  'a server that no transport asks for': [{ engine: { enabled: true } }, /engine\.enabled: .*: relay needs none/],
+  'a server that no transport asks for': [{ engine: { enabled: true } }, /engine\.enabled: .*: relay /],
   'more events than the Redis of the chart has room for': [
     shared('redis', { max_bytes: '1GiB' }, { engine: { enabled: true } }),
     /config\.redis\.max_bytes: .*409MiB of events, got 1GiB[^]*persistence\.size: .*at least 3136Mi/,
   ],
   'servers that rules keep out of reach': [
     { ...nats('a:1'), networkPolicy: { egress: { enabled: true } } },
-    /networkPolicy\.egress\.extra: lets nobody reach config\.nats\.servers/,
+    /networkPolicy\.egress\.extra: .*config\.nats\.servers/,
   ],
   ...Object.fromEntries(
     ['nats.password', 'nats.token', 'nats.credentials', 'redis.password'].map((key) => {
       const [transport, name] = key.split('.');
-      const said = new RegExp(`config\\.${key}: would stand in a ConfigMap; .*config\\.${key}_file`);
+      const said = new RegExp(`config\\.${key}: .*ConfigMap.*config\\.${key}_file`);
       return [`${key} in the ConfigMap`, [shared(transport, { servers: ['a:1'], [name]: 'x' }), said]];
     }),
   ),
@@ -160,7 +163,7 @@ refused({
   'a stream with a dot': [shared('nats', { servers: ['a:1'], stream: 'a.b' }), /config\.nats\.stream: .*"a\.b"/],
   'a sentinel without a port': [shared('redis', { sentinels: ['a'] }), /config\.redis\.sentinels: .*"a"/],
   'a prefix with braces': [shared('redis', { servers: ['a:1'], prefix: '{a}' }), /config\.redis\.prefix: .*braces/],
-  "a volume of the chart's name": [disk({ extraVolumes: [{ name: 'events' }] }), /extraVolumes: events is a name/],
+  "a volume of the chart's name": [disk({ extraVolumes: [{ name: 'events' }] }), /extraVolumes: events .*reserved/],
 });
 
 unshapely({

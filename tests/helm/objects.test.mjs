@@ -26,19 +26,19 @@ unshapely({
 refused({
   'an order for pods that are deleted by hand': [
     { updateStrategy: { type: 'OnDelete', rollingUpdate: { partition: 1 } } },
-    /updateStrategy\.rollingUpdate: OnDelete has none/,
+    /updateStrategy\.rollingUpdate: .*OnDelete/,
   ],
   "a container of the chart's name": [
     { extraContainers: [{ name: 'sse-cluster', image: 'i' }] },
-    /extraContainers: sse-cluster is a name of the chart's own/,
+    /extraContainers: sse-cluster .*reserved/,
   ],
   'two containers of one name': [
     { extraContainers: [{ name: 'a', image: 'i' }], extraInitContainers: [{ name: 'a', image: 'i' }] },
-    /extraInitContainers: two containers are called a/,
+    /extraInitContainers: duplicate .* a;/,
   ],
   'an init container named as that of a plugin': [
     { extraPlugins: [{ name: 'p', image: 'i' }], extraInitContainers: [{ name: 'plugin-p', image: 'i' }] },
-    /extraInitContainers: plugin-p is a name of the chart's own/,
+    /extraInitContainers: plugin-p .*reserved/,
   ],
 });
 

@@ -66,6 +66,6 @@ test('an older Kubernetes than README.md says is refused', () => {
   assert.match(refusal({}, '--kube-version', '1.26.9'), /requires kubeVersion: >=1\.27\.0/);
   const sleeps = { preStopSleepSeconds: 5 };
   const older = refusal(sleeps, '--kube-version', '1.29.3');
-  assert.match(older, /preStopSleepSeconds: Kubernetes v1\.29\.3 has no sleep action/);
+  assert.match(older, /preStopSleepSeconds: .*1\.30.*v1\.29\.3/);
   assert.ok(render(sleeps, '--kube-version', '1.30.0-gke.1'));
 });

@@ -12,17 +12,17 @@ test('no variable of a secret is written into the StatefulSet', () => {
   for (const known of ['CLUSTER_SECRET', 'GOSSIP_SECRET_KEY', 'GOSSIP_SECRETKEY', 'JWT_SECRET', 'WEBHOOK_SECRET'])
     assert.ok(names.includes(known), known);
   const said = refusal({ extraEnv: names.map((name) => ({ name, value: 'hunter2' })) });
-  for (const name of names) assert.match(said, new RegExp(`extraEnv: ${name} .*readable.*say valueFrom`));
+  for (const name of names) assert.match(said, new RegExp(`extraEnv: ${name} .*valueFrom`));
   assert.doesNotMatch(said, /hunter2/);
 });
 
 test('the URL of a database and the secret of a hook stay out of the ConfigMap', () => {
   const presence = { hook: { secret: 'hunter2' } };
   const said = refusal({ config: { postgres: { url: 'postgresql://a:hunter2@b' }, presence } });
-  assert.match(said, /config\.postgres\.url: would stand in a ConfigMap/);
-  assert.match(said, /config\.presence\.hook\.secret: would stand in a ConfigMap/);
+  assert.match(said, /config\.postgres\.url: .*ConfigMap/);
+  assert.match(said, /config\.presence\.hook\.secret: .*ConfigMap/);
   assert.doesNotMatch(said, /hunter2/);
-  assert.match(refusal({ config: { input: ['postgres'] } }), /postgres needs the database's URL/);
+  assert.match(refusal({ config: { input: ['postgres'] } }), /config\.input: .*postgres\.url_file/);
 });
 
 const tls = { enabled: true, existingSecret: 'certificate', serverName: 'a.b' };
@@ -35,38 +35,38 @@ const mutual = {
 const ingress = { enabled: true, hosts: [{ host: 'a.b' }] };
 
 refused({
-  'links by TLS to ports without': [{ config: { relay: { tls: 'on' } } }, /config\.relay\.tls: on.*say tls\.enabled/],
+  'links by TLS to ports without': [{ config: { relay: { tls: 'on' } } }, /config\.relay\.tls: is on.*tls\.enabled/],
   'links by TLS to ports without, as proof': [
     { config: { relay: { tls: 'on', client_names: ['DNS:a'] } }, ingress },
-    /config\.relay\.tls: on[^]*config\.relay\.client_names: .*say tls\.enabled[^]*ingress\.enabled: leads to the relay/,
+    /config\.relay\.tls: is on[^]*config\.relay\.client_names: .*set tls\.enabled[^]*ingress\.enabled: .*relay/,
   ],
   'plain links to ports by TLS': [
     { tls, config: { relay: { tls: 'off' } } },
-    /config\.relay\.tls: off.*leave it out/,
+    /config\.relay\.tls: is off/,
   ],
   'a gateway that does not know by whom to check pods': [
     { tls, secret: { clusterSecret: 'c' }, httpRoute: { enabled: true, parentRefs: [{ name: 'g' }] } },
-    /httpRoute\.caCertificateRefs: .*say a ConfigMap/,
+    /httpRoute\.caCertificateRefs: .*ConfigMap/,
   ],
   'names of certificates that nobody shows': [
     { tls, config: { tls: asked, relay: { client_names: ['DNS:a.b'] } } },
-    /config\.relay\.client_names: .*say config\.relay\.client_certificate/,
+    /config\.relay\.client_names: .*config\.relay\.client_certificate/,
   ],
   'names of certificates that nobody asks for': [
     { tls, config: { relay: mutual } },
-    /config\.relay\.client_names: .*say config\.tls\.client_ca/,
+    /config\.relay\.client_names: .*config\.tls\.client_ca/,
   ],
   'a variable without a value as proof': [
     { config: webhook, extraEnv: [{ name: 'CLUSTER_SECRET', value: '' }] },
-    /extraEnv: CLUSTER_SECRET[^]*config\.auth: without open/,
+    /extraEnv: CLUSTER_SECRET[^]*config\.auth: .*restricted/,
   ],
   'a file without a name as proof': [
     { config: webhook, extraEnv: [{ name: 'CLUSTER_SECRET_FILE' }] },
-    /config\.auth: without open/,
+    /config\.auth: .*restricted/,
   ],
   'a secret by a file and by a variable': [
     { secret: { clusterSecret: 'c' }, extraEnv: [from('CLUSTER_SECRET')] },
-    /extraEnv: CLUSTER_SECRET .*config\.cluster\.secret_file.*say one of them/,
+    /extraEnv: CLUSTER_SECRET .*config\.cluster\.secret_file/,
   ],
   'a key by a file and by its old variable': [
     { secret: { gossipKey: '0123456789abcdef' }, extraEnv: [from('GOSSIP_SECRETKEY')] },

@@ -66,20 +66,20 @@ const mutual = (existingSecret, name) =>
   });
 
 for (const [name, from, to, expected] of [
-  ['another discovery', {}, discovery('dns'), /config\.discovery: .*by gossip now, and by dns alone.*say both first/],
-  ['another port of gossip', {}, gossip({ port: 42001 }), /config\.gossip\.port: pods of "42000" and of "42001"/],
-  ['a first label', gossip({ label: '' }), {}, /config\.gossip\.label: pods of "" and of "ns\/my-sse-cluster"/],
-  ['a first key of gossip', {}, { secret: { gossipKey: '0123456789abcdef' } }, /secret\.gossipKey: pods with a key/],
-  ['a first secret', {}, { secret: { clusterSecret: 'between-nodes' } }, /secret\.clusterSecret: pods with a secret/],
-  ['the last secret', { secret: { clusterSecret: 'between-nodes' } }, {}, /secret\.clusterSecret: pods with a secret/],
-  ['TLS', {}, { tls: { enabled: true, existingSecret: 'c' } }, /tls\.enabled: .*say config\.relay\.tls: prefer/],
-  ['another label', {}, gossip({ label: 'b' }), /config\.gossip\.label: .*"b" do not meet; leave it at the first/],
-  ['a certificate of another name', secured('a', 'a.b'), secured('b', 'b.b'), /tls\.serverName: .*of both names first/],
-  ['another name of those who dial', mutual('a', 'a'), mutual('b', 'b'), /config\.relay\.client_names: .*names first/],
+  ['another discovery', {}, discovery('dns'), /config\.discovery: .*gossip .*only dns/],
+  ['another port of gossip', {}, gossip({ port: 42001 }), /config\.gossip\.port: .*"42000" .*"42001"/],
+  ['a first label', gossip({ label: '' }), {}, /config\.gossip\.label: .*"" .*"ns\/my-sse-cluster"/],
+  ['a first key of gossip', {}, { secret: { gossipKey: '0123456789abcdef' } }, /secret\.gossipKey: /],
+  ['a first secret', {}, { secret: { clusterSecret: 'between-nodes' } }, /secret\.clusterSecret: /],
+  ['the last secret', { secret: { clusterSecret: 'between-nodes' } }, {}, /secret\.clusterSecret: /],
+  ['TLS', {}, { tls: { enabled: true, existingSecret: 'c' } }, /tls\.enabled: .*config\.relay\.tls: prefer/],
+  ['another label', {}, gossip({ label: 'b' }), /config\.gossip\.label: .*"b"/],
+  ['a certificate of another name', secured('a', 'a.b'), secured('b', 'b.b'), /tls\.serverName: .*both names/],
+  ['another name of those who dial', mutual('a', 'a'), mutual('b', 'b'), /config\.relay\.client_names: .*both names/],
 ]) {
   test(`an upgrade that would split the cluster is refused: ${name}`, async () => {
     const said = await upgraded(from, to);
-    assert.match(said, /would split the running cluster/);
+    assert.match(said, /allowSplit: true/);
     assert.match(said, expected);
     assert.equal(await upgraded(from, { ...to, allowSplit: true }), '');
   });
@@ -97,16 +97,16 @@ test('upgrades whose pods find those that run are taken', async () => {
 test('a name that pods are selected by does not change', async () => {
   const named = { nameOverride: 'events', fullnameOverride: 'my-sse-cluster' };
   const said = await upgraded({}, { ...named, allowSplit: true });
-  assert.match(said, /nameOverride: pods of this release are selected by the name "sse-cluster"/);
+  assert.match(said, /nameOverride: .*"sse-cluster"/);
   assert.equal(await upgraded(named, named), '');
 });
 
 test('an upgrade that would replace the running cluster by one of another name is refused', async () => {
   for (const to of [{ nameOverride: 'foo' }, { fullnameOverride: 'foo' }]) {
     const said = await upgraded({}, to);
-    assert.match(said, /runs as my-sse-cluster, and would be replaced by .* (my-)?foo; say both as before/);
+    assert.match(said, /nameOverride: .* my-sse-cluster, .* (my-)?foo;/);
     assert.equal(await upgraded({}, { ...to, allowSplit: true }), '');
-    assert.match(await upgraded(to, {}), /runs as (my-)?foo, .* my-sse-cluster; say both/, 'a forgotten value');
+    assert.match(await upgraded(to, {}), /nameOverride: .* (my-)?foo, .* my-sse-cluster;/, 'a forgotten value');
   }
 });
 

@@ -59,15 +59,15 @@ const ingress = { enabled: true, hosts: [{ host: 'a.b' }] };
 refused({
   'a variable twice': [
     { extraEnv: [{ name: 'A', value: '1' }, from('A')] },
-    /extraEnv: A is there twice; say it once/,
+    /extraEnv: A .*twice/,
   ],
   'a port by the variable that wins': [
     { extraEnv: [{ name: 'SSE_CLUSTER_HTTP_PORT', value: '80' }] },
-    /extraEnv: SSE_CLUSTER_HTTP_PORT would win over what the rest of the chart follows/,
+    /extraEnv: SSE_CLUSTER_HTTP_PORT .*override/,
   ],
   'a secret in plain sight by the variable that wins': [
     { extraEnv: [{ name: 'SSE_CLUSTER_CLUSTER_SECRET', value: 's' }] },
-    /extraEnv: SSE_CLUSTER_CLUSTER_SECRET would be readable/,
+    /extraEnv: SSE_CLUSTER_CLUSTER_SECRET .*valueFrom/,
   ],
   'a wrong value of the variable that wins': [
     { extraEnv: [{ name: 'SSE_CLUSTER_LOG_LEVEL', value: 'loud' }] },
@@ -75,11 +75,11 @@ refused({
   ],
   'keys by a variable that has none': [
     { config: jwt, extraEnv: [proof, { name: 'JWT_JWKS', value: '' }] },
-    /config\.auth: jwt needs keys; .*config\.jwt\.issuers/,
+    /config\.auth: jwt .*config\.jwt\.issuers/,
   ],
   'variables of no source': [
     { config: { auth: ['token', 'jwt', 'webhook'] }, extraEnvFrom: [{ prefix: 'A_' }] },
-    /token needs tokens[^]*jwt needs keys[^]*webhook needs config\.webhook\.url[^]*without open/,
+    /auth: token [^]*auth: jwt [^]*auth: webhook .*config\.webhook\.url[^]*config\.auth: .*restricted/,
   ],
 });
 

@@ -6,7 +6,7 @@
 {{- range list "sse.wrongConfig" "sse.wrongRanges" "sse.wrongForms" "sse.emptied" "sse.wrongFiles" "sse.wrongAddresses" "sse.wrongOutsiders" "sse.wrongPlugins" "sse.wrongTransport" "sse.wrongVariables" "sse.wrongLiterals" "sse.wrongSecrets" "sse.wrongKeys" "sse.wrongAccess" "sse.wrongTls" "sse.wrongNodes" "sse.wrongScale" "sse.wrongTimes" "sse.wrongRoutes" "sse.wrongWatching" "sse.wrongPods" "sse.wrongNames" -}}
 {{- $problems = concat $problems (include . $ | fromJson).list -}}
 {{- end -}}
-{{- if $problems }}{{ fail (printf "\n\nThese values cannot work:\n  - %s\n" (join "\n  - " $problems)) }}{{ end -}}
+{{- if $problems }}{{ fail (printf "\n\nInvalid values:\n  - %s\n" (join "\n  - " $problems)) }}{{ end -}}
 {{- end -}}
 
 {{- define "sse.wrongConfig" -}}
@@ -16,42 +16,42 @@
 {{- $http := include "sse.httpPort" . -}}
 {{- $admin := include "sse.adminPort" . -}}
 {{- if dig "node" "name" "" $config -}}
-{{- $wrong = append $wrong "config.node.name: the same for all pods; leave it out, each pod's name is its node.name" -}}
+{{- $wrong = append $wrong "config.node.name: would give every pod the same name; remove it, and each node will use its pod's name" -}}
 {{- end -}}
 {{- if dig "http" "server" "" $config -}}
-{{- $wrong = append $wrong "config.http.server: an old name; say config.http.port and config.http.cors" -}}
+{{- $wrong = append $wrong "config.http.server: this old name is not supported by the chart; use config.http.port and config.http.cors" -}}
 {{- end -}}
 {{- if eq $http "0" -}}
-{{- $wrong = append $wrong "config.http.port: 0 is no port that a Service can lead to; choose one" -}}
+{{- $wrong = append $wrong "config.http.port: 0 selects a random port, which a Service cannot route to; set a fixed port" -}}
 {{- end -}}
 {{- if and (has "gossip" $discovery) (eq (include "sse.gossipPort" .) "0") -}}
-{{- $wrong = append $wrong "config.gossip.port: 0 is no port that pods can find each other at; choose one" -}}
+{{- $wrong = append $wrong "config.gossip.port: 0 selects a random port, so pods could not discover each other; set a fixed port" -}}
 {{- end -}}
 {{- range $key, $list := dict "discovery" $discovery "auth" (include "sse.auth" . | fromJson).list -}}
 {{- if ne (len $list) (uniq $list | len) -}}
-{{- $wrong = append $wrong (printf "config.%s: names a plugin twice, %s; say it once" $key (join "," $list)) -}}
+{{- $wrong = append $wrong (printf "config.%s: expected each plugin once, got %s; remove the duplicate" $key (join "," $list)) -}}
 {{- end -}}
 {{- end -}}
 {{- if eq $http $admin -}}
-{{- $wrong = append $wrong (printf "config.admin.port: %s is config.http.port; choose another, or null for one port" $admin) -}}
+{{- $wrong = append $wrong (printf "config.admin.port: %s is already used by config.http.port; choose another port, or set it to null to serve everything on one port" $admin) -}}
 {{- end -}}
 {{- if and (has "gossip" $discovery) (has (include "sse.gossipPort" .) (list $http $admin)) -}}
-{{- $wrong = append $wrong (printf "config.gossip.port: %s is taken by another port of config; choose another" (include "sse.gossipPort" .)) -}}
+{{- $wrong = append $wrong (printf "config.gossip.port: %s is already used by config.http.port or config.admin.port; choose another port" (include "sse.gossipPort" .)) -}}
 {{- end -}}
 {{- if not $discovery -}}
-{{- $wrong = append $wrong "config.discovery: without it nodes do not find each other; say gossip or dns" -}}
+{{- $wrong = append $wrong "config.discovery: is empty, so nodes cannot discover each other; set it to gossip or dns" -}}
 {{- end -}}
 {{- if dig "plugins" "path" "" $config -}}
-{{- $wrong = append $wrong "config.plugins.path: made from extraPlugins; name your plugins there" -}}
+{{- $wrong = append $wrong "config.plugins.path: is managed by the chart; remove it and list your plugins in extraPlugins" -}}
 {{- end -}}
 {{- range $key, $value := .Values.pluginConfig -}}
 {{- $section := splitList "." $key | first -}}
 {{- if has $section ($.Files.Lines "files/sections.txt") -}}
-{{- $wrong = append $wrong (printf "pluginConfig.%s: the node's own option, not a plugin's; say it in config, or in secret if it is one" $key) -}}
+{{- $wrong = append $wrong (printf "pluginConfig.%s: is a built-in option, not an option of an extra plugin; move it to config, or to secret if it is a secret" $key) -}}
 {{- end -}}
 {{- end -}}
 {{- if and .Values.pluginConfig (not .Values.extraPlugins) -}}
-{{- $wrong = append $wrong "pluginConfig: nobody reads it without a plugin of yours; bring one by extraPlugins" -}}
+{{- $wrong = append $wrong "pluginConfig: has no effect without an extra plugin; add your plugin to extraPlugins, or remove pluginConfig" -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
 {{- end -}}
@@ -65,14 +65,14 @@
 {{- if and $address (not (include "sse.numeric" $address)) -}}
 {{- $wrong = append $wrong (printf "config.%s: expected a numeric address such as 0.0.0.0 or ::, got %q" . $address) -}}
 {{- else if and $address (or (hasPrefix "127." $address) (eq $address "::1")) -}}
-{{- $wrong = append $wrong (printf "config.%s: nothing outside of the pod reaches %s; say 0.0.0.0 or ::" . $address) -}}
+{{- $wrong = append $wrong (printf "config.%s: %s is a loopback address, which is unreachable from outside the pod; use 0.0.0.0 or ::" . $address) -}}
 {{- end -}}
 {{- end -}}
 {{- if and (include "sse.adminPort" .) (not (hasKey (default dict $config.admin) "address")) -}}
-{{- $wrong = append $wrong "config.admin.address: probes cannot reach the node's own default, 127.0.0.1; say \"\" for all addresses" -}}
+{{- $wrong = append $wrong "config.admin.address: is not set, and probes cannot reach the node's default, 127.0.0.1; set it to \"\" to listen on all addresses" -}}
 {{- end -}}
 {{- if and (dig "gossip" "advertise" "" $config) (gt (include "sse.mostPods" . | int) 1) -}}
-{{- $wrong = append $wrong "config.gossip.advertise: the same for all pods; leave it out, each pod tells its own address" -}}
+{{- $wrong = append $wrong "config.gossip.advertise: would give every pod the same address; remove it, and each pod will advertise its own" -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
 {{- end -}}
@@ -84,13 +84,13 @@
 {{- with (include "sse.outsiders" . | fromJson).list -}}
 {{- $gossip := $.Values.config.gossip -}}
 {{- if not (or (hasKey $gossip "label") (dig "relay" "original_nodes" "" $.Values.config)) -}}
-{{- $wrong = append $wrong (printf "config.gossip.hosts: nodes outside of the release, %s, have to have its label, %s; say config.gossip.label as they have it, or \"\" where they have none" (join ", " .) (include "sse.label" $)) -}}
+{{- $wrong = append $wrong (printf "config.gossip.hosts: the nodes outside this release (%s) must use the same gossip label as the release (%s); set config.gossip.label to their label, or to \"\" if they have none" (join ", " .) (include "sse.label" $)) -}}
 {{- end -}}
 {{- if and $policy.enabled (not $policy.extraIngress) -}}
-{{- $wrong = append $wrong "networkPolicy.extraIngress: lets no gossip of config.gossip.hosts in; say a rule that does" -}}
+{{- $wrong = append $wrong "networkPolicy.extraIngress: is empty, so gossip from config.gossip.hosts is blocked; add a rule that allows it" -}}
 {{- end -}}
 {{- if and $policy.enabled $policy.egress.enabled (not $policy.egress.extra) -}}
-{{- $wrong = append $wrong "networkPolicy.egress.extra: lets nobody reach config.gossip.hosts; say a rule that does" -}}
+{{- $wrong = append $wrong "networkPolicy.egress.extra: is empty, so pods cannot reach config.gossip.hosts; add a rule that allows it" -}}
 {{- end -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
@@ -102,35 +102,35 @@
 {{- $discovery := (include "sse.discovery" . | fromJson).list -}}
 {{- range $discovery -}}
 {{- if and (eq . "hosts") (not (dig "hosts" "peers" "" $config)) (ne (include "sse.transport" $) "disk") -}}
-{{- $wrong = append $wrong "config.discovery: hosts needs config.hosts.peers, and pods have no fixed addresses; say gossip or dns" -}}
+{{- $wrong = append $wrong "config.discovery: hosts requires config.hosts.peers, but pods have no fixed addresses; use gossip or dns" -}}
 {{- end -}}
 {{- end -}}
 {{- if not .Values.extraPlugins -}}
 {{- range $discovery -}}
 {{- if not (has . (list "gossip" "dns" "hosts")) -}}
-{{- $wrong = append $wrong (printf "config.discovery: no plugin %q; say gossip or dns, or bring it by extraPlugins" .) -}}
+{{- $wrong = append $wrong (printf "config.discovery: unknown plugin %q; use gossip or dns, or add the plugin to extraPlugins" .) -}}
 {{- end -}}
 {{- end -}}
 {{- range (include "sse.auth" . | fromJson).list -}}
 {{- if not (has . (list "open" "token" "jwt" "webhook")) -}}
-{{- $wrong = append $wrong (printf "config.auth: no plugin %q; say token, jwt, webhook or open, or bring it by extraPlugins" .) -}}
+{{- $wrong = append $wrong (printf "config.auth: unknown plugin %q; use token, jwt, webhook or open, or add the plugin to extraPlugins" .) -}}
 {{- end -}}
 {{- end -}}
 {{- with $config.transport -}}
 {{- if not (has . (list "relay" "disk" "nats" "redis")) -}}
-{{- $wrong = append $wrong (printf "config.transport: no plugin %q; say relay, disk, nats or redis, or bring it by extraPlugins" .) -}}
+{{- $wrong = append $wrong (printf "config.transport: unknown plugin %q; use relay, disk, nats or redis, or add the plugin to extraPlugins" .) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 {{- $names := list -}}
 {{- range .Values.extraPlugins -}}
 {{- if and .image .volume -}}
-{{- $wrong = append $wrong (printf "extraPlugins: %s has an image and a volume; say one of them" .name) -}}
+{{- $wrong = append $wrong (printf "extraPlugins: %s has both an image and a volume; remove one of them" .name) -}}
 {{- else if not (or .image .volume) -}}
-{{- $wrong = append $wrong (printf "extraPlugins: %s needs an image or a volume" .name) -}}
+{{- $wrong = append $wrong (printf "extraPlugins: %s has neither an image nor a volume; set one of them" .name) -}}
 {{- end -}}
 {{- if has .name $names -}}
-{{- $wrong = append $wrong (printf "extraPlugins: two are called %s; give each a name of its own" .name) -}}
+{{- $wrong = append $wrong (printf "extraPlugins: duplicate name %s; give each plugin a unique name" .name) -}}
 {{- end -}}
 {{- $names = append $names .name -}}
 {{- end -}}

@@ -6,13 +6,13 @@
 {{- with .Values.autoscaling -}}
 {{- if .enabled -}}
 {{- if gt (int .minReplicas) (int .maxReplicas) -}}
-{{- $wrong = append $wrong (printf "autoscaling.minReplicas: %d is more than maxReplicas, %d" (int .minReplicas) (int .maxReplicas)) -}}
+{{- $wrong = append $wrong (printf "autoscaling.minReplicas: %d is more than maxReplicas, %d; lower minReplicas or raise maxReplicas" (int .minReplicas) (int .maxReplicas)) -}}
 {{- end -}}
 {{- if not (or .targetCPU .targetCPUUtilizationPercentage .targetSubscribersPerPod) -}}
-{{- $wrong = append $wrong "autoscaling: nothing to scale by; say targetCPU or targetSubscribersPerPod" -}}
+{{- $wrong = append $wrong "autoscaling: has no target metric; set targetCPU or targetSubscribersPerPod" -}}
 {{- end -}}
 {{- if and .targetCPUUtilizationPercentage (not (or .targetCPU (dig "requests" "cpu" "" $.Values.resources) (dig "limits" "cpu" "" $.Values.resources))) -}}
-{{- $wrong = append $wrong "autoscaling.targetCPUUtilizationPercentage: a share of resources.requests.cpu, which is not set" -}}
+{{- $wrong = append $wrong "autoscaling.targetCPUUtilizationPercentage: is a percentage of resources.requests.cpu, which is not set; set the CPU request, or use autoscaling.targetCPU" -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -21,13 +21,13 @@
 {{- $least := not (kindIs "invalid" .minAvailable) -}}
 {{- $most := not (kindIs "invalid" .maxUnavailable) -}}
 {{- if and $least $most -}}
-{{- $wrong = append $wrong "podDisruptionBudget: minAvailable and maxUnavailable; set one of them to null" -}}
+{{- $wrong = append $wrong "podDisruptionBudget: minAvailable and maxUnavailable cannot both be set; set one of them to null" -}}
 {{- else if not (or $least $most) -}}
-{{- $wrong = append $wrong "podDisruptionBudget: say maxUnavailable or minAvailable, or enabled: false" -}}
+{{- $wrong = append $wrong "podDisruptionBudget: has no limit; set maxUnavailable or minAvailable, or set enabled: false" -}}
 {{- else if and $most (has (toString .maxUnavailable) (list "0" "0%")) -}}
-{{- $wrong = append $wrong "podDisruptionBudget.maxUnavailable: 0 lets nobody drain a host; say 1" -}}
+{{- $wrong = append $wrong "podDisruptionBudget.maxUnavailable: 0 blocks every eviction, so Kubernetes nodes could not be drained; set it to 1 or more" -}}
 {{- else if and $least $pods (ge (include "sse.ofPods" (dict "share" .minAvailable "pods" $pods) | int) $pods) -}}
-{{- $wrong = append $wrong (printf "podDisruptionBudget.minAvailable: %v of %d pods lets nobody drain a host; say less" .minAvailable $pods) -}}
+{{- $wrong = append $wrong (printf "podDisruptionBudget.minAvailable: %v of %d pods blocks every eviction, so Kubernetes nodes could not be drained; lower it" .minAvailable $pods) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -35,7 +35,7 @@
 {{- $budget := dig "history" "budget" "256MiB" .Values.config -}}
 {{- if and $memory (lt (int64 $memory) (include "sse.size" $budget | default "0" | int64 | add (int64 52428800))) -}}
 {{- $told := ternary $budget (printf "%d B" (include "sse.size" $budget | int64)) (kindIs "string" $budget) -}}
-{{- $wrong = append $wrong (printf "resources.limits.memory: history may take config.history.budget, %s, and a node 50 MiB and 4 KiB for each stream; raise the one or lower the other" $told) -}}
+{{- $wrong = append $wrong (printf "resources.limits.memory: is too low for config.history.budget, %s, plus 50 MiB for the node and 4 KiB for each stream; raise the limit or lower the budget" $told) -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
 {{- end -}}
@@ -54,19 +54,19 @@
 {{- $needed := include "sse.neededGrace" . | int -}}
 {{- with .Values.terminationGracePeriodSeconds -}}
 {{- if lt (int .) $needed -}}
-{{- $wrong = append $wrong (printf "terminationGracePeriodSeconds: %d s is less than the %d s of preStopSleepSeconds, config.drain and a margin; leave it out" (int .) $needed) -}}
+{{- $wrong = append $wrong (printf "terminationGracePeriodSeconds: %d s is less than the %d s needed for preStopSleepSeconds, config.drain and a margin; remove it, and the chart will calculate it" (int .) $needed) -}}
 {{- end -}}
 {{- end -}}
 {{- $start := include "sse.milliseconds" (dict "key" "cluster.start_timeout" "value" (dig "cluster" "start_timeout" "2s" .Values.config)) | int64 -}}
 {{- $patience := mul (default 10 .Values.startupProbe.periodSeconds) (default 3 .Values.startupProbe.failureThreshold) 1000 -}}
 {{- if lt $patience (add $start 40000) -}}
-{{- $wrong = append $wrong (printf "startupProbe: gives up after %d s, before config.cluster.start_timeout and 40 s for a fill and the rest of a start; raise failureThreshold" (div $patience 1000)) -}}
+{{- $wrong = append $wrong (printf "startupProbe: fails after %d s, but startup can take config.cluster.start_timeout plus 40 s for the initial sync and other work; raise failureThreshold" (div $patience 1000)) -}}
 {{- end -}}
 {{- if and (eq .Values.updateStrategy.type "OnDelete") .Values.updateStrategy.rollingUpdate -}}
-{{- $wrong = append $wrong "updateStrategy.rollingUpdate: OnDelete has none; say type: RollingUpdate, or rollingUpdate: null" -}}
+{{- $wrong = append $wrong "updateStrategy.rollingUpdate: is not allowed with type OnDelete; set type: RollingUpdate, or rollingUpdate: null" -}}
 {{- end -}}
 {{- if and (int64 .Values.preStopSleepSeconds) (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) -}}
-{{- $wrong = append $wrong (printf "preStopSleepSeconds: Kubernetes %s has no sleep action, 1.30 has; say config.drain.delay instead" .Capabilities.KubeVersion.Version) -}}
+{{- $wrong = append $wrong (printf "preStopSleepSeconds: requires Kubernetes 1.30 or later, got %s; use config.drain.delay instead" .Capabilities.KubeVersion.Version) -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
 {{- end -}}
@@ -94,35 +94,35 @@
 {{- define "sse.wrongRoutes" -}}
 {{- $wrong := list -}}
 {{- if and .Values.ingress.enabled (not .Values.ingress.hosts) -}}
-{{- $wrong = append $wrong "ingress.hosts: say at least one, as [{host: events.example.org}]" -}}
+{{- $wrong = append $wrong "ingress.hosts: is empty; add at least one host, such as [{host: events.example.org}]" -}}
 {{- end -}}
 {{- if and .Values.httpRoute.enabled (not .Values.httpRoute.parentRefs) -}}
-{{- $wrong = append $wrong "httpRoute.parentRefs: say at least one gateway, as [{name: …}]" -}}
+{{- $wrong = append $wrong "httpRoute.parentRefs: is empty; add at least one gateway, such as [{name: …}]" -}}
 {{- end -}}
 {{- if and .Values.httpRoute.enabled .Values.tls.enabled (not .Values.httpRoute.caCertificateRefs) (ne .Values.tls.caFile (include "sse.publicAuthorities" .)) -}}
-{{- $wrong = append $wrong "httpRoute.caCertificateRefs: pods speak TLS, and gateways do not know by whom to check them; say a ConfigMap with ca.crt, as [{name: …}]" -}}
+{{- $wrong = append $wrong "httpRoute.caCertificateRefs: is empty, so gateways cannot verify the pods' TLS certificates; add a ConfigMap that contains ca.crt, such as [{name: …}]" -}}
 {{- end -}}
 {{- if and .Values.service.nodePort (eq .Values.service.type "ClusterIP") -}}
-{{- $wrong = append $wrong "service.nodePort: a Service of type ClusterIP has none; say type NodePort or LoadBalancer" -}}
+{{- $wrong = append $wrong "service.nodePort: is not allowed with type ClusterIP; set service.type to NodePort or LoadBalancer" -}}
 {{- end -}}
 {{- range list "type" "selector" "ports" "externalTrafficPolicy" -}}
 {{- if hasKey $.Values.service.extraSpec . -}}
-{{- $wrong = append $wrong (printf "service.extraSpec.%s: the chart's own; %s" . (ternary "leave it out" (printf "say service.%s" (trimSuffix "s" .)) (eq . "selector"))) -}}
+{{- $wrong = append $wrong (printf "service.extraSpec.%s: is managed by the chart; %s" . (ternary "remove it" (printf "use service.%s instead" (trimSuffix "s" .)) (eq . "selector"))) -}}
 {{- end -}}
 {{- end -}}
 {{- if and .Values.networkPolicy.enabled .Values.networkPolicy.egress.enabled (not .Values.networkPolicy.egress.extra) -}}
 {{- range $key, $there := dict "dns.server" (include "sse.dnsServed" .) "hosts.peers" (include "sse.peersWithin" .) -}}
 {{- if not $there -}}
-{{- $wrong = append $wrong (printf "networkPolicy.egress.extra: lets nobody reach config.%s; say a rule that does" $key) -}}
+{{- $wrong = append $wrong (printf "networkPolicy.egress.extra: is empty, so pods cannot reach config.%s; add a rule that allows it" $key) -}}
 {{- end -}}
 {{- end -}}
 {{- range (include "sse.engineOptions" . | fromJson).list -}}
-{{- $wrong = append $wrong (printf "networkPolicy.egress.extra: lets nobody reach config.%s; say a rule that does" .) -}}
+{{- $wrong = append $wrong (printf "networkPolicy.egress.extra: is empty, so pods cannot reach config.%s; add a rule that allows it" .) -}}
 {{- end -}}
 {{- range list "webhook.url" "jwt.jwks" -}}
 {{- $parts := splitList "." . -}}
 {{- if regexMatch "^https?://" (dig (first $parts) (last $parts) "" $.Values.config | lower) -}}
-{{- $wrong = append $wrong (printf "networkPolicy.egress.extra: lets nobody reach config.%s; say a rule that does" .) -}}
+{{- $wrong = append $wrong (printf "networkPolicy.egress.extra: is empty, so pods cannot reach config.%s; add a rule that allows it" .) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -134,17 +134,17 @@
 {{- $admin := include "sse.adminPort" . -}}
 {{- with .Values.serviceMonitor -}}
 {{- if and .enabled (not $admin) -}}
-{{- $wrong = append $wrong "serviceMonitor.enabled: metrics are scraped on the admin port; say config.admin.port" -}}
+{{- $wrong = append $wrong "serviceMonitor.enabled: metrics are scraped on the admin port, which is disabled; set config.admin.port" -}}
 {{- end -}}
 {{- if and .enabled (gt (include "sse.timeOf" .scrapeTimeout | int64) (include "sse.timeOf" .interval | int64)) -}}
-{{- $wrong = append $wrong (printf "serviceMonitor.scrapeTimeout: %s is longer than the interval, %s, which Prometheus refuses; say less" .scrapeTimeout .interval) -}}
+{{- $wrong = append $wrong (printf "serviceMonitor.scrapeTimeout: %s is longer than the interval, %s, which Prometheus rejects; lower the timeout" .scrapeTimeout .interval) -}}
 {{- end -}}
 {{- if and .enabled $admin $.Values.networkPolicy.enabled (not $.Values.networkPolicy.monitoring) -}}
-{{- $wrong = append $wrong "networkPolicy.monitoring: lets nobody scrape what serviceMonitor asks for; say where Prometheus is" -}}
+{{- $wrong = append $wrong "networkPolicy.monitoring: is empty, so Prometheus cannot scrape the targets of serviceMonitor; add a selector for the Prometheus pods" -}}
 {{- end -}}
 {{- end -}}
 {{- if and .Values.prometheusRule.enabled (not $admin) -}}
-{{- $wrong = append $wrong "prometheusRule.enabled: the rules are about metrics of the admin port; say config.admin.port" -}}
+{{- $wrong = append $wrong "prometheusRule.enabled: the rules use metrics from the admin port, which is disabled; set config.admin.port" -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
 {{- end -}}
@@ -155,23 +155,23 @@
 {{- if eq (include "sse.transport" .) "disk" }}{{ $volumes = append $volumes "events" }}{{ end -}}
 {{- range .Values.extraVolumes -}}
 {{- if or (has .name $volumes) (hasPrefix "plugin-" .name) -}}
-{{- $wrong = append $wrong (printf "extraVolumes: %s is a name of the chart's own; choose another" .name) -}}
+{{- $wrong = append $wrong (printf "extraVolumes: %s is reserved by the chart; choose another name" .name) -}}
 {{- end -}}
 {{- end -}}
 {{- $names := list -}}
 {{- range $value := list "extraContainers" "extraInitContainers" -}}
 {{- range get $.Values $value -}}
 {{- if or (eq .name "sse-cluster") (hasPrefix "plugin-" .name) -}}
-{{- $wrong = append $wrong (printf "%s: %s is a name of the chart's own; choose another" $value .name) -}}
+{{- $wrong = append $wrong (printf "%s: %s is reserved by the chart; choose another name" $value .name) -}}
 {{- else if has .name $names -}}
-{{- $wrong = append $wrong (printf "%s: two containers are called %s; give each a name of its own" $value .name) -}}
+{{- $wrong = append $wrong (printf "%s: duplicate container name %s; give each container a unique name" $value .name) -}}
 {{- end -}}
 {{- $names = append $names .name -}}
 {{- end -}}
 {{- end -}}
 {{- range list "checksum/config" "checksum/secret" -}}
 {{- if hasKey $.Values.podAnnotations . -}}
-{{- $wrong = append $wrong (printf "podAnnotations: %s is the chart's own, by which pods roll; choose another" .) -}}
+{{- $wrong = append $wrong (printf "podAnnotations: %s is reserved by the chart, which uses it to trigger rolling restarts; choose another annotation" .) -}}
 {{- end -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
@@ -181,15 +181,15 @@
 {{- $wrong := list -}}
 {{- $fullname := include "sse.fullname" . -}}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]*[a-z0-9])?$" $fullname) -}}
-{{- $wrong = append $wrong (printf "fullnameOverride: %q is no name of a Service, which is of a-z, 0-9 and -, from a letter on; say another, or another release" $fullname) -}}
+{{- $wrong = append $wrong (printf "fullnameOverride: %q is not a valid Service name; use only a-z, 0-9 and -, starting with a letter, in fullnameOverride or in the release name" $fullname) -}}
 {{- end -}}
 {{- if not (regexMatch "^([A-Za-z0-9]([-_.A-Za-z0-9]*[A-Za-z0-9])?)$" (include "sse.name" .)) -}}
-{{- $wrong = append $wrong (printf "nameOverride: %q is no value of a label; say letters, digits and -" (include "sse.name" .)) -}}
+{{- $wrong = append $wrong (printf "nameOverride: %q is not a valid label value; use letters, digits and -, starting and ending with a letter or digit" (include "sse.name" .)) -}}
 {{- end -}}
 {{- range $value := list "commonLabels" "podLabels" -}}
 {{- range list "helm.sh/chart" "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" "app.kubernetes.io/version" "app.kubernetes.io/managed-by" -}}
 {{- if hasKey (get $.Values $value) . -}}
-{{- $wrong = append $wrong (printf "%s: %s is the chart's own, by which objects find each other; choose another" $value .) -}}
+{{- $wrong = append $wrong (printf "%s: %s is reserved by the chart, which uses it to identify its objects; choose another label" $value .) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -40,20 +40,20 @@
 {{- $host := "(\\[[0-9A-Fa-f:.]+\\]|[-_.A-Za-z0-9]+)" -}}
 {{- $url := printf "[hH][tT][tT][pP][sS]?://(\\[[0-9A-Fa-f:.]+\\]|[^]/?#@:[[:space:]]+)(%s)?([/?#][[:graph:]]*)?" $port -}}
 {{- list
-  (list "http.cors.origins" (printf "^[a-z][-+.a-z0-9]*://(\\[[0-9a-f:.]+\\]|[-_.a-z0-9]+)(%s)?$" $port) "an origin as browsers send it, scheme://host[:port] in lower case without a path")
-  (list "gossip.hosts" (printf "^%s(%s)?$" $host $port) "host or host:port, an IPv6 address in brackets")
-  (list "hosts.peers" (printf "^%s%s$" $host $port) "host:port, an IPv6 address in brackets")
-  (list "dns.name" "^[-_A-Za-z0-9]{1,63}(\\.[-_A-Za-z0-9]{1,63})*\\.?$" "a DNS name, of letters, digits and hyphens between dots")
-  (list "dns.service" "^[-_A-Za-z0-9]{1,62}$" "the name of a port, of letters, digits and hyphens")
+  (list "http.cors.origins" (printf "^[a-z][-+.a-z0-9]*://(\\[[0-9a-f:.]+\\]|[-_.a-z0-9]+)(%s)?$" $port) "an origin as browsers send it (scheme://host[:port], in lower case, without a path)")
+  (list "gossip.hosts" (printf "^%s(%s)?$" $host $port) "host or host:port (IPv6 addresses in brackets)")
+  (list "hosts.peers" (printf "^%s%s$" $host $port) "host:port (IPv6 addresses in brackets)")
+  (list "dns.name" "^[-_A-Za-z0-9]{1,63}(\\.[-_A-Za-z0-9]{1,63})*\\.?$" "a DNS name (letters, digits and hyphens, separated by dots)")
+  (list "dns.service" "^[-_A-Za-z0-9]{1,62}$" "a port name (letters, digits and hyphens)")
   (list "gossip.label" "^[[:^cntrl:]]{0,255}$" "at most 255 bytes")
-  (list "webhook.url" (printf "^%s$" $url) "an http or https URL without a user name, of a port up to 65535 if any")
-  (list "jwt.jwks" (printf "^([^:]*|/.*|%s)$" $url) "a file, or an http or https URL without a user name, of a port up to 65535 if any")
-  (list "nats.servers" (printf "^((nats|tls)://)?%s(%s)?$" $host $port) "host:port, perhaps behind tls://, an IPv6 address in brackets")
+  (list "webhook.url" (printf "^%s$" $url) "an http or https URL without a user name (port at most 65535)")
+  (list "jwt.jwks" (printf "^([^:]*|/.*|%s)$" $url) "a file, or an http or https URL without a user name (port at most 65535)")
+  (list "nats.servers" (printf "^((nats|tls)://)?%s(%s)?$" $host $port) "host:port with an optional tls:// prefix (IPv6 addresses in brackets)")
   (list "nats.stream" "^[-_A-Za-z0-9]{1,64}$" "1 to 64 letters, digits, - and _")
-  (list "redis.servers" (printf "^%s%s$" $host $port) "host:port, an IPv6 address in brackets")
-  (list "redis.sentinels" (printf "^%s%s$" $host $port) "host:port, an IPv6 address in brackets")
-  (list "redis.prefix" "^[^{}]+$" "a text without braces")
-  (list "webhook.headers" "^[-!#$%&'*+.^_`|~0-9A-Za-z]+$" "a name of a header, without its value")
+  (list "redis.servers" (printf "^%s%s$" $host $port) "host:port (IPv6 addresses in brackets)")
+  (list "redis.sentinels" (printf "^%s%s$" $host $port) "host:port (IPv6 addresses in brackets)")
+  (list "redis.prefix" "^[^{}]+$" "a string without braces")
+  (list "webhook.headers" "^[-!#$%&'*+.^_`|~0-9A-Za-z]+$" "a header name without a value")
 | toJson -}}
 {{- end -}}
 
@@ -76,7 +76,7 @@
 {{- $address := trimAll "[]" $host -}}
 {{- $port := trimPrefix $host . -}}
 {{- if not (and (include "sse.numeric" $address) (eq (contains ":" $address) (hasPrefix "[" $host)) (regexMatch (printf "^(%s)?$" (include "sse.portForm" .)) $port)) -}}
-{{- $wrong = append $wrong (printf "config.dns.server: expected a numeric address, perhaps with a port, as 10.96.0.10:53 or [fd00::a]:53, got %q" .) -}}
+{{- $wrong = append $wrong (printf "config.dns.server: expected a numeric address with an optional port, such as 10.96.0.10:53 or [fd00::a]:53, got %q" .) -}}
 {{- end -}}
 {{- end -}}
 {{- range $key, $name := dict "http.trusted_proxies" "an address or a network such as 10.0.0.0/8" "relay.original_nodes" "a numeric address or *" -}}
@@ -108,7 +108,7 @@
 {{- $section := ternary $.Values.config (get $.Values.config (first $parts)) (eq (len $parts) 1) -}}
 {{- if kindIs "map" $section -}}
 {{- if eq (get $section (last $parts) | toString) "" | and (hasKey $section (last $parts)) -}}
-{{- $wrong = append $wrong (printf "config.%s: \"\" takes its default away, which it needs; leave it out" .) -}}
+{{- $wrong = append $wrong (printf "config.%s: must not be \"\"; set a value, or remove it to use the default" .) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -125,12 +125,12 @@
 {{- $mounted := has (trimPrefix $folder .) $there -}}
 {{- range $.Values.extraVolumeMounts }}{{ if hasPrefix .mountPath $path }}{{ $mounted = true }}{{ end }}{{ end -}}
 {{- if not $mounted -}}
-{{- $wrong = append $wrong (printf "config: nothing puts %s there; say it in secret.files, or in secret.existingKeys" .) -}}
+{{- $wrong = append $wrong (printf "config: no secret provides the file %s; add it to secret.files or secret.existingKeys" .) -}}
 {{- end -}}
 {{- end -}}
 {{- range $name, $value := dict "gossip-key" "gossipKey" "cluster-secret" "clusterSecret" "tokens.json" "tokens" "jwt-secret" "jwtSecret" "jwt.pem" "jwtKey" -}}
 {{- if hasKey $.Values.secret.files $name -}}
-{{- $wrong = append $wrong (printf "secret.files: %s is the chart's own name; say secret.%s" $name $value) -}}
+{{- $wrong = append $wrong (printf "secret.files: %s is reserved by the chart; use secret.%s instead" $name $value) -}}
 {{- end -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}

@@ -7,14 +7,14 @@
 {{- if has $transport (list "nats" "redis") }}{{ $wrong = (include "sse.wrongEngine" . | fromJson).list }}{{ end -}}
 {{- /* The chart always names other nodes to the relay, also to a single pod. Such a node does not start. */}}
 {{- if and (eq $transport "relay") (has "durable" (include "sse.list" .Values.config.protocol | fromJson).list) -}}
-{{- $wrong = append $wrong "config.protocol: durable needs one order of all changes; say config.transport: nats or redis, or disk with replicaCount: 1" -}}
+{{- $wrong = append $wrong "config.protocol: durable requires a persistent transport; set config.transport to nats or redis, or to disk with replicaCount: 1" -}}
 {{- end -}}
 {{- if and .Values.engine.enabled (not (include "sse.hasEngine" .)) -}}
-{{- $wrong = append $wrong (printf "engine.enabled: config.transport: %s needs none; say config.transport: nats or redis, or leave it out" $transport) -}}
+{{- $wrong = append $wrong (printf "engine.enabled: config.transport: %s does not use an engine; set config.transport to nats or redis, or remove engine.enabled" $transport) -}}
 {{- end -}}
 {{- with .Values.persistence -}}
 {{- if and .existingClaim (not (and (include "sse.keepsEvents" $) .enabled)) -}}
-{{- $wrong = append $wrong (printf "persistence.existingClaim: nobody writes to %s; say config.transport: disk and persistence.enabled: true, or leave it out" .existingClaim) -}}
+{{- $wrong = append $wrong (printf "persistence.existingClaim: nothing would be stored in %s; set config.transport: disk and persistence.enabled: true, or remove existingClaim" .existingClaim) -}}
 {{- end -}}
 {{- end -}}
 {{- /* concat makes null of empty lists. */}}
@@ -33,7 +33,7 @@
 {{- $copies := ternary 3 1 (hasPrefix "redis" $option) -}}
 {{- $needed := include "sse.size" $most | default "0" | int64 | mul $copies | add (int64 67108864) -}}
 {{- if lt (include "sse.bytes" .size | int64) $needed -}}
-{{- $wrong = append $wrong (printf "persistence.size: %v has no room for config.%s, %v; it takes at least %dMi. Raise the one or lower the other" .size $option $most (divf $needed 1048576 | ceil | int64)) -}}
+{{- $wrong = append $wrong (printf "persistence.size: %v is too small for config.%s, %v, which needs at least %dMi; increase the size or lower that option" .size $option $most (divf $needed 1048576 | ceil | int64)) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -60,7 +60,7 @@
 {{- $variables := dict "root" . "names" (list (printf "%s_SERVERS" (upper $transport)) "REDIS_SENTINELS") -}}
 {{- if .Values.engine.enabled -}}
 {{- if $named -}}
-{{- $wrong = append $wrong (printf "engine.enabled: config.%s names servers of yours; say one of them" $transport) -}}
+{{- $wrong = append $wrong (printf "engine.enabled: config.%s already lists your own servers; remove them, or disable the engine" $transport) -}}
 {{- end -}}
 {{- $room := div (include "sse.redisMemory" . | int64 | mul 1048576 4) 5 -}}
 {{- $log := default "256MiB" $options.max_bytes -}}
@@ -68,7 +68,7 @@
 {{- $wrong = append $wrong (printf "config.redis.max_bytes: the chart's Redis has memory for %dMiB of events, got %v; lower it, raise engine.maxMemory, or run your own server" (div $room 1048576) $log) -}}
 {{- end -}}
 {{- else if not (or $named (include "sse.byVariable" $variables)) -}}
-{{- $wrong = append $wrong (printf "config.%s.servers: say where your servers are, as [%s.example.org:%s], or engine.enabled: true to try it with one of the chart" $transport $transport (include "sse.enginePort" .)) -}}
+{{- $wrong = append $wrong (printf "config.%s.servers: is empty; list your servers, such as [%s.example.org:%s], or set engine.enabled: true to have the chart run one for evaluation" $transport $transport (include "sse.enginePort" .)) -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
 {{- end -}}
@@ -76,24 +76,24 @@
 {{/* What transport disk, which is for one node, cannot go with. */}}
 {{- define "sse.wrongAlone" -}}
 {{- $wrong := list -}}
-{{- $cluster := "or say config.transport: nats or redis, by which several nodes share their events" -}}
+{{- $cluster := "or set config.transport to nats or redis, which share events between nodes" -}}
 {{- if .Values.autoscaling.enabled -}}
-{{- $wrong = append $wrong (printf "autoscaling.enabled: config.transport: disk keeps the events of one node; leave autoscaling out, %s" $cluster) -}}
+{{- $wrong = append $wrong (printf "autoscaling.enabled: config.transport: disk supports only one node; disable autoscaling, %s" $cluster) -}}
 {{- else if gt (int .Values.replicaCount) 1 -}}
-{{- $wrong = append $wrong (printf "replicaCount: config.transport: disk keeps the events of one node; say replicaCount: 1, %s" $cluster) -}}
+{{- $wrong = append $wrong (printf "replicaCount: config.transport: disk supports only one node; set replicaCount: 1, %s" $cluster) -}}
 {{- end -}}
 {{- range (include "sse.list" .Values.config.discovery | fromJson).list -}}
 {{- if not (has . (list "gossip" "hosts")) -}}
-{{- $wrong = append $wrong (printf "config.discovery: with config.transport: disk there is no other node for %s to find; leave it out" .) -}}
+{{- $wrong = append $wrong (printf "config.discovery: config.transport: disk supports only one node, so %s has nothing to discover; remove it" .) -}}
 {{- end -}}
 {{- end -}}
 {{- range $section, $name := dict "gossip" "hosts" "hosts" "peers" -}}
 {{- if dig $section $name "" $.Values.config -}}
-{{- $wrong = append $wrong (printf "config.%s.%s: with config.transport: disk a node has no others; leave it out" $section $name) -}}
+{{- $wrong = append $wrong (printf "config.%s.%s: config.transport: disk supports only one node, so there can be no peers; remove this value" $section $name) -}}
 {{- end -}}
 {{- end -}}
 {{- if dig "disk" "path" "" .Values.config -}}
-{{- $wrong = append $wrong "config.disk.path: the chart's own, where the volume is; say persistence.existingClaim for a volume of yours" -}}
+{{- $wrong = append $wrong "config.disk.path: is managed by the chart, which mounts the volume there; to use your own volume, set persistence.existingClaim" -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
 {{- end -}}

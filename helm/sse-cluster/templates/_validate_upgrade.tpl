@@ -16,7 +16,7 @@
 {{- if ne $was $is -}}
 {{- /* One pod ends before the next one starts. */}}
 {{- if gt (max (dig "spec" "replicas" 1 $set | int) (include "sse.mostPods" . | int)) 1 -}}
-{{- $wrong = append $wrong (printf "config.transport: pods with %s and pods with %s do not get each other's events; change it in a planned gap" $was $is) -}}
+{{- $wrong = append $wrong (printf "config.transport: pods that use %s and pods that use %s cannot exchange events; change the transport during planned downtime" $was $is) -}}
 {{- end -}}
 {{- else -}}
 {{- $replaced := and $certificate .Values.tls.enabled (ne $certificate .Values.tls.existingSecret) -}}
@@ -28,10 +28,10 @@
 {{- end -}}
 {{- end -}}
 {{- end -}}
-{{- with $wrong }}{{ fail (printf "\n\nThis upgrade would split the running cluster:\n  - %s\nFor a planned gap say allowSplit: true.\n" (join "\n  - " .)) }}{{ end -}}
+{{- with $wrong }}{{ fail (printf "\n\nThis upgrade would split the running cluster:\n  - %s\nTo upgrade anyway during planned downtime, set allowSplit: true.\n" (join "\n  - " .)) }}{{ end -}}
 {{- $selected := dig "spec" "selector" "matchLabels" "app.kubernetes.io/name" "" $set -}}
 {{- if and $selected (ne $selected (include "sse.name" .)) -}}
-{{- fail (printf "\n\nnameOverride: pods of this release are selected by the name %q, which Kubernetes does not let change; say it here, or make another release\n" $selected) -}}
+{{- fail (printf "\n\nnameOverride: this release selects its pods by the name %q, and Kubernetes does not allow a selector to change; set nameOverride to that name, or install a new release\n" $selected) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -44,7 +44,7 @@
 {{- $selects := .spec.selector.matchLabels -}}
 {{- $ours := and (eq (get $selects "app.kubernetes.io/instance") $.Release.Name) (eq (get $selects "app.kubernetes.io/component") "node") -}}
 {{- if and $ours (regexMatch $chart (dig "labels" "helm.sh/chart" "" .metadata)) -}}
-{{- fail (printf "\n\nfullnameOverride, nameOverride: this release runs as %s, and would be replaced by a new, empty cluster, %s; say both as before (helm get values %s), or make another release\n" .metadata.name (include "sse.fullname" $) $.Release.Name) -}}
+{{- fail (printf "\n\nfullnameOverride, nameOverride: this release runs as %s, and would be replaced by a new, empty cluster, %s; restore both values (see helm get values %s), or install a new release\n" .metadata.name (include "sse.fullname" $) $.Release.Name) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -57,17 +57,17 @@
 {{- $common := list -}}
 {{- range $after.discovery }}{{ if has . $before.discovery }}{{ $common = append $common . }}{{ end }}{{ end -}}
 {{- if not $common -}}
-{{- $wrong = append $wrong (printf "config.discovery: pods find each other by %s now, and by %s alone afterwards; say both first, and drop the old one by a second upgrade" (join ", " $before.discovery) (join ", " $after.discovery)) -}}
+{{- $wrong = append $wrong (printf "config.discovery: the running pods use %s and the new pods would use only %s, so they could not discover each other; enable both first, then remove the old one in a second upgrade" (join ", " $before.discovery) (join ", " $after.discovery)) -}}
 {{- else if eq (join "" $common) "gossip" -}}
 {{- range $name, $default := dict "port" 42000 "label" "" -}}
 {{- $was := dig "gossip" $name $default $before | toString -}}
 {{- $is := dig "gossip" $name $default $after | toString -}}
 {{- if ne $was $is -}}
-{{- $wrong = append $wrong (printf "config.gossip.%s: pods of %q and of %q do not meet; leave it at the first, or say config.discovery: [gossip, dns] before and meanwhile" $name $was $is) -}}
+{{- $wrong = append $wrong (printf "config.gossip.%s: pods with %q and pods with %q cannot discover each other; keep the current value, or set config.discovery: [gossip, dns] in an earlier upgrade and keep it during this one" $name $was $is) -}}
 {{- end -}}
 {{- end -}}
 {{- if ne (dig "gossip" "secret_key_file" "" $before | empty) (dig "gossip" "secret_key_file" "" $after | empty) -}}
-{{- $wrong = append $wrong "secret.gossipKey: pods with a key and pods without do not understand each other; say config.discovery: [gossip, dns] before and meanwhile" -}}
+{{- $wrong = append $wrong "secret.gossipKey: pods with a key and pods without one cannot exchange gossip; set config.discovery: [gossip, dns] in an earlier upgrade and keep it during this one" -}}
 {{- end -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
@@ -81,14 +81,14 @@
 {{- $was := dig .transport $name "sse" .before -}}
 {{- $is := dig .transport $name "sse" .after -}}
 {{- if ne $was $is -}}
-{{- $wrong = append $wrong (printf "config.%s.%s: pods with %q and pods with %q do not share their events; leave it at the first" .transport $name $was $is) -}}
+{{- $wrong = append $wrong (printf "config.%s.%s: pods with %q and pods with %q would not share events; keep the current value" .transport $name $was $is) -}}
 {{- end -}}
 {{- $before := (include "sse.list" (dig .transport "servers" "" .before) | fromJson).list -}}
 {{- $after := (include "sse.list" (dig .transport "servers" "" .after) | fromJson).list -}}
 {{- $common := or (empty $before) (empty $after) -}}
 {{- range $after }}{{ if has . $before }}{{ $common = true }}{{ end }}{{ end -}}
 {{- if not $common -}}
-{{- $wrong = append $wrong (printf "config.%s.servers: %s is another server than %s, so that pods would not share their events; say one of the old ones too if they are of one cluster" .transport (join ", " $after) (join ", " $before)) -}}
+{{- $wrong = append $wrong (printf "config.%s.servers: the new list (%s) has no server in common with the current one (%s), so pods might not share events; if they belong to the same cluster, keep one of the current servers in the list" .transport (join ", " $after) (join ", " $before)) -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
 {{- end -}}
@@ -97,15 +97,15 @@
 {{- define "sse.unlinked" -}}
 {{- $wrong := list -}}
 {{- if ne (dig "cluster" "secret_file" "" .before | empty) (dig "cluster" "secret_file" "" .after | empty) -}}
-{{- $wrong = append $wrong "secret.clusterSecret: pods with a secret and pods without do not link; choose it with the installation" -}}
+{{- $wrong = append $wrong "secret.clusterSecret: pods with a secret and pods without one cannot connect to each other; add or remove the secret only at installation or during planned downtime" -}}
 {{- end -}}
 {{- $either := and (eq (dig "relay" "tls" "" .before) "prefer") (eq (dig "relay" "tls" "" .after) "prefer") -}}
 {{- if and (not $either) (ne (dig "tls" "certificate" "" .before | empty) (dig "tls" "certificate" "" .after | empty)) -}}
-{{- $wrong = append $wrong "tls.enabled: pods with TLS and pods without do not link; say config.relay.tls: prefer before and meanwhile" -}}
+{{- $wrong = append $wrong "tls.enabled: pods with TLS and pods without it cannot connect to each other; set config.relay.tls: prefer in an earlier upgrade and keep it during this one" -}}
 {{- end -}}
 {{- range $name, $value := dict "server_name" "tls.serverName" "client_names" "config.relay.client_names" -}}
 {{- if and $.replaced (ne (dig "relay" $name "" $.before | toJson) (dig "relay" $name "" $.after | toJson)) -}}
-{{- $wrong = append $wrong (printf "%s: pods look for one name, and certificates of the others have another; say a tls.existingSecret of both names first, then the new name, by an upgrade each" $value) -}}
+{{- $wrong = append $wrong (printf "%s: old and new pods would expect different names in each other's certificates; first upgrade to a tls.existingSecret that is valid for both names, then change the name in a second upgrade" $value) -}}
 {{- end -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}

@@ -25,23 +25,23 @@
 {{- $names := list -}}
 {{- range .Values.extraEnv -}}
 {{- if has .name $names -}}
-{{- $wrong = append $wrong (printf "extraEnv: %s is there twice; say it once" .name) -}}
+{{- $wrong = append $wrong (printf "extraEnv: %s is listed twice; remove the duplicate" .name) -}}
 {{- end -}}
 {{- $names = append $names .name -}}
 {{- $bare := include "sse.bare" .name -}}
 {{- if has $bare $followed -}}
-{{- $wrong = append $wrong (printf "extraEnv: %s would win over what the rest of the chart follows; say it in config" .name) -}}
+{{- $wrong = append $wrong (printf "extraEnv: %s would override an option that the chart depends on; set the option in config instead" .name) -}}
 {{- end -}}
 {{- if hasPrefix "DRAIN_" $bare -}}
-{{- $wrong = append $wrong (printf "extraEnv: %s would win over config.drain, from which the time to stop is computed; say it there" .name) -}}
+{{- $wrong = append $wrong (printf "extraEnv: %s would override config.drain, from which the chart calculates the termination grace period; set it in config.drain instead" .name) -}}
 {{- end -}}
 {{- $secret := include "sse.secretOf" (dict "root" $ "name" .name) -}}
 {{- if and $secret (not .valueFrom) -}}
-{{- $wrong = append $wrong (printf "extraEnv: %s would be readable in the StatefulSet; say valueFrom, as {secretKeyRef: {name: …, key: …}}" .name) -}}
+{{- $wrong = append $wrong (printf "extraEnv: %s would be visible as plain text in the StatefulSet; use valueFrom, such as {secretKeyRef: {name: …, key: …}}" .name) -}}
 {{- end -}}
 {{- $parts := splitList "." (printf "%s_file" $secret) -}}
 {{- if and $secret (dig (first $parts) (last $parts) "" $config) -}}
-{{- $wrong = append $wrong (printf "extraEnv: %s is what config.%s_file, or secret, has a file for; say one of them" .name $secret) -}}
+{{- $wrong = append $wrong (printf "extraEnv: %s conflicts with config.%s_file, which is set directly or by a value in secret; remove one of them" .name $secret) -}}
 {{- end -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
