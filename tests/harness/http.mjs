@@ -60,14 +60,15 @@ export async function publishAll(node, path, values) {
   return ids;
 }
 
-/** Asserts a problem+json answer of `status`. */
-export function assertProblem(answer, status) {
+/** Asserts a problem+json response with `status` and, if given, `code`. Returns the parsed body. */
+export function assertProblem(answer, status, code) {
   assert.equal(answer.status, status, answer.body);
   assert.match(answer.headers['content-type'] ?? '', /^application\/problem\+json/);
   const problem = JSON.parse(answer.body);
   assert.equal(problem.status, status);
   assert.equal(typeof problem.title, 'string');
   assert.ok(documentedCodes.has(problem.code), `the code is documented: ${answer.body}`);
+  if (code !== undefined) assert.equal(problem.code, code, answer.body);
   assert.ok(problem.detail.length > 0, 'detail says what is wrong');
   return problem;
 }

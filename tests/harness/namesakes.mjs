@@ -21,7 +21,7 @@ export async function namesakes(stage, mutual) {
   await startUnready(b);
   await until('the newcomer is not ready', async () => {
     assert.equal(await a.probe('/readyz'), 200);
-    return (await b.probe('/readyz')) === 503 && /is also the name of/.test(JSON.stringify(await b.status()));
+    return (await b.probe('/readyz')) === 503 && /node\.name: \\"a\\"/.test(JSON.stringify(await b.status()));
   });
   await until('its metric says so', async () => (await b.metric('sse_node_ready')) === 0);
   for (const node of [a, b]) {

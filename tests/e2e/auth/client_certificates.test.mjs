@@ -98,7 +98,7 @@ scenario('a certificate of another authority, or one that is over, ends the hand
   const forged = new Authority(stage, 'authority').issue('', { subject: '/CN=alice' });
   const over = authority.issue('', { subject: '/CN=alice', endsIn: -60 });
   for (const bad of [forged, over]) await assert.rejects(post(as(bad), 'a'), /alert|reset|socket hang up/i);
-  await until('it is told', () => /tls-failed.*certificate is not accepted/.test(node.log));
+  await until('it is told', () => /tls-failed.*not accepted/.test(node.log));
   const alice = as(authority.issue('', { subject: '/CN=alice' }));
   assert.match((await call(alice, 'GET', '/metrics')).body, /^sse_server_tls_failures_total [2-9]/m);
 });

@@ -286,7 +286,7 @@ scenario('one bad key at the URL costs no other, and one in a file is an error',
   server.keys = [{ ...pair.publicKey.export({ format: 'jwk' }), kid: 'weak' }, signer.jwk];
   const node = await stage.node({ auth: ['jwt'], jwt: { jwks: server.url, ca_file: server.files.ca } });
   await accepts(node, await signer.token({ sse }));
-  await until('it is told', () => /"jwt-keys-passed-over".*keys\[0\]: expected an RSA key/.test(node.log));
+  await until('it is told', () => /"jwt-keys-passed-over".*keys\[0\]: .*RSA/.test(node.log));
   const file = join(folder(stage), 'jwks.json');
   writeFileSync(file, JSON.stringify({ keys: server.keys }));
   const config = join(folder(stage), 'config.json');

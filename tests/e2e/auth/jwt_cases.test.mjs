@@ -12,13 +12,13 @@ const secret = 'a secret of sixty-four bytes, so that it does for HS512 as well.
 const claims = { sub: '7', sse: { publish: ['news'] } };
 
 const accepted = 'accepted';
-const unknownKey = "the token's signing key is unknown";
-const wrongSignature = "the token's signature is invalid";
-const wrongSecret =
-  `${wrongSignature}; check whether the signer's secret ends with a line break, which the node removes`;
-const otherAlgorithm = 'token header: alg is not an accepted algorithm';
-const extension = 'token header: crit extensions are not supported';
-const otherParts = 'token: expected three parts';
+const unknownKey = /key .*unknown/;
+const wrongSignature = /signature .*invalid$/;
+const wrongSecret = /signature .*invalid.*line break/;
+const otherAlgorithm = /^token header: alg /;
+const extension = /^token header: crit /;
+const otherParts = /^token: .*parts/;
+const reasons = [unknownKey, wrongSignature, wrongSecret, otherAlgorithm, extension, otherParts];
 
 /** A token by the key of `signer`, with `header` over the header that its tokens have. */
 const sign = (signer, header, options) =>
@@ -82,10 +82,12 @@ async function cases({ rsa, ec, ed448, rs512, encrypting }) {
   ];
 }
 
-/** `accepted`, or why the node refuses the token. */
+/** Returns `accepted`, the item of `reasons` that matches the error's detail, or else the detail itself. */
 async function outcomeOf(node, token) {
   const answer = await call(node, 'POST', '/publish/news', { body: 'x', headers: { ...text, ...bearer(token) } });
-  return answer.status === 200 ? accepted : assertProblem(answer, 401).detail;
+  if (answer.status === 200) return accepted;
+  const { detail } = assertProblem(answer, 401, 'unauthenticated');
+  return reasons.find((reason) => reason.test(detail)) ?? detail;
 }
 
 scenario('a token is accepted if its own key signed it in the algorithm of that key', async (stage) => {

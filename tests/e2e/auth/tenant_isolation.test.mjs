@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { ask, closed, contentOf, everywhere, expect, forkOf, producer } from '../../harness/durable.mjs';
 import { Put, put } from '../../harness/runs.mjs';
-import { call, ndjson, publish, requestTo, text } from '../../harness/http.mjs';
+import { assertProblem, call, ndjson, publish, requestTo, text } from '../../harness/http.mjs';
 import { connect, request } from '../../harness/http2.mjs';
 import { engines, sharing } from '../../harness/presence.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -304,8 +304,8 @@ for (const path of ['/subscribe', '/.well-known/mercure']) {
     const node = await tenantNode(stage, { protocol: ['mercure'] });
     const query = Array.from({ length: 20 }, (_, n) => `match_urlpattern=/(.{1,999})x${n}`).join('&');
     const answer = await call(node, 'GET', `${path}?${query}`);
-    assert.equal(answer.status, 400);
-    assert.match(answer.json().detail, /regular expressions are too/);
+    const code = path === '/subscribe' ? 'invalid-parameter' : 'bad-request';
+    assert.match(assertProblem(answer, 400, code).detail, /regular expressions/);
     assert.equal(await reached(node, 'size of expressions'), 1);
   });
 }

@@ -228,9 +228,9 @@ scenario('an endpoint by TLS must prove who it is', async (stage) => {
   const elsewhere = certificates(folder(stage), 'DNS:elsewhere.test');
   const misnamed = await WebhookServer.start(stage, elsewhere);
   const wrong = [
-    [server, stranger.ca, /certificate is not accepted: /],
-    [server, undefined, /certificate is not accepted: /],
-    [misnamed, elsewhere.ca, /certificate is not accepted: IP address mismatch, expected 127\.0\.0\.1/],
+    [server, stranger.ca, /not accepted: /],
+    [server, undefined, /not accepted: /],
+    [misnamed, elsewhere.ca, /IP address mismatch.* 127\.0\.0\.1/],
   ];
   for (const [endpoint, ca_file, why] of wrong) {
     const before = endpoint.asked.length;

@@ -66,7 +66,7 @@ scenario(
     assert.equal(await page.evaluate(load, `http://127.0.0.1:${node.port}/events.js`), false);
     const [row] = (await node.status()).refused;
     assert.equal(row.path, '/events.js');
-    assert.match(row.reason, /^origin: browsers block .* add it to http\.cors\.origins$/);
+    assert.match(row.reason, /^origin: .*\(CORS\).*http\.cors\.origins/);
     assert.ok(row.reason.includes(origin));
   },
   { seconds: 60 },

@@ -117,13 +117,13 @@ scenario('a method that a route does not have is 405 with Allow', async (stage) 
 
 scenario('too large a body is 413, by its length and by its chunks', async (stage) => {
   const node = await stage.node({ limits: { body: '1KiB' } });
-  const told = assertProblem(await post(node, '/publish/c', 'x'.repeat(1025), text), 413);
-  assert.equal(told.detail, 'body: expected at most 1024 bytes (limits.body), got 1025');
+  const told = assertProblem(await post(node, '/publish/c', 'x'.repeat(1025), text), 413, 'too-large');
+  assert.match(told.detail, /^body: .* 1024 .*limits\.body.* 1025$/);
   assert.equal((await post(node, '/publish/c', 'x'.repeat(1024), text)).status, 200);
   const wire = await stage.wire(node);
   wire.send('POST /publish/c HTTP/1.1\r\nHost: h\r\nContent-Type: text/plain\r\nTransfer-Encoding: chunked\r\n\r\n');
   wire.send(`400\r\n${'x'.repeat(1024)}\r\n400\r\n${'x'.repeat(1024)}\r\n`);
-  await wire.expect(/^HTTP\/1\.1 413 [^]*body: expected at most 1024 bytes \(limits\.body\), got more/);
+  await wire.expect(/^HTTP\/1\.1 413 (?=[^]*"too-large")[^]*body: .* 1024 .*limits\.body.* more/);
   await wire.drained();
 });
 

@@ -23,13 +23,13 @@ scenario('a group behind one that has all its channels is told', async (stage) =
     writeFileSync(file, JSON.stringify({ channels: matches.map((match) => ({ match, presence: true })) }));
     const { code, output } = await run(['check', file]);
     assert.equal(code, 0, output);
-    return output.match(/item \d \([^)]*\) has no effect, because item \d/g);
+    return [...output.matchAll(/channels: item (\d) \(([^)]*)\).*? item (\d)/g)].map((found) => found.slice(1));
   };
   assert.deepEqual(await warned('room/*', 'room/1', 'room/2/*', 'news'), [
-    'item 2 (room/1) has no effect, because item 1',
-    'item 3 (room/2/*) has no effect, because item 1',
+    ['2', 'room/1', '1'],
+    ['3', 'room/2/*', '1'],
   ]);
-  assert.equal(await warned('room/1', 'room/*', '*/1', '*'), null);
+  assert.deepEqual(await warned('room/1', 'room/*', '*/1', '*'), []);
 });
 
 scenario('each group of channels has the history that it asks for', async (stage) => {

@@ -177,8 +177,8 @@ scenario('curl reads over HTTP/2 that a body is too large', async (stage) => {
     const more = chunked ? ['-H', 'Content-Length:'] : [];
     const answer = await curl('--http2-prior-knowledge', ...more, '--data-binary', `@${file}`, url);
     assert.equal(answer.code, 0);
-    const { detail } = assertProblem(answer, 413);
-    assert.equal(detail, `body: expected at most 102400 bytes (limits.body), got ${chunked ? 'more' : size}`);
+    const { detail } = assertProblem(answer, 413, 'too-large');
+    assert.match(detail, new RegExp(`^body: .* 102400 .*limits\\.body.* ${chunked ? 'more' : size}$`));
   }
   assert.equal((await curl('--http2-prior-knowledge', '-d', 'small', url)).status, 200);
   assert.equal((await reader.next()).data, 'small');
