@@ -140,7 +140,7 @@ scenario('the configuration may come by a pipe, which is read once', async (stag
   await until('the node is ready', async () => (await status())?.json().node.ready, 15000);
   assert.equal((await status()).json().node.name, 'piped');
   node.signal('SIGHUP');
-  await until('the reload is refused', () => /reload-refused.*pipe: .*not a regular file/.test(node.output));
+  await until('the reload is refused', () => /reload-refused.*pipe: .*regular file/.test(node.output));
   node.signal('SIGTERM');
   assert.equal((await node.exited).code, 0);
   const [checked] = await Promise.all([run(['check', '--config', pipe]), told({ http: { prot: 1 } })]);

@@ -34,7 +34,7 @@ scenario('a node without hosts is told to name some, and one that asks an HTTP p
   const { node: secure } = await tlsNode(stage, { node: { name: 'secure' } });
   for (const [name, port, told] of [
     ['plain', first.port, 'an HTTP port; .* \\(42000\\)'],
-    ['tls', secure.port, 'closed without a response; .*gossip port'],
+    ['tls', secure.port, 'closed.*gossip port.*gossip\\.label'],
   ]) {
     for (const more of [{}, { secret_key: '0123456789abcdef', label: 'ours' }]) {
       const gossip = { bind: '127.0.0.1', port: await freePort(), hosts: [`127.0.0.1:${port}`], ...more };

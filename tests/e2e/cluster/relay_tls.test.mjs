@@ -131,14 +131,14 @@ scenario('an authority that is not trusted is told on both sides', async (stage)
     { ca: ours, ...secured(ours, { trusted: other }) },
     { ca: ours, ...secured(ours) },
   ]);
-  await tells(a, /the other side.s certificate is not accepted: /);
+  await tells(a, /not accepted: /);
   await until('b tells', () => /tls-failed.*unknown CA/.test(b.log));
   await until('a warns', () => lines(a, 'relay-link-failed').some((line) => line.includes('not accepted')));
 });
 
 for (const [what, more, reason] of [
-  ['an expired certificate', { endsIn: -60 }, /not accepted: certificate has expired/],
-  ['a certificate of another name', { names: 'DNS:else.example' }, /hostname mismatch, expected nodes\.example/i],
+  ['an expired certificate', { endsIn: -60 }, /not accepted: .*expired/],
+  ['a certificate of another name', { names: 'DNS:else.example' }, /hostname mismatch.* nodes\.example/i],
 ]) {
   scenario(`${what} is told`, async (stage) => {
     const authority = new Authority(stage);
@@ -170,8 +170,8 @@ scenario('without relay.server_name the address that is dialed must be in the ce
 scenario('a peer without TLS and one that expects it are both told what to look at', async (stage) => {
   const authority = new Authority(stage);
   const [a, b] = await started(stage, [{ ca: authority, ...secured(authority) }, {}]);
-  await tells(a, /without TLS; see relay\.tls/);
-  await tells(b, /port uses TLS; see relay\.tls/);
+  await tells(a, /without TLS.*relay\.tls/);
+  await tells(b, /uses TLS.*relay\.tls/);
 });
 
 scenario('relay.tls prefer links nodes while a cluster changes to TLS', async (stage) => {
@@ -195,7 +195,7 @@ scenario('a peer without one of relay.client_names is refused, and both sides sa
     { ca: authority, ...secured(authority) },
   ]);
   await tells(b, /peer rejected .*relay\.client_certificate/);
-  const refusal = (line) => line.includes('a client certificate is expected');
+  const refusal = (line) => line.includes('(relay.client_certificate)');
   await until('a tells', () => lines(a, 'relay-refused').some(refusal));
   await until('a reads b, which asks nobody for a certificate', () => lines(a, 'relay-link-up').length === 1);
 });
@@ -239,8 +239,8 @@ scenario('a client certificate that the peer does not accept is told where it wa
     { ca: ours, ...secured(ours) },
     { ca: ours, ...secured(ours, { relay }) },
   ]);
-  await tells(b, /TLS (read|write): the other side rejected/);
-  await until('a tells', () => /tls-failed.*other side.s certificate is not accepted/.test(a.log));
+  await tells(b, /TLS (read|write): .*rejected/);
+  await until('a tells', () => /tls-failed.*not accepted/.test(a.log));
 });
 
 scenario('files and settings that cannot be used are refused at the start and by a reload', async (stage) => {

@@ -71,7 +71,7 @@ scenario('a node whose auth asks for credentials hands nothing to a stranger tha
   const reader = await stage.subscribe(stranger, '/subscribe/c?last_event_id=earliest');
   await until('it is told why', async () => {
     const [seen] = (await stranger.status()).cluster.nodes;
-    return seen?.link !== 'connected' && /auth asks for credentials/.test(stranger.log);
+    return seen?.link !== 'connected' && /relay-link-failed.*cluster\.secret.*client_names/.test(stranger.log);
   });
   await publish(node, '/publish/c', { data: 'private' }, bearer(key.token));
   await until('both sides say so', () => /relay-refused.*set cluster\.secret/.test(node.log));

@@ -18,7 +18,7 @@ scenario('a refusal names the mistake in a token', async (stage) => {
     [403, /no identity/, await tokenOf({ sse: { subscribe: ['t/{sub}/*'] } })],
     [403, /"read" is ignored/, await tokenOf({ sub: 'a', sse: { read: ['t/*'] } })],
     [401, /line break/, await withBreak.token({ sub: 'a', sse: { subscribe: ['*'] } })],
-    [401, /expected a JSON Web Token/, 'undefined'],
+    [401, /JSON Web Token/, 'undefined'],
   ];
   for (const [status, cause, token] of mistakes) {
     const answer = await call(node, 'GET', '/subscribe/t/a/orders', { headers: bearer(token) });

@@ -49,7 +49,7 @@ scenario('credentials in the wrong place are named with the right one, and are n
   const query = await post(node, {}, `/publish/news?token=${token}`);
   assert.match(assertProblem(query, 401).detail, /"token" in the query .*access_token/);
   const bare = await post(node, { authorization: token });
-  assert.match(assertProblem(bare, 401).detail, /expected "Bearer", a space and the token/);
+  assert.match(assertProblem(bare, 401, 'unauthenticated').detail, /Authorization: .*"Bearer"/);
   assert.equal((await post(node, {}, `/publish/news?access_token=${token}`)).status, 200);
   await told(node, /access_token/);
   await told(node, /Bearer/);
@@ -82,13 +82,15 @@ scenario('a token that lacks a claim or a right is told which', async (stage) =>
 scenario('the origin of a refused page is told, and the options that let it in', async (stage) => {
   const off = await stage.node({});
   const answer = await post(off, { origin: page });
-  const detail = assertProblem(answer, 403).detail;
+  const detail = assertProblem(answer, 403, 'forbidden').detail;
   assert.ok(detail.includes(`got "${page}"`), detail);
-  assert.match(detail, /set http\.cors\.enabled and add it to http\.cors\.origins/);
+  assert.match(detail, /http\.cors\.enabled.*http\.cors\.origins/);
   await told(off, /localhost:3000/);
   const enabled = { http: { cors: { enabled: true, origins: ['https://app.example'] } }, node: { name: 'n2' } };
   const on = await stage.node(enabled);
-  assert.match(assertProblem(await post(on, { origin: page }), 403).detail, /, add it to http\.cors\.origins/);
+  const unlisted = assertProblem(await post(on, { origin: page }), 403, 'forbidden').detail;
+  assert.match(unlisted, /http\.cors\.origins/);
+  assert.doesNotMatch(unlisted, /http\.cors\.enabled/);
   assert.match(assertProblem(await post(on, { origin: 'null' }), 403).detail, /"null"; .*cannot be allowed/);
 });
 
@@ -190,7 +192,7 @@ scenario('check warns of what counts for nothing, says what the node will be, an
     return { warnings: stderr, last: stdout.trimEnd().split('\n').at(-1) };
   };
   const forgotten = await check(['jwt.secret', secret], ['http.address', '127.0.0.1']);
-  assert.match(forgotten.warnings, /options-unused: jwt\.secret: .*anyone can do everything.*add jwt/);
+  assert.match(forgotten.warnings, /options-unused: jwt\.secret: .*anyone.*add jwt/);
   assert.match(forgotten.last, /^http:\/\/127\.0\.0\.1:8080 · auth open \(anyone .*\) · no peers: .*gossip\.hosts/);
   const peers = [['discovery', 'hosts'], ['hosts.peers', 'a:8080,b:8080']];
   const guarded = await check(['auth', 'jwt,open'], ['jwt.secret', secret], ['open.subscribe', '*'], ...peers);

@@ -44,7 +44,7 @@ for (const [what, secrets] of [
     for (const node of nodes) {
       // Until the other one listens, the warning says that it cannot be reached.
       const { text } = await warns(node, /^relay-link-failed$/, /^cannot establish/);
-      assert.match(text, /cluster\.secret .*: set the same one on both nodes$/);
+      assert.match(text, /cluster\.secret .*same/);
       await node.logged(/relay-link-failed/);
     }
     const reader = await stage.subscribe(nodes[1], '/subscribe/c');

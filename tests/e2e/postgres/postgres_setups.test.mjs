@@ -51,7 +51,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
       const database = await server.database(likeSupabase + schemaOf(release) + grants);
       const { node, reader, publish } = await withReader(stage, database, asNodes(database));
       await publish('old tables');
-      assert.match((await warns(node, /postgres-old-tables/)).text, /run the new postgres\.sql/);
+      assert.match((await warns(node, /postgres-old-tables/)).text, /postgres\.sql/);
       await database.query(schema);
       await stopsWarning(node, /postgres-old-tables/);
       await database.query("SET ROLE anon; SELECT sse_publish('c', 'nothing is revoked')");

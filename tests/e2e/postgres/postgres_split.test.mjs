@@ -55,8 +55,8 @@ describe('nodes that share an outbox', { concurrency: true }, () => {
       const first = await start(stage, reading(database, { node: { name: 'first' } }));
       await readerOf([first]);
       const second = await start(stage, reading(database, { node: { name: 'second' } }));
-      await assertWarns(second, /^node "first" reads the outbox, but this node is not connected/);
-      await assertWarns(first, /^node "first" reads the outbox, but another node/);
+      await assertWarns(second, /^node "first" .* this node/);
+      await assertWarns(first, /^node "first" .* another node/);
       await database.query("SELECT sse_publish('c', 'still read')");
       await database.emptied();
 

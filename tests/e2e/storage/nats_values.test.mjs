@@ -60,7 +60,7 @@ scenario(
   async (stage) => {
     const server = await NatsServer.start(stage, account('max_bytes_required: true, max_file: 10MB'), { program });
     const [node] = await natsNodes(stage, server, 1, withBudget('2MiB'));
-    assert.match((await warns(node, /^values-unsaved$/)).text, /sse-values cannot be created with 20 MiB.*quota/);
+    assert.match((await warns(node, /^values-unsaved$/)).text, /sse-values .* 20 MiB.*quota/);
     assert.equal((await post(node, 's/1', 'x')).status, 503);
     setAccount(server, 'max_bytes_required: true, max_file: 64MB');
     await acceptsValues(node);

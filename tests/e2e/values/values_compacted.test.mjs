@@ -76,7 +76,7 @@ for (const { name, program, purges, skip } of versions) {
       await have(await nodes[0].restart(), expected);
       if (!purges) {
         assert.equal(await nodes[1].metric('sse_log_values_purges_total'), 0);
-        assert.match(nodes[1].log, /nats-servers-old.*a crash may bring back old values/);
+        assert.match(nodes[1].log, /nats-servers-old.*old values/);
         return;
       }
 

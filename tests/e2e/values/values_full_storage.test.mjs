@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { noSmallDisk, smallDisk } from '../../harness/disk.mjs';
-import { call } from '../../harness/http.mjs';
+import { assertProblem, call } from '../../harness/http.mjs';
 import { overflow, warningsOf, warns, withLogs } from '../../harness/small_logs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { current, have, latest, mapOf, post, remove, set, setMany, valuesOf } from '../../harness/values.mjs';
@@ -126,7 +126,7 @@ withLogs(
     await server.cli('acl', 'setuser', 'first', 'resetkeys', ...others);
     await warns(first, 'values-unsaved');
     const rejected = await post(first, 's/rejected', '1');
-    assert.deepEqual([rejected.status, /cannot save current values/.test(rejected.body)], [503, true]);
+    assert.match(assertProblem(rejected, 503, 'unavailable').detail, /^latest: .*cannot save/);
     // A node without the group accepts what the first one then has to keep.
     const plain = await start({}, {});
     await set(plain, 's/unsaved', '1');
