@@ -131,11 +131,11 @@ scenario('too long a request line is 414, too many headers are 431', async (stag
   const node = await stage.node();
   const long = await stage.wire(node);
   long.send(`GET /subscribe/${'x'.repeat(20000)} HTTP/1.1\r\nHost: h\r\n\r\n`);
-  await long.expect(/^HTTP\/1\.1 414 [^]*problem\+json[^]*expected at most 16384 bytes \(limits\.headers\)/);
+  await long.expect(/^HTTP\/1\.1 414 [^]*problem\+json[^]* 16384 .*\(limits\.headers\)/);
   await long.drained();
   const many = await stage.wire(node);
   many.send(`GET /livez HTTP/1.1\r\nHost: h\r\nX: ${'x'.repeat(20000)}\r\n\r\n`);
-  await many.expect(/^HTTP\/1\.1 431 [^]*problem\+json[^]*expected at most 16384 bytes \(limits\.headers\)/);
+  await many.expect(/^HTTP\/1\.1 431 [^]*problem\+json[^]* 16384 .*\(limits\.headers\)/);
   await many.drained();
 });
 

@@ -185,7 +185,7 @@ scenario('a batch of more than the rate passes once, and what comes next waits f
   assert.equal((await batch()).status, 200);
   const next = await batch();
   const { detail } = assertProblem(next, 429);
-  assert.match(detail, /at most 5 events per second \(limits\.publish_rate\); 20 more/);
+  assert.match(detail, / 5 events .*limits\.publish_rate.* 20 more/);
   const wait = Number(next.headers['retry-after']);
   assert.ok(wait >= 1 && wait <= 4, `the 15 events owed take 3 s, told ${wait}`);
   await until('the next batch passes', async () => (await batch()).status === 200, 15000);

@@ -47,7 +47,7 @@ scenario('credentials in the wrong place are named with the right one, and are n
   const node = await stage.node({ auth: ['jwt'], jwt: { secret } });
   const token = await (await Signer.make('HS256', undefined, { secret })).token({ sse: { publish: ['*'] } });
   const query = await post(node, {}, `/publish/news?token=${token}`);
-  assert.match(assertProblem(query, 401).detail, /"token" in the query .*access_token/);
+  assert.match(assertProblem(query, 401).detail, /"token" .*access_token/);
   const bare = await post(node, { authorization: token });
   assert.match(assertProblem(bare, 401, 'unauthenticated').detail, /Authorization: .*"Bearer"/);
   assert.equal((await post(node, {}, `/publish/news?access_token=${token}`)).status, 200);

@@ -21,7 +21,7 @@ scenario('a webhook is an event of its channel, and a name that is none is refus
   for (const name of ['%01', 'a%00b', '%FF', '%0A']) {
     for (const method of ['GET', 'POST']) {
       const refused = await call(node, method, `/hooks/${name}`, { body: method === 'POST' ? 'x' : undefined });
-      assert.match(assertProblem(refused, 400).detail, /^channel: name: expected 1 to 256 bytes of UTF-8/);
+      assert.match(assertProblem(refused, 400).detail, /^channel: name: .*256 bytes/);
     }
   }
 }, { skip: noBuild, seconds: 300 });

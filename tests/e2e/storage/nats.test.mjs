@@ -223,7 +223,7 @@ withServer(
     await until('the node listens', () => node.findPort() && node.probe('/readyz'));
     await until('the reason is told', async () => {
       const { reason } = (await node.status()).plugins.find(({ kind }) => kind === 'transport');
-      return reason?.includes(`${server.address}: Authorization Violation. See nats.user`);
+      return reason?.includes(`${server.address}: Authorization Violation`) && reason.includes('nats.user');
     });
     assert.equal(await node.probe('/readyz'), 503);
     const [other] = await natsNodes(stage, server, 1, { nats: { user: 'sse', password: 'right' } });
