@@ -349,7 +349,8 @@ TEST_CASE("where a returning client starts") {
 TEST_CASE("the last events are counted in memory only as far back as it has the events of every channel") {
   NodeB node;
   node.log = true;
-  ResumeRequest request{{}, 5};
+  ResumeRequest request;
+  request.last = 5;
   node.gone(1, 4);
   CHECK(std::get<Start>(plan(request, node, node)).after == 4);
 
