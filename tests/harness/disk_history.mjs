@@ -100,6 +100,7 @@ export function revertSchema(node) {
   sql(
     node.events,
     'DROP TABLE index_block',
+    'DROP TABLE index_erased',
     'DROP TABLE index_seed',
     'DROP INDEX event_input_key',
     'CREATE INDEX event_channel ON event (channel)',

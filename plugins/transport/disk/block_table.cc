@@ -1,7 +1,6 @@
 #include "transport/disk/block_table.h"
 
 #include <string_view>
-#include <utility>
 
 #include "transport/disk/sqlite.h"
 
@@ -12,20 +11,19 @@ constexpr std::size_t kPartBytes = 4000;  ///< of a row of `index_block`; a part
 
 }  // namespace
 
-log_index::Candidates BlockTable::find(log_index::Plan plan) {
+log_index::Candidates BlockTable::find(const log_index::Plan& plan) {
   if (plan.scan) return scan(plan);
   std::vector<std::string> bytes;
   bytes.reserve(plan.slices.size());
   for (const auto& slice : plan.slices) bytes.push_back(read(slice.block.upto, slice.offset, slice.size));
-  auto found = log_index::resolve(index_.hasher(), std::move(plan), bytes);
+  auto found = log_index::resolve(index_.hasher(), plan, bytes);
   if (!found.damaged) return found;
-  if (const auto lost = selectNumber(lost_); found.damaged->upto <= lost) {
-    index_.trim(lost);
-  } else {
+  if (found.damaged->upto > emptyUpTo())
     index_.locked([&](log_index::LogIndex& index) { index.discard(*found.damaged); });
-  }
-  return found;
+  return scan(plan);
 }
+
+std::uint64_t BlockTable::emptyUpTo() { return selectNumber(empty_upto_); }
 
 /// Without a block, every event is a candidate.
 log_index::Candidates BlockTable::scan(const log_index::Plan& plan) {

@@ -21,9 +21,13 @@ class BlockTable {
   BlockTable(SQLite::Database& database, ChannelIndex& index) : db_(database), index_(index) {}
 
   /// Executes a plan of the index. Make the plan before the transaction's first read, so that its blocks are visible.
-  /// The result's range is empty if a block was damaged or has just been trimmed. The index has then been corrected,
-  /// and the next plan makes progress.
-  [[nodiscard]] log_index::Candidates find(log_index::Plan plan);
+  /// If a block is damaged or has just been trimmed, it scans the events instead. A damaged block is removed from the
+  /// index, which causes its rebuild.
+  [[nodiscard]] log_index::Candidates find(const log_index::Plan& plan);
+
+  /// The number before the oldest event, up to which no blocks are needed. It is greater than `lost` if the oldest
+  /// events were erased with their channels.
+  [[nodiscard]] std::uint64_t emptyUpTo();
 
   /// The ends of all stored blocks, in ascending order.
   [[nodiscard]] std::vector<std::uint64_t> list();
@@ -48,7 +52,7 @@ class BlockTable {
   SQLite::Statement oldest_{db_, "SELECT number FROM event WHERE number > ? AND number <= ? ORDER BY number LIMIT ?"};
   SQLite::Statement newest_{db_,
                             "SELECT number FROM event WHERE number > ? AND number <= ? ORDER BY number DESC LIMIT ?"};
-  SQLite::Statement lost_{db_, "SELECT lost FROM log"};
+  SQLite::Statement empty_upto_{db_, "SELECT ifnull(min(number) - 1, 0) FROM event"};
 };
 
 }  // namespace sse::disk

@@ -1,15 +1,18 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <mutex>
 #include <span>
-#include <string>
 
 #include "shared/log_index/log_index.h"
 
 namespace sse::disk {
+
+/// A channel in a query. Blocks keep listing the events of a deleted channel, so a plan skips those by their numbers.
+struct QueriedChannel {
+  log_index::Hash hash = 0;
+  std::uint64_t deleted_upto = 0;  ///< the channel has no events up to this number
+};
 
 /// The in-memory part of a database's index by channel. It describes only what is committed. An EventFile updates it,
 /// and shares it with its EventReader. [any]
@@ -25,13 +28,10 @@ class ChannelIndex {
   }
 
   /// Plans the next part of a query for `channels` and for the events to all channels. Ignores `query.hashes`.
-  [[nodiscard]] log_index::Plan plan(std::span<const std::string> channels, log_index::Query query);
+  [[nodiscard]] log_index::Plan plan(std::span<const QueriedChannel> channels, log_index::Query query);
 
-  /// Makes `plan` skip the events of `channel` before its deletion at `number`. Blocks keep listing erased events, and
-  /// looking up each of them would be slow for a large channel. This is only an optimization.
-  void skipDeleted(const std::string& channel, std::uint64_t number);
-  /// Forgets the events up to `lost`.
-  void trim(std::uint64_t lost);
+  /// Forgets the events up to `number`. Their removal must be committed.
+  void trim(std::uint64_t number);
 
   [[nodiscard]] const log_index::Hasher& hasher() const { return hasher_; }
 
@@ -39,7 +39,6 @@ class ChannelIndex {
   const log_index::Hasher hasher_;
   std::mutex mutex_;
   log_index::LogIndex index_;
-  std::map<std::string, std::uint64_t, std::less<>> deleted_upto_;  ///< at most one entry per thousand stored events
 };
 
 }  // namespace sse::disk

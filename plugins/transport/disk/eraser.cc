@@ -11,6 +11,8 @@ namespace sse::disk {
 namespace {
 
 constexpr std::size_t kErasedTogether = 16;  ///< events that are deleted between two looks at the clock
+/// A deleted channel with this many entries in the index gets a row in `index_erased`, so that queries skip them.
+constexpr std::size_t kLargeChannel = 1024;
 
 }  // namespace
 
@@ -31,6 +33,7 @@ bool Eraser::eraseSome(std::uint64_t lost) {
     StatementRun row(next_deleted_);
     if (!row.next()) return false;
     erasure_.emplace().channel = row.text(0);
+    erasure_->searched_upto = selectNumber(erased_, erasure_->channel);
   }
   auto& erasure = *erasure_;
   // The channel may have been deleted again since the last step.
@@ -43,6 +46,7 @@ bool Eraser::eraseSome(std::uint64_t lost) {
   }
   if (!erasure.candidates.empty() || erasure.searched_upto + 1 < deletion) return true;
   if (leaveSome(erasure.channel, deletion)) return true;
+  if (erasure.found >= kLargeChannel) StatementRun(add_erased_, deletion, erasure.channel).finish();
   StatementRun(done_, erasure.channel).finish();
   erasure_.reset();
   return true;
@@ -57,7 +61,6 @@ void Eraser::search(Erasure& erasure, std::uint64_t deletion) {
   for (const auto& location : found.locations) erasure.candidates.push_back(location.number);
   std::ranges::reverse(erasure.candidates);
   erasure.found += found.locations.size();
-  if (erasure.found >= kCandidates) index_.skipDeleted(erasure.channel, deletion);
 }
 
 /// Removes `channel` from some events that have several channels. Returns false if there were none.

@@ -57,7 +57,7 @@ class Eraser {
     std::string channel;
     std::uint64_t searched_upto = 0;
     std::vector<std::uint64_t> candidates;  ///< found up to there and not erased yet; the oldest is last
-    std::size_t found = 0;
+    std::size_t found = 0;                  ///< all candidates so far
   };
 
   bool eraseSome(std::uint64_t lost);
@@ -77,6 +77,8 @@ class Eraser {
   Statement add_deleted_{db_, "INSERT OR REPLACE INTO deleted VALUES (?, ?)"};
   Statement next_deleted_{db_, "SELECT channel FROM deleted LIMIT 1"};
   Statement deletion_{db_, "SELECT number FROM deleted WHERE channel = ?"};
+  Statement erased_{db_, "SELECT number - 1 FROM index_erased WHERE channel = ?"};
+  Statement add_erased_{db_, "INSERT OR REPLACE INTO index_erased VALUES (?, ?)"};
   Statement done_{db_, "DELETE FROM deleted WHERE channel = ?"};
   Statement erase_{db_, "DELETE FROM event WHERE number = ? AND channel = ?"};
   Statement shared_{db_, "SELECT number FROM also WHERE channel = ? AND number < ? ORDER BY number LIMIT 16"};

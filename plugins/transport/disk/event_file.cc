@@ -177,7 +177,7 @@ void EventFile::load() {
     return hasRoom(bytes, tables_->eraser.used());
   });
   syncNext(false);
-  tables_->index_writer.load(kept);
+  tables_->index_writer.load(last_);
 }
 
 /// After a power failure, numbers may have been assigned that are not in the file. They are never assigned again, and
@@ -240,7 +240,8 @@ bool EventFile::trim(std::size_t bytes, std::size_t max_events) {
   lost_ = std::max(lost_, trimmed.upto);
   const auto used = eraser.used();
   headroom_ = std::min(limit - std::min(limit, used), kMaxSlack);
-  if (!hasRoom(headroom_, used)) headroom_ = 0;
+  // Each commit adds whole pages to the WAL, however small its events are, so the headroom does not limit the WAL.
+  if (!hasRoom(headroom_, used) || volume_.free() < kWalPages * kPageBytes + 4 * kMaxSlack) headroom_ = 0;
   return trimmed.more;
 }
 
@@ -346,12 +347,13 @@ Result<bool> EventFile::runMaintenance() {
   index_->trim(lost_);
   headroom_ = 0;
   return attempt([&] {
-    if (rejected_bytes_ != kNone) requireRoom(rejected_bytes_);
-    rejected_bytes_ = kNone;
     // Blocks need no sync, because they are built again after a power failure.
     syncNext(false);
-    const bool more_to_index = tables_->index_writer.step(lost_);
+    const bool more_to_index = tables_->index_writer.step();
     const bool more_keys = tables_->keys.maintain({lost_, last_}, nowUs());
+    // This comes last, because smaller appends may still succeed, and their blocks and keys must not pile up in memory.
+    if (rejected_bytes_ != kNone) requireRoom(rejected_bytes_);
+    rejected_bytes_ = kNone;
     return *more_to_delete || more_to_index || more_keys;
   });
 }

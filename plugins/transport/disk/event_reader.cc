@@ -87,6 +87,12 @@ class Collector {
   std::shared_ptr<std::deque<std::string>> texts_ = std::make_shared<std::deque<std::string>>();
 };
 
+/// The `upto` and `lost` of a Page.
+struct Extent {
+  std::uint64_t upto = 0;
+  std::uint64_t lost = 0;
+};
+
 }  // namespace
 
 /// The connection with its prepared statements.
@@ -107,38 +113,53 @@ struct EventReader::Database {
                     "WHERE number = ? AND (kind = 6 OR (kind IN (0, 2) AND body <> ''))"};
   Statement lost{connection, "SELECT lost FROM log"};
 
-  /// Collects the events of all channels. Returns the number up to which the page is complete.
-  std::uint64_t collectAll(log_index::Range range, Collector& collector) {
+  /// Collects the events of all channels.
+  Extent collectAll(log_index::Range range, Collector& collector) {
     const SQLite::Transaction snapshot(connection);
     visibility.refresh();
     for (StatementRun rows(in_range, range.after, range.upto); !collector.full() && rows.next();) collector.add(rows);
-    return collector.full() ? collector.last() : range.upto;
+    return {collector.full() ? collector.last() : range.upto, selectNumber(lost)};
   }
 
-  /// Collects the events of `channels` through the index. Returns the number up to which the page is complete.
-  std::uint64_t collect(const std::vector<std::string>& channels, log_index::Query query, Collector& collector) {
+  /// Collects the events of `channels` through the index. Each plan needs a snapshot of its own.
+  Extent collect(const std::vector<std::string>& channels, log_index::Query query, Collector& collector) {
     // Other readers wait for this page, so it ends after so many erased or foreign events.
     constexpr std::size_t kMaxCandidates = 65'536;
+    if (query.range.empty()) return {query.range.upto, selectNumber(lost)};
     const ChannelNames names(channels.begin(), channels.end());
+    const auto queried = describe(channels);
+    std::uint64_t page_lost = 0;
     for (std::size_t candidates = 0; !query.range.empty() && candidates < kMaxCandidates;) {
       const SQLite::Transaction snapshot(connection);
-      const auto found = find(channels, query);
+      const auto found = find(queried, query);
+      // A gap is sent before the events of its page, so it cannot report a trim that happened between two of them.
+      const auto lost_now = selectNumber(lost);
+      if (lost_now != page_lost && collector.last() > 0) break;
+      page_lost = lost_now;
       for (const auto& location : found.locations) {
         StatementRun row(by_number, location.number);
         if (row.next() && visibility.isFor(names, row)) collector.add(row);
-        if (collector.full()) return location.number;
+        if (collector.full()) return {location.number, page_lost};
       }
       candidates += found.locations.size();
       query.range.after = found.range.upto;
     }
-    return std::min(query.range.after, query.range.upto);
+    return {query.range.after, page_lost};
+  }
+
+  std::vector<QueriedChannel> describe(const std::vector<std::string>& channels) {
+    const SQLite::Transaction snapshot(connection);
+    std::vector<QueriedChannel> queried;
+    queried.reserve(channels.size());
+    for (const auto& name : channels) queried.push_back({index->hasher().channel(name), visibility.deletedUpTo(name)});
+    return queried;
   }
 
   /// Must be the first read of its transaction, so that the snapshot contains every block in the plan.
-  log_index::Candidates find(const std::vector<std::string>& channels, const log_index::Query& query) {
-    auto plan = index->plan(channels, query);
+  log_index::Candidates find(const std::vector<QueriedChannel>& channels, const log_index::Query& query) {
+    const auto plan = index->plan(channels, query);
     visibility.refresh();
-    return blocks.find(std::move(plan));
+    return blocks.find(plan);
   }
 };
 
@@ -167,11 +188,10 @@ Result<Page> EventReader::read(const std::vector<std::string>& channels, std::ui
   return guarded(path_, [&] {
     Collector collector(tag_, limit, database_->visibility);
     const log_index::Range range{after, std::min(until, kMaxNumber)};
-    const auto upto = std::ranges::find(channels, kEveryChannel) != channels.end()
-                          ? database_->collectAll(range, collector)
-                          : database_->collect(channels, {{}, range, limit}, collector);
-    // `lost` is read after the events, so that it covers whatever was trimmed in the meantime.
-    return Page{collector.take(), upto == range.upto ? until : upto, selectNumber(database_->lost)};
+    const auto [upto, lost] = std::ranges::find(channels, kEveryChannel) != channels.end()
+                                  ? database_->collectAll(range, collector)
+                                  : database_->collect(channels, {{}, range, limit}, collector);
+    return Page{collector.take(), upto == range.upto ? until : upto, lost};
   });
 }
 
@@ -180,10 +200,11 @@ Result<std::uint64_t> EventReader::beforeLast(const std::vector<std::string>& ch
   return guarded(path_, [&]() -> std::uint64_t {
     constexpr std::size_t kCandidatesPerStep = 1024;
     const ChannelNames names(channels.begin(), channels.end());
+    const auto queried = database_->describe(channels);
     log_index::Query query{{}, {0, std::min(until, kMaxNumber)}, kCandidatesPerStep, log_index::Direction::Backward};
     while (!query.range.empty()) {
       const SQLite::Transaction snapshot(database_->connection);
-      const auto found = database_->find(channels, query);
+      const auto found = database_->find(queried, query);
       for (const auto& location : found.locations) {
         if (!location.counted) continue;
         StatementRun row(database_->counted, location.number);

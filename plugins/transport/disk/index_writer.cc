@@ -9,12 +9,12 @@ namespace sse::disk {
 
 using log_index::LogIndex;
 
-void IndexWriter::load(log_index::Range kept) {
-  const auto ends = blocks_.list();
-  // Such blocks describe events that were removed by hand. Their numbers will be assigned again.
-  if (!ends.empty() && ends.back() > kept.upto) blocks_.erase({kept.upto, kMaxNumber});
+void IndexWriter::load(std::uint64_t last) {
+  // If the newest events were removed by hand, their numbers will be assigned again.
+  forget({last, kMaxNumber});
+  const log_index::Range kept{blocks_.emptyUpTo(), last};
   index_.trim(kept.after);
-  for (const auto upto : ends) {
+  for (const auto upto : blocks_.list()) {
     if (!kept.contains(upto)) continue;
     auto directory = blocks_.directory(upto);
     index_.locked([&](LogIndex& index) {
@@ -46,9 +46,18 @@ void IndexWriter::feed(Index& index, log_index::Range range) {
   if (count < kRowsPerStep) index.advance(range.upto);
 }
 
-bool IndexWriter::step(std::uint64_t lost) {
+bool IndexWriter::step() {
+  const auto empty_upto = blocks_.emptyUpTo();
+  index_.trim(empty_upto);
+  forget({0, empty_upto});
   storeCompleted();
-  return continueRebuild(lost);
+  return continueRebuild(empty_upto);
+}
+
+/// Deletes what the index has stored about `range`. Writes nothing if there is no such data.
+void IndexWriter::forget(log_index::Range range) {
+  blocks_.erase(range);
+  StatementRun(forget_erased_, range.after, range.upto).finish();
 }
 
 /// Returns false if the disk is full. The events then stay in the tail.
@@ -59,7 +68,7 @@ bool IndexWriter::storeCompleted() {
   return true;
 }
 
-bool IndexWriter::continueRebuild(std::uint64_t lost) {
+bool IndexWriter::continueRebuild(std::uint64_t empty_upto) {
   if (!rebuild_) {
     const auto missing = index_.locked([](LogIndex& index) { return index.firstMissing(); });
     if (!missing) return false;
@@ -67,7 +76,7 @@ bool IndexWriter::continueRebuild(std::uint64_t lost) {
     repairs_.push_back(*missing);
   }
   auto& [builder, end] = *rebuild_;
-  builder.dropUpTo(lost);
+  builder.dropUpTo(empty_upto);
   if (!builder.completeUpTo()) feed(builder, {builder.range().upto, end});
   while (builder.range().after < end) {
     const auto upto = builder.completeUpTo();

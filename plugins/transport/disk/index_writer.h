@@ -29,10 +29,11 @@ class IndexWriter {
   IndexWriter(SQLite::Database& database, ChannelIndex& index, std::uint64_t span, HasRoom has_room)
       : db_(database), index_(index), blocks_(database, index), span_(span), has_room_(std::move(has_room)) {}
 
-  /// Loads the stored directories, and indexes the later events. `kept` is the range of the log's events.
-  void load(log_index::Range kept);
-  /// Stores the completed blocks, and continues a rebuild for a few milliseconds. Returns true if work remains.
-  bool step(std::uint64_t lost);
+  /// Loads the stored directories, and indexes the later events. `last` is the number of the newest event.
+  void load(std::uint64_t last);
+  /// Deletes the blocks that list no stored event any more, stores the completed ones, and continues a rebuild for a
+  /// few milliseconds. Returns true if work remains.
+  bool step();
   /// The ranges whose rebuild has started since the last call.
   [[nodiscard]] std::vector<log_index::Range> takeRepairs() { return std::exchange(repairs_, {}); }
 
@@ -44,8 +45,9 @@ class IndexWriter {
 
   template <typename Index>
   void feed(Index& index, log_index::Range range);
+  void forget(log_index::Range range);
   bool storeCompleted();
-  bool continueRebuild(std::uint64_t lost);
+  bool continueRebuild(std::uint64_t empty_upto);
   bool store(const log_index::Block& block);
 
   SQLite::Database& db_;
@@ -56,6 +58,7 @@ class IndexWriter {
   SQLite::Statement events_{db_,
                             "SELECT number, kind, channel, body <> '' FROM event WHERE number > ? AND number <= ? "
                             "ORDER BY number LIMIT ?"};
+  SQLite::Statement forget_erased_{db_, "DELETE FROM index_erased WHERE number > ? AND number <= ?"};
   std::optional<Rebuild> rebuild_;
   std::vector<log_index::Range> repairs_;
 };

@@ -18,12 +18,16 @@ class Visibility {
  public:
   explicit Visibility(SQLite::Database& database) : db_(database) {}
 
-  /// Call it in each transaction before the other methods.
+  /// Call it in each transaction before `isDeleted` and `isFor`.
   void refresh() { has_deletions_ = selectNumber(any_deletion_) != 0; }
 
   [[nodiscard]] bool isDeleted(std::string_view channel, std::uint64_t number) {
     return has_deletions_ && number < selectNumber(deletion_, channel);
   }
+
+  /// The channel has no visible events up to this number. That stays true in later transactions. It is 0 for a small
+  /// channel whose erasure has finished.
+  [[nodiscard]] std::uint64_t deletedUpTo(std::string_view channel) { return selectNumber(deleted_upto_, channel); }
 
   /// Whether a reader of `channels` receives an event. The first columns of `row` are number, kind and channel.
   [[nodiscard]] bool isFor(const ChannelNames& channels, const StatementRun& row);
@@ -32,6 +36,9 @@ class Visibility {
   SQLite::Database& db_;
   SQLite::Statement any_deletion_{db_, "SELECT 1 FROM deleted LIMIT 1"};
   SQLite::Statement deletion_{db_, "SELECT number FROM deleted WHERE channel = ?"};
+  SQLite::Statement deleted_upto_{db_,
+                                  "SELECT coalesce((SELECT number FROM deleted WHERE channel = ?1), "
+                                  "(SELECT number FROM index_erased WHERE channel = ?1), 1) - 1"};
   SQLite::Statement also_{db_, "SELECT 1 FROM also WHERE channel = ? AND number = ?"};
   bool has_deletions_ = false;
 };

@@ -1,5 +1,7 @@
 // `transport: disk` on a full volume.
 import assert from 'node:assert/strict';
+import { statfsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { diskNode, fill, noSmallDisk, numbers, post, prepareDisk, publishedAgain } from '../../harness/disk.mjs';
 import { range, smallDisk, sql } from '../../harness/disk.mjs';
 import { call, publish, publishAll } from '../../harness/http.mjs';
@@ -9,6 +11,12 @@ import { pause, until } from '../../harness/wait.mjs';
 
 const large = 'x'.repeat(60000);
 const warningsOf = async (node) => (await node.status()).warnings.filter(({ id }) => id === 'disk-failed');
+
+/** Fills the volume at `path` with another file, except for `bytes`. */
+function leaveFree(path, bytes) {
+  const { bavail, bsize } = statfsSync(path);
+  writeFileSync(join(path, 'other'), Buffer.alloc(bavail * bsize - bytes));
+}
 
 scenario('a volume that its own events fill goes on taking events', async (stage) => {
   const node = await diskNode(stage, { disk: { path: smallDisk(stage, '24m') } });
@@ -46,6 +54,23 @@ scenario('if other files fill the volume, no event is deleted, and the reason is
   await until('the warning is withdrawn', async () => (await warningsOf(node)).length === 0);
   const all = await stage.subscribe(node, '/subscribe/c?last_event_id=earliest');
   assert.deepEqual(await all.take(100), numbers(1, 100));
+}, { skip: noSmallDisk });
+
+scenario('small publishes do not let the write-ahead log use the last free space', async (stage) => {
+  const path = smallDisk(stage, '64m');
+  const node = await diskNode(stage, { disk: { path } });
+  leaveFree(path, 1_300_000);
+  for (let i = 0; i < 400; i += 1) assert.equal((await post(node, i)).status, 200, `event ${i}`);
+  assert.equal((await call(node, 'DELETE', '/channel/c')).status, 204);
+}, { skip: noSmallDisk, seconds: 60 });
+
+scenario('index blocks are still stored after an event was too large for the free space', async (stage) => {
+  const path = smallDisk(stage, '24m');
+  const node = await diskNode(stage, { disk: { path, index_span: 8 } });
+  leaveFree(path, 900_000);
+  assert.equal((await post(node, 'x'.repeat(900_000))).status, 503);
+  await publishAll(node, '/publish/c', range(1, 16));
+  await until('the blocks are stored', async () => (await node.metric('sse_log_index_blocks')) === 2);
 }, { skip: noSmallDisk });
 
 scenario('a node whose disk is full at its start says so, and serves when there is room', async (stage) => {

@@ -250,12 +250,65 @@ TEST_CASE("reads skip a large deleted channel, and still return its later events
   add(*file, deletionOf("even"));
   add(*file, event("even", "data: x\n"));
   finishMaintenance(*file);
-  const std::vector<std::string> channels{"even"};
-  CHECK(file->index()->plan(channels, {{}, {0, 4003}, 256}).slices.size() == 1);
   const auto reader = folder.read(*file);
-  CHECK(readAll(*reader, channels, 0, 4003) == Numbers{1, 4002, 4003});
-  CHECK(reader->beforeLast(channels, 4003, 1).value() == 4002);
+  CHECK(readAll(*reader, {"even"}, 0, 4003) == Numbers{1, 4002, 4003});
+  CHECK(reader->beforeLast({"even"}, 4003, 1).value() == 4002);
+  CHECK(reader->beforeLast({"even"}, 4003, 2).value() == 0);
   CHECK(reader->beforeLast({"even", "odd"}, 4003, 2).value() == 4000);
+}
+
+TEST_CASE("after a restart, neither reads nor another deletion look up the erased events of a large channel") {
+  const Folder folder;
+  {
+    const auto file = folder.openWith(withSpan(1000));
+    fill(*file, 4000);
+    add(*file, deletionOf("even"));
+    add(*file, event("even", "data: x\n"));
+    finishMaintenance(*file);
+  }
+  // Whatever reads a list of these blocks now causes a repair.
+  folder.count("UPDATE index_block SET bytes = substr(bytes, 1, 150)");
+  const auto file = folder.openWith(withSpan(1000));
+  const auto reader = folder.read(*file);
+  CHECK(readAll(*reader, {"even"}, 0, 4002) == Numbers{4001, 4002});
+  CHECK(reader->beforeLast({"even"}, 4002, 10).value() == 0);
+  add(*file, deletionOf("even"));
+  finishMaintenance(*file);
+  CHECK(folder.count("SELECT count(*) FROM event WHERE channel = 'even'") == 1);
+  CHECK(file->takeStatus().repairs.empty());
+}
+
+TEST_CASE("a deletion that was removed by hand does not hide new events") {
+  const Folder folder;
+  {
+    const auto file = folder.openWith(withSpan(1000));
+    fill(*file, 4000);
+    add(*file, deletionOf("even"));
+    finishMaintenance(*file);
+  }
+  folder.count("DELETE FROM event WHERE number > 1");
+  const auto file = folder.openWith(withSpan(1000));
+  fill(*file, 4);
+  CHECK(readAll(*folder.read(*file), {"even"}, 0, 5) == Numbers{2, 4});
+}
+
+TEST_CASE("blocks do not accumulate when all events are erased with their channels before they expire") {
+  const Folder folder;
+  auto file = folder.openWith(withSpan(100));
+  for (int round = 0; round < 3; ++round) {
+    fill(*file, 2400);
+    add(*file, deletionOf("even"));
+    add(*file, deletionOf("odd"));
+    finishMaintenance(*file);
+    CHECK(folder.count("SELECT count(*) FROM index_block") == 0);
+    if (round == 1) file.reset(), file = folder.openWith(withSpan(100));
+    finishMaintenance(*file);
+    const auto status = file->takeStatus();
+    CHECK(status.index_blocks == 0);
+    CHECK(status.repairs.empty());
+  }
+  CHECK(file->lost() == 0);
+  CHECK(readAll(*folder.read(*file), {"even", "odd"}, 0, file->last()) == Numbers{7205, 7206});
 }
 
 TEST_CASE("a reader misses nothing and finds no damage while blocks are stored and trimmed") {
@@ -281,4 +334,33 @@ TEST_CASE("a reader misses nothing and finds no damage while blocks are stored a
   CHECK(incomplete == 0);
   CHECK(file->lost() > 0);
   CHECK(file->takeStatus().repairs.empty());
+}
+
+TEST_CASE("a page contains no event from before its own gap, even if events are trimmed while it is read") {
+  const Folder folder;
+  // With one bit, the page needs many plans and snapshots to pass over the events of other channels.
+  auto terms = withSpan(8, 1);
+  terms.max_bytes = 128UL << 10;
+  const auto file = folder.openWith(terms);
+  const auto reader = folder.read(*file);
+  std::atomic<std::uint64_t> last = 0;
+  constexpr std::uint64_t kEvents = 15'000;
+  std::thread writer([&] {
+    for (; last < kEvents; last = file->last()) {
+      add(*file, event("rare", "data: x\n"));
+      for (const char* channel : {"a", "b", "c", "d", "e", "f", "g", "h", "i"}) add(*file, event(channel, "data: x\n"));
+      fill(*file, 40);
+    }
+  });
+  std::size_t wrong = 0;
+  for (std::uint64_t until = 0; until < kEvents && wrong == 0;) {
+    until = last;
+    const auto page = reader->read({"rare"}, 0, until, 32);
+    Numbers expected;
+    for (auto number = (page->lost + 49) / 50 * 50 + 1; number <= page->upto; number += 50) expected.push_back(number);
+    if (numbersOf(page) != expected) ++wrong;
+  }
+  writer.join();
+  CHECK(wrong == 0);
+  CHECK(file->lost() > 0);
 }
