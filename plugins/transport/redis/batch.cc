@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::size_t kWordSize = 4;
 constexpr std::size_t kBatchHeaderSize = 2 * kWordSize;
+constexpr std::uint64_t kMaxPlausibleCount = 65'536;  ///< limits the holes that a damaged stream entry can cause
 
 void appendWord(std::string& out, std::size_t value) {
   for (std::size_t i = 0; i < kWordSize; ++i) out.push_back(static_cast<char>(value >> (8 * i)));
@@ -114,12 +115,29 @@ void decodeRecord(std::string_view record, const Identity& id, std::vector<Event
 }
 
 void decodeBatch(std::string_view batch, const Identity& last, std::uint64_t count, std::vector<EventView>& events) {
-  if (count == 0 || count > last.number || !hasValidOffsets(batch, count)) return events.push_back(holeAt(last));
+  if (count == 0 || count > std::min(last.number, kMaxPlausibleCount)) return events.push_back(holeAt(last));
+  const bool is_readable = hasValidOffsets(batch, count);
   for (std::uint64_t i = 0; i < count; ++i) {
+    const Identity id{last.origin, last.number - count + 1 + i};
+    if (!is_readable) {
+      events.push_back(holeAt(id));
+      continue;
+    }
     const auto start = wordAt(batch, kBatchHeaderSize + i * kWordSize);
     const auto end = wordAt(batch, kBatchHeaderSize + (i + 1) * kWordSize);
-    decodeRecord(batch.substr(start, end - start), {last.origin, last.number - count + 1 + i}, events);
+    decodeRecord(batch.substr(start, end - start), id, events);
   }
+}
+
+void mergeHoles(std::vector<EventView>& events) {
+  const auto is_hole = [](const EventView& event) { return event.kind == EventKind::Hole; };
+  auto kept = std::ranges::find_if(events, is_hole);
+  for (auto event = kept; event != events.end(); ++event) {
+    const auto next = event + 1;
+    const bool continues = next != events.end() && is_hole(*next) && next->id.number == event->id.number + 1;
+    if (!is_hole(*event) || !continues) *kept++ = *event;
+  }
+  events.erase(kept, events.end());
 }
 
 }  // namespace sse::redis

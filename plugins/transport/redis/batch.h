@@ -41,8 +41,12 @@ class BatchEncoder {
 void decodeRecord(std::string_view record, const Identity& id, std::vector<EventView>& events);
 
 /// Appends the events of a batch of `count` records that ends with `last`. If the batch is missing (empty) or its
-/// offsets are damaged, appends a single EventKind::Hole with the ID `last`.
+/// offsets are damaged, appends an EventKind::Hole for each of its numbers. The index then lists all of them for every
+/// channel, and stays correct if the batch returns, as it does when a slot migration is repaired.
 void decodeBatch(std::string_view batch, const Identity& last, std::uint64_t count, std::vector<EventView>& events);
+
+/// Keeps only the last of each series of holes with consecutive numbers, so that readers receive one `gap` for it.
+void mergeHoles(std::vector<EventView>& events);
 
 /// Returns an event that makes its readers receive a `gap`.
 [[nodiscard]] EventView holeAt(const Identity& id);

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "transport/redis/batch.h"
+
 namespace sse::redis {
 namespace {
 
@@ -47,6 +49,7 @@ BatchLog::Step stepOf(const OlderEventsWanted& wanted, Result<BatchPage> page, s
   if (page->too_large) return {{}, wanted};
   keepWanted(wanted, page->batch.events);
   if (wanted.last > 0) return countBack(wanted, *page);
+  mergeHoles(page->batch.events);
   return {{.ticket = wanted.ticket,
            .batch = std::move(page->batch),
            .upto = page->range.upto,

@@ -22,15 +22,11 @@ std::vector<EventView> decodeItems(const redisReply& items, const Tag& log, log_
   for (std::size_t i = 0; i + 2 < itemsOf(items).size(); i += 3) {
     const Identity last{log, unsignedAt(items, i)};
     const auto count = unsignedAt(items, i + 1);
-    const auto before = events.size();
     if (count == 0) {
       decodeRecord(textAt(items, i + 2), last, events);
     } else {
       decodeBatch(textAt(items, i + 2), last, count, events);
     }
-    // A reader whose range ends inside a lost batch must receive its hole too.
-    const bool is_lost = events.size() == before + 1 && events.back().kind == EventKind::Hole;
-    if (is_lost) events.back().id.number = std::min(events.back().id.number, range.upto);
   }
   pack::keepBetween(events, range.after, range.upto);
   const auto number = [](const EventView& event) { return event.id.number; };

@@ -6,6 +6,7 @@
 
 #include "sse/pack.h"
 #include "sse/units.h"
+#include "transport/redis/batch.h"
 #include "transport/redis/scripts.h"
 
 namespace sse::redis {
@@ -132,7 +133,7 @@ void Feed::onEntries(const Read& replies, const redisReply& head) {
                  }));
 }
 
-/// A batch whose string is missing becomes a hole.
+/// The events of a batch whose string is missing become holes.
 void Feed::readBatches(const Read& replies) {
   std::vector<std::string> keys;
   for (auto& entry : replies->entries) {
@@ -199,6 +200,7 @@ std::pair<std::size_t, std::size_t> Feed::deliver(const Read& replies) {
   const auto count = events.size();
   message.batch.storage = replies;
   callbacks_.read(message, reached_);
+  if (layout_.hasBatches()) mergeHoles(events);
   if (count > 0 || message.hole) host_.bus().publish(std::move(message));
   callbacks_.delivered(reached_);
   return {count, bytes};

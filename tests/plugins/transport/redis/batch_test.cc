@@ -74,14 +74,27 @@ TEST_CASE("a batch keeps the key of an input, but no ordinary idempotency key") 
   CHECK(decoded(batch, 2).at(1).idempotency == input_key);
 }
 
-TEST_CASE("a truncated batch, or one with a different count, is a hole") {
+TEST_CASE("a truncated batch, or one with a different count, has a hole for each number") {
   const auto batch = encoded(sampleEvents());
   for (std::size_t size = 0; size <= batch.size(); ++size) {
-    const auto read = decoded(std::string_view(batch).substr(0, size), size == batch.size() ? 4 : 5);
+    const std::size_t count = size == batch.size() ? 4 : 5;
+    auto read = decoded(std::string_view(batch).substr(0, size), count);
+    REQUIRE(read.size() == count);
+    mergeHoles(read);
     REQUIRE(read.size() == 1);
     CHECK(read[0].kind == EventKind::Hole);
     CHECK(read[0].id.number == 100);
   }
+}
+
+TEST_CASE("only holes with consecutive numbers are merged") {
+  std::vector<EventView> events;
+  for (const auto number : {1U, 2U, 3U, 4U, 5U, 7U, 8U, 9U}) events.push_back(holeAt({{}, number}));
+  events[0].kind = events[3].kind = events[7].kind = EventKind::Channel;
+  mergeHoles(events);
+  std::vector<std::uint64_t> numbers(events.size());
+  std::ranges::transform(events, numbers.begin(), [](const EventView& event) { return event.id.number; });
+  CHECK(numbers == std::vector<std::uint64_t>{1, 3, 4, 5, 8, 9});
 }
 
 TEST_CASE("an erased record is skipped, and one of an unknown kind is a hole") {
