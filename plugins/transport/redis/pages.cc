@@ -15,44 +15,44 @@ namespace sse::redis {
 namespace {
 
 constexpr const char* kPageSize = "256";
-constexpr std::size_t kMostCounted = 10'000;  ///< events that `?last=N` goes back
-constexpr Duration kMaxSearchTime{15'000};    ///< for `?last=N`; the node has stopped waiting by then
+constexpr std::size_t kMaxLastEvents = 10'000;  ///< events that `?last=N` goes back
+constexpr Duration kMaxSearchTime{15'000};      ///< for `?last=N`; the node has stopped waiting by then
 
 }  // namespace
 
 void Pages::read(const OlderEventsWanted& wanted) {
   const bool is_first =
       wanted.after == 0 && wanted.last == 0 && wanted.channels.size() == 1 && wanted.channels.front() != kEveryChannel;
-  auto& lane = is_first && full_.room == 0 ? small_ : full_;
+  auto& lane = is_first && full_.free_slots == 0 ? small_ : full_;
   lane.waiting.push_back({wanted, host_.loop().now()});
-  lane.waiting.back().wanted.last = std::min(wanted.last, kMostCounted);
-  askWaiting();
+  lane.waiting.back().wanted.last = std::min(wanted.last, kMaxLastEvents);
+  startWaiting();
 }
 
 void Pages::use(std::shared_ptr<Session> session, const Tag& log, BatchLog* batches) {
   session_ = std::move(session);
   batches_ = batches;
   log_ = log;
-  askWaiting();
+  startWaiting();
 }
 
-void Pages::askWaiting() {
+void Pages::startWaiting() {
   for (Lane* lane : {&small_, &full_}) {
-    while (!lane->waiting.empty() && (!session_ || lane->room > 0)) {
+    while (!lane->waiting.empty() && (!session_ || lane->free_slots > 0)) {
       const auto request = std::move(lane->waiting.front());
       lane->waiting.pop_front();
-      ask(*lane, request);
+      start(*lane, request);
     }
   }
 }
 
-void Pages::ask(Lane& lane, const Request& request) {
+void Pages::start(Lane& lane, const Request& request) {
   const auto& wanted = request.wanted;
   if (!session_ || (wanted.last > 0 && host_.loop().now() > request.received + kMaxSearchTime)) {
     host_.bus().publish(OlderEventsRead{.ticket = wanted.ticket, .failed = true});
     return;
   }
-  --lane.room;
+  --lane.free_slots;
   batches_ != nullptr && batches_->serves(wanted) ? readBatches(lane, request) : readEntries(lane, request);
 }
 
@@ -60,7 +60,7 @@ void Pages::readBatches(Lane& lane, const Request& request) {
   const auto on_step = [this, &lane, received = request.received, log = log_,
                         alive = std::weak_ptr(alive_)](BatchLog::Step step) {
     if (alive.expired()) return;
-    ++lane.room;
+    ++lane.free_slots;
     if (!step.remainder) {
       host_.bus().publish(std::move(step.page));
     } else if (log == log_) {
@@ -68,7 +68,7 @@ void Pages::readBatches(Lane& lane, const Request& request) {
     } else {
       host_.bus().publish(OlderEventsRead{.ticket = step.remainder->ticket, .failed = true});
     }
-    askWaiting();
+    startWaiting();
   };
   batches_->read(request.wanted, &lane == &small_, on_step);
 }
@@ -89,13 +89,13 @@ void Pages::readEntries(Lane& lane, const Request& request) {
   words.insert(words.end(), wanted.channels.begin(), wanted.channels.end());
   const auto on_reply = [this, &lane, request, log = log_, alive = std::weak_ptr(alive_)](const Result<Reply>& reply) {
     if (alive.expired()) return;
-    ++lane.room;
+    ++lane.free_slots;
     if (auto rest = reply && log == log_ ? remainderOf(request, **reply) : std::nullopt) {
       full_.waiting.push_back(std::move(*rest));
     } else {
-      answer(request.wanted.ticket, {log, request.wanted.after}, reply);
+      publishPage(request.wanted.ticket, {log, request.wanted.after}, reply);
     }
-    askWaiting();
+    startWaiting();
   };
   session_->call(wanted.last > 0 ? Script::Last : Script::Page, words, on_reply);
 }
@@ -109,7 +109,7 @@ std::optional<Pages::Request> Pages::remainderOf(Request request, const redisRep
   return request;
 }
 
-void Pages::answer(std::uint64_t ticket, const Identity& after, const Result<Reply>& reply) {
+void Pages::publishPage(std::uint64_t ticket, const Identity& after, const Result<Reply>& reply) {
   OlderEventsRead page{.ticket = ticket, .failed = true};
   if (reply && itemsOf(**reply).size() == 3) {
     page.batch = eventsOf(*itemsOf(**reply)[2], *reply, after.origin);

@@ -12,12 +12,12 @@
 
 namespace sse::redis {
 
-/// Reads older events for clients, few pages at a time: Redis does nothing else while it reads one, and publishes must
-/// not wait for thousands of clients that return together. Owned by the plugin, lives on the control thread.
+/// Reads older events for clients, a few pages at a time. Redis does nothing else while it reads a page, and publishes
+/// must not wait for thousands of clients that reconnect together.
 ///
-/// Each new run may ask for its channel's first page, which has only the broadcasts, and two of these a round trip
-/// would be too few. So first pages have a lane of their own, with many under way. Redis sends only small ones there,
-/// and the others are asked for again.
+/// Each new run may request its channel's first page, which usually has only the broadcasts. Two such requests per
+/// round trip would be too few, so first pages have their own lane with many requests in flight. Redis returns only
+/// small pages there, and the others are requested again in the other lane. Owned by the plugin. [control]
 class Pages {
  public:
   explicit Pages(Host& host) : host_(host) {}
@@ -35,24 +35,24 @@ class Pages {
     Clock::time_point received;
   };
   struct Lane {
-    int room = 0;  ///< for more pages under way
+    int free_slots = 0;  ///< for further requests in flight
     std::deque<Request> waiting = {};
   };
 
-  void askWaiting();
-  void ask(Lane& lane, const Request& request);
+  void startWaiting();
+  void start(Lane& lane, const Request& request);
   void readBatches(Lane& lane, const Request& request);
   void readEntries(Lane& lane, const Request& request);
   /// Returns what must be requested next if the page was not small, or if the search for `last` is unfinished.
   static std::optional<Request> remainderOf(Request request, const redisReply& reply);
-  void answer(std::uint64_t ticket, const Identity& after, const Result<Reply>& reply);
+  void publishPage(std::uint64_t ticket, const Identity& after, const Result<Reply>& reply);
 
   Host& host_;
   std::shared_ptr<Session> session_;
   Tag log_{};
   BatchLog* batches_ = nullptr;
-  Lane full_{.room = 2};
-  Lane small_{.room = 64};
+  Lane full_{.free_slots = 2};
+  Lane small_{.free_slots = 64};
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
