@@ -10,14 +10,27 @@ import { until } from '../../harness/wait.mjs';
 const count = 40;
 const large = 'x'.repeat(300_000);
 
+/** Returns how many records a command requests from the stream. */
+function recordsOf([command, ...words]) {
+  if (command !== 'XRANGE') return 0;
+  return words.includes('COUNT') ? Number(words.at(-1)) : 1;
+}
+
+/** Returns 1 if a command copies a large event from or to a batch. The stream entries of batches are small. */
+function batchCopiesOf([command, key, from, to]) {
+  // The feed waits for a later batch, outside of any script.
+  if (!(Number(key?.split(':batch:')[1]) <= count)) return 0;
+  if (command === 'GETRANGE') return Number(to - from > large.length);
+  return Number(command === 'GET' || (command === 'SETRANGE' && from !== '0'));
+}
+
 /**
  * Starts a node whose log has `count` large events in the channel `big`. `mostReads()` returns the highest number of
- * XRANGE records that one script has requested since then. Unlike a duration, that does not depend on the machine.
+ * them that one script has requested since then. Unlike a duration, that does not depend on the machine.
  */
-async function withLargeEvents(stage, redis = {}) {
+async function withLargeEvents(stage, redis) {
   const server = await redisServer(stage, ['--slowlog-max-len', '100000']);
-  // The stream entries of batches are small, so counting them would prove nothing.
-  const config = { history: { max_events: 1 }, redis: { servers: [server.address], batch: false, ...redis } };
+  const config = { history: { max_events: 1 }, redis: { servers: [server.address], ...redis } };
   const [node] = await redisNodes(stage, 1, config);
   for (const number of numbers(1, count)) {
     assert.equal((await call(node, 'POST', '/publish/big', { body: `${number} ${large}`, headers: text })).status, 200);
@@ -28,9 +41,9 @@ async function withLargeEvents(stage, redis = {}) {
     let [most, reads] = [0, 0];
     // A script is logged after the commands that it has run.
     const entries = JSON.parse(await server.cli('--json', 'slowlog', 'get', '-1')).reverse();
-    for (const [, , , [command, ...words]] of entries) {
-      if (command === 'XRANGE') reads += words.includes('COUNT') ? Number(words.at(-1)) : 1;
-      if (command === 'EVALSHA') [most, reads] = [Math.max(most, reads), 0];
+    for (const [, , , words] of entries) {
+      reads += redis.batch ? batchCopiesOf(words) : recordsOf(words);
+      if (words[0] === 'EVALSHA') [most, reads] = [Math.max(most, reads), 0];
     }
     return most;
   };
@@ -52,7 +65,12 @@ const operations = {
   'last=N': readFrom('/subscribe?channel=big&last=30', undefined, count - 29),
   async 'erasing a deleted channel'(_, node, server) {
     assert.equal((await call(node, 'DELETE', '/channel/big')).status, 204);
-    await hasLength(server, 1);
+    if (await node.metric('sse_redis_batches')) {
+      const size = async () => Number(await server.cli('hget', '{sse}:head', 'bytes'));
+      await until('the events are erased', async () => (await size()) < large.length);
+    } else {
+      await hasLength(server, 1);
+    }
   },
   async 'trimming to a lower limit'(stage, _, server) {
     const redis = { servers: [server.address], max_bytes: '1MiB' };
@@ -63,10 +81,19 @@ const operations = {
 
 for (const [name, operation] of Object.entries(operations)) {
   scenario(`${name} reads only a few large events in each script`, async (stage) => {
-    const { server, node, mostReads } = await withLargeEvents(stage);
+    const { server, node, mostReads } = await withLargeEvents(stage, { batch: false });
     await operation(stage, node, server);
     const most = await mostReads();
     assert.ok(most > 0 && most <= 12, `one script has requested ${most} records`);
+  });
+
+  // Trimming deletes batches without reading them.
+  if (name.startsWith('trimming')) continue;
+  scenario(`${name} copies only a few large batches in each script`, async (stage) => {
+    const { server, node, mostReads } = await withLargeEvents(stage, { batch: true, index_span: 16 });
+    await operation(stage, node, server);
+    const most = await mostReads();
+    assert.ok(most > 0 && most <= 5, `one script has copied ${most} batches`);
   });
 }
 
