@@ -103,7 +103,10 @@ void BatchIndex::load(std::uint64_t name) {
     trim(unsignedAt(header, 0));
     const auto size = Directory::encodedSize(textAt(header, 1));
     if (!size) return loaded(name, textAt(header, 1));
-    read_start(*size, [this, name](const redisReply& directory) { loaded(name, textAt(directory, 1)); });
+    read_start(*size, [this, name](const redisReply& directory) {
+      trim(unsignedAt(directory, 0));
+      loaded(name, textAt(directory, 1));
+    });
   });
 }
 

@@ -202,9 +202,10 @@ local function scan()
   local batch
   if backward then batch = batchUpTo(upto) else batch = batchFrom(after + 1) end
   while batch and batch.last > after and batch.first <= upto do
-    local text = redis.call('GET', batch.key) or ''
-    addItem(batch.last, batch.last - batch.first + 1, text)
-    work = work + #text + channelWork
+    local text, count = redis.call('GET', batch.key) or '', batch.last - batch.first + 1
+    addItem(batch.last, count, text)
+    -- The node makes a hole of each event in a missing batch.
+    work = work + math.max(#text, 16 * count) + channelWork
     if work >= allowance then return stopAt(batch.first, batch.last) end
     if backward then batch = batchUpTo(batch.first - 1) else batch = batchFrom(batch.last + 1) end
   end
@@ -279,13 +280,18 @@ if operation == 'read' then
   end
   return reply
 end
+
+-- Accepted events must be indexed at maxmemory too. Redis checks the limit only until a script's first write, and never
+-- for HDEL. With the flag `allow-oom` instead, a server that cannot write would also reject the reads above.
+redis.call('HDEL', head, '')
 if operation == 'drop' then
   dropBlock(ARGV[4])
 elseif tonumber(ARGV[5]) > last or redis.call('EXISTS', log) == 0 then
   return 0
-elseif redis.call('SET', keyOf('block', ARGV[4]), ARGV[6], 'NX') then
-  redis.call('ZADD', blocks, ARGV[5], ARGV[4])
-  bytes = bytes + memoryOf(#ARGV[6])
+else
+  if redis.call('SET', keyOf('block', ARGV[4]), ARGV[6], 'NX') then bytes = bytes + memoryOf(#ARGV[6]) end
+  -- An existing block is missing from the list if that was lost.
+  redis.call('ZADD', blocks, 'NX', ARGV[5], ARGV[4])
 end
 redis.call('HSET', head, 'bytes', digits(bytes))
 return 1

@@ -225,6 +225,7 @@ void MasterResolver::settle() {
   known_ = place_.address;
   left_ = false;
   rest_.clear();
+  if (locator_) locator_->settle();
 }
 
 bool MasterResolver::leave() {

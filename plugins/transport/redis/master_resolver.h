@@ -23,6 +23,8 @@ struct Place {
   /// In a Redis Cluster, the run IDs of servers from which that master lacks no write, separated by spaces. If one of
   /// them had the log before, it has moved without loss.
   std::string predecessors = {};
+  /// In a Redis Cluster, keys of the log may have been lost in a slot migration.
+  bool may_lack_keys = false;
 };
 
 /// Says which server is to be tried next: one of the list, in turn, or the one that the sentinels call the master. A

@@ -26,18 +26,20 @@ namespace sse::redis {
 
 namespace {
 
-constexpr const char* kNewest = "200000";  ///< events that a starting node reads; history.* decides what it keeps
+/// How many events a starting node reads. The `history.*` options decide which of them it keeps.
+constexpr const char* kStartupEvents = "200000";
 /// A number that no log reaches. The log then seems to lack events, and gets a new epoch.
-constexpr const char* kAll = "9007199254740991";
-constexpr const char* kForEver = "9007199254740991";  ///< an age in ms
+constexpr const char* kUnreachedNumber = "9007199254740991";
+constexpr const char* kUnlimitedAge = "9007199254740991";  ///< in ms
 constexpr Duration kPollInterval{1'000};
-constexpr Duration kPause{250};           ///< between two attempts to connect
-constexpr int kPollsPerRefresh = 30;      ///< polls between two requests for the server's settings
-constexpr int kMostSilence = 5;           ///< polls without a reply, after which the connection counts as broken
-constexpr const char* kSign = "10000";    ///< ms between two proofs that the server accepts writes
-constexpr Duration kHealthyAfter{5'000};  ///< without a rejected write
-constexpr Duration kStay{30'000};         ///< at a server without replicas, before the others are tried again
-/// Before a node switches a log to batches, older nodes get this long to reconnect and to be detected.
+constexpr Duration kReconnectDelay{250};
+constexpr int kPollsPerRefresh = 30;              ///< between two requests for the server's settings
+constexpr int kMaxUnansweredPolls = 5;            ///< after which the connection counts as broken
+constexpr const char* kSignIntervalMs = "10000";  ///< between two proofs that the server accepts writes
+constexpr Duration kHealthyAfter{5'000};          ///< without a rejected write
+constexpr Duration kMinTimeAtServer{30'000};      ///< at a server without replicas, before the others are tried again
+/// Before a node switches a log to batches, older nodes get this long to reconnect and to be detected. Detecting them
+/// requires a server that accepts writes.
 constexpr Duration kSwitchDelay{10'000};
 
 }  // namespace
@@ -89,7 +91,7 @@ Result<void> Redis::start() {
   const auto may_contain = [this](std::string_view name) { return !batches_ || batches_->index().mayContain(name); };
   appender_ = std::make_unique<Appender>(
       *host_, *terms_,
-      Appender::Callbacks{.rejected = [this](const Error& error) { refused(error); }, .may_contain = may_contain});
+      Appender::Callbacks{.rejected = [this](const Error& error) { onRejected(error); }, .may_contain = may_contain});
   const auto index = [this](const PeerEvents& events, std::uint64_t upto) {
     if (batches_ && events.hole) batches_->index().trim(events.hole->number);
     if (batches_) batches_->index().add(events.batch.events, upto);
@@ -98,7 +100,7 @@ Result<void> Redis::start() {
                                  Feed::Callbacks{.entry = [this](const auto& entry) { appender_->arrived(entry); },
                                                  .read = index,
                                                  .delivered = [this](auto upto) { appender_->delivered(upto); },
-                                                 .current = [this] { current(); },
+                                                 .current = [this] { onCurrent(); },
                                                  .changed = [this] { poll(); }});
   pages_ = std::make_unique<Pages>(*host_);
   values_ = std::make_unique<ValueHash>(*host_, *terms_);
@@ -142,9 +144,10 @@ void Redis::connect() {
 
 void Redis::connected() {
   following_ = false;
-  writes_ = false;
-  silence_ = polls_in_flight_ = 0;
+  has_written_ = false;
+  unanswered_polls_ = polls_in_flight_ = 0;
   connected_at_ = host_->loop().now();
+  if (session_->mayLackKeys()) gap_after_ = feed_->reached();
   resolver_->settle();
   checkServer();
   tick();
@@ -153,7 +156,8 @@ void Redis::connected() {
 /// Polls the log's status once a second, which also evicts old events.
 void Redis::tick() {
   timer_ = host_->loop().after(kPollInterval, [this] { tick(); });
-  if (silence_ >= kMostSilence) return session_->fail({Code::Timeout, "no response for several seconds"});
+  if (unanswered_polls_ >= kMaxUnansweredPolls)
+    return session_->fail({Code::Timeout, "no response for several seconds"});
   if (++polls_ % kPollsPerRefresh == 0) session_->refresh([this] { checkServer(); });
   checkMaster();
   poll();
@@ -161,52 +165,54 @@ void Redis::tick() {
 
 void Redis::poll() {
   if (!session_) return;
-  ++silence_;
+  ++unanswered_polls_;
   ++polls_in_flight_;
-  const bool returned = returned_ != Tag{};
-  const bool switches = terms_->batches && host_->loop().now() - connected_at_ >= kSwitchDelay;
+  const bool returned = returned_epoch_ != Tag{};
+  const bool switches = terms_->batches && host_->loop().now() - std::max(connected_at_, rejected_at_) >= kSwitchDelay;
   // A log that replaces one without batches may still be in use by older nodes.
   const bool starts_with_batches = terms_->batches && (feed_->log() == Tag{} || feed_->layout().hasBatches());
   const std::string words[] = {std::to_string(kFormat),
-                               std::string(text(returned ? returned_ : feed_->log())),
-                               returned ? kAll : std::to_string(feed_->newest()),
+                               std::string(text(returned ? returned_epoch_ : feed_->log())),
+                               returned ? kUnreachedNumber : std::to_string(feed_->newest()),
                                session_->info().run,
                                newLogTag(),
-                               values_->lags() ? kForEver : std::to_string(terms_->max_age.count()),
+                               values_->lags() ? kUnlimitedAge : std::to_string(terms_->max_age.count()),
                                std::to_string(terms_->max_bytes),
-                               kNewest,
+                               kStartupEvents,
                                session_->info().was_replica ? "1" : "0",
-                               problem_.empty() ? kSign : "0",
+                               problem_.empty() ? kSignIntervalMs : "0",
                                session_->predecessors(),
                                switches ? "1" : "0",
-                               starts_with_batches ? "1" : "0"};
+                               starts_with_batches ? "1" : "0",
+                               gap_after_ ? std::to_string(*gap_after_) : ""};
   const std::vector<std::string_view> views(std::begin(words), std::end(words));
   session_->call(Script::Poll, views, [this, session = std::weak_ptr<Session>(session_)](const Result<Reply>& reply) {
     if (session.expired() || session.lock() != session_) return;
-    silence_ = 0;
+    unanswered_polls_ = 0;
     --polls_in_flight_;
     if (!reply && reply.error().code == Code::Unsupported) setIncompatible(true);
     if (!reply) return session_->fail(reply.error());
-    if (const auto found = LogStatus::of(**reply)) return take(*found);
+    if (const auto found = LogStatus::of(**reply)) return onStatus(*found);
     session_->fail({Code::System, "expected the status of the event log, got a different reply"});
   });
 }
 
-void Redis::take(const LogStatus& found) {
+void Redis::onStatus(const LogStatus& found) {
   report(found);
   // The script reports a full server, but completes its own writes.
   const bool has_written = found.problem.empty() || found.problem.starts_with("OOM");
-  writes_ = writes_ || has_written;
+  has_written_ = has_written_ || has_written;
+  if (has_written) gap_after_.reset();
   if (!found.problem.empty()) {
-    refused(errorOf(found.problem));
+    onRejected(errorOf(found.problem));
     if (!session_) return;
   }
   // Otherwise each tick would start one more chain of polls, and publishes would wait for all of them.
   if (found.more && polls_in_flight_ == 0) poll();
   const bool same = found.tag == feed_->log();
   // A log that returns after another one may lack any of its events.
-  returned_ = left_logs_.contains(found.tag) ? found.tag : Tag{};
-  if (returned_ != Tag{}) return has_written ? poll() : void();
+  returned_epoch_ = former_epochs_.contains(found.tag) ? found.tag : Tag{};
+  if (returned_epoch_ != Tag{}) return has_written ? poll() : void();
   if (!same || !following_) host_->bus().publish(LogRangesSkipped{found.tag, found.skipped});
   if (!same) enter(found);
   if (!same || !following_ || found.layout != feed_->layout()) {
@@ -260,7 +266,7 @@ void Redis::enter(const LogStatus& found) {
   const auto oldest = std::max(found.first, found.lost);
   const auto after = again ? std::max(std::min(feed_->reached(), found.since), oldest) : oldest;
   if (again) {
-    left_logs_.insert(feed_->log());
+    former_epochs_.insert(feed_->log());
     host_->log().write(Level::Warning, "redis-other-log",
                        "the event log has lost events or was replaced, so clients receive a gap",
                        {{"log", std::string(text(found.tag))}, {"before", std::string(text(feed_->log()))}});
@@ -269,7 +275,7 @@ void Redis::enter(const LogStatus& found) {
   feed_->enter(found.tag, after);
 }
 
-void Redis::current() {
+void Redis::onCurrent() {
   host_->bus().publish(LogChanged{LogChanged::State::Current, feed_->log(), feed_->reached()});
   started_ = true;
   setIncompatible(false);
@@ -282,7 +288,7 @@ void Redis::current() {
 }
 
 void Redis::openAppender() {
-  appender_->open(writes_ ? session_ : nullptr, feed_->log(), feed_->layout().hasBatches());
+  appender_->open(has_written_ ? session_ : nullptr, feed_->log(), feed_->layout().hasBatches());
 }
 
 void Redis::setIncompatible(bool incompatible) {
@@ -304,21 +310,21 @@ void Redis::fail(const Error& error) {
   pages_->use(nullptr, {}, nullptr);
   batches_.reset();
   values_->use(nullptr, {});
-  timer_ = host_->loop().after(kPause, [this] { connect(); });
+  timer_ = host_->loop().after(kReconnectDelay, [this] { connect(); });
 }
 
 /// The server has rejected an event, or a write of the poll script.
-void Redis::refused(const Error& error) {
+void Redis::onRejected(const Error& error) {
   const bool lacks_replicas = error.text.starts_with("NOREPLICAS");
   if (!session_) return;
   if (error.code == Code::Unavailable && !lacks_replicas) return session_->fail(error);
   if (error.code == Code::Conflict || error.code == Code::Unsupported) return poll();
-  refused_ = host_->loop().now();
+  rejected_at_ = host_->loop().now();
   warn(error.text);
-  if (!writes_) appender_->close(error.text);
+  if (!has_written_) appender_->close(error.text);
   // Its replicas may follow another master by now. Sentinels are queried continuously anyway.
-  if (!lacks_replicas || refused_ - left_ < kStay || !resolver_->leave()) return;
-  left_ = refused_;
+  if (!lacks_replicas || rejected_at_ - left_server_at_ < kMinTimeAtServer || !resolver_->leave()) return;
+  left_server_at_ = rejected_at_;
   session_->fail(error);
 }
 
@@ -332,7 +338,7 @@ void Redis::warn(const std::string& problem) {
 
 /// Recovery is reported with a delay, because a server at its memory limit accepts an event now and then.
 void Redis::markHealthy() {
-  if (problem_.empty() || host_->loop().now() - refused_ < kHealthyAfter) return;
+  if (problem_.empty() || host_->loop().now() - rejected_at_ < kHealthyAfter) return;
   problem_.clear();
   warnings_.withdraw("redis-away", "");
   host_->bus().publish(LogAvailabilityChanged{true});

@@ -56,13 +56,13 @@ class Redis final : public Transport {
   struct LogStatus {
     Tag tag{};
     std::uint64_t last = 0;            ///< the newest number
-    std::uint64_t lost = 0;            ///< the newest number that was dropped
-    std::uint64_t since = 0;           ///< where the log got this tag
-    std::uint64_t first = 0;           ///< behind it a node begins to read
-    bool more = false;                 ///< there is more to be dropped
+    std::uint64_t lost = 0;            ///< the newest evicted number
+    std::uint64_t since = 0;           ///< the value of `last` when the log received this epoch
+    std::uint64_t first = 0;           ///< a starting node reads the events after this number
+    bool more = false;                 ///< there is more to evict or erase
     std::int64_t bytes = 0;            ///< size of the log
-    std::string problem;               ///< why the server does not write now; empty: it does
-    std::vector<NumberRange> skipped;  ///< after restarts of the server, since the log got this tag
+    std::string problem;               ///< why the server rejects writes, or empty
+    std::vector<NumberRange> skipped;  ///< by restarts of the server during this epoch
     Layout layout;
     bool has_older_node = false;  ///< a version without batches has recently polled the log
     std::int64_t pending_deletions = 0;
@@ -73,18 +73,18 @@ class Redis final : public Transport {
   void connect();
   void connected();
   void poll();
-  void take(const LogStatus& found);
+  void onStatus(const LogStatus& found);
   void report(const LogStatus& found);
   void follow(const LogStatus& found, bool is_new_log);
   void enter(const LogStatus& found);
-  void current();
+  void onCurrent();
   void tick();
   void openAppender();
   void checkServer();
   void checkMaster();
   void setIncompatible(bool incompatible);
   void fail(const Error& error);
-  void refused(const Error& error);
+  void onRejected(const Error& error);
   void warn(const std::string& problem);
   void markHealthy();
 
@@ -105,21 +105,23 @@ class Redis final : public Transport {
   std::unique_ptr<ValueHash> values_;
   std::shared_ptr<Session> session_;
   Registration timer_;
-  std::set<Tag> left_logs_;  ///< that another one has followed
-  Tag returned_{};           ///< one of them that is there again, and needs another name; zeros: none
+  std::set<Tag> former_epochs_;  ///< that the node has followed before
+  Tag returned_epoch_{};         ///< one of them that is back and must be replaced, or zeros
+  /// Set while keys may have been lost and no poll has yet made sure that the log has a hole after this number.
+  std::optional<std::uint64_t> gap_after_;
   int polls_ = 0;
   int polls_in_flight_ = 0;
-  int silence_ = 0;                 ///< polls in a row without an answer
-  bool following_ = false;          ///< feed and appender use the present session
-  bool writes_ = false;             ///< its server has written since it is used, so numbers are not given twice
-  bool started_ = false;            ///< the newest events were here once
+  int unanswered_polls_ = 0;        ///< since the last reply
+  bool following_ = false;          ///< the feed uses the current session
+  bool has_written_ = false;        ///< a poll of this session has written, so no number is issued twice
+  bool started_ = false;            ///< the node has read the newest events at least once
   bool incompatible_ = false;       ///< a newer version has raised the log's format
   bool waits_for_upgrade_ = false;  ///< a warning says that an older node delays the switch to batches
   Clock::time_point connected_at_{};
-  std::string eviction_;         ///< policy that was warned of; empty: none
-  std::string problem_;          ///< why Redis cannot be used, or stores nothing; empty: all is well
-  Clock::time_point refused_{};  ///< when it last stored nothing
-  Clock::time_point left_{};     ///< when a server was last left for want of replicas
+  std::string eviction_;                ///< the maxmemory-policy that a warning names, or empty
+  std::string problem_;                 ///< why Redis is unavailable or rejects writes, or empty
+  Clock::time_point rejected_at_{};     ///< when Redis last rejected a write
+  Clock::time_point left_server_at_{};  ///< when the node last left a server that had too few replicas
 };
 
 }  // namespace sse::redis

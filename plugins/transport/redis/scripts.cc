@@ -223,7 +223,8 @@ return numbers
 /// Arguments: format; the epoch and newest number that the node knows; the server's run ID; an epoch for a new log;
 /// maximum age and size; how many of the newest events a starting node reads; whether the server has been a replica in
 /// this run; after how many ms to sign again although nothing was stored; the run IDs of servers that have handed over
-/// all their writes; whether to switch the log to batches; whether a new log starts with batches.
+/// all their writes; whether to switch the log to batches; whether a new log starts with batches; and a number after
+/// which the log must have a hole, or an empty string.
 ///
 /// Redis::LogStatus describes the result.
 constexpr const char* kPollScript = R"lua(
@@ -259,12 +260,16 @@ if not state.tag or (bytes > 0 and redis.call('EXISTS', log) == 0) then
   if ARGV[13] == '1' then switchToBatches(0) end
 end
 
--- A master signs twice, and sends replicas only one of both. They differ where a replica has taken over; the server
--- itself has to tell if it was filled so late that they do not.
+-- A master signs twice, and sends replicas only one of both. They differ where a replica has taken over. They are
+-- equal if the replica was filled later, so the node also reports whether the server has been a replica.
 local signer, signed_tag, signed_last, signed_at = string.match(state.signed or '', '^(%S*) (%S*) (%d+) (%d+)$')
 local took_over = signer and (state.own ~= state.signed or (signer ~= run and ARGV[9] == '1'))
 -- In a Redis Cluster, the node lists the servers that have handed over all their writes. That counts as a restart.
 if took_over and signer ~= run and string.find(ARGV[11] or '', signer, 1, true) then took_over = false end
+-- Keys that a migration may have lost count as a failover. Each node reports them, and the first one adds the hole.
+if tonumber(ARGV[14] or '') and state.tag == tag then
+  took_over = took_over or tonumber(string.match(skipped, '%-(%d+) ') or -1) < tonumber(ARGV[14])
+end
 local function sign()
   local text = string.format('%s %s %d %d', run, state.tag, last, now())
   pcall(redis.set_repl, redis.REPL_AOF)  -- other servers may not offer it
@@ -314,7 +319,8 @@ try(function()
 end)
 
 -- Older versions do not announce themselves, but each of their polls rewrites `oldest` unless it has their own
--- spelling. This script writes it with a leading zero, so a missing zero shows that an older node is running.
+-- spelling. This script writes it with a leading zero, so a missing zero shows that an older node is running. They
+-- cannot do that while Redis rejects writes, so the switch waits then too.
 local has_older_node = false
 try(function()
   if boundary then return end
@@ -323,7 +329,8 @@ try(function()
     change('older_node', digits(state.older_node))
   end
   has_older_node = math.abs(now() - (state.older_node or 0)) < 10000
-  if ARGV[12] == '1' and not has_older_node then switchToBatches(last > 0 and now() + keyLifetime or 0) end
+  if ARGV[12] ~= '1' or has_older_node or problem ~= '' then return end
+  switchToBatches(last > 0 and now() + keyLifetime or 0)
 end)
 
 local oldest_time
@@ -379,8 +386,8 @@ std::string textOf(Script script) {
     case Script::Last: return common + kListScript + kLastScript;
     case Script::AppendBatch: return common + kEvictionScript + kBatchScript + kAppendBatchScript;
     case Script::Read: return common + kBatchScript + kReadScript;
-    // The index of accepted events must be stored at maxmemory too, and erasing is how a full server gets room.
-    case Script::Index: return kAllowOom + common + kEvictionScript + kBatchScript + kIndexScript;
+    case Script::Index: return common + kEvictionScript + kBatchScript + kIndexScript;
+    // Erasing is how a full server gets room.
     case Script::Erase: return kAllowOom + common + kBatchScript + kEraseScript;
     case Script::Save: break;
   }

@@ -51,7 +51,7 @@ ServerInfo ServerInfo::of(std::string_view text) {
 
 Result<void> ServerInfo::isFit() const {
   if (mode == "sentinel")
-    return Error{Code::Unsupported, "expected a server, got a sentinel; name it in redis.sentinels"};
+    return Error{Code::Unsupported, "expected a server, got a sentinel; list it in redis.sentinels"};
   if (majorOf(version) < kOldest)
     return Error{Code::Unsupported, "expected Redis " + std::to_string(kOldest) + " or newer, got " + version};
   if (loading) return Error{Code::Unavailable, "it is loading its data"};
@@ -90,7 +90,7 @@ Session::Session(Host& host, const Terms& terms, Place place, Events events)
 }
 
 void Session::open() {
-  timer_ = host_.loop().after(kToConnect, [this] { fail({Code::Timeout, "no answer in time"}); });
+  timer_ = host_.loop().after(kToConnect, [this] { fail({Code::Timeout, "no response in time"}); });
   commands_->open();
   logIn(*commands_, terms_, [this](const ServerInfo& info) {
     info_ = info;

@@ -92,6 +92,8 @@ class Session {
 
   [[nodiscard]] const ServerInfo& info() const { return info_; }
   [[nodiscard]] const Endpoint& endpoint() const { return place_.endpoint; }
+  /// See Place::may_lack_keys.
+  [[nodiscard]] bool mayLackKeys() const { return place_.may_lack_keys; }
   /// See Place::predecessors.
   [[nodiscard]] const std::string& predecessors() const { return place_.predecessors; }
   /// Whether it has ended because a configured server turned out to be a member of a Redis Cluster.

@@ -15,6 +15,10 @@ constexpr const char* kRepairAdvice = "; if a migration was interrupted, complet
 const Result<Reply>& guardReply(const ServerQuery::Response& response) { return response.replies[0]; }
 const Result<Reply>& keyCountReply(const ServerQuery::Response& response) { return response.replies[1]; }
 
+bool isMigrating(const ServerQuery::Response& response) {
+  return !guardReply(response) && guardReply(response).error().text.starts_with("ASK ");
+}
+
 Error withServerName(const ServerQuery::Response& response, const Error& error) {
   const auto* const advice = error.code == Code::PermissionDenied
                                  ? "; in a Redis Cluster, redis.user also needs +cluster|shards and "
@@ -120,32 +124,45 @@ void SlotLocator::continueSurvey() {
   for (; !pending_.empty() && running_ < kMaxParallelQueries; pending_.pop_front()) {
     ++running_;
     query(pending_.front(), {{"EXISTS", terms_.guard}, {"CLUSTER", "COUNTKEYSINSLOT", slot_}},
-          [this, shard = pending_.front().shard](const Result<Response>& response) {
+          [this, member = pending_.front()](const Result<Response>& response) {
             --running_;
-            reports_.push_back({shard, response});
+            reports_.push_back({member, response});
             continueSurvey();
           });
   }
   if (running_ == 0) std::exchange(survey_done_, nullptr)();
 }
 
+/// A master that does not respond keeps the run ID that it had before.
+void SlotLocator::rememberMasters() {
+  auto known = std::exchange(earlier_masters_, {});
+  for (const auto& [member, response] : reports_) {
+    earlier_masters_[member.id] = response ? response->info.run : known[member.id];
+  }
+}
+
 void SlotLocator::chooseMaster() {
+  if (std::exchange(is_first_survey_, false)) rememberMasters();
+  for (const auto& [member, response] : reports_)
+    saw_migration_ = saw_migration_ || (response && isMigrating(*response));
   const auto found = std::ranges::find_if(
       reports_, [](const Report& report) { return report.response && guardReply(*report.response); });
   if (found == reports_.end()) return finish(whyNoMaster());
   const auto master = *found->response;
   if (const auto error = findStrayKeys(master)) return finish(*error);
+  found_ = {found->member.id, master.info.run};
   // After a failover, the former master is among the replicas.
-  survey([shard = found->shard](const ClusterMember& member) { return member.shard == shard && !member.is_master; },
-         [this, master] { finish(placeOf(master)); });
+  survey(
+      [shard = found->member.shard](const ClusterMember& member) { return member.shard == shard && !member.is_master; },
+      [this, master] { finish(placeOf(master)); });
 }
 
 Error SlotLocator::whyNoMaster() const {
   // Sorted, so that the message does not change with the order of the responses.
   std::vector<std::string> reasons;
-  for (const auto& [shard, response] : reports_) {
+  for (const auto& [member, response] : reports_) {
     const auto& error = response ? guardReply(*response).error() : response.error();
-    if (error.text.starts_with("ASK ")) {
+    if (response && isMigrating(*response)) {
       return {Code::Unavailable,
               "hash slot " + slot_ + " is being migrated from " + response->place.endpoint.text() + kRepairAdvice};
     }
@@ -157,7 +174,7 @@ Error SlotLocator::whyNoMaster() const {
 }
 
 std::optional<Error> SlotLocator::findStrayKeys(const Response& master) const {
-  for (const auto& [shard, response] : reports_) {
+  for (const auto& [member, response] : reports_) {
     if (!response) continue;
     const auto& count = keyCountReply(*response);
     if (!count && count.error().code == Code::PermissionDenied) return withServerName(*response, count.error());
@@ -169,14 +186,46 @@ std::optional<Error> SlotLocator::findStrayKeys(const Response& master) const {
   return std::nullopt;
 }
 
+/// Whether the server that the node has used before has passed the whole log to `master`.
+bool SlotLocator::isCompleteHandover(const Response& master) const {
+  const auto* const previous = responseOf(used_.run);
+  if (previous == nullptr || !hasAllWritesOf(master.info, *previous)) return false;
+  const bool has_migrated = previous->info.role == "master";
+  const auto target = earlier_masters_.find(found_.id);
+  return !has_migrated || (target != earlier_masters_.end() && target->second == found_.run);
+}
+
+/// A cancelled migration does not show which master was its target.
+bool SlotLocator::hasLostAMaster() const {
+  return std::ranges::any_of(earlier_masters_,
+                             [this](const auto& master) { return responseOf(master.second) == nullptr; });
+}
+
+const SlotLocator::Response* SlotLocator::responseOf(const std::string& run) const {
+  for (const auto& [member, response] : reports_) {
+    if (response && response->info.run == run) return &*response;
+  }
+  return nullptr;
+}
+
 Place SlotLocator::placeOf(const Response& master) const {
   auto place = master.place;
   place.cluster_run = master.info.run;
-  for (const auto& [shard, response] : reports_) {
+  const bool has_moved = !used_.id.empty() && used_.id != found_.id;
+  const bool is_incomplete = has_moved && !isCompleteHandover(master);
+  place.may_lack_keys = saw_migration_ && (has_moved ? is_incomplete : hasLostAMaster());
+  if (is_incomplete) return place;
+  for (const auto& [member, response] : reports_) {
     if (!response || response->info.run == master.info.run) continue;
     if (hasAllWritesOf(master.info, *response)) place.predecessors += response->info.run + " ";
   }
   return place;
+}
+
+void SlotLocator::settle() {
+  used_ = found_;
+  is_first_survey_ = true;
+  saw_migration_ = false;
 }
 
 void SlotLocator::finish(const Result<Place>& result) {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +23,9 @@ namespace sse::redis {
 /// returned only if it serves the slot and no other master has keys in it. Otherwise a script could mistake a key on
 /// another shard for a missing one: Redis forgets an unfinished migration if it is cancelled or its source fails over.
 ///
+/// The target of a migration replicates its new keys asynchronously. If it stops or is replaced before the node has
+/// connected again, keys may be lost. The result then has Place::may_lack_keys.
+///
 /// Owned by the MasterResolver. [control]
 class SlotLocator {
  public:
@@ -32,13 +36,19 @@ class SlotLocator {
 
   /// Calls `done` once, after it has returned. Only one search may run at a time.
   void find(MasterResolver::Done done);
+  /// The node has connected to the master that was found.
+  void settle();
   /// False if the last search has reached a configured server that is not in cluster mode.
   [[nodiscard]] bool isCluster() const { return is_cluster_; }
 
  private:
   using Response = ServerQuery::Response;
+  struct Process {
+    std::string id;   ///< the node ID, which survives a restart
+    std::string run;  ///< the run ID, which does not
+  };
   struct Report {
-    std::size_t shard = 0;
+    ClusterMember member;
     Result<Response> response;
   };
 
@@ -47,9 +57,13 @@ class SlotLocator {
   [[nodiscard]] Result<void> useTopology(const Response& response);
   void survey(const std::function<bool(const ClusterMember&)>& is_wanted, std::function<void()> done);
   void continueSurvey();
+  void rememberMasters();
   void chooseMaster();
   [[nodiscard]] Error whyNoMaster() const;
   [[nodiscard]] std::optional<Error> findStrayKeys(const Response& master) const;
+  [[nodiscard]] bool isCompleteHandover(const Response& master) const;
+  [[nodiscard]] bool hasLostAMaster() const;
+  [[nodiscard]] const Response* responseOf(const std::string& run) const;
   [[nodiscard]] Place placeOf(const Response& master) const;
   void finish(const Result<Place>& result);
 
@@ -60,6 +74,12 @@ class SlotLocator {
   bool is_cluster_ = true;
   std::vector<ClusterMember> members_;  ///< from the last topology
   std::size_t first_source_ = 0;        ///< advances after a failed search, because a server's view may be outdated
+  /// The run IDs of the masters when the node lost its connection, by their node IDs.
+  std::map<std::string, std::string> earlier_masters_;
+  bool is_first_survey_ = true;  ///< since the node was last connected
+  bool saw_migration_ = false;   ///< of the log's slot, since the node was last connected
+  Process used_;                 ///< the master to which the node was last connected
+  Process found_;                ///< the master that the last search has chosen
 
   // The state of the current search.
   MasterResolver::Done done_;

@@ -10,7 +10,7 @@ import { released } from '../../harness/released.mjs';
 import { Put } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { stopsWarning, warns } from '../../harness/told.mjs';
-import { until } from '../../harness/wait.mjs';
+import { pause, until } from '../../harness/wait.mjs';
 
 /** Starts a server, and nodes that read all history from its batches. */
 async function start(stage, redis = {}, count = 1) {
@@ -170,6 +170,43 @@ scenario('a missing or damaged batch is a gap', async (stage) => {
   await check();
 });
 
+scenario('a batch that was missing while its block was built is not skipped after it has returned', async (stage) => {
+  const { server, node } = await start(stage);
+  await publishLines(node, linesOf('c', ['1']));
+  await publishLines(node, [...linesOf('c', ['2', '3']), ...linesOf('other', ['x'])]);
+  await publishLines(node, [...linesOf('c', ['4']), ...linesOf('other', numbers(1, 11))]);
+  const block = await until('a block is stored', async () => (await keysOf(server, 'block'))[0]);
+  const batch = (await keysOf(server, 'batch'))[1];
+  // A cancelled slot migration leaves keys on another server, until it is repaired.
+  await server.cli('rename', batch, 'stranded');
+  await server.cli('del', block);
+  await node.restart();
+  await until('the block is rebuilt', () => node.metric('sse_log_index_blocks'));
+  assert.deepEqual(await readUpTo(stage, node, 'channel=c', '4'), ['1', 'gap', '4']);
+  await server.cli('rename', 'stranded', batch);
+  await node.restart();
+  assert.deepEqual(await readUpTo(stage, node, 'channel=c', '4'), numbers(1, 4));
+});
+
+scenario('blocks are listed again if their list was lost, so that they are evicted later', async (stage) => {
+  const { server, node } = await start(stage);
+  await publishLines(node, linesOf('c', numbers(1, 32)));
+  const list = await until('a block is stored', async () => (await keysOf(server, 'blocks'))[0]);
+  await node.stop();
+  await server.cli('del', list);
+  await server.cli('hset', '{sse}:head', 'last', '300000'); // A starting node reads only the newest 200,000 numbers.
+  await node.start();
+  await until('the first block is listed', () => server.cli('zscore', list, '0'));
+});
+
+scenario('history can be read through the index while Redis rejects writes', async (stage) => {
+  const { server, node } = await start(stage);
+  await publishLines(node, linesOf('c', numbers(1, 40)));
+  await until('the blocks are stored', async () => (await node.metric('sse_log_index_blocks')) === 2);
+  await server.cli('config', 'set', 'min-replicas-to-write', '1');
+  assert.deepEqual(await readUpTo(stage, node, 'channel=c', '40'), numbers(1, 40));
+});
+
 scenario('batches, blocks and keys stay within the size limit, and evicted events are a gap', async (stage) => {
   const { server, node } = await start(stage, { max_bytes: '1MiB', index_span: 64 });
   const line = (i) => ({ channel: `c${i % 50}`, text: 'x'.repeat(400) });
@@ -247,6 +284,20 @@ scenario(
     await all.finish();
     assertWhole(all);
     assert.match(await server.cli('xrevrange', '{sse}:log', '+', '-', 'count', '1'), /^batch$/m);
+  },
+  { seconds: 90 },
+);
+
+scenario(
+  'the switch waits while Redis is full, because older nodes cannot be detected then',
+  async (stage) => {
+    const { server, node } = await start(stage, { batch: false });
+    await server.cli('config', 'set', 'maxmemory', '1');
+    await redisNodes(stage, 1, { redis: { servers: [server.address], batch: true } });
+    await pause(12_000); // A node would switch after ten seconds.
+    assert.equal(await head(server, 'format'), 1);
+    await server.cli('config', 'set', 'maxmemory', '0');
+    await switchedToBatches([node]);
   },
   { seconds: 90 },
 );

@@ -127,6 +127,52 @@ for (const [name, [reason, interrupt, gaps]] of Object.entries(interruptions)) {
   );
 }
 
+/** Promotes `replica`, and waits until `witness` knows that. */
+async function takeOver(replica, witness) {
+  await replica.cli('CLUSTER', 'FAILOVER', 'TAKEOVER');
+  const isMaster = new RegExp(`^${replica.id} \\S+ master`, 'm');
+  await until('the takeover is known', async () => isMaster.test(await witness.cli('CLUSTER', 'NODES')), 60_000);
+}
+
+/** Each ends a migration whose target has one key that its replica lacks, in a way that loses the key. */
+const targetFailures = {
+  async 'dies and is replaced'(migration, replica) {
+    await migration.target.kill();
+    await takeOver(replica, migration.source);
+    migration.target = replica;
+    await migration.repair();
+  },
+  async 'dies, and the migration is cancelled'({ slot, source, target }, replica) {
+    await target.kill();
+    await takeOver(replica, source);
+    assert.equal(await source.cli('CLUSTER', 'SETSLOT', slot, 'STABLE'), 'OK');
+  },
+  async 'restarts without its data'(migration) {
+    await migration.target.kill();
+    await migration.target.start();
+    await migration.repair();
+  },
+};
+
+for (const [name, fail] of Object.entries(targetFailures)) {
+  scenario(
+    `readers receive a gap if the target of a migration ${name}`,
+    async (stage) => {
+      const cluster = await RedisCluster.start(stage);
+      const load = await startLoad(stage, cluster, { batch: false });
+      const migration = await cluster.beginMigration();
+      await allLog(load.nodes, /is being migrated/);
+      const replica = await cluster.replicaOf(migration.target);
+      await replica.cli('CONFIG', 'SET', 'masteruser', 'nobody', 'masterauth', 'wrong');
+      await migration.target.cli('CLIENT', 'KILL', 'TYPE', 'replica');
+      assert.equal(await migration.moveKeys((key) => key.endsWith(':c:keyed')), 1);
+      await fail(migration, replica);
+      await assertOneGap(load);
+    },
+    slow,
+  );
+}
+
 /** What the cluster announces, the names in its certificate, and the configured host. */
 const announcements = {
   'host names': [{ 'cluster-preferred-endpoint-type': 'hostname' }, 'DNS:localhost', 'localhost'],
