@@ -240,7 +240,7 @@ bool EventFile::trim(std::size_t bytes, std::size_t max_events) {
   lost_ = std::max(lost_, trimmed.upto);
   const auto used = eraser.used();
   headroom_ = std::min(limit - std::min(limit, used), kMaxSlack);
-  // Each commit adds whole pages to the WAL, however small its events are, so the headroom does not limit the WAL.
+  // Rows of `also` and keys of inputs can change many more pages than estimated, so the whole WAL must have room.
   if (!hasRoom(headroom_, used) || volume_.free() < kWalPages * kPageBytes + 4 * kMaxSlack) headroom_ = 0;
   return trimmed.more;
 }
@@ -258,7 +258,8 @@ void EventFile::requireRoom(std::size_t bytes) {
 
 /// Measuring the database and its volume costs as much as storing dozens of events, so most writes skip it.
 void EventFile::reserve(std::size_t bytes, std::size_t events) {
-  const auto worst_case = 2 * bytes;  // a row may leave almost half of its page empty
+  // A row may leave almost half of its page empty, and even the smallest commit adds whole pages to the WAL.
+  const auto worst_case = 2 * bytes + 2 * kPageBytes;
   if (worst_case >= headroom_) {
     trim(bytes, kTrimmedPerStep + 2 * events + bytes / 256);
     if (bytes > 0) requireRoom(bytes);

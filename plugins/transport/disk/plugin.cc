@@ -54,7 +54,7 @@ Result<OlderEventsRead> readOlder(EventReader& file, const OlderEventsWanted& wa
 
 /// Stores the events of one node in a file. A publish is written to the file, appended to the node's journal, and then
 /// acknowledged. Publishes that arrive during a write form the next *group*, which shares one transaction and one sync.
-/// Lives on the control thread. Only workers access the file, with at most one call that writes and one that reads.
+/// Lives on the control thread. Only workers access the file, with at most one call at a time on each connection.
 class Disk final : public Transport {
  public:
   Result<void> configure(Host& host, std::string_view settings_json) override {
@@ -134,6 +134,12 @@ class Disk final : public Transport {
   using Group = std::vector<EventsOffered>;
   static constexpr std::size_t kUnlimited = SIZE_MAX;
 
+  struct Connections {
+    File writer;
+    Reader reader;
+    Reader loader;  ///< fills the journal, which already requests older events through `reader` meanwhile
+  };
+
   /// Runs `work` on a worker, and then calls `done` here with what it returned, unless the plugin has stopped.
   template <typename Work, typename Done>
   void onWorker(Work work, Done done) {
@@ -157,22 +163,24 @@ class Disk final : public Transport {
   }
 
   void open() {
-    using Files = std::pair<File, Reader>;
     onWorker(
-        [terms = terms_]() -> Result<Files> {
+        [terms = terms_]() -> Result<Connections> {
           auto writer = EventFile::open(terms);
           if (!writer) return writer.error();
           auto reader = EventReader::open(terms.path, (*writer)->tag(), (*writer)->index());
           if (!reader) return reader.error();
-          return Files{*writer, *reader};
+          auto loader = EventReader::open(terms.path, (*writer)->tag(), (*writer)->index());
+          if (!loader) return loader.error();
+          return Connections{*writer, *reader, *loader};
         },
-        [this](Result<Files> files) {
-          if (!files) return fail(files.error());
-          opened(files->first, files->second);
+        [this](const Result<Connections>& connections) {
+          if (!connections) return fail(connections.error());
+          opened(*connections);
         });
   }
 
-  void opened(const File& file, const Reader& reader) {
+  void opened(const Connections& connections) {
+    const auto& [file, reader, loader] = connections;
     setFile(file, reader);
     reporter_->report(file->takeStatus());
     file->keeps_old = copy_lags_;
@@ -181,18 +189,18 @@ class Disk final : public Transport {
       delivered_ = {file->tag(), std::max(file->lost(), oldest)};
       host_->bus().publish(LogChanged{LogChanged::State::Entered, file->tag(), delivered_.number});
     }
-    fill(delivered_.number);
+    fill(loader, delivered_.number);
   }
 
   /// Loads the stored events into the journal, one page at a time.
-  void fill(std::uint64_t after) {
-    onWorker([file = reader_, after] { return file->read(after, kStartupPage); },
-             [this, after](Result<Page> page) {
+  void fill(const Reader& loader, std::uint64_t after) {
+    onWorker([loader, after] { return loader->read(after, kStartupPage); },
+             [this, loader, after](Result<Page> page) {
                if (!page) return fail(page.error());
                const auto upto = page->upto;
                if (upto == after) return filled();
                deliver(std::move(page->batch));
-               fill(upto);
+               fill(loader, upto);
              });
   }
 

@@ -59,6 +59,7 @@ scenario('if other files fill the volume, no event is deleted, and the reason is
 scenario('small publishes do not let the write-ahead log use the last free space', async (stage) => {
   const path = smallDisk(stage, '64m');
   const node = await diskNode(stage, { disk: { path } });
+  await publish(node, '/publish/c', { data: 1 });
   leaveFree(path, 1_300_000);
   for (let i = 0; i < 400; i += 1) assert.equal((await post(node, i)).status, 200, `event ${i}`);
   assert.equal((await call(node, 'DELETE', '/channel/c')).status, 204);
