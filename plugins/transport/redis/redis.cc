@@ -81,12 +81,13 @@ Result<void> Redis::configure(Host& host, std::string_view settings_json) {
 }
 
 Result<void> Redis::start() {
-  up_ = &host_->metrics().gauge("sse_redis_up", "1 while Redis is available.");
-  bytes_ = &host_->metrics().gauge("sse_redis_log_bytes", "Approximate memory used by the event log in Redis.");
-  oldest_age_ = &host_->metrics().gauge("sse_redis_oldest_event_age_seconds", "Age of the oldest event in Redis.");
-  has_batches_ = &host_->metrics().gauge("sse_redis_batches", "1 if the event log stores batches.");
-  pending_deletions_ = &host_->metrics().gauge("sse_redis_pending_deletions",
-                                               "Deleted channels whose events are still to be erased from batches.");
+  gauges_.up = &host_->metrics().gauge("sse_redis_up", "1 while Redis is available.");
+  gauges_.bytes = &host_->metrics().gauge("sse_redis_log_bytes", "Approximate memory used by the event log in Redis.");
+  gauges_.oldest_age =
+      &host_->metrics().gauge("sse_redis_oldest_event_age_seconds", "Age of the oldest event in Redis.");
+  gauges_.has_batches = &host_->metrics().gauge("sse_redis_batches", "1 if the event log stores batches.");
+  gauges_.pending_deletions = &host_->metrics().gauge(
+      "sse_redis_pending_deletions", "Deleted channels whose events are still to be erased from batches.");
   resolver_ = std::make_unique<MasterResolver>(*host_, *terms_);
   const auto may_contain = [this](std::string_view name) { return !batches_ || batches_->index().mayContain(name); };
   appender_ = std::make_unique<Appender>(
@@ -225,10 +226,10 @@ void Redis::onStatus(const LogStatus& found) {
 }
 
 void Redis::report(const LogStatus& found) {
-  bytes_->set(found.bytes);
-  oldest_age_->set(std::chrono::duration_cast<std::chrono::seconds>(found.oldest_age).count());
-  has_batches_->set(found.layout.hasBatches() ? 1 : 0);
-  pending_deletions_->set(found.pending_deletions);
+  gauges_.bytes->set(found.bytes);
+  gauges_.oldest_age->set(std::chrono::duration_cast<std::chrono::seconds>(found.oldest_age).count());
+  gauges_.has_batches->set(found.layout.hasBatches() ? 1 : 0);
+  gauges_.pending_deletions->set(found.pending_deletions);
   host_->bus().publish(LogEventsEvicted{{found.tag, found.lost}});
 
   // Right after an upgrade, the last older node may just have stopped.
@@ -279,7 +280,7 @@ void Redis::onCurrent() {
   host_->bus().publish(LogChanged{LogChanged::State::Current, feed_->log(), feed_->reached()});
   started_ = true;
   setIncompatible(false);
-  up_->set(1);
+  gauges_.up->set(1);
   markHealthy();
   appender_->rejectLost();
   openAppender();
@@ -305,7 +306,7 @@ void Redis::fail(const Error& error) {
     return connect();
   }
   warn(error.text);
-  up_->set(0);
+  gauges_.up->set(0);
   appender_->close(error.text);
   pages_->use(nullptr, {}, nullptr);
   batches_.reset();

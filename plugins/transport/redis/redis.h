@@ -69,6 +69,13 @@ class Redis final : public Transport {
     Duration oldest_age{};
     static std::optional<LogStatus> of(const redisReply& reply);
   };
+  struct Gauges {
+    Gauge* up = nullptr;
+    Gauge* bytes = nullptr;
+    Gauge* oldest_age = nullptr;
+    Gauge* has_batches = nullptr;
+    Gauge* pending_deletions = nullptr;
+  };
 
   void connect();
   void connected();
@@ -90,11 +97,7 @@ class Redis final : public Transport {
 
   Host* host_ = nullptr;
   std::optional<Terms> terms_;
-  Gauge* up_ = nullptr;
-  Gauge* bytes_ = nullptr;
-  Gauge* oldest_age_ = nullptr;
-  Gauge* has_batches_ = nullptr;
-  Gauge* pending_deletions_ = nullptr;
+  Gauges gauges_;
   std::vector<Registration> subscriptions_;
   StandingWarnings warnings_;
   std::unique_ptr<MasterResolver> resolver_;
