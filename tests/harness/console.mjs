@@ -69,10 +69,16 @@ export class ConsolePage {
     await this.page.type(selector, text);
   }
 
+  /** Activates a button with the keyboard. A click can miss when a live table above it changes its height. */
+  async press(selector) {
+    await this.page.focus(selector);
+    await this.page.keyboard.press('Enter');
+  }
+
   async follow(channel, from = '') {
     await this.put('#live-channel', channel);
     await this.page.select('#live-from', from);
-    await this.page.click('#live-start');
+    await this.press('#live-start');
     await this.says('#live-state', /^open$/);
   }
 
@@ -81,7 +87,7 @@ export class ConsolePage {
     await this.put('#publish-event', event);
     await this.put('#publish-data', data);
     await this.page.select('#publish-type', type);
-    await this.page.click('#publish-form button');
+    await this.press('#publish-form button');
   }
 
   /** Data of the live view, oldest first. */

@@ -85,7 +85,7 @@ scenario(
     await writing.publish('news', 'x', { event: 'gap' });
     await writing.says('#publish-answer', /^event: gap and token-expiring are reserved$/);
     await reading.page.bringToFront();
-    await reading.page.click('#live-stop');
+    await reading.press('#live-stop');
     await reading.says('#live-state', /^stopped$/);
     await until('the stream ended', async () => (await a.status()).totals.subscribers === 0, slow);
   },
@@ -185,7 +185,7 @@ scenario(
     await shown.publish('news', 'by TLS');
     await until('the event', async () => (await shown.datas()).join() === 'by TLS', slow);
     assert.equal(await secure.metric('sse_server_http2_connections'), 1);
-    await shown.page.click('#live-stop');
+    await shown.press('#live-stop');
     await until('the stream ended', async () => (await secure.metric('sse_stream_subscribers')) === 0, slow);
     shown.clean();
   },
@@ -309,7 +309,7 @@ scenario(
     await publish(node, '/publish/news', { data: 1 });
     await until('the event', async () => (await shown.datas()).join() === '1', slow);
     await shown.put('#live-channel', 'other');
-    await shown.page.click('#live-start');
+    await shown.press('#live-start');
     await shown.says('#live-state', /^rejected: ./);
     assert.equal(await shown.page.$eval('#live-stop', (button) => button.disabled), true);
     await shown.publish('news', 'x');

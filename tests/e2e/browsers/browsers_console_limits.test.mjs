@@ -138,7 +138,7 @@ scenario(
     await publish(node, '/publish/news', { data: 'before' });
     const shown = await ConsolePage.open(stage, node);
     await shown.says('#live-state', /^open$/);
-    await shown.page.click('#publish-form button');
+    await shown.press('#publish-form button');
     await until('both events', async () => (await shown.datas()).join() === '"before",hello', slow);
     shown.clean();
   },
@@ -179,7 +179,7 @@ scenario(
     await publish(node, '/publish/news', { data: 2 });
     await hide(shown, false);
     await until('what was missed', async () => (await shown.datas()).join() === '1,2', slow);
-    await shown.page.click('#live-stop');
+    await shown.press('#live-stop');
     await shown.says('#live-state', /^stopped$/);
     for (const hidden of [true, false]) await hide(shown, hidden);
     await shown.says('#live-state', /^stopped$/);

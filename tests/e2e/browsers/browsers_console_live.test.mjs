@@ -102,7 +102,7 @@ scenario(
       until(`${wanted}`, async () => (await shown.datas()).join() === wanted.map((data) => `"${data}"`).join(), slow);
     await shown.follow('news/*', 'last=20');
     await datas('a channel of that name', 'fits');
-    await shown.page.click('#live-start');
+    await shown.press('#live-start');
     await datas('a channel of that name', 'fits');
     await shown.says('#here', /^Showing all channels that match this pattern\.$/);
     assert.equal((await shown.texts('#log time')).length, 2);

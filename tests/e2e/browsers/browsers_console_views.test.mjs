@@ -29,11 +29,11 @@ async function events(node, shown) {
   await shown.says('#log strong', /^news\/eu$/);
   await shown.page.click('#log pre');
   await shown.says('#log pre', /^\{\n {2}"n": 12345678901234567890\n\}$/);
-  await shown.page.click('#live-pause');
+  await shown.press('#live-pause');
   await publish(node, '/publish/news/us', { data: markup });
   await shown.says('#live-count', /^paused · 2/);
   assert.equal((await shown.datas()).length, 1);
-  await shown.page.click('#live-pause');
+  await shown.press('#live-pause');
   await checkLayout(shown, 'events');
   await shown.put('#live-filter', 'IMG');
   assert.deepEqual(await shown.texts('#log li:not([hidden]) strong'), ['news/us']);
@@ -128,9 +128,9 @@ inConsole('a run grows at its end, so what is selected in it stays', async (node
 inConsole('a run is said to grow only while it is followed', async (node, shown, stage) => {
   new Put(stage, node, '/publish/news', { 'content-type': 'text/plain' }).request.write('Hello');
   await shown.says('#run', /^Hellostreaming$/);
-  await shown.page.click('#live-stop');
+  await shown.press('#live-stop');
   await shown.says('#run', /^Hellonot subscribed$/);
-  await shown.page.click('#live-start');
+  await shown.press('#live-start');
   await shown.says('#run', /^Hellostreaming$/);
 });
 
@@ -138,12 +138,12 @@ inConsole('the filter does not end the pause of a table', async (node, shown) =>
   await publishNumbers(node, 2, (n) => `price/${n}`);
   await shown.follow('price/*');
   await shown.says('#live-count', /^2 of 2 values$/);
-  await shown.page.click('#live-pause');
+  await shown.press('#live-pause');
   await publish(node, '/publish/price/1', { data: 7 });
   await shown.page.waitForFunction('valuesView.all.get("price/1").data === "7"');
   await shown.put('#live-filter', '/1');
   assert.deepEqual(await shown.texts('#values tr:not([hidden]) pre'), ['1']);
-  await shown.page.click('#live-pause');
+  await shown.press('#live-pause');
   await shown.says('#values pre', /^7$/);
 });
 
