@@ -14,7 +14,6 @@ export const features = {
   runs: { option: 'grow.max_bytes' },
   values: { option: 'latest.budget' },
   'nats-packs': { option: 'nats.pack', plugin: 'transport-nats' },
-  'redis-batches': { option: 'redis.batch', plugin: 'transport-redis' },
   'redis-packs': { option: 'redis.pack', plugin: 'transport-redis' },
   'user-lookup': { text: '/users/{user}' },
 };

@@ -302,7 +302,7 @@ scenario(
   { seconds: 90 },
 );
 
-const isLastWithoutBatches = (release) => release.supports('redis-packs') && !release.supports('redis-batches');
+const isLastWithoutBatches = (release) => release.commit === '69e001f';
 
 released(
   'the switch waits for a released node, which stops without a wrong event if it was not detected',
