@@ -39,14 +39,13 @@ const Line kPublishes{{"publish-32x1", "acknowledged_per_s"}, "Publishing over 3
 const Line kIdle{{"idle", "bytes_per_subscriber"}, "Memory per idle subscriber, excluding the kernel (bytes)"};
 const Line kLatency{{"latency", "p99_us"}, "Delivery latency, p99 (µs)"};
 const Line kAppends{{"durable", "many_cpu_us_per_publish"}, "CPU per append, 64 streams (µs)"};
-const Line kSynced{{"durable", "stored_acknowledged_per_s"}, "Appends synced to disk, 64 streams (appends/s)"};
 
 const std::vector<Table> kTables{
     {"headline", kBrokers, {kFanOut, kPublishes, kIdle, kLatency}},
     {"headline-durable", {{Durable, "sse-cluster"}, {Electric, "Electric's server"}}, {kAppends}},
     {"log-headline",
      {{Ours, "sse-cluster"}, {Electric, "Electric's server"}},
-     {{{"log-durable", "per_s"}, kSynced.title}}},
+     {{{"log-durable", "per_s"}, "Appends synced to disk, 64 streams (appends/s)"}}},
     {"brokers",
      {kBrokers[0], {Hub, "sse-cluster as a Mercure hub"}, kBrokers[1], kBrokers[2], kBrokers[3]},
      {kFanOut,
@@ -68,7 +67,6 @@ const std::vector<Table> kTables{
      {{Durable, "sse-cluster"}, {Electric, "Electric's server"}, {Reference, "Node.js reference server"}},
      {{{"durable", "one_cpu_us_per_publish"}, "CPU per append, one request at a time (µs)"},
       kAppends,
-      kSynced,
       {{"durable", "live_cpu_us_per_event"}, "CPU per delivery, 1,000 readers (µs)"}}},
     {"million",
      {{Ours, "Memory per stream (bytes)"}},
