@@ -168,6 +168,7 @@ void BatchIndex::find(const log_index::Query& query, std::function<void(Result<B
                    done = std::move(done)](const Result<Reply>& reply) {
     if (!reply) return done(reply.error());
     std::vector<std::string> lists;
+    lists.reserve(plan.slices.size());
     for (std::size_t i = 0; i < plan.slices.size(); ++i) lists.emplace_back(textAt(**reply, i + 1));
     const auto found = resolve(index_.hasher(), plan, lists);
     if (!found.damaged) return done(readOf(found, query.direction));
