@@ -117,7 +117,7 @@ std::uint32_t Hasher::checksum(std::string_view bytes, std::uint64_t salt) const
 }
 
 std::string encodeBlock(const Hasher& hasher, Range range, std::vector<Entry> entries) {
-  std::ranges::stable_sort(entries, {}, &Entry::hash);
+  std::ranges::sort(entries, {}, [](const Entry& entry) { return std::pair(entry.hash, entry.location.number); });
   const bool has_records = std::ranges::any_of(entries, [](const Entry& entry) {
     return entry.location.record != 0 || entry.location.offset != 0 || entry.location.size != 0;
   });
