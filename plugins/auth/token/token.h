@@ -89,11 +89,12 @@ class Token final : public Auth {
     explicit Counters(Metrics& metrics) : metrics(metrics) {}
 
     Metrics& metrics;
-    Counter& accepted = metrics.counter("sse_token_accepted_total", "requests allowed with an API key");
+    Counter& accepted =
+        metrics.counter("sse_token_accepted_total", "requests allowed with an API key or client certificate");
     Counter& unknown = metrics.counter("sse_token_refused_total", "API keys rejected", {{"reason", "unknown"}});
     Counter& expired = metrics.counter("sse_token_refused_total", "API keys rejected", {{"reason", "expired"}});
     Counter& forbidden = metrics.counter("sse_token_forbidden_total",
-                                         "requests whose API key was valid but lacked the required permission");
+                                         "requests whose API key or client certificate lacked the permission");
     Gauge& keys = metrics.gauge("sse_token_keys", "keys in the token file");
   };
   static Result<std::shared_ptr<const KeyTable>> read(std::string_view settings_json);
