@@ -13,6 +13,7 @@ namespace {
 /// A writer that is silent has a mark three times in its timeout. This is for that mark's way to other nodes.
 constexpr std::int64_t kMarkWayMs = 500;
 constexpr std::int64_t kAwaitedViewUs = 1'000'000;
+constexpr std::size_t kSparedPerEviction = 8;
 /// Memory of a channel that has begun to grow, besides its name and what its marks have set.
 constexpr std::size_t kStateBytes = sizeof(StoredLog) + sizeof(LocalRunState) + 320;
 
@@ -303,15 +304,15 @@ bool Retention::awaited(const Entry& entry, const StoredLog& log) const {
 }
 
 /// Evicts the least recently used channel. If a writer still needs that channel, it moves to the end of the order
-/// instead, and the caller calls again. Each eviction pays for one such move, so the average cost stays constant, and
-/// runs are safe as long as they use less than half of `limits.channels`.
+/// instead, and the caller calls again. Each eviction pays for a few such moves, so the average cost stays constant.
+/// Runs are safe up to half of `limits.channels`, if at least an eighth of the channels without readers are not runs.
 void Retention::forgetForRoom() {
   StoredLog& oldest = *store_.idle.oldest();
   if (awaitsWriter(oldest, latest_us_) && spared_runs_ < limits_.channels / 2) {
     ++spared_runs_;
     return store_.idle.touch(oldest, latest_us_);
   }
-  if (spared_runs_ > 0) --spared_runs_;
+  spared_runs_ -= std::min(spared_runs_, kSparedPerEviction);
   if (oldest.growth) forgetRunState(oldest);
   forget(oldest);
   ++losses_.channels;

@@ -184,7 +184,7 @@ class Retention {
   std::uint64_t any_lost_ = 0;
   std::uint64_t forgotten_floor_ = 0;  ///< of channels that are not known any more
   std::uint64_t unknown_upto_ = 0;
-  std::size_t spared_runs_ = 0;   ///< how often `forgetForRoom` has spared a run, minus its evictions since then
+  std::size_t spared_runs_ = 0;   ///< how often `forgetForRoom` has spared a run that no eviction has paid for
   std::set<StoredLog*> swollen_;  ///< channels that keep more than their history until readers and peers have it
   Losses losses_;
   std::uint64_t aged_ = 0;                      ///< entries up to this position are too old, or in channels that grow

@@ -29,6 +29,15 @@ scenario('a flood of channels evicts neither a paused run nor a stop that its wr
   assert.deepEqual([rejected.status, rejected.code, rejected.ended], [409, 'run-ended', 'stopped']);
 });
 
+scenario('runs are also kept when most channels have subscribers', async (stage) => {
+  const node = await stage.node(config);
+  for (let i = 0; i < 25; i += 1) await stage.subscribe(node, `/subscribe/read/${i}`);
+  const runs = Array.from({ length: 10 }, (_, i) => `run/${i}`);
+  for (const channel of runs) assert.equal((await write(node, channel, 0, 'one')).status, 200);
+  await flood(node);
+  for (const channel of runs) assert.equal((await write(node, channel, 3, 'two')).status, 200, channel);
+});
+
 scenario('runs cannot exceed the limit, or keep other channels out', async (stage) => {
   const node = await stage.node(config);
   for (let i = 0; i < 400; i += 1) assert.equal((await write(node, `run/${i}`, 0, 'one')).status, 200);
