@@ -32,7 +32,7 @@ bool Eraser::eraseSome(std::uint64_t lost) {
   if (!erasure_) {
     StatementRun row(next_deleted_);
     if (!row.next()) return false;
-    erasure_.emplace().channel = row.text(0);
+    erasure_.emplace(Erasure()).channel = row.text(0);
     erasure_->searched_upto = selectNumber(erased_, erasure_->channel);
   }
   auto& erasure = *erasure_;
