@@ -161,7 +161,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kSuffix = ".so";
 constexpr const char* kLinkedIn = "linked in";
-constexpr std::array kKinds = {Kind::Auth, Kind::Protocol, Kind::Transport, Kind::Discovery, Kind::Input};
+constexpr std::array kKinds = {Kind::Auth, Kind::Protocol, Kind::Transport, Kind::Discovery, Kind::Input, Kind::Filter};
 
 bool isName(std::string_view name) {
   return !name.empty() && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string_view::npos;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "kernel/stop_watchdog.h"
+#include "sse/filter.h"
 #include "sse/input.h"
 
 namespace sse::kernel {
@@ -62,6 +63,7 @@ bool PluginInstance::implementsKind() const {
     case Kind::Transport: return transport() != nullptr;
     case Kind::Discovery: return dynamic_cast<Discovery*>(plugin_) != nullptr;
     case Kind::Input: return dynamic_cast<Input*>(plugin_) != nullptr;
+    case Kind::Filter: return dynamic_cast<Filter*>(plugin_) != nullptr;
   }
   return false;
 }

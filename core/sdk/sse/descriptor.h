@@ -17,6 +17,7 @@ enum class Kind : std::uint8_t {
   Auth = 3,       ///< sse::Auth
   Protocol = 4,   ///< sse::Protocol
   Input = 5,      ///< sse::Input
+  Filter = 6,     ///< sse::Filter
 };
 
 /// The word of a kind, as in file names (`<kind>-<name>.so`) and options.
@@ -27,6 +28,7 @@ constexpr const char* kindName(Kind kind) {
     case Kind::Auth: return "auth";
     case Kind::Protocol: return "protocol";
     case Kind::Input: return "input";
+    case Kind::Filter: return "filter";
   }
   return "unknown";
 }

@@ -13,6 +13,7 @@
 #include "sse/discovery.h"
 #include "sse/event.h"
 #include "sse/file.h"
+#include "sse/filter.h"
 #include "sse/form.h"
 #include "sse/header.h"
 #include "sse/host.h"

@@ -49,7 +49,7 @@ void checkLayout(Check& check, const PluginDescriptor& is) {
 
 void checkContent(Check& check, const Subject& subject) {
   const auto& is = *subject.descriptor;
-  const bool known = is.kind >= Kind::Discovery && is.kind <= Kind::Input;
+  const bool known = is.kind >= Kind::Discovery && is.kind <= Kind::Filter;
   check.expect(known, "kind discovery, transport, auth, protocol or input", std::to_string(static_cast<int>(is.kind)),
                kFillIn);
   check.expect(is.name != nullptr && isWords(is.name, '-', ""), "a name of lower case letters, digits and dashes",

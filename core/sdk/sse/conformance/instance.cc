@@ -7,6 +7,7 @@
 #include "sse/conformance/process.h"
 #include "sse/conformance/stopwatch.h"
 #include "sse/discovery.h"
+#include "sse/filter.h"
 #include "sse/input.h"
 #include "sse/protocol.h"
 #include "sse/transport.h"
@@ -23,6 +24,7 @@ bool isOfKind(const Plugin* plugin, Kind kind) {
     case Kind::Auth: return dynamic_cast<const Auth*>(plugin) != nullptr;
     case Kind::Protocol: return dynamic_cast<const Protocol*>(plugin) != nullptr;
     case Kind::Input: return dynamic_cast<const Input*>(plugin) != nullptr;
+    case Kind::Filter: return dynamic_cast<const Filter*>(plugin) != nullptr;
   }
   return false;
 }

@@ -16,7 +16,8 @@ void checkPlugin(Report& report, const Subject& subject) {
     case Kind::Transport: return checkTransport(report, subject);
     case Kind::Auth: return checkAuth(report, subject);
     case Kind::Protocol: return checkProtocol(report, subject);
-    case Kind::Input: return;
+    case Kind::Input:
+    case Kind::Filter: return;
   }
 }
 
