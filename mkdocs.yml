@@ -137,6 +137,9 @@ nav:
       - journal.md
       - cluster.md
       - plugin-guide.md
+      - plugin-inputs.md
+      - plugin-transports.md
+      - plugin-testing.md
       - CONTRIBUTING.md
       - publishing.md
       - Design decisions: source/docs/decisions.md

@@ -13,12 +13,13 @@ function blocks(page) {
 }
 
 test('code of the plugin guide is quoted word by word from files that a test compiles', () => {
-  const guide = read('docs/plugin-guide.md');
+  const pages = matching(/^docs\/plugin-[\w-]+\.md$/);
+  const all = pages.flatMap((page) => blocks(read(page)).map((block) => ({ page, ...block })));
   const quoted = new Set();
   const problems = [];
-  for (const { language, text, line } of blocks(guide)) {
+  for (const { page, language, text, line } of all) {
     if (!['cpp', 'cmake'].includes(language)) continue;
-    const where = `docs/plugin-guide.md:${line}`;
+    const where = `${page}:${line}`;
     const [first, ...rest] = text.split('\n');
     const path = first.match(/^(?:\/\/|#) from (plugins\/example[\w-]*\/\S+)$/)?.[1];
     if (!path || !exists(path)) {
