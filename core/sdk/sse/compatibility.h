@@ -1,0 +1,54 @@
+#pragma once
+
+#include <charconv>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sse/build_id.h"
+#include "sse/descriptor.h"
+
+/// Decides which plugin binaries can be loaded. The node and sse-plugin-check share these rules.
+namespace sse {
+
+/// The oldest SDK revision whose binaries of this kind still work. The types that auth, discovery, input and filter
+/// plugins can reach have a frozen layout; those of transports and protocols change between revisions. [any]
+constexpr int minimumRevision(Kind kind) {
+  switch (kind) {
+    case Kind::Auth:
+    case Kind::Discovery:
+    case Kind::Input: return 22;
+    case Kind::Filter: return 25;
+    case Kind::Transport:
+    case Kind::Protocol: break;
+  }
+  return SSE_SDK_REVISION;
+}
+
+/// Returns why a plugin of this kind and build id cannot be loaded, and what to do about it. Returns nothing if it can
+/// be loaded. `build_id` may be nullptr. [any]
+inline std::optional<std::string> incompatibilityOf(Kind kind, const char* build_id) {
+  constexpr std::string_view kOwn = SSE_BUILD_ID;
+  constexpr std::string_view kPrefix = "sdk";
+  const std::string_view id = build_id == nullptr ? "" : build_id;
+  const auto dash = id.find('-');
+  int revision = 0;
+  if (!id.starts_with(kPrefix) || dash == std::string_view::npos ||
+      std::from_chars(id.data() + kPrefix.size(), id.data() + dash, revision).ptr != id.data() + dash) {
+    return "rebuild the plugin with this node's SDK, and define it with SSE_DEFINE_PLUGIN";
+  }
+  if (id.substr(dash) != kOwn.substr(kOwn.find('-'))) {
+    return "rebuild the plugin with this node's toolchain (" SSE_BUILD_COMPILER
+           ", C++20), because its compiler, standard library or sanitizers differ";
+  }
+  if (revision > SSE_SDK_REVISION) {
+    return "rebuild the plugin with this node's SDK or upgrade the node, because the plugin is for a newer release";
+  }
+  if (revision >= minimumRevision(kind)) return std::nullopt;
+  const auto advice = std::string("rebuild the plugin with this node's SDK, because ") + kindName(kind) + " plugins ";
+  if (kind == Kind::Transport || kind == Kind::Protocol)
+    return advice + "work only with the SDK revision of their node";
+  return advice + "need SDK revision " + std::to_string(minimumRevision(kind)) + " or later";
+}
+
+}  // namespace sse
