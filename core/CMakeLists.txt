@@ -4,7 +4,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_
 endif()
 
 # The table "Module dependencies" of docs/architecture.md, as link dependencies. tests/repository checks the includes.
-foreach(room base match presence observe config client http channel resume net server bus stream cluster publish replica access web setup api kernel command)
+foreach(room base match presence observe config client http channel resume net server bus stream cluster publish archive replica access web setup api kernel command)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cc)
   if(sources)
     add_subdirectory(${room})

@@ -1,1 +1,1 @@
-sse_room(command ROOMS kernel client net config base)
+sse_room(command ROOMS kernel client archive net config base)

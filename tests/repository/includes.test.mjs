@@ -21,18 +21,19 @@ const allowed = {
   stream: below('stream', 'resume', 'presence', 'net', 'http', 'channel', 'observe', 'base'),
   cluster: below('cluster', 'base'),
   publish: below('publish', 'channel', 'base'),
+  archive: below('archive', 'publish', 'channel', 'base'),
   replica: below('replica', 'publish', 'resume', 'channel', 'base'),
   access: below('access', 'net', 'http', 'match', 'config', 'base'),
   web: below('web', 'server', 'http', 'cluster', 'base'),
   setup: below('setup', 'net', 'channel', 'match', 'config', 'base'),
   api: below(
     ...['api', 'server', 'net', 'http', 'stream', 'resume', 'presence', 'channel', 'match', 'cluster'],
-    ...['publish', 'access', 'web', 'observe', 'config', 'base'],
+    ...['archive', 'publish', 'access', 'web', 'observe', 'config', 'base'],
   ),
 };
 const rooms = [...Object.keys(allowed), 'kernel', 'command'];
 allowed.kernel = new Set(rooms.filter((room) => room !== 'command'));
-allowed.command = below('command', 'kernel', 'client', 'net', 'config', 'base');
+allowed.command = below('command', 'kernel', 'client', 'archive', 'net', 'config', 'base');
 allowed.main = new Set(rooms);
 
 /** Library headers and the only places that may include them. */
@@ -42,11 +43,11 @@ const fences = [
   [/^boost\/(beast|asio)/, /^core\/http\//],
   [/^nghttp2\//, /^core\/http\//],
   [/^iconv\.h/, /^core\/(http\/charset|sdk\/sse\/file)/],
-  [/^openssl\//, /^core\/(net\/|base\/digest)|^plugins\/\w+\/(gossip|jwt|mercure|nats|relay|webhook)\//],
+  [/^openssl\//, /^core\/(net\/|base\/digest|archive\/file_format)|^plugins\/\w+\/(gossip|jwt|mercure|nats|relay|webhook)\//],
   [/^Poco\//, /^(core\/(observe|client)|plugins)\//],
   [
     /^nlohmann\//,
-    /^(core\/(config|api|web|client|presence)|plugins)\/|^core\/sdk\/sse\/(config|rights)\.h$|\/body_cutter\.cc$/,
+    /^(core\/(config|api|web|client|presence|archive)|plugins)\/|^core\/sdk\/sse\/(config|rights)\.h$|\/body_cutter\.cc$/,
   ],
   [/^prometheus\//, /^core\/observe\//],
   [/^ares/, /^plugins\/discovery\/dns\//],

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <optional>
+
+#include "archive/record.h"
+#include "channel/entry.h"
+
+/// Converts journal entries to the records of an export file. All functions: [any]
+namespace sse::archive {
+
+/// Returns the record for an entry of the history. The caller leaves out the entries that readers do not receive, such
+/// as rejected marks. Returns nullopt for entries that an export does not need: the marks that only track a writer,
+/// closed clients, events for one live stream, and the content of Durable Streams.
+[[nodiscard]] std::optional<Record> recordOf(const channel::Entry& entry);
+
+/// Returns the record for a current value, which must not be a removal.
+[[nodiscard]] Record valueRecordOf(const channel::Entry& entry);
+
+/// Returns true if the entry belongs to a channel that a protocol plugin edits, such as a Durable Stream.
+[[nodiscard]] bool isEdit(const channel::Entry& entry);
+
+}  // namespace sse::archive

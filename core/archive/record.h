@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "channel/runs/mark.h"
+#include "sse/result.h"
+
+/// The records of an export file, and their encoding as lines of JSON. docs/formats.md describes the format.
+/// All functions: [any]
+namespace sse::archive {
+
+/// One step of a cluster's history, or one current value. A plain value.
+struct Record {
+  enum class Type : std::uint8_t {
+    Event,     ///< an ordinary event
+    RunStart,  ///< a run begins
+    RunChunk,  ///< an event of the channel's open run
+    RunEnd,    ///< the channel's run ends
+    Deletion,  ///< the channel was deleted, so its earlier records no longer apply
+    Gap,       ///< events were lost at this point
+    Value,     ///< a current value; values follow all other records
+  };
+
+  Type type = Type::Event;
+  /// Exactly one, except that an Event may have several, and that an Event or a Gap for all channels has none.
+  std::vector<std::string> channels = {};
+  std::string client = {};  ///< Event only: the one client that receives it; empty: all
+  bool restricted = false;  ///< Event only: see EventKind::Restricted
+  std::string id = {};      ///< the publisher's own event ID; empty: none
+  std::string event = {};
+  std::optional<std::string> data = {};  ///< for a RunEnd, the detail of an ending other than `done`
+  std::optional<std::uint64_t> retry_ms = {};
+  std::string about = {};                          ///< RunStart only: see WriterMark::about
+  std::uint32_t ttl_ms = 0;                        ///< RunStart only: see WriterMark::ttl_ms
+  channel::Ending ending = channel::Ending::None;  ///< RunEnd only: the ending that readers saw
+  std::int64_t ended_ms = 0;                       ///< RunEnd only: Unix time, or 0 if unknown
+
+  bool operator==(const Record&) const = default;
+};
+
+/// The first line of an export file.
+struct Header {
+  std::int64_t created_ms = 0;                 ///< Unix time
+  std::string node_version = {};               ///< of the node that was exported; only for people
+  std::vector<std::string> value_groups = {};  ///< see channel::ValueGroups::names
+
+  bool operator==(const Header&) const = default;
+};
+
+/// The two `lineOf` functions return one line of JSON, including its line feed.
+[[nodiscard]] std::string lineOf(const Header& header);
+[[nodiscard]] std::string lineOf(const Record& record);
+
+/// `parseHeader` and `parseRecord` decode a line, and check it by the rules for publishing, so that a record can be
+/// appended without further checks. They return Code::InvalidArgument otherwise, also for unknown types and fields.
+[[nodiscard]] Result<Header> parseHeader(std::string_view line);
+[[nodiscard]] Result<Record> parseRecord(std::string_view line);
+
+}  // namespace sse::archive
