@@ -105,7 +105,8 @@ Result<Grant> readClaims(const Json& claims, const Issuer& issuer) {
   grant.not_before = not_before.value();
   grant.expires = expires.value();
   grant.leeway = issuer.leeway;
-  grant.only_for = issuer.only_for;
+  grant.valid_for = issuer.valid_for;
+  grant.current_for = issuer.current_for;
   if (const Json* rights = find(claims, issuer.rights_claim)) {
     auto read = Rights::read(*rights);
     if (!read.ok()) return wrong(issuer.rights_claim + ": " + read.error().text);

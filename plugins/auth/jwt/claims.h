@@ -23,9 +23,10 @@ struct Grant {
   std::optional<Time> not_before;
   std::optional<Time> expires;
   Duration leeway{};
-  std::optional<Action> only_for;  ///< as Issuer::only_for
-  std::string claims;              ///< as they came: a JSON object
-  std::string type;                ///< `typ` of the token's header
+  Purposes valid_for;    ///< see Issuer::valid_for
+  Purposes current_for;  ///< see Issuer::current_for
+  std::string claims;    ///< as they came: a JSON object
+  std::string type;      ///< `typ` of the token's header
 
   /// Nothing where the token is valid now, else why not.
   [[nodiscard]] std::optional<std::string> refusal(Time now) const;

@@ -1,5 +1,9 @@
 #include "auth/jwt/config.h"
 
+#include <algorithm>
+#include <array>
+#include <utility>
+
 #include "auth/jwt/json_object.h"
 #include "sse/addresses.h"
 #include "sse/config.h"
@@ -58,12 +62,25 @@ bool readString(const Json& value, std::string& out) {
   return value.is_string() && !out.empty();
 }
 
-/// One member of an issuer in the file; false where its value does not fit. Unknown names are told by the caller.
-std::optional<bool> readMember(const std::string& name, const Json& value, Issuer& issuer, std::string& secret_file) {
+constexpr Purposes kNoPurpose{.publish = false, .subscribe = false};
+
+/// An entry of the file that `jwt.issuers` names.
+struct IssuerEntry {
+  Issuer issuer;
+  std::string secret_file = {};
+  std::string previous_secret = {};
+  std::string previous_secret_file = {};
+};
+
+/// Reads one member of an entry. Returns false if its value is invalid, and nothing if its name is unknown.
+std::optional<bool> readMember(const std::string& name, const Json& value, IssuerEntry& entry) {
+  auto& issuer = entry.issuer;
   if (name == "issuer") return readStrings(value, issuer.names);
   if (name == "audience") return readStrings(value, issuer.audience);
   if (name == "secret") return readString(value, issuer.secret);
-  if (name == "secret_file") return readString(value, secret_file);
+  if (name == "secret_file") return readString(value, entry.secret_file);
+  if (name == "previous_secret") return readString(value, entry.previous_secret);
+  if (name == "previous_secret_file") return readString(value, entry.previous_secret_file);
   if (name == "key") return readStrings(value, issuer.key_files);
   if (name == "jwks") return readString(value, issuer.jwks);
   if (name == "ca_file") return readString(value, issuer.ca_file);
@@ -89,23 +106,49 @@ Result<void> readUrl(Issuer& issuer, const std::string& key) {
   return {};
 }
 
-Result<Issuer> readIssuer(const Json& entry, Issuer issuer, const std::string& where) {
-  if (!entry.is_object()) return wrong(where, "expected an object");
+Issuer withoutKeys(Issuer issuer) {
+  issuer.secret.clear();
+  issuer.key_files.clear();
+  issuer.jwks.clear();
+  issuer.url = {};
+  return issuer;
+}
+
+/// Replaces `secret` with the contents of the file, unless `path` is empty.
+Result<void> readSecretFile(const std::string& key, const std::string& path, std::string& secret) {
+  if (path.empty()) return {};
+  auto text = readNamed(key, path);
+  if (!text.ok()) return text.error();
+  while (text->ends_with('\n') || text->ends_with('\r')) text->pop_back();
+  secret = std::move(*text);
+  return {};
+}
+
+/// Appends the issuer of one entry to `issuers`. A previous secret becomes a second issuer with the same claims.
+Result<void> addIssuer(const Json& members, const Issuer& defaults, const std::string& where,
+                       std::vector<Issuer>& issuers) {
+  if (!members.is_object()) return wrong(where, "expected an object");
+  IssuerEntry entry{defaults};
+  auto& issuer = entry.issuer;
   issuer.names.clear();
-  std::string secret_file;
-  for (const auto& [name, value] : entry.items()) {
-    const auto read = readMember(name, value, issuer, secret_file);
+  for (const auto& [name, value] : members.items()) {
+    const auto read = readMember(name, value, entry);
     if (!read) return wrong(where, "\"" + name + "\" is not a valid issuer setting");
     if (!*read) return wrong(std::string(where).append(".").append(name), "invalid value or type");
   }
-  if (!secret_file.empty()) {
-    auto secret = readNamed(where + ".secret_file", secret_file);
-    if (!secret.ok()) return secret.error();
-    while (secret->ends_with('\n') || secret->ends_with('\r')) secret->pop_back();
-    issuer.secret = std::move(*secret);
+  auto good = readSecretFile(where + ".secret_file", entry.secret_file, issuer.secret);
+  if (good.ok())
+    good = readSecretFile(where + ".previous_secret_file", entry.previous_secret_file, entry.previous_secret);
+  if (good.ok()) good = readUrl(issuer, where + ".jwks");
+  if (!good.ok()) return good;
+  if (!entry.previous_secret.empty() && entry.previous_secret != issuer.secret) {
+    auto& previous = issuers.emplace_back(withoutKeys(issuer));
+    previous.secret = entry.previous_secret;
+    previous.secret_option = where + ".previous_secret";
+    previous.current_for = kNoPurpose;
   }
-  if (auto good = readUrl(issuer, where + ".jwks"); !good.ok()) return good.error();
-  return issuer;
+  issuers.push_back(std::move(issuer));
+  return {};
 }
 
 Result<std::vector<Issuer>> readIssuers(const std::string& path, const Issuer& defaults) {
@@ -116,13 +159,13 @@ Result<std::vector<Issuer>> readIssuers(const std::string& path, const Issuer& d
   if (!document || !document->contains("issuers") || !(*document)["issuers"].is_array()) {
     return wrong(where, R"(expected {"issuers": [...]} without duplicate keys)");
   }
+  const auto& entries = (*document)["issuers"];
+  if (entries.size() > kMaxIssuers) return wrong(where, "expected at most " + std::to_string(kMaxIssuers) + " issuers");
   std::vector<Issuer> issuers;
-  for (const auto& entry : (*document)["issuers"]) {
-    auto issuer = readIssuer(entry, defaults, where + ": issuers[" + std::to_string(issuers.size()) + "]");
-    if (!issuer.ok()) return issuer.error();
-    issuers.push_back(std::move(*issuer));
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    const auto added = addIssuer(entries[i], defaults, where + ": issuers[" + std::to_string(i) + "]", issuers);
+    if (!added.ok()) return added.error();
   }
-  if (issuers.size() > kMaxIssuers) return wrong(where, "expected at most " + std::to_string(kMaxIssuers) + " issuers");
   return issuers;
 }
 
@@ -138,24 +181,41 @@ bool hasKeys(const Issuer& issuer) {
   return !issuer.secret.empty() || !issuer.key_files.empty() || !issuer.jwks.empty();
 }
 
-/// Issuers for `jwt.publisher_secret` and `jwt.subscriber_secret`. If both are the same, one token may do both.
-void addByPurpose(const Settings& settings, const Issuer& defaults, std::vector<Issuer>& issuers) {
-  const auto publisher = settings.string("jwt.publisher_secret");
-  const auto subscriber = settings.string("jwt.subscriber_secret");
-  const auto add = [&](const std::string& secret, std::optional<Action> only_for) {
-    if (secret.empty()) return;
-    issuers.push_back(defaults);
-    issuers.back().secret = secret;
-    issuers.back().only_for = only_for;
-  };
-  if (publisher == subscriber) return add(publisher, std::nullopt);
-  add(publisher, Action::Publish);
-  add(subscriber, Action::Subscribe);
+/// An option that holds a shared secret, other than `jwt.secret`.
+struct SecretOption {
+  const char* key;
+  Purposes purposes;
+  bool previous;
+};
+constexpr std::array<SecretOption, 5> kSecretOptions{{{"jwt.publisher_secret", {.subscribe = false}, false},
+                                                      {"jwt.subscriber_secret", {.publish = false}, false},
+                                                      {"jwt.previous_secret", {}, true},
+                                                      {"jwt.previous_publisher_secret", {.subscribe = false}, true},
+                                                      {"jwt.previous_subscriber_secret", {.publish = false}, true}}};
+
+/// Returns one issuer for each distinct secret in kSecretOptions. A token belongs to the first issuer that verifies it,
+/// so a secret that several options share must have the purposes of all of them.
+std::vector<Issuer> issuersOfSecrets(const Settings& settings, const Issuer& defaults) {
+  std::vector<Issuer> issuers;
+  for (const auto& [key, purposes, previous] : kSecretOptions) {
+    const auto secret = settings.string(key);
+    if (secret.empty() || secret == settings.string("jwt.secret")) continue;
+    auto issuer = std::ranges::find(issuers, secret, &Issuer::secret);
+    if (issuer == issuers.end()) {
+      issuer = issuers.insert(issuer, defaults);
+      issuer->secret = secret;
+      issuer->secret_option = key;
+      issuer->valid_for = issuer->current_for = kNoPurpose;
+    }
+    issuer->valid_for = issuer->valid_for.with(purposes);
+    if (!previous) issuer->current_for = issuer->current_for.with(purposes);
+  }
+  return issuers;
 }
 
 /// Mercure's variables may hold a public key. Taken as a shared secret, everybody who has the key could sign tokens.
 Result<void> refusePublicKeys(const Settings& settings) {
-  for (const char* key : {"jwt.publisher_secret", "jwt.subscriber_secret"}) {
+  for (const auto& [key, purposes, previous] : kSecretOptions) {
     if (!settings.string(key).starts_with("-----BEGIN")) continue;
     return Error{Code::InvalidArgument,
                  std::string(key) +
@@ -177,16 +237,13 @@ Result<Config> readConfig(std::string_view settings_json) {
   if (auto good = refusePublicKeys(settings); !good.ok()) return good.error();
   Issuer own = readDefaults(settings);
   if (auto good = readUrl(own, "jwt.jwks"); !good.ok()) return good.error();
-  Issuer defaults = own;
-  defaults.secret.clear();
-  defaults.key_files.clear();
-  defaults.jwks.clear();
+  const Issuer defaults = withoutKeys(own);
   if (settings.has("jwt.issuers")) {
     auto issuers = readIssuers(settings.string("jwt.issuers"), defaults);
     if (!issuers.ok()) return issuers.error();
     config.issuers = std::move(*issuers);
   }
-  addByPurpose(settings, defaults, config.issuers);
+  for (auto& issuer : issuersOfSecrets(settings, defaults)) config.issuers.push_back(std::move(issuer));
   if (hasKeys(own)) config.issuers.push_back(std::move(own));
   if (config.issuers.empty())
     return wrong("jwt.secret", "expected one of jwt.secret, jwt.key, jwt.jwks, jwt.issuers, got none");
@@ -205,7 +262,7 @@ Result<KeySet> readKeys(const Issuer& issuer) {
   if (!issuer.secret.empty()) {
     const auto algorithm = issuer.algorithm.value_or(Algorithm::HS256);
     auto key = Key::fromSecret(issuer.secret, familyOf(algorithm) == Family::Hmac ? algorithm : Algorithm::HS256);
-    if (!key.ok()) return wrong("jwt.secret", key.error().text);
+    if (!key.ok()) return wrong(issuer.secret_option, key.error().text);
     keys.add(std::move(*key));
   }
   for (const auto& path : issuer.key_files) {

@@ -19,6 +19,18 @@ struct JwksUrl {
   bool exposed = false;  ///< plain http to another machine: whoever is in between can put in keys
 };
 
+/// The actions for which a key is configured. A key for both publishing and subscribing is valid for every action.
+struct Purposes {
+  bool publish = true;
+  bool subscribe = true;
+
+  [[nodiscard]] bool cover(Action action) const {
+    if (action == Action::Admin) return publish && subscribe;
+    return action == Action::Subscribe ? subscribe : publish;
+  }
+  [[nodiscard]] Purposes with(Purposes more) const { return {publish || more.publish, subscribe || more.subscribe}; }
+};
+
 /// Whose tokens are taken, and how their claims are read.
 struct Issuer {
   std::vector<std::string> names;      ///< legal `iss`; empty: any, and none
@@ -33,7 +45,9 @@ struct Issuer {
   std::string identity_claim;          ///< as above
   bool expiry_required = false;
   Duration leeway{};
-  std::optional<Action> only_for;  ///< what its tokens are good for; none: everything
+  Purposes valid_for;                        ///< what its tokens may be used for
+  Purposes current_for;                      ///< for other purposes, `secret` is a previous secret
+  std::string secret_option = "jwt.secret";  ///< where `secret` is configured, for error messages
 
   /// The algorithm of RSA keys that name none.
   [[nodiscard]] Algorithm rsa() const { return algorithm && isRsa(*algorithm) ? *algorithm : Algorithm::RS256; }

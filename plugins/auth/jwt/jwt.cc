@@ -224,12 +224,13 @@ Decision Jwt::decide(const Grant& grant, Action action, std::span<const std::str
     counters_->time.add();
     return unauthorized(*refusal, grant.identity);
   }
-  if (grant.only_for && *grant.only_for != (action == Action::End ? Action::Publish : action)) {
+  if (!grant.valid_for.cover(action)) {
     counters_->key.add();
-    return unauthorized(*grant.only_for == Action::Publish
+    return unauthorized(grant.valid_for.publish
                             ? "the token is signed with jwt.publisher_secret, so it is valid only for publishing"
                             : "the token is signed with jwt.subscriber_secret, so it is valid only for subscribing");
   }
+  if (!grant.current_for.cover(action)) counters_->previous_secret.add();
   if (!identify && !grant.rights.allows(action, channels, grant.identity)) {
     counters_->forbidden.add();
     return denied(grant, action, channels);

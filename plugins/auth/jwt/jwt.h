@@ -39,6 +39,8 @@ struct Counters {
       metrics.counter("sse_jwt_forbidden_total", "requests whose JWT was valid but lacked the required permission");
   Counter& undecided = metrics.counter("sse_jwt_undecided_total",
                                        "requests rejected temporarily because the JWT's signing key was not known yet");
+  Counter& previous_secret = metrics.counter("sse_jwt_previous_secret_total",
+                                             "requests whose JWT was valid only because of a previous secret");
   Counter& cache_hits = metrics.counter("sse_jwt_cache_hits_total", "JWTs found in the cache of verified tokens");
   Gauge& cache_entries = metrics.gauge("sse_jwt_cache_entries", "verified JWTs in the cache");
   Gauge& keys = metrics.gauge("sse_jwt_keys", "verification keys in use");
