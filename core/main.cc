@@ -208,6 +208,8 @@ int run(const std::vector<std::string>& arguments) {
                                       {"plugins", plugins},
                                       {"publish", command::publish},
                                       {"subscribe", command::subscribe},
+                                      {"export", command::exportData},
+                                      {"delete", command::deleteChannels},
                                       {"probe", command::probe},
                                       {"token", command::token},
                                       {"sql", postgresSql},

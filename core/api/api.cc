@@ -5,6 +5,7 @@
 
 #include "api/client_kind.h"
 #include "api/routes.h"
+#include "base/name.h"
 #include "http/router.h"
 #include "http/uri.h"
 #include "server/connection.h"
@@ -39,7 +40,8 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
       renewals_({errors_, authorizer_, waiting_, *node.info, node.loops, loop}),
       admin_({errors_, authorizer_, publisher_}),
       clients_({authorizer_, *node.presence, *node.journal}),
-      users_({authorizer_, page_maker_, node.peers.lookups}) {}
+      users_({authorizer_, page_maker_, node.peers.lookups}),
+      exports_({errors_, authorizer_, waiting_, node.scans, loop}) {}
 
 void Api::attach(server::HttpServer& server) {
   publisher_.attach(server);
@@ -150,6 +152,9 @@ void Api::dispatch(const Request& request) {
     case Verb::OpenApi: return web::serveOpenApi(request.connection, request.head);
     case Verb::DeleteClient: return admin_.closeClient(request);
     case Verb::DeleteChannel: return admin_.deleteChannel(request);
+    case Verb::DeleteNamedChannel: return deleteNamedChannel(request);
+    case Verb::Export: return exports_.exportAll(request);
+    case Verb::ExportChannels: return exports_.listChannels(request);
     case Verb::Status: return pages_.statusPage(request);
     case Verb::Channels: return pages_.channelsPage(request);
     case Verb::Channel: return channel(request);
@@ -180,6 +185,18 @@ void Api::channel(const Request& request) {
                      [this, list](const Request& asked, const Decision& decision) {
                        decision.verdict == Decision::Verdict::Allow ? pages_.channelPage(asked) : list(asked);
                      });
+}
+
+/// `DELETE /channel?channel=NAME` reaches names that a path cannot carry, such as `..`, or that a proxy would rewrite.
+void Api::deleteNamedChannel(const Request& request) {
+  const auto names = http::params(request.head.query, "channel");
+  if (!names || names->size() != 1) {
+    return errors_.problem(request, http::kInvalidParameter, "channel: expected one name, such as ?channel=news");
+  }
+  if (const auto valid = base::checkName(names->front()); !valid) {
+    return errors_.problem(request, http::kInvalidParameter, "channel: " + valid.error().text);
+  }
+  admin_.deleteChannel({request.connection, request.head, request.body, Verb::DeleteChannel, names->front(), {}});
 }
 
 /// `GET /livez`, `/readyz` and `/startupz`, by which Kubernetes and load balancers look at the node_.

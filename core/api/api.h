@@ -11,6 +11,7 @@
 #include "api/admin/users_handler.h"
 #include "api/authorizer.h"
 #include "api/error_responder.h"
+#include "api/export/export_handler.h"
 #include "api/node.h"
 #include "api/protocol/protocol_handler.h"
 #include "api/publish/grow_handler.h"
@@ -53,6 +54,7 @@ class Api final : public server::Handler {
  private:
   void dispatch(const Request& request);
   void channel(const Request& request);
+  void deleteNamedChannel(const Request& request);
   void probe(const Request& request) const;
   void answerOptions(server::Exchange& connection, const http::Head& head, std::string_view allow) const;
   /// Hands a connection that changes to another protocol than HTTP to the plugin that speaks it, as peers do to link.
@@ -85,6 +87,7 @@ class Api final : public server::Handler {
   AdminHandler admin_;
   ClientsHandler clients_;
   UsersHandler users_;
+  ExportHandler exports_;
 };
 
 }  // namespace sse::api

@@ -33,6 +33,7 @@
 namespace sse::api {
 
 class Lookups;
+class Scans;
 
 /// One loop as the others see it: they post to `loop` what concerns `streamer`.
 struct LoopHandle {
@@ -135,6 +136,7 @@ struct Node {
     cluster::PeerCounts* counts = nullptr;
     Lookups* lookups = nullptr;  ///< follows before the first request
   } peers;
+  Scans* scans = nullptr;  ///< set before the first request
   presence::Presence* presence = nullptr;
   ApiMetrics* counters = nullptr;
   Logger* log = nullptr;

@@ -26,6 +26,9 @@ enum class Verb : int {
   Protocol,  ///< of a plugin
   DeleteClient,
   DeleteChannel,
+  DeleteNamedChannel,  ///< the name is in the query
+  Export,
+  ExportChannels,
   Status,
   Channels,
   Channel,

@@ -6,14 +6,17 @@
 #include <iostream>
 #include <unistd.h>
 
+#include "client/delete_matching.h"
 #include "client/probe.h"
 #include "client/publish.h"
 #include "client/subscribe.h"
 #include "client/web_token.h"
 #include "client/write_stream.h"
+#include "command/export_download.h"
 #include "command/own_node.h"
 #include "kernel/setup.h"
 #include "net/tls_connector.h"
+#include "sse/channel_pattern.h"
 
 namespace sse::command {
 
@@ -134,7 +137,65 @@ int publishStream(const config::CommandLine& line) {
   return status;
 }
 
+/// Runs `work` with a client for the node at `url`. Without a URL, that is the local node, whose certificate is treated
+/// as in `targetOf`.
+int withNode(const config::CommandLine& line, const std::optional<std::string>& url,
+             const std::function<Result<void>(client::AdminClient&)>& work) {
+  auto flags = line.command_flags;
+  if (url && line.config) {
+    return complain({line.command + ": --config selects the local node, so it cannot be combined with a URL"});
+  }
+  const auto address = url ? Result<std::string>(*url) : ownAddress(line, Port::Http);
+  const auto node = address ? client::parseUrl(*address) : address.error();
+  if (!node) return complain({node.error().text});
+  if (node->target.find('?') != std::string::npos) {
+    return complain({"url: expected the node's URL without a query; pass a token in SSE_CLUSTER_TOKEN instead"});
+  }
+  if (flags.contains("insecure")) std::fprintf(stderr, "--insecure: the server's certificate is not verified\n");
+  if (!url && node->tls && !flags.contains("ca-file") && !flags.contains("server-name"))
+    flags.emplace("insecure", "true");
+  auto access = client::parseAccess(*node, flags);
+  if (!access) return complain({access.error().text});
+  if (const auto secured = secure(*node, *access); !secured) return complain({secured.error().text});
+  noteInterrupts();
+  std::signal(SIGPIPE, SIG_IGN);
+  client::AdminClient client(*node, std::move(*access), std::cerr, [] { return interrupted != 0; });
+  const auto done = work(client);
+  if (done) return kOk;
+  std::cerr << line.command << ": " << done.error().text << std::endl;
+  if (interrupted != 0) std::raise(interrupted);
+  return kSystem;
+}
+
+std::optional<std::string> argumentAt(const config::CommandLine& line, std::size_t index) {
+  return index < line.positional.size() ? std::optional(line.positional[index]) : std::nullopt;
+}
+
 }  // namespace
+
+int exportData(const config::CommandLine& line) {
+  const auto& path = line.positional.front();
+  if (path.empty() || path.find("://") != std::string::npos) {
+    return complain({"export: expected a file name or - as the first argument, and the node's URL after it"});
+  }
+  const ExportDownload::Options options{path, line.command_flags.contains("skip-open-runs"),
+                                        line.command_flags.contains("skip-durable-streams"),
+                                        line.command_flags.contains("accept-incomplete-values")};
+  return withNode(line, argumentAt(line, 1),
+                  [&](client::AdminClient& node) { return ExportDownload(options, std::cerr).run(node); });
+}
+
+int deleteChannels(const config::CommandLine& line) {
+  const auto match = line.command_flags.find("match");
+  if (match == line.command_flags.end()) return complain({"delete: expected --match PATTERN, such as 'users/42/*'"});
+  if (const auto pattern = ChannelPattern::wildcard(match->second); !pattern) {
+    return complain(
+        {"delete: --match: " + pattern.error().text + "; to delete one channel, send DELETE /channel/NAME"});
+  }
+  return withNode(line, argumentAt(line, 0), [&](client::AdminClient& node) {
+    return client::deleteMatching(node, match->second, line.command_flags.contains("yes"), std::cout, std::cerr);
+  });
+}
 
 int publish(const config::CommandLine& line) {
   if (client::meansStream(line.command_flags)) return publishStream(line);

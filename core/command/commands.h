@@ -22,6 +22,12 @@ int publish(const config::CommandLine& line);
 /// `sse-cluster subscribe`, until its channels end, or SIGINT or SIGTERM. [main]
 int subscribe(const config::CommandLine& line);
 
+/// `sse-cluster export`. [main]
+int exportData(const config::CommandLine& line);
+
+/// `sse-cluster delete`. [main]
+int deleteChannels(const config::CommandLine& line);
+
 /// `sse-cluster probe`. [main]
 int probe(const config::CommandLine& line);
 

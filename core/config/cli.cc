@@ -63,6 +63,15 @@ const std::vector<CommandFlag> kOfSubscribe{
     {"format", "FORMAT",
      "output format: events (default), or message data only, concatenated (text) or as lines (lines)"}};
 
+const std::vector<CommandFlag> kOfExport{
+    {"skip-open-runs", nullptr, "leave out runs that have not ended, instead of failing"},
+    {"skip-durable-streams", nullptr, "leave out Durable Streams, instead of failing"},
+    {"accept-incomplete-values", nullptr, "export even if the node warns that current values may be stale or missing"}};
+
+const std::vector<CommandFlag> kOfDelete{
+    {"match", "PATTERN", "channels to delete: 'users/42/*' matches users/42/inbox and users/42/chat/7"},
+    {"yes", nullptr, "delete the channels; without it, they are only listed"}};
+
 const std::vector<CommandFlag> kOfToken{
     {"name", "NAME", "identity of the token's user"},
     {"publish", "PATTERNS", "channels it may publish to: exact names, * or prefix*; {sub} is replaced by the identity"},
@@ -109,6 +118,12 @@ const std::vector<Command>& commands() {
       {"subscribe", "CHANNEL|URL [--match] [--last N] [--last-event-id ID] [--json] [--token T] [--ca-file F]",
        "print events from a channel on the local node or from a URL, reconnecting like EventSource", 1, 1, Takes::File,
        withAccess(kOfSubscribe)},
+      {"export", "FILE|- [URL] [--skip-open-runs] [--skip-durable-streams] [--token T] [--ca-file F]",
+       "save the events, finished runs and current values of the local node, or of the node at URL, to a file", 1, 2,
+       Takes::File, withAccess(kOfExport)},
+      {"delete", "--match PATTERN [URL] [--yes] [--token T] [--ca-file F]",
+       "list the stored channels that match a pattern, and with --yes delete their events, runs and values", 0, 1,
+       Takes::File, withAccess(kOfDelete)},
       {"token",
        "new|jwt [--name N] [--publish P,...] [--subscribe P,...] [--end P,...] [--admin P,...] [--expires TIME]",
        "create an API key for the token auth plugin (new), or a JSON Web Token for testing the jwt plugin (jwt)", 1, 1,

@@ -411,6 +411,9 @@ Result<void> Node::startPlugins() {
                                        parts_.plugins.guarantees().acknowledges);
     api_.usePlugins();
     api_.answerLookups(bus_, [this] { return cluster_.view(); });
+    api_.serveExports(bus_, [this](std::uint64_t after, std::uint64_t until, auto done) {
+      replica_.log()->pages().readAll(after, until, std::move(done));
+    });
     if (parts_.plugins.guarantees().log) useLog();
     if (has_inputs) {
       inputs_ = std::make_unique<publish::InputEvents>(publish::InputEvents::Parts{

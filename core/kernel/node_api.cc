@@ -59,6 +59,12 @@ void NodeApi::answerLookups(Bus& bus, std::function<std::shared_ptr<const cluste
   shared_.peers.lookups = lookups_.get();
 }
 
+void NodeApi::serveExports(Bus& bus, api::Scans::ReadLog read_log) {
+  scans_ = std::make_unique<api::Scans>(
+      api::Scans::Parts{shared_, bus, parts_.control, parts_.metrics, std::move(read_log)});
+  shared_.scans = scans_.get();
+}
+
 void NodeApi::setPublishLimits(const config::Values& values) {
   const char* key = "limits.publish_rate";
   shared_.publish_rates.of_publisher.set(values.has(key) ? static_cast<std::uint64_t>(values.integer(key)) : 0);

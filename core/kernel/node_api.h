@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/admin/lookups.h"
+#include "api/export/scans.h"
 #include "api/node.h"
 #include "cluster/peer_counts.h"
 #include "config/values.h"
@@ -52,6 +53,8 @@ class NodeApi {
   void usePlugins();
   /// Lets operators look up users. Before the transport starts. [control]
   void answerLookups(Bus& bus, std::function<std::shared_ptr<const cluster::ClusterView>()> cluster);
+  /// Lets operators export and search the stored data. Before the transport starts. [control]
+  void serveExports(Bus& bus, api::Scans::ReadLog read_log);
   /// Takes the limits for publishers of `values`. [any]
   void setPublishLimits(const config::Values& values);
 
@@ -72,6 +75,7 @@ class NodeApi {
   std::vector<std::string> upgrades_;  ///< protocols that transports take connections of
   api::Node& shared_ = parts_.shared;
   std::unique_ptr<api::Lookups> lookups_;
+  std::unique_ptr<api::Scans> scans_;
 };
 
 }  // namespace sse::kernel

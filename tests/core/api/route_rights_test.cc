@@ -66,6 +66,10 @@ std::vector<RouteRow> routeRows() {
       {"GET /openapi.json", everybody},
       {"DELETE /channel/{channel}/client/{client}", tokensOf("admin")},
       {"DELETE /channel/{channel}", tokensOf("admin")},
+      {"DELETE /channel", tokensOf("admin"), "?channel=room/1"},
+      {"GET /export", {}},  // it needs two permissions, and each token here has one
+      {"GET /export/channels", tokensOf("admin"), "?match=room/*"},
+      {"GET /export/channels", {"admin:*"}, "?match=*/1"},
       {"GET /status", {"admin:*"}},
       {"GET /channels", {"admin:*"}},
       {"GET /channels/{channel}/clients", tokensOf("subscribe")},
@@ -122,7 +126,9 @@ TEST_CASE("each route lets in who has its right, and nobody else") {
   for (const auto& row : routeRows()) {
     ApiWorld world;
     std::optional<api::Lookups> lookups;
+    std::optional<api::Scans> scans;
     world.on([&] {
+      world.node.scans = &scans.emplace(api::Scans::Parts{world.node, world.bus, world.loop, world.cells, {}});
       const auto alone = [] { return std::make_shared<const cluster::ClusterView>(); };
       world.node.peers.lookups = &lookups.emplace(api::Lookups::Parts{world.node, world.bus, world.loop, alone});
       world.auth.decider = decideByToken;
@@ -139,6 +145,9 @@ TEST_CASE("each route lets in who has its right, and nobody else") {
         CHECK(status == (kTokens.contains(token) ? 403 : 401));
       }
     }
-    world.on([&lookups] { lookups.reset(); });
+    world.on([&] {
+      lookups.reset();
+      scans.reset();
+    });
   }
 }

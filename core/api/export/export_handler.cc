@@ -1,0 +1,69 @@
+#include "api/export/export_handler.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/admin/page_maker.h"
+#include "http/uri.h"
+
+namespace sse::api {
+
+void ExportHandler::exportAll(const Request& request) const {
+  if (parts_.errors.forbidForeign(request)) return;
+  parts_.authorizer.authorize(request, {Action::Admin}, [this](const Request& as_admin, const Decision&) {
+    parts_.authorizer.authorize(as_admin, {Action::Subscribe},
+                                [this](const Request& allowed, const Decision&) { readPage(allowed, std::nullopt); });
+  });
+}
+
+void ExportHandler::listChannels(const Request& request) const {
+  if (parts_.errors.forbidForeign(request)) return;
+  const auto match = http::param(request.head.query, "match");
+  const auto pattern = match ? ChannelPattern::wildcard(match->value_or("")) : match.error();
+  if (!pattern) return parts_.errors.problem(request, http::kInvalidParameter, "match: " + pattern.error().text);
+  const auto list = [this, pattern = *pattern](const Request& allowed, const Decision&) { readPage(allowed, pattern); };
+  if (pattern->beginning().empty()) return parts_.authorizer.authorize(request, {Action::Admin}, list);
+  // Every auth plugin can grant all channels, but only some understand a prefix.
+  const auto prefix = std::string(kEveryChannel) + pattern->beginning();
+  parts_.authorizer.decide(request, {Action::Admin}, [this, list, prefix](const Request& kept, const Decision& all) {
+    if (all.verdict == Decision::Verdict::Allow) return list(kept, all);
+    if (all.verdict == Decision::Verdict::Unavailable) return parts_.authorizer.refuse(kept, all);
+    const std::string_view channels = prefix;
+    parts_.authorizer.authorize(kept, {Action::Admin, {&channels, 1}}, list);
+  });
+}
+
+void ExportHandler::readPage(const Request& request, std::optional<ChannelPattern> pattern) const {
+  const auto cursor = http::param(request.head.query, "cursor");
+  if (!cursor) return parts_.errors.problem(request, http::kInvalidParameter, cursor.error().text);
+  // HEAD would start a scan or use up a page, and return none of it.
+  if (request.head.method == http::Method::Head) {
+    return request.connection.respond(200, "application/x-ndjson", "", kPrivateLines);
+  }
+  const auto ticket = parts_.waiting.keep(request);
+  parts_.scans->read({std::move(pattern), cursor->value_or("")}, [this, ticket](Result<Scans::Page> page) {
+    parts_.loop.post([this, ticket, page = std::move(page)] {
+      parts_.waiting.goOn(ticket, [&](const Request& kept) { respond(kept, page); });
+    });
+  });
+}
+
+void ExportHandler::respond(const Request& request, const Result<Scans::Page>& page) const {
+  if (!page) {
+    const auto& [code, text] = page.error();
+    if (code == Code::Unavailable) return parts_.errors.retryLater(request, 503, text);
+    if (code == Code::LimitReached) return parts_.errors.retryLater(request, 429, text);
+    return parts_.errors.problem(request, code == Code::NotFound ? 404 : 409, text);
+  }
+  const auto percent = std::to_string(page->status.percent);
+  const auto streams = std::to_string(page->status.durable_streams);
+  std::vector<http::Header> headers(std::begin(kPrivateLines), std::end(kPrivateLines));
+  headers.push_back({"Export-Progress", percent});
+  if (!page->cursor.empty()) headers.push_back({"Export-Cursor", page->cursor});
+  if (page->status.durable_streams > 0) headers.push_back({"Export-Durable-Streams", streams});
+  if (page->values_incomplete) headers.push_back({"Export-Values-Incomplete", "true"});
+  request.connection.respond(200, "application/x-ndjson", page->text, headers);
+}
+
+}  // namespace sse::api

@@ -1,0 +1,63 @@
+#include "api/export/run_filter.h"
+
+#include <variant>
+
+namespace sse::api {
+
+bool RunFilter::accepts(const channel::EntryRef& entry) {
+  if (entry->kind() == EventKind::Hole) {
+    last_loss_ = entry->position();
+  } else if (entry->kind() == EventKind::DeleteChannel) {
+    auto& deleted = channels_[std::string(entry->channel())];
+    deleted.state.erase(entry->identity().number);
+    close(*entry, deleted);
+  } else if (entry->step() != channel::Step::None) {
+    return acceptsMark(entry);
+  } else if (entry->deliverable()) {
+    return acceptsEvent(*entry);
+  }
+  return true;
+}
+
+bool RunFilter::acceptsMark(const channel::EntryRef& entry) {
+  const auto mark = channel::parseMark(entry->idempotency());
+  if (!std::holds_alternative<channel::WriterMark>(mark)) return false;
+  auto& known = channels_[std::string(entry->channel())];
+  const auto& run = known.state.run;
+  // The deletion has erased the run's earlier marks, so the rules would take a late chunk for a new run.
+  if (run.deleted && entry->step() != channel::Step::Begin) return false;
+  const bool after_loss = last_loss_ > run.placed;
+  if (!known.state.addFromLog(mark, {entry, entry->position(), entry->identity()}, after_loss, 1)) return false;
+  known.closed_at = 0;
+  if (run.ended()) close(*entry, known);
+  return true;
+}
+
+bool RunFilter::acceptsEvent(const channel::Entry& entry) {
+  bool is_behind_end = false;
+  const auto visit = [&](std::string_view name) {
+    const auto found = channels_.find(name);
+    if (found == channels_.end()) return;
+    found->second.state.noteOrdinary(entry.identity());
+    if (!found->second.state.run.ended()) return;
+    // The name is free again once the nodes have forgotten the run, and the log does not record when that was.
+    const auto run = runs_.state(name).run;
+    is_behind_end = is_behind_end || (run.ended() && run.last < entry.position());
+  };
+  visit(entry.channel());
+  forEachName(entry.moreChannels(), visit);
+  return !is_behind_end;
+}
+
+void RunFilter::close(const channel::Entry& entry, Channel& channel) {
+  channel.closed_at = entry.position();
+  channel.state.run.end.reset();
+  closed_.emplace_back(entry.channel(), entry.position());
+  if (closed_.size() <= kMaxClosed) return;
+  const auto& [name, position] = closed_.front();
+  const auto oldest = channels_.find(name);
+  if (oldest != channels_.end() && oldest->second.closed_at == position) channels_.erase(oldest);
+  closed_.pop_front();
+}
+
+}  // namespace sse::api

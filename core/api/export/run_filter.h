@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "channel/entry.h"
+#include "channel/runs/run_state.h"
+#include "channel/runs/runs.h"
+
+namespace sse::api {
+
+/// Replays the rules for runs over an event log, which also contains the marks that all nodes have rejected. The
+/// journal cannot be asked instead, because it forgets a run long before the log does.
+///
+/// It keeps the state of each open run, and of the channels whose run has most recently ended or been deleted. Owned
+/// by a Scan, and used by one thread at a time.
+class RunFilter {
+ public:
+  /// A rejected mark was in flight when its run ended, so it follows the end by seconds at most.
+  static constexpr std::size_t kMaxClosed = 16'384;
+
+  explicit RunFilter(const channel::Runs& runs) : runs_(runs) {}
+
+  /// Returns true if the channel's readers receive `entry`. Pass all entries except Edits, in the order of the log.
+  [[nodiscard]] bool accepts(const channel::EntryRef& entry);
+
+ private:
+  struct Channel {
+    channel::RunState state;
+    std::uint64_t closed_at = 0;  ///< position of the End or deletion; 0 while a run is open
+  };
+
+  bool acceptsMark(const channel::EntryRef& entry);
+  bool acceptsEvent(const channel::Entry& entry);
+  void close(const channel::Entry& entry, Channel& channel);
+
+  const channel::Runs& runs_;
+  std::map<std::string, Channel, std::less<>> channels_;
+  std::deque<std::pair<std::string, std::uint64_t>> closed_;  ///< names with Channel::closed_at, oldest first
+  std::uint64_t last_loss_ = 0;                               ///< position of the newest lost range
+};
+
+}  // namespace sse::api

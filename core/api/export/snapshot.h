@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "channel/journal.h"
+#include "sse/result.h"
+
+namespace sse::api {
+
+/// The history in a node's memory at one moment, for a transport without an event log.
+///
+/// A busy channel evicts its events within milliseconds, so a scan of the journal itself would miss some in the middle.
+/// The snapshot keeps references instead, and releases each when it is taken. It therefore delays the release of at
+/// most `history.budget` bytes. Owned by a Scan, and used by one thread at a time.
+class HistorySnapshot {
+ public:
+  /// Collects what readers would receive, up to the journal's present head. [worker]
+  explicit HistorySnapshot(const channel::Journal& journal);
+
+  [[nodiscard]] bool empty() const { return items_.empty(); }
+  /// Removes and returns the oldest entry. An event for several channels names only those that still had it.
+  [[nodiscard]] channel::EntryRef take();
+  [[nodiscard]] unsigned percent() const;
+  /// The number of channels that were left out because a protocol plugin manages them.
+  [[nodiscard]] std::size_t durableStreams() const { return durable_streams_; }
+
+ private:
+  /// An entry in one of its channels.
+  struct Item {
+    channel::EntryRef entry;
+    std::string_view channel;  ///< points into `entry`
+  };
+
+  void addChannel(const channel::StoredLog& log, std::uint64_t head);
+  void addBroadcasts(const channel::Journal& journal, std::uint64_t head);
+
+  std::deque<Item> items_;  ///< by position
+  std::size_t total_ = 0;
+  std::size_t durable_streams_ = 0;
+};
+
+/// Returns references to all current values, each channel once. Returns Code::Unavailable while the values are being
+/// loaded. [worker]
+[[nodiscard]] Result<std::vector<channel::EntryRef>> snapshotOfValues(channel::Journal& journal);
+
+/// Returns true for a channel of the node's own, such as one for presence. No request can name it. [any]
+[[nodiscard]] inline bool isInternalChannel(std::string_view name) {
+  return !name.empty() && static_cast<unsigned char>(name.front()) < ' ';
+}
+
+}  // namespace sse::api
