@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kernel/setup.h"
+#include "setup/secret_advice.h"
 
 namespace sse::kernel {
 
@@ -18,7 +19,8 @@ void Reload::take(std::shared_ptr<const config::Values> next) {
   if (!problems.empty()) return;
   parts_.apply(*next, parts_.started.has("tls.certificate") ? *tls : nullptr);
   parts_.log.write(Level::Info, "reloaded", "configuration reloaded");
-  reportWaiting(*next, *tls != nullptr);
+  reportRestart(*next);
+  reportSecrets(*next);
   taken_ = std::move(next);
 }
 
@@ -29,16 +31,27 @@ void Reload::report(const std::vector<std::string>& problems) {
   if (!problems.empty()) parts_.warnings.tell({"reload-refused", problems.front(), "", true}, parts_.loop.now());
 }
 
-void Reload::reportWaiting(const config::Values& next, bool tls) {
+void Reload::reportRestart(const config::Values& next) {
   auto keys = parts_.started.needRestart(next);
-  // Peers know the port as one with TLS or without it, so that needs a restart, too.
-  if (tls != parts_.started.has("tls.certificate")) keys.emplace_back("tls.certificate");
+  // These options reload, but all peers must agree on whether encryption is enabled at all.
+  for (const char* key : {"tls.certificate", "gossip.secret_key"}) {
+    if (next.registry().find(key) != nullptr && next.has(key) != parts_.started.has(key)) keys.emplace_back(key);
+  }
+  restart_required_.set(keys.empty() ? 0 : 1);
   parts_.warnings.withdraw("reload-needs-restart");
   for (const auto& key : keys) {
-    const auto text = key + ": changed, but takes effect only after a restart";
-    parts_.log.write(Level::Warning, "reload-needs-restart", text);
-    parts_.warnings.tell({"reload-needs-restart", text, key, true}, parts_.loop.now());
+    warn("reload-needs-restart", key, key + ": changed, but takes effect only after a restart");
   }
+}
+
+void Reload::reportSecrets(const config::Values& next) {
+  for (const char* id : setup::kSecretAdviceIds) parts_.warnings.withdraw(id);
+  for (const auto& each : setup::adviceOnReloadedSecrets(parts_.started, next)) warn(each.id, each.key, each.text);
+}
+
+void Reload::warn(const char* id, const std::string& key, const std::string& text) {
+  parts_.log.write(Level::Warning, id, text);
+  parts_.warnings.tell({id, text, key, true}, parts_.loop.now());
 }
 
 }  // namespace sse::kernel

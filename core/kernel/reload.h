@@ -36,7 +36,9 @@ class Reload {
 
   explicit Reload(Parts parts)
       : parts_(std::move(parts)),
-        refused_(parts_.metrics.gauge("sse_node_reload_failed", "1 if the last configuration reload was rejected")) {}
+        refused_(parts_.metrics.gauge("sse_node_reload_failed", "1 if the last configuration reload was rejected")),
+        restart_required_(parts_.metrics.gauge("sse_node_restart_required",
+                                               "1 if a reloaded configuration has changes that need a restart")) {}
 
   /// Takes `next`, which has been checked against the option tables, or logs why not. [control]
   void take(std::shared_ptr<const config::Values> next);
@@ -46,12 +48,17 @@ class Reload {
  private:
   /// Shows the outcome in the log, the metric and /status. No problems: the reload was taken.
   void report(const std::vector<std::string>& problems);
-  /// Names the options that have changed and need a restart. `tls`: `next` has certificates.
-  void reportWaiting(const config::Values& next, bool tls);
+  /// Reports the options that have changed and need a restart.
+  void reportRestart(const config::Values& next);
+  /// Replaces the warnings about secrets that are probably mistakes.
+  void reportSecrets(const config::Values& next);
+  /// Logs a warning about the option `key`, and lists it in /status until it is withdrawn.
+  void warn(const char* id, const std::string& key, const std::string& text);
 
   const Parts parts_;
   std::shared_ptr<const config::Values> taken_;  ///< by the last reload; none yet: the node has those of its start
   Gauge& refused_;
+  Gauge& restart_required_;
 };
 
 }  // namespace sse::kernel

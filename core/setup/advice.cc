@@ -10,6 +10,7 @@
 #include "setup/channel_groups.h"
 #include "setup/exposure.h"
 #include "setup/public_access.h"
+#include "setup/secret_advice.h"
 
 namespace sse::setup {
 namespace {
@@ -104,29 +105,6 @@ const char* namingPeers(const config::Values& values) {
   return named != kPeers.end() ? named->second : nullptr;
 }
 
-void adviseOnSecret(const config::Values& values, std::vector<Advice>& advice) {
-  constexpr std::size_t kLeast = 8;
-  const auto secret = values.string("cluster.secret");
-  if (secret.empty() || secret.size() >= kLeast) return;
-  advice.push_back({Level::Warning, "secret-short",
-                    "cluster.secret: expected at least 8 bytes, got " + std::to_string(secret.size()) +
-                        "; anyone who guesses it can join the cluster; generate a secret with: openssl rand -hex 32"});
-}
-
-/// A secret of several lines, such as a PEM key, normally ends with a line break.
-void adviseOnWhiteSpace(const config::Values& values, std::vector<Advice>& advice) {
-  for (const auto& row : values.registry().rows()) {
-    if (!row.secret || row.type != OptionType::String) continue;
-    const auto secret = values.string(row.key);
-    const auto length = secret.find_last_not_of(" \t\r\n") + 1;
-    if (length == secret.size() || secret.find('\n') < length) continue;
-    advice.push_back({Level::Warning, "secret-white-space",
-                      row.key + ": ends with white space, which is treated as part of the secret; remove it (" +
-                          std::string(values.source(row.key)) +
-                          ") unless the other systems that use the secret also include it"});
-  }
-}
-
 void adviseOnPeers(const config::Values& values, std::vector<Advice>& advice) {
   if (!isChosen(values, "transport", "relay") || namingPeers(values) == nullptr) return;
   const bool proven = values.has("cluster.secret") || isSet(values, "relay.client_names");
@@ -152,8 +130,7 @@ std::vector<Advice> adviceOn(const config::Values& values, bool open_auth) {
   if (open_auth) adviseOnOpenAuth(values, advice);
   adviseOnUnused(values, advice);
   adviseOnNeverAsked(values, advice);
-  adviseOnSecret(values, advice);
-  adviseOnWhiteSpace(values, advice);
+  for (auto& each : adviceOnSecrets(values)) advice.push_back({Level::Warning, each.id, std::move(each.text)});
   adviseOnPeers(values, advice);
   return advice;
 }

@@ -81,6 +81,8 @@ TEST_CASE_FIXTURE(Reloaded, "options that need a restart are named until they ar
   REQUIRE(log.lines("reload-needs-restart").size() == 1);
   CHECK(test::has(log.lines("reload-needs-restart")[0].text, "http.port: changed"));
   CHECK(warnings.rows(loop.now()).size() == 1);
+  CHECK(metrics.gauge("sse_node_restart_required", "").value() == 1);
   take({});
   CHECK(warnings.rows(loop.now()).empty());
+  CHECK(metrics.gauge("sse_node_restart_required", "").value() == 0);
 }
