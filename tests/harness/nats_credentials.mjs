@@ -43,21 +43,27 @@ const any = { subs: -1, data: -1, payload: -1 };
 const limits = { ...any, imports: -1, exports: -1, wildcards: true, conn: -1, leaf: -1 };
 const storage = { mem_storage: -1, disk_storage: -1, streams: -1, consumer: -1 };
 
-/** {settings, credentials}: lines of a server's configuration, and the text of a user's .creds file. */
+/**
+ * {settings, credentials}: lines of a server's configuration, and the text of a user's .creds file. `rotated` has the
+ * same for a second user of the account, and its settings revoke the first one.
+ */
 export function natsCredentials() {
-  const [operator, system, account, user] = ['O', 'A', 'A', 'U'].map(keys);
-  const known = (who, more) => token(operator, who, { limits: { ...limits, ...more }, type: 'account', version: 2 });
-  const login = token(account, user, { pub: {}, sub: {}, ...any, type: 'user', version: 2 });
-  return {
+  const [operator, system, account, first, second] = ['O', 'A', 'A', 'U', 'U'].map(keys);
+  const known = (who, more, revocations) =>
+    token(operator, who, { limits: { ...limits, ...more }, revocations, type: 'account', version: 2 });
+  const login = (user) => token(account, user, { pub: {}, sub: {}, ...any, type: 'user', version: 2 });
+  const filesFor = (user, revoked) => ({
     settings: [
       `operator: ${token(operator, operator, { type: 'operator', version: 2 })}`,
       `system_account: ${system.name}`,
       'resolver: MEMORY',
-      `resolver_preload: { ${system.name}: ${known(system)}, ${account.name}: ${known(account, storage)} }\n`,
+      `resolver_preload: { ${system.name}: ${known(system)}, ${account.name}: ${known(account, storage, revoked)} }\n`,
     ].join('\n'),
     credentials: [
-      `-----BEGIN NATS USER JWT-----\n${login}\n------END NATS USER JWT------`,
+      `-----BEGIN NATS USER JWT-----\n${login(user)}\n------END NATS USER JWT------`,
       `-----BEGIN USER NKEY SEED-----\n${user.seed}\n------END USER NKEY SEED------\n`,
     ].join('\n\n'),
-  };
+  });
+  const inAnHour = Math.floor(Date.now() / 1000) + 3600;
+  return { ...filesFor(first), rotated: filesFor(second, { [first.name]: inAnHour }) };
 }

@@ -1,9 +1,11 @@
 #include "input/postgres/connection.h"
 
-#include <array>
 #include <poll.h>
 #include <sstream>
 #include <utility>
+#include <vector>
+
+#include "input/postgres/trust_store.h"
 
 namespace sse::postgres {
 namespace {
@@ -28,11 +30,24 @@ std::string_view encodingOf(const PGconn* connection) {
 
 /// What the URL says wins over the settings before it, and not over those behind it. [worker]
 std::shared_ptr<PGconn> connectTo(const std::string& url) {
-  constexpr std::array<const char*, 8> kNames = {"connect_timeout",      "tcp_user_timeout",          "keepalives_idle",
-                                                 "target_session_attrs", "fallback_application_name", "dbname",
-                                                 "client_encoding"};
-  const std::array<const char*, 8> values = {"5", "10000", "5", "read-write", "sse-cluster", url.c_str(), "UTF8"};
-  std::shared_ptr<PGconn> connection(PQconnectdbParams(kNames.data(), values.data(), 1), PQfinish);
+  const auto trust = trustOverridesFor(url);
+  const std::pair<const char*, const char*> parameters[] = {{"connect_timeout", "5"},
+                                                            {"tcp_user_timeout", "10000"},
+                                                            {"keepalives_idle", "5"},
+                                                            {"target_session_attrs", "read-write"},
+                                                            {"fallback_application_name", "sse-cluster"},
+                                                            {"dbname", url.c_str()},
+                                                            {"client_encoding", "UTF8"},
+                                                            {"sslmode", trust.sslmode.c_str()},
+                                                            {"sslrootcert", trust.sslrootcert.c_str()},
+                                                            {nullptr, nullptr}};
+  std::vector<const char*> names;
+  std::vector<const char*> values;
+  for (const auto& [name, value] : parameters) {
+    names.push_back(name);
+    values.push_back(value);
+  }
+  std::shared_ptr<PGconn> connection(PQconnectdbParams(names.data(), values.data(), 1), PQfinish);
   // Such a database may hold any bytes, and one row that is no UTF-8 would fail its whole page.
   if (encodingOf(connection.get()) == "SQL_ASCII") PQsetClientEncoding(connection.get(), "SQL_ASCII");
   return connection;

@@ -11,12 +11,14 @@ constexpr Duration kReconnect{1'000};
 constexpr Duration kNotificationWay{500};
 constexpr Duration kLastWords{500};
 
+std::string processNameOf(const Host& host) { return host.node().name + " " + std::string(text(host.node().tag)); }
+
 }  // namespace
 
-Database::Database(Host& host, Url url)
+Database::Database(Host& host, std::function<Url()> read_url)
     : host_(host),
-      url_(std::move(url)),
-      statements_(host.node().name + " " + std::string(text(host.node().tag)), url_.schema()),
+      read_url_(std::move(read_url)),
+      statements_(processNameOf(host), ""),
       connected_(host.metrics().gauge("sse_postgres_connected", "1 while the node is connected to the database")),
       connection_(host, {[this](const std::string& why) { failed(url_.mask(why)); },
                          [this] { probing_ ? begin(true) : reader_.wake(); }}),
@@ -33,7 +35,25 @@ void Database::end() {
   warnings_.clear();
 }
 
+void Database::followUrl() {
+  if (url_.text().empty()) return;
+  const auto url = read_url_();
+  if (url.text() == url_.text() && url.schema() == url_.schema()) return;
+  host_.log().write(Level::Info, "postgres-url-changed", "postgres.url has changed; reconnecting");
+  disconnect();
+  connect();
+}
+
+void Database::disconnect() {
+  timer_.cancel();
+  endProbe();
+  reader_.interrupt();
+  connected_.set(0);
+}
+
 void Database::connect() {
+  url_ = read_url_();
+  statements_ = Statements(processNameOf(host_), url_.schema());
   connection_.open(url_.text(),
                    [this] { connection_.run(statements_.greet(), [this](const Rows& rows) { greeted(rows); }); });
 }
@@ -78,9 +98,7 @@ void Database::recovered() {
 }
 
 void Database::failed(const std::string& why) {
-  endProbe();
-  reader_.interrupt();
-  connected_.set(0);
+  disconnect();
   const auto text = "cannot read from the database; events remain queued in the outbox table: " + why;
   if (std::exchange(problem_, why) != why) host_.log().write(Level::Warning, kAway, text);
   warnings_.tell(host_, {kAway, text, ""});

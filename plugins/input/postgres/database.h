@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "input/postgres/connection.h"
@@ -14,13 +15,17 @@ namespace sse::postgres {
 /// [control]
 class Database {
  public:
-  Database(Host& host, Url url);
+  /// `read_url` is called for each new connection.
+  Database(Host& host, std::function<Url()> read_url);
 
+  /// Reconnects if the URL has changed, since it may name another server. No row is lost, as after any disconnection.
+  void followUrl();
   /// Gives the lease up, and blocks for a moment. Else the next node would wait for it to run out.
   void end();
 
  private:
   void connect();
+  void disconnect();
   void greeted(const Rows& rows);
   void probe();
   void endProbe();
@@ -30,8 +35,9 @@ class Database {
   void failed(const std::string& why);
 
   Host& host_;
-  const Url url_;
-  const Statements statements_;
+  const std::function<Url()> read_url_;
+  Url url_;  ///< of the current connection; empty before the first
+  Statements statements_;
   Gauge& connected_;
   Connection connection_;
   Connection probe_;

@@ -27,17 +27,6 @@ constexpr std::string_view kEscapes = "; in a password, write @ as %40, / as %2F
 
 Error refusal(const std::string& what) { return invalid("postgres.url: " + what); }
 
-/// A setting as libpq reads it from `text`: empty if it is not there, none if libpq cannot read the text.
-std::optional<std::string> settingOf(const std::string& text, std::string_view name) {
-  const std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> settings(PQconninfoParse(text.c_str(), nullptr),
-                                                                                PQconninfoFree);
-  if (!settings) return std::nullopt;
-  for (const auto* each = settings.get(); each->keyword != nullptr; ++each) {
-    if (each->keyword == name && each->val != nullptr) return each->val;
-  }
-  return "";
-}
-
 std::vector<std::string> splitAt(std::string_view text, std::string_view separators) {
   std::vector<std::string> parts;
   while (!text.empty()) {
@@ -57,6 +46,16 @@ bool isWordAt(const std::string& text, std::size_t at) {
 }
 
 }  // namespace
+
+std::optional<std::string> settingOf(const std::string& text, std::string_view name) {
+  const std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> settings(PQconninfoParse(text.c_str(), nullptr),
+                                                                                PQconninfoFree);
+  if (!settings) return std::nullopt;
+  for (const auto* each = settings.get(); each->keyword != nullptr; ++each) {
+    if (each->keyword == name && each->val != nullptr) return each->val;
+  }
+  return "";
+}
 
 Result<Url> Url::parse(std::string_view written) {
   Url url;

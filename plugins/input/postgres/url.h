@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,5 +35,8 @@ class Url {
   std::string schema_;
   std::vector<std::string> suspects_;  ///< the words before an "@" that is not where libpq expects it
 };
+
+/// Returns a parameter of the connection string `text`: empty if it is not set, nothing if libpq cannot parse the text.
+std::optional<std::string> settingOf(const std::string& text, std::string_view name);
 
 }  // namespace sse::postgres

@@ -17,11 +17,11 @@
 #include "sse/messages.h"
 #include "sse/standing_warnings.h"
 #include "sse/transport.h"
-#include "sse/url.h"
 #include "transport/nats/connection.h"
 #include "transport/nats/feed.h"
 #include "transport/nats/health.h"
 #include "transport/nats/jetstream.h"
+#include "transport/nats/login.h"
 #include "transport/nats/notices.h"
 #include "transport/nats/pages.h"
 #include "transport/nats/stored_event.h"
@@ -32,71 +32,10 @@ namespace sse::nats {
 
 namespace {
 
-constexpr std::string_view kPlain = "nats://";
-constexpr std::string_view kTls = "tls://";
-
-/// "host", "host:port", or the same with a scheme, which then stays.
-Result<std::string> serverOf(const std::string& text) {
-  std::string_view place = text;
-  for (const auto scheme : {kPlain, kTls}) place.remove_prefix(place.starts_with(scheme) ? scheme.size() : 0);
-  Url url{.port = 4222};
-  if (!takeHostAndPort(place, url))
-    return invalid("nats.servers: expected host:port, such as \"nats-1:4222\", got \"" + text + "\"");
-  const auto host = url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]";
-  return std::string(kPlain) + host + ":" + std::to_string(url.port);
-}
-
 Result<void> checkStreamName(const std::string& name) {
   const auto fits = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_'; };
   if (!name.empty() && name.size() <= 64 && std::ranges::all_of(name, fits)) return {};
   return invalid("nats.stream: expected 1 to 64 letters, digits, - and _, got \"" + name + "\"");
-}
-
-/// The host reads the files as it does for its own connections, so it says what is wrong with them.
-Result<void> checkTexts(Host& host, const Access& access) {
-  if (!access.credentials.empty() && access.credentials.find("BEGIN USER NKEY SEED") == std::string::npos)
-    return invalid("nats.credentials: expected the contents of a .creds file, with a JWT and a seed");
-  if (!access.tls) return {};
-  const auto client = host.tlsClient({.options = "nats",
-                                      .ca_file = access.ca_file,
-                                      .client_certificate = access.client_certificate,
-                                      .client_key = access.client_key});
-  return client ? Result<void>() : client.error();
-}
-
-struct Config {
-  Access access;
-  StreamTerms terms;
-  Duration timeout{};  ///< for which a publisher waits
-};
-
-/// Checks what the option table cannot, with the files that are named. Opens no connection.
-Result<Config> readSettings(Host& host, std::string_view json) {
-  const Settings settings(json);
-  Config config;
-  auto& access = config.access;
-  for (const auto& text : settings.list("nats.servers")) {
-    const auto server = serverOf(text);
-    if (!server) return server.error();
-    access.servers.push_back(*server);
-    access.tls = access.tls || text.starts_with(kTls);
-  }
-  if (access.servers.empty()) return invalid("nats.servers: expected at least one server, got none");
-  access.name = "sse-cluster " + host.node().name;
-  access.user = settings.string("nats.user");
-  access.password = settings.string("nats.password");
-  access.token = settings.string("nats.token");
-  access.credentials = settings.string("nats.credentials");
-  access.ca_file = settings.string("nats.ca_file");
-  access.client_certificate = settings.string("nats.client_certificate");
-  access.client_key = settings.string("nats.client_key");
-  access.tls = access.tls || !access.ca_file.empty() || !access.client_certificate.empty();
-  config.terms = {settings.string("nats.stream"), settings.duration("nats.max_age"), settings.size("nats.max_bytes")};
-  config.terms.layout.packs = settings.boolean("nats.pack");
-  config.timeout = settings.duration("nats.timeout");
-  if (const auto name = checkStreamName(config.terms.name); !name) return name.error();
-  if (const auto files = checkTexts(host, access); !files) return files.error();
-  return config;
 }
 
 constexpr Duration kTick{250};
@@ -144,6 +83,7 @@ class Nats final : public Transport {
   Result<void> configure(Host& host, std::string_view settings_json) override;
   Result<void> start() override;
   void stop() override;
+  Result<void> reload(std::string_view settings_json) override { return login_->reload(Settings(settings_json)); }
   [[nodiscard]] Guarantees guarantees() const override {
     return {.ordered = true,
             .durable = true,
@@ -203,14 +143,13 @@ class Nats final : public Transport {
   void answer();
   void tick();
   void reconnect(Duration pause);
-  void avoid(const std::string& server);
   void fail(const std::string& reason);
   void refused(const std::string& reason);
   void warn(const std::string& what);
   void markHealthy();
 
   Host* host_ = nullptr;
-  Access access_;
+  std::unique_ptr<Login> login_;
   StreamTerms terms_;
   Duration timeout_{};
   std::unique_ptr<Feed> feed_;
@@ -242,11 +181,14 @@ class Nats final : public Transport {
 
 Result<void> Nats::configure(Host& host, std::string_view settings_json) {
   host_ = &host;
-  auto config = readSettings(host, settings_json);
-  if (!config) return config.error();
-  access_ = std::move(config->access);
-  terms_ = std::move(config->terms);
-  timeout_ = config->timeout;
+  const Settings settings(settings_json);
+  auto login = Login::create(host, settings);
+  if (!login) return login.error();
+  login_ = std::move(*login);
+  terms_ = {settings.string("nats.stream"), settings.duration("nats.max_age"), settings.size("nats.max_bytes")};
+  terms_.layout.packs = settings.boolean("nats.pack");
+  if (const auto name = checkStreamName(terms_.name); !name) return name.error();
+  timeout_ = settings.duration("nats.timeout");
   outbox_ = std::make_unique<LogOutbox>(LogOutbox::Terms{"nats", timeout_, kMostSent, kResend, terms_.layout.packs});
   return {};
 }
@@ -266,7 +208,7 @@ Result<void> Nats::start() {
   subscriptions_.push_back(bus.subscribe<OlderEventsWanted>(
       [this](const OlderEventsWanted& message) { pages_->read(message, feed_->last().number); }));
   notices_ = std::make_unique<Notices>(*host_, terms_.name);
-  versions_ = std::make_unique<Versions>(*host_, access_.servers, values_->isWanted(),
+  versions_ = std::make_unique<Versions>(*host_, login_->servers(), values_->isWanted(),
                                          [this](bool safe) { values_->allowPurges(safe); });
   tick();
   connect();
@@ -283,6 +225,7 @@ void Nats::stop() {
   values_.reset();
   notices_.reset();
   connection_.reset();
+  login_.reset();
 }
 
 Readiness Nats::ready() const {
@@ -294,7 +237,7 @@ void Nats::connect() {
   using Opened = Result<std::shared_ptr<Connection>>;
   const auto outcome =
       std::make_shared<Opened>(Error{Code::Unavailable, "too many calls are waiting for a worker thread"});
-  host_->offload([access = access_, outcome] { *outcome = Connection::open(access); },
+  host_->offload([access = login_->forNewConnection(), outcome] { *outcome = Connection::open(access); },
                  [this, alive = std::weak_ptr<bool>(alive_), outcome] {
                    if (alive.expired()) return;
                    *outcome ? opened(std::move(**outcome)) : fail(outcome->error().text);
@@ -473,7 +416,7 @@ void Nats::becomeCurrent() {
 }
 
 void Nats::send() {
-  if (!current_) return;
+  if (!current_ || login_->needsReconnect()) return;
   const auto now = host_->loop().now();
   const auto most = connection_->maxPayload() - (values_->isWanted() ? ValueStream::kRowExtra : 0);
   std::vector<Message> messages;
@@ -506,6 +449,10 @@ void Nats::tick() {
     const bool forbidden = forbidden_.at >= health_.heard();
     fail("the NATS server is not responding" + (forbidden ? ": " + forbidden_.text : ""));
   }
+  // With nothing in flight, no publish fails. New ones wait for the next connection.
+  if (current_ && login_->needsReconnect() && outbox_->findSent([](const EventView&) { return true; }) == 0) {
+    reconnect(Duration(0));
+  }
   if (now > ask_again_at_) askStream();
   if (health_.isTimeToAsk(now) || (current_ && outbox_->isOverdue(now))) checkStream();
   if (current_ && now > settle_at_) {
@@ -535,15 +482,9 @@ void Nats::reconnect(Duration pause) {
   retry_ = host_->loop().after(pause, [this] { connect(); });
 }
 
-/// The servers are tried in turn, so that one that has lost the others is not asked again too soon.
-void Nats::avoid(const std::string& server) {
-  if (std::ranges::count(access_.avoided, server) > 0) access_.avoided.clear();
-  access_.avoided.push_back(server);
-}
-
 void Nats::fail(const std::string& reason) {
   warn(reason);
-  if (connection_ && !health_.isFollowing()) avoid(connection_->server());
+  if (connection_ && !health_.isFollowing()) login_->avoid(connection_->server());
   reconnect(pauseBeforeConnecting());
 }
 
@@ -707,36 +648,43 @@ constexpr sse::Option kOptions[] = {
     {.key = "nats.user",
      .type = OptionType::String,
      .default_text = nullptr,
-     .help = "user name for NATS authentication"},
+     .help = "user name for NATS authentication",
+     .reload = true},
     {.key = "nats.password",
      .type = OptionType::String,
      .default_text = nullptr,
      .help = "password for nats.user",
-     .secret = true},
+     .secret = true,
+     .reload = true},
     {.key = "nats.token",
      .type = OptionType::String,
      .default_text = nullptr,
      .help = "token for NATS authentication",
-     .secret = true},
+     .secret = true,
+     .reload = true},
     {.key = "nats.credentials",
      .type = OptionType::String,
      .default_text = nullptr,
      .help = "user JWT and seed for NATS authentication, in the format of a .creds file",
-     .secret = true},
+     .secret = true,
+     .reload = true},
     {.key = "nats.ca_file",
      .type = OptionType::String,
      .default_text = nullptr,
      .help = "PEM file of CA certificates used to verify the servers; defaults to the system trust store",
+     .reload = true,
      .path = true},
     {.key = "nats.client_certificate",
      .type = OptionType::String,
      .default_text = nullptr,
      .help = "PEM file containing the client certificate and chain to present to the servers",
+     .reload = true,
      .path = true},
     {.key = "nats.client_key",
      .type = OptionType::String,
      .default_text = nullptr,
      .help = "PEM file containing the private key for nats.client_certificate",
+     .reload = true,
      .path = true},
 };
 

@@ -103,18 +103,19 @@ void Sentinels::question(const Endpoint& sentinel, const std::string& address, b
     const auto broken = [this, who, alive = std::weak_ptr(alive_)](const Error&) {
       if (!alive.expired()) drop(who);
     };
-    connection = std::make_shared<Connection>(host_, sentinel, address, terms_.tls, broken);
+    connection = std::make_shared<Connection>(host_, sentinel, address, terms_.credentials->tls(), broken);
     connections_[who] = connection;
     connection->open();
   }
   if (log_in) {
-    const auto& user = terms_.user.empty() ? "default" : terms_.user;
-    connection->send({"AUTH", user, terms_.password}, [](const Result<Reply>&) {});
+    const auto& user = terms_.credentials->user();
+    connection->send({"AUTH", user.empty() ? "default" : user, terms_.credentials->password()},
+                     [](const Result<Reply>&) {});
   }
   const auto answered = [this, sentinel, address, who, log_in, round = std::weak_ptr(round_)](const auto& reply) {
     if (round.expired()) return;
     const bool asks_name = !reply && reply.error().code == Code::Unauthenticated;
-    if (asks_name && !log_in && !terms_.password.empty()) return question(sentinel, address, true);
+    if (asks_name && !log_in && terms_.credentials->hasPassword()) return question(sentinel, address, true);
     if (!reply) addresses_.erase(sentinel.text());
     take(who, reply);
   };

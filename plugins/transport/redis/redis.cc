@@ -31,9 +31,11 @@ constexpr const char* kStartupEvents = "200000";
 /// A number that no log reaches. The log then seems to lack events, and gets a new epoch.
 constexpr const char* kUnreachedNumber = "9007199254740991";
 constexpr const char* kUnlimitedAge = "9007199254740991";  ///< in ms
+constexpr const char* kCredentialRejected = "credential-rejected";
 constexpr Duration kPollInterval{1'000};
 constexpr Duration kReconnectDelay{250};
-constexpr int kPollsPerRefresh = 30;              ///< between two requests for the server's settings
+constexpr int kPollsPerRefresh = 30;  ///< between two requests for the server's settings
+constexpr int kPollsPerLoginRetry = 5;
 constexpr int kMaxUnansweredPolls = 5;            ///< after which the connection counts as broken
 constexpr const char* kSignIntervalMs = "10000";  ///< between two proofs that the server accepts writes
 constexpr Duration kHealthyAfter{5'000};          ///< without a rejected write
@@ -125,6 +127,19 @@ void Redis::stop() {
   feed_.reset();
   resolver_.reset();
   session_.reset();
+  terms_->credentials = std::make_unique<Credentials>();
+}
+
+Result<void> Redis::reload(std::string_view settings_json) {
+  const Settings settings(settings_json);
+  // Turning TLS on or off needs a restart, and the other credentials may depend on it.
+  if (settings.boolean("redis.tls") != terms_->credentials->usesTls()) return {};
+  auto created = Credentials::create(settings, *host_);
+  if (!created) return created.error();
+  terms_->credentials = std::move(*created);
+  warnings_.withdraw(kCredentialRejected, "redis");
+  login_ = Login::Outdated;
+  return {};
 }
 
 Readiness Redis::ready() const {
@@ -160,8 +175,28 @@ void Redis::tick() {
   if (unanswered_polls_ >= kMaxUnansweredPolls)
     return session_->fail({Code::Timeout, "no response for several seconds"});
   if (++polls_ % kPollsPerRefresh == 0) session_->refresh([this] { checkServer(); });
+  if (login_ == Login::Outdated || (login_ == Login::Rejected && polls_ % kPollsPerLoginRetry == 0)) reauthenticate();
   checkMaster();
   poll();
+}
+
+/// This also reveals a wrong password while the old one still works, instead of at the next reconnect.
+void Redis::reauthenticate() {
+  const bool has_warned = std::exchange(login_, Login::Current) == Login::Rejected;
+  session_->reauthenticate([this, has_warned](const Result<Reply>& reply) {
+    if (reply) {
+      warnings_.withdraw(kCredentialRejected, "redis");
+      return host_->log().write(Level::Info, "credential-accepted", "Redis has accepted the reloaded credentials");
+    }
+    if (login_ == Login::Outdated) return;  // another reload has happened since
+    const bool interrupted = reply.error().code == Code::Timeout || reply.error().code == Code::Unavailable;
+    login_ = interrupted ? Login::Outdated : Login::Rejected;
+    if (interrupted || has_warned) return;
+    const auto text =
+        "Redis rejects the new credentials, so the node depends on its existing connections: " + reply.error().text;
+    host_->log().write(Level::Warning, kCredentialRejected, text);
+    warnings_.tell(*host_, {.id = kCredentialRejected, .text = text, .about = "redis"});
+  });
 }
 
 void Redis::poll() {

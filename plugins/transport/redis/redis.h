@@ -35,6 +35,7 @@ class Redis final : public Transport {
   Result<void> configure(Host& host, std::string_view settings_json) override;
   Result<void> start() override;
   void stop() override;
+  Result<void> reload(std::string_view settings_json) override;
   [[nodiscard]] Guarantees guarantees() const override {
     return {.ordered = true,
             .durable = true,
@@ -69,6 +70,8 @@ class Redis final : public Transport {
     Duration oldest_age{};
     static std::optional<LogStatus> of(const redisReply& reply);
   };
+  /// Whether the session has logged in with the credentials of the last reload.
+  enum class Login : std::uint8_t { Current, Outdated, Rejected };
   struct Gauges {
     Gauge* up = nullptr;
     Gauge* bytes = nullptr;
@@ -87,6 +90,7 @@ class Redis final : public Transport {
   void onCurrent();
   void tick();
   void openAppender();
+  void reauthenticate();
   void checkServer();
   void checkMaster();
   void setIncompatible(bool incompatible);
@@ -112,6 +116,7 @@ class Redis final : public Transport {
   Tag returned_epoch_{};         ///< one of them that is back and must be replaced, or zeros
   /// Set while keys may have been lost and no poll has yet made sure that the log has a hole after this number.
   std::optional<std::uint64_t> gap_after_;
+  Login login_ = Login::Current;
   int polls_ = 0;
   int polls_in_flight_ = 0;
   int unanswered_polls_ = 0;        ///< since the last reply

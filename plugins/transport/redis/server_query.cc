@@ -27,8 +27,9 @@ void ServerQuery::tryNextPlace() {
   response_ = {.place = std::move(untried_.front()), .info = {}, .replies = {}};
   untried_.pop_front();
   const auto& place = response_.place;
-  connection_ = std::make_unique<Connection>(host_, Endpoint{place.tls_name, place.endpoint.port}, place.address,
-                                             terms_.tls, [this](const Error& error) { onBroken(error); });
+  connection_ =
+      std::make_unique<Connection>(host_, Endpoint{place.tls_name, place.endpoint.port}, place.address,
+                                   terms_.credentials->tls(), [this](const Error& error) { onBroken(error); });
   timer_ = host_.loop().after(kQueryTimeout, [this] { connection_->fail({Code::Timeout, "no response in time"}); });
   connection_->open();
   logIn(*connection_, terms_, [this](const ServerInfo& info) {

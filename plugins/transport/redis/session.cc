@@ -59,15 +59,23 @@ Result<void> ServerInfo::isFit() const {
   return {};
 }
 
-void logIn(Connection& connection, const Terms& terms, std::function<void(const ServerInfo& info)> done) {
-  const auto must = [&connection](const Result<Reply>& reply) {
-    if (!reply) connection.fail(reply.error());
-  };
-  if (!terms.user.empty()) {
-    connection.send({"AUTH", terms.user, terms.password}, must);
-  } else if (!terms.password.empty()) {
-    connection.send({"AUTH", terms.password}, must);
+namespace {
+
+/// Does nothing if there is no password.
+void sendAuth(Connection& connection, Credentials& login, Connection::Done done) {
+  if (!login.user().empty()) {
+    connection.send({"AUTH", login.user(), login.password()}, std::move(done));
+  } else if (login.hasPassword()) {
+    connection.send({"AUTH", login.password()}, std::move(done));
   }
+}
+
+}  // namespace
+
+void logIn(Connection& connection, const Terms& terms, std::function<void(const ServerInfo& info)> done) {
+  sendAuth(connection, *terms.credentials, [&connection](const Result<Reply>& reply) {
+    if (!reply) connection.fail(reply.error());
+  });
   connection.send({"INFO"}, [&connection, done = std::move(done)](const Result<Reply>& reply) {
     if (!reply) return connection.fail(reply.error());
     done(ServerInfo::of(textOf(**reply)));
@@ -85,8 +93,9 @@ Session::Session(Host& host, const Terms& terms, Place place, Events events)
     : host_(host), terms_(terms), place_(std::move(place)), events_(std::move(events)) {
   const auto broken = [this](const Error& error) { fail(error); };
   const Endpoint certified{place_.tls_name.empty() ? place_.endpoint.host : place_.tls_name, place_.endpoint.port};
-  commands_ = std::make_unique<Connection>(host_, certified, place_.address, terms_.tls, broken);
-  feed_ = std::make_unique<Connection>(host_, certified, place_.address, terms_.tls, broken);
+  const auto tls = terms_.credentials->tls();
+  commands_ = std::make_unique<Connection>(host_, certified, place_.address, tls, broken);
+  feed_ = std::make_unique<Connection>(host_, certified, place_.address, tls, broken);
 }
 
 void Session::open() {
@@ -152,6 +161,13 @@ void Session::refresh(std::function<void()> done) {
     info_ = ServerInfo::of(textOf(**reply));
     done();
   });
+}
+
+void Session::reauthenticate(Connection::Done done) {
+  sendAuth(*commands_, *terms_.credentials, tracked([this, done = std::move(done)](const Result<Reply>& reply) {
+    if (!reply) return done(reply);
+    sendAuth(*feed_, *terms_.credentials, done);
+  }));
 }
 
 void Session::fail(const Error& error) {

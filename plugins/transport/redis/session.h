@@ -86,6 +86,10 @@ class Session {
   }
   /// Asks again what `info` says, and calls `done` if it came. [control]
   void refresh(std::function<void()> done);
+  /// Logs in again on both connections with the current credentials, so that the previous user can be deleted without
+  /// breaking them. If the server rejects the credentials, the connections keep their previous user. Without a
+  /// password, it does nothing and does not call `done`. [control] [ready]
+  void reauthenticate(Connection::Done done);
   /// Ends the session as if it had broken. After a redirect in a Redis Cluster, it first waits up to two seconds for
   /// the outstanding replies, so that redirected publishes are known not to be stored and can be retried. [control]
   void fail(const Error& error);

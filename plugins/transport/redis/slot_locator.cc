@@ -65,7 +65,7 @@ void SlotLocator::query(const ClusterMember& member, std::vector<std::vector<std
                         ServerQuery::Done done) {
   std::vector<std::string> names{member.endpoint.host};
   for (const auto& name : {member.hostname, seed_host_}) {
-    if (terms_.tls && !name.empty() && std::ranges::count(names, name) == 0) names.push_back(name);
+    if (terms_.credentials->usesTls() && !name.empty() && std::ranges::count(names, name) == 0) names.push_back(name);
   }
   ServerQuery::Request request{member.endpoint, std::move(names), std::move(commands)};
   queries_.push_back(std::make_unique<ServerQuery>(host_, terms_, std::move(request), std::move(done)));
@@ -100,7 +100,7 @@ Result<void> SlotLocator::useTopology(const Response& response) {
     return Error{Code::Unavailable, "the server is no longer in cluster mode"};
   }
   if (!response.replies[0]) return response.replies[0].error();
-  auto members = clusterMembersOf(**response.replies[0], source.host, terms_.tls != nullptr);
+  auto members = clusterMembersOf(**response.replies[0], source.host, terms_.credentials->usesTls());
   // A remembered address may have been assigned to another server since, which is common in Kubernetes.
   const auto is_known = [this](const ClusterMember& member) {
     return std::ranges::count(members_, member.id, &ClusterMember::id) > 0;

@@ -1,6 +1,5 @@
 #include "transport/redis/terms.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "sse/config.h"
@@ -42,19 +41,6 @@ Result<std::vector<Endpoint>> endpointsOf(const Settings& settings, const char* 
   return endpoints;
 }
 
-Result<std::shared_ptr<const TlsClient>> tlsOf(const Settings& settings, Host& host) {
-  constexpr const char* kFiles[] = {"redis.ca_file", "redis.client_certificate", "redis.client_key"};
-  const bool used = settings.boolean("redis.tls");
-  const auto named = std::ranges::find_if(kFiles, [&](const char* key) { return settings.has(key); });
-  if (!used && named != std::end(kFiles)) return invalid(std::string(*named) + ": requires redis.tls");
-  if (!used) return std::shared_ptr<const TlsClient>();
-  return host.tlsClient({.options = "redis",
-                         .ca_file = settings.string("redis.ca_file"),
-                         .client_certificate = settings.string("redis.client_certificate"),
-                         .client_key = settings.string("redis.client_key"),
-                         .protocol = ""});
-}
-
 }  // namespace
 
 Result<Terms> Terms::of(const Settings& settings, Host& host) {
@@ -68,10 +54,6 @@ Result<Terms> Terms::of(const Settings& settings, Host& host) {
   terms.master = settings.string("redis.master");
   if (terms.servers.empty() && terms.sentinels.empty())
     return invalid("redis.servers: expected at least one address, or redis.sentinels");
-  terms.user = settings.string("redis.user");
-  terms.password = settings.string("redis.password");
-  if (!terms.user.empty() && terms.password.empty())
-    return invalid("redis.password: expected the password of redis.user, got none");
   const auto prefix = settings.string("redis.prefix");
   if (prefix.empty() || prefix.find_first_of("{}") != std::string::npos)
     return invalid("redis.prefix: expected a non-empty string without braces, got \"" + prefix + "\"");
@@ -86,9 +68,9 @@ Result<Terms> Terms::of(const Settings& settings, Host& host) {
   terms.packs = settings.boolean("redis.pack");
   terms.batches = settings.boolean("redis.batch");
   terms.index_span = static_cast<std::uint64_t>(settings.integer("redis.index_span"));
-  auto tls = tlsOf(settings, host);
-  if (!tls) return tls.error();
-  terms.tls = std::move(*tls);
+  auto created = Credentials::create(settings, host);
+  if (!created) return created.error();
+  terms.credentials = std::move(*created);
   return terms;
 }
 

@@ -8,10 +8,7 @@
 
 #include "sse/dialer.h"
 #include "sse/result.h"
-
-namespace sse {
-class Settings;
-}
+#include "transport/redis/credentials.h"
 
 namespace sse::redis {
 
@@ -26,21 +23,20 @@ struct Endpoint {
   bool operator==(const Endpoint&) const = default;
 };
 
-/// The plugin's settings. Immutable. [any]
+/// The plugin's settings. Only `credentials` changes while the plugin runs. [control]
 struct Terms {
   std::vector<Endpoint> servers;    ///< tried in turn
   std::vector<Endpoint> sentinels;  ///< they say where the master is; empty: `servers` count
   std::string master;               ///< what the sentinels call it
   NameService names = DialTarget().names;
-  std::string user;
-  std::string password;
-  std::shared_ptr<const TlsClient> tls;  ///< null: plain TCP
-  std::string log;                       ///< the key of the log
-  std::string head;                      ///< the key of what is known about the log
-  std::string notices;                   ///< the key of notices between nodes
-  std::string values;                    ///< the key of the saved current values
-  std::string guard;                     ///< a key that never exists, which detects a slot migration
-  Duration timeout{};                    ///< for a publish
+  std::unique_ptr<Credentials> credentials = std::make_unique<Credentials>();  ///< never null
+
+  std::string log;      ///< the key of the log
+  std::string head;     ///< the key of what is known about the log
+  std::string notices;  ///< the key of notices between nodes
+  std::string values;   ///< the key of the saved current values
+  std::string guard;    ///< a key that never exists, which detects a slot migration
+  Duration timeout{};   ///< for a publish
   Duration max_age{};
   std::uint64_t max_bytes = 0;
   bool packs = false;

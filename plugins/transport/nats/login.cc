@@ -1,0 +1,172 @@
+#include "transport/nats/login.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "sse/url.h"
+
+namespace sse::nats {
+namespace {
+
+constexpr std::string_view kPlainScheme = "nats://";
+constexpr std::string_view kTlsScheme = "tls://";
+constexpr const char* kRejected = "credential-rejected";
+constexpr Duration kRetestInterval{5'000};
+
+/// Converts "host" or "host:port", with or without a scheme, to the URL that the library expects.
+Result<std::string> serverUrlOf(const std::string& text) {
+  std::string_view address = text;
+  for (const auto scheme : {kPlainScheme, kTlsScheme}) {
+    if (address.starts_with(scheme)) address.remove_prefix(scheme.size());
+  }
+  Url url{.port = 4222};
+  if (!takeHostAndPort(address, url))
+    return invalid("nats.servers: expected host:port, such as \"nats-1:4222\", got \"" + text + "\"");
+  const auto host = url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]";
+  return std::string(kPlainScheme) + host + ":" + std::to_string(url.port);
+}
+
+bool hasTlsServer(const Settings& settings) {
+  return std::ranges::any_of(settings.list("nats.servers"),
+                             [](const std::string& server) { return server.starts_with(kTlsScheme); });
+}
+
+constexpr std::string_view kSeedMarker = "BEGIN USER NKEY SEED";
+constexpr const char* kNotCreds = "expected the contents of a .creds file, with a JWT and a seed";
+
+/// The seed is the last part of a .creds file, so a file with a complete seed has been written in full.
+Result<void> checkCreds(const std::string& text) {
+  constexpr std::size_t kSeedLength = 58;
+  const auto seed = text.find("SU", text.find('\n', text.find(kSeedMarker)));
+  if (seed != std::string::npos && text.size() - seed >= kSeedLength) return {};
+  return invalid(kNotCreds);
+}
+
+/// A text that differs if any credential differs. The library reads the certificate itself, for each connection.
+std::string identityOf(const Access& access) {
+  const auto certificate = credentials::readRegularFile(access.client_certificate);
+  std::string identity = certificate ? *certificate : access.client_certificate;
+  for (const auto* part : {&access.user, &access.password, &access.token, &access.credentials, &access.ca_file}) {
+    identity.append(1, '\0').append(*part);
+  }
+  return identity;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Login>> Login::create(Host& host, const Settings& settings) {
+  Access access;
+  for (const auto& text : settings.list("nats.servers")) {
+    const auto server = serverUrlOf(text);
+    if (!server) return server.error();
+    access.servers.push_back(*server);
+  }
+  if (access.servers.empty()) return invalid("nats.servers: expected at least one server, got none");
+  access.name = "sse-cluster " + host.node().name;
+  auto login = std::make_unique<Login>(host, std::move(access));
+  if (const auto configured = login->configure(settings); !configured) return configured.error();
+  return login;
+}
+
+Login::Login(Host& host, Access access) : host_(host), access_(std::move(access)) {}
+
+Login::~Login() { warnings_.clear(); }
+
+/// Changes nothing on failure.
+Result<void> Login::configure(const Settings& settings) {
+  // A reload must not replace working credentials with an incomplete file. At startup, the server reports a bad seed.
+  const auto creds = settings.string("nats.credentials");
+  const bool is_valid = secrets_ ? checkCreds(creds).ok() : creds.find(kSeedMarker) != std::string::npos;
+  if (!creds.empty() && !is_valid) return invalid(std::string("nats.credentials: ") + kNotCreds);
+  auto next = access_;
+  next.user = settings.string("nats.user");
+  next.ca_file = settings.string("nats.ca_file");
+  next.client_certificate = settings.string("nats.client_certificate");
+  next.client_key = settings.string("nats.client_key");
+  // A reload never turns TLS off for servers that were configured with it.
+  next.tls = access_.tls || hasTlsServer(settings) || !next.ca_file.empty() || !next.client_certificate.empty();
+  if (next.tls) {
+    // The host's errors about these files are better than those of the library.
+    const auto client = host_.tlsClient({.options = "nats",
+                                         .ca_file = next.ca_file,
+                                         .client_certificate = next.client_certificate,
+                                         .client_key = next.client_key});
+    if (!client) return client.error();
+  }
+  access_ = std::move(next);
+  secrets_ = std::make_unique<Secrets>(host_, settings);
+  return {};
+}
+
+Login::Secrets::Secrets(Host& host, const Settings& settings)
+    : password(host, settings, "nats.password"),
+      token(host, settings, "nats.token"),
+      creds(host, settings, "nats.credentials", checkCreds) {}
+
+Access Login::reread() {
+  auto access = access_;
+  access.password = secrets_->password.reread();
+  access.token = secrets_->token.reread();
+  access.credentials = secrets_->creds.reread();
+  return access;
+}
+
+Access Login::forNewConnection() {
+  cancelTest();
+  auto access = reread();
+  in_use_ = identityOf(access);
+  return access;
+}
+
+/// The servers are tried in turn, so that one that has lost contact with the others is not tried again too soon.
+void Login::avoid(const std::string& server) {
+  if (std::ranges::count(access_.avoided, server) > 0) access_.avoided.clear();
+  access_.avoided.push_back(server);
+}
+
+Result<void> Login::reload(const Settings& settings) {
+  if (auto configured = configure(settings); !configured) return configured;
+  cancelTest();
+  test();
+  return {};
+}
+
+void Login::test() {
+  auto access = reread();
+  if (identityOf(access) == in_use_) return cancelTest();
+  testing_ = std::make_shared<bool>(true);
+  const auto outcome =
+      std::make_shared<Result<void>>(Error{Code::Unavailable, "too many calls are waiting for a worker thread"});
+  host_.offload(
+      [access = std::move(access), outcome] {
+        const auto connection = Connection::open(access);
+        *outcome = connection ? Result<void>() : connection.error();
+      },
+      [this, outcome, testing = std::weak_ptr(testing_)] {
+        if (!testing.expired()) onTested(*outcome);
+      });
+}
+
+void Login::onTested(const Result<void>& outcome) {
+  if (outcome) {
+    needs_reconnect_ = true;
+    return host_.log().write(Level::Info, "credential-accepted", "NATS has accepted the new credentials; reconnecting");
+  }
+  retry_ = host_.loop().after(kRetestInterval, [this] { test(); });
+  if (std::exchange(has_warned_, true)) return;
+  const auto text =
+      "cannot connect to NATS with the new credentials, so the node depends on its existing connection: " +
+      outcome.error().text;
+  host_.log().write(Level::Warning, kRejected, text);
+  warnings_.tell(host_, {.id = kRejected, .text = text, .about = "nats"});
+}
+
+void Login::cancelTest() {
+  needs_reconnect_ = has_warned_ = false;
+  testing_.reset();
+  retry_.cancel();
+  warnings_.clear();
+}
+
+}  // namespace sse::nats

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "shared/credentials/credential.h"
+#include "sse/config.h"
+#include "sse/host.h"
+#include "sse/result.h"
+#include "sse/standing_warnings.h"
+#include "transport/nats/connection.h"
+
+namespace sse::nats {
+
+/// Provides the servers and credentials for each new connection, and follows their rotation.
+///
+/// A NATS server disconnects a client as soon as its credentials are withdrawn, which fails the publishes in flight. So
+/// when a reload brings new credentials, they are tested on a separate connection, and if they work, the plugin
+/// reconnects with them at a moment of its choice. Until then, the existing connection stays in use.
+///
+/// Owned by the plugin, which destroys it when it stops. [control]
+class Login {
+ public:
+  /// Checks the settings and the files that they name. Opens no connection. [control]
+  static Result<std::unique_ptr<Login>> create(Host& host, const Settings& settings);
+  Login(Host& host, Access access);
+  ~Login();
+  Login(const Login&) = delete;
+  Login& operator=(const Login&) = delete;
+
+  /// Rereads the credential files, and returns what the plugin's next connection must use. [control] [started]
+  Access forNewConnection();
+  /// Prefers other servers to the one with this ID for the next connections. [control]
+  void avoid(const std::string& server);
+  [[nodiscard]] const std::vector<std::string>& servers() const { return access_.servers; }
+
+  /// Takes over the credentials in `settings`. The servers stay the same. [control] [started]
+  Result<void> reload(const Settings& settings);
+  /// True from when the server has accepted new credentials until the next call of `forNewConnection`. [control]
+  [[nodiscard]] bool needsReconnect() const { return needs_reconnect_; }
+
+ private:
+  struct Secrets {
+    Secrets(Host& host, const Settings& settings);
+    credentials::Credential password;
+    credentials::Credential token;
+    credentials::Credential creds;
+  };
+
+  Result<void> configure(const Settings& settings);
+  Access reread();
+  void test();
+  void onTested(const Result<void>& outcome);
+  void cancelTest();
+
+  Host& host_;
+  Access access_;  ///< without the secrets
+  std::unique_ptr<Secrets> secrets_;
+  std::string in_use_;  ///< identifies the credentials of the plugin's connection
+  bool needs_reconnect_ = false;
+  bool has_warned_ = false;        ///< that the new credentials do not work
+  std::shared_ptr<bool> testing_;  ///< exists from the first test of new credentials until they are in use
+  Registration retry_;
+  StandingWarnings warnings_;
+};
+
+}  // namespace sse::nats
