@@ -430,6 +430,12 @@ export const rows = [
         [['sse_node_reload_failed@', node]],
       ],
       [
+        'Restart required',
+        'short',
+        '1 while a reloaded configuration has changes that take effect only after a restart.',
+        [['sse_node_restart_required@', node]],
+      ],
+      [
         'Versions',
         'short',
         'Number of nodes running each version.',

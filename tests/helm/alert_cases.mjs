@@ -71,6 +71,10 @@ export const cases = {
     [{ 'sse_node_reload_failed a': still(1) }, 16],
     [{ 'sse_node_reload_failed a': '1+0x13 0+0x50' }, 13],
   ],
+  SseClusterRestartRequired: [
+    [{ 'sse_node_restart_required a': '1+0x90' }, 61],
+    [{ 'sse_node_restart_required a': '1+0x50 0+0x40' }, 50],
+  ],
   SseClusterCutOff: [
     [{ 'sse_cluster_unlinked a': still(2), 'sse_cluster_nodes a': still(2) }, 10],
     [{ 'sse_cluster_unlinked a': still(1), 'sse_cluster_nodes a': still(2) }, 10],

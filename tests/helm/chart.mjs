@@ -62,14 +62,14 @@ export function objectsOf({ status, stdout, stderr }) {
 export const render = (given, ...more) => objectsOf(templated(given, more));
 
 /** The notes of `helm install`; as `helm template` leaves them out, a copy of the chart has them in a template. */
-export function notes(given = {}) {
+export function notes(given = {}, ...more) {
   return withFolder((place) => {
     cpSync(folder, place, { recursive: true });
     renameSync(join(place, 'templates/NOTES.txt'), join(place, 'templates/_notes.tpl'));
     const carrier = 'notes: {{ include (print $.Template.BasePath "/_notes.tpl") . | quote }}';
     writeFileSync(join(place, 'templates/carrier.yaml'), carrier);
     const shown = ['--show-only', 'templates/carrier.yaml'];
-    const args = ['template', 'my', place, '--namespace', 'ns', ...kubernetes, ...shown, '-f', '-'];
+    const args = ['template', 'my', place, '--namespace', 'ns', ...kubernetes, ...shown, ...more, '-f', '-'];
     return YAML.parse(execFileSync(helm, args, { encoding: 'utf8', input: JSON.stringify(given) })).notes;
   });
 }

@@ -52,6 +52,14 @@ groups:
           summary: "{{ $labels.instance }} rejected its new configuration"
           description: The node is still running with its previous configuration and would fail to restart. This is harmless during a Kubernetes rollout, because pods that have not been replaced yet may not recognize the new version's options. Otherwise, find the error under reload-refused in the log or in /status, fix it, and reload.
           runbook: docs/log-lines.md#start-and-stop
+      - alert: SseClusterRestartRequired
+        expr: sse_node_restart_required == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} needs a restart to apply its configuration"
+          description: For an hour, the node has been running with the old value of an option that cannot be reloaded, such as cluster.secret. The options are listed under reload-needs-restart in /status. Restart the nodes one at a time, or undo the change.
+          runbook: docs/upgrade.md#reload-the-configuration
       - alert: SseClusterVersionsMixed
         expr: count by (job, namespace) (count by (job, namespace, version) (sse_node_build_info)) > 1
         for: 1h
