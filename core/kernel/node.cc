@@ -303,7 +303,7 @@ Result<void> Node::start() {
       {{"http_port", std::to_string(info_.http_port)}, {"node", info_.name}, {"tag", std::string(text(info_.tag))}});
   warnIfOpen();
   setup::tellAdvice(parts_.values, *log_);
-  warnOfEmptyFolders(parts_.values, *log_);
+  warnAboutPluginFolders(parts_.values, *log_);
   warnings_->started();
   control_.run([this] {
     bus_.publish(NodeStateChanged{NodeStateChanged::State::Starting});
@@ -343,7 +343,7 @@ Result<void> Node::check() {
   parts_.plugins.stop();
   for (auto& problem : ports_.problems()) problems.push_back(std::move(problem));
   setup::tellAdvice(parts_.values, *log_, problems.empty());
-  warnOfEmptyFolders(parts_.values, *log_);
+  warnAboutPluginFolders(parts_.values, *log_);
   return outcomeOf(problems);
 }
 

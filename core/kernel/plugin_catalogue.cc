@@ -15,6 +15,7 @@
 #include "base/joined.h"
 #include "config/hint.h"
 #include "config/registry.h"
+#include "sse/compatibility.h"
 
 namespace sse::kernel {
 namespace {
@@ -22,19 +23,6 @@ namespace {
 using boost::dll::shared_library;
 
 constexpr const char* kSymbol = "sse_plugin";
-
-/// The revisions after this one have only added messages, and fields at the end of structs that plugins only read.
-constexpr int kOldestCompatibleRevision = 22;
-
-/// Returns true if `build_id` names this node's toolchain, and an SDK revision whose binaries work in this node.
-bool isCompatible(std::string_view build_id) {
-  constexpr std::string_view kOwn = SSE_BUILD_ID;
-  const std::string toolchain(kOwn.substr(kOwn.find('-')));
-  for (int revision = kOldestCompatibleRevision; revision <= SSE_SDK_REVISION; ++revision) {
-    if (build_id == "sdk" + std::to_string(revision) + toolchain) return true;
-  }
-  return false;
-}
 
 /// Holds a library open until the process ends, as there may be pointers to its code anywhere.
 const shared_library* keep(shared_library library) {
@@ -108,8 +96,8 @@ class Check {
     } else if (is_.struct_size != sizeof(PluginDescriptor)) {
       expect("a descriptor of " + std::to_string(sizeof(PluginDescriptor)) + " bytes", std::to_string(is_.struct_size),
              kRebuild);
-    } else if (is_.build_id == nullptr || !isCompatible(is_.build_id)) {
-      expect("build id \"" SSE_BUILD_ID "\"", quotedOrNothing(is_.build_id), kRebuild);
+    } else if (const auto advice = incompatibilityOf(is_.kind, is_.build_id)) {
+      expect("build id \"" SSE_BUILD_ID "\"", quotedOrNothing(is_.build_id), advice->c_str());
     }
     return problems_.empty();
   }
@@ -184,6 +172,18 @@ std::optional<std::pair<Kind, std::string>> parseFileName(std::string_view file)
   return std::nullopt;
 }
 
+bool isSameFile(const std::string& one, const std::string& other) {
+  std::error_code error;
+  return one == other || fs::equivalent(one, other, error);
+}
+
+/// Whether the plugin is a part of the executable or of its installation.
+bool isBuiltIn(const PluginCatalogue::Entry& entry, const std::vector<std::string>& installation) {
+  const auto folder = fs::path(entry.file).parent_path().string();
+  return entry.file == kLinkedIn ||
+         std::ranges::any_of(installation, [&folder](const auto& each) { return isSameFile(each, folder); });
+}
+
 }  // namespace
 
 PluginCatalogue::PluginCatalogue(std::vector<std::string> folders, std::span<const PluginDescriptor* const> linked)
@@ -239,6 +239,24 @@ std::vector<PluginCatalogue::Entry> PluginCatalogue::available() const {
   return entries;
 }
 
+std::vector<std::string> PluginCatalogue::shadowedFiles(const std::vector<std::string>& installation) const {
+  std::vector<std::string> warnings;
+  for (const auto& entry : available()) {
+    if (!isBuiltIn(entry, installation)) continue;
+    const bool linked = entry.file == kLinkedIn;
+    for (const auto& folder : folders_) {
+      const auto file = (fs::path(folder) / fileName(entry.kind, entry.name)).string();
+      std::error_code error;
+      if (!fs::exists(file, error) || isSameFile(file, entry.file)) continue;
+      warnings.push_back(file + " is ignored, because the built-in plugin " + ownerOf(entry.kind, entry.name) +
+                         (linked
+                              ? " is linked into the executable; give your plugin another name, or remove the file"
+                              : " is found first, as " + entry.file + "; list your directory first in plugins.path"));
+    }
+  }
+  return warnings;
+}
+
 std::string PluginCatalogue::notFound(Kind kind, std::string_view name) const {
   std::vector<std::string> tried;
   tried.reserve(folders_.size());
@@ -267,15 +285,11 @@ std::vector<std::string> defaultPluginFolders() {
 }
 
 std::vector<std::string> pluginFolders(std::vector<std::string> own) {
-  const auto same = [](const std::string& one, const std::string& other) {
-    std::error_code error;
-    return one == other || fs::equivalent(one, other, error);
-  };
   std::vector<std::string> folders;
   auto defaults = defaultPluginFolders();
   for (auto* list : {&own, &defaults}) {
     for (auto& folder : *list) {
-      if (std::ranges::any_of(folders, [&](const auto& known) { return same(known, folder); })) continue;
+      if (std::ranges::any_of(folders, [&](const auto& known) { return isSameFile(known, folder); })) continue;
       folders.push_back(std::move(folder));
     }
   }

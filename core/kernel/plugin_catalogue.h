@@ -53,6 +53,10 @@ class PluginCatalogue {
   /// All plugins that `open` would find, by kind and name. Opens none.
   [[nodiscard]] std::vector<Entry> available() const;
 
+  /// Returns a warning for each file that is never loaded because a built-in plugin has its name. A plugin is built in
+  /// if it is linked into the executable, or if it is in one of the folders `installation`.
+  [[nodiscard]] std::vector<std::string> shadowedFiles(const std::vector<std::string>& installation) const;
+
   [[nodiscard]] const std::vector<std::string>& folders() const { return folders_; }
 
  private:

@@ -57,6 +57,7 @@ std::string listPlugins(const PluginCatalogue& catalogue) {
     lines.push_back(
         {kindName(entry.kind), entry.name, opened.descriptor->version, opened.file, opened.descriptor->summary});
   }
+  for (const auto& warning : catalogue.shadowedFiles(defaultPluginFolders())) problems.append(warning).append("\n");
   std::string text = table(lines) + problems + "folders:";
   for (const auto& folder : catalogue.folders()) text.append(" ").append(folder);
   return text + (catalogue.folders().empty() ? " none\n" : "\n");

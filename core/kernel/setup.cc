@@ -162,12 +162,16 @@ Setup readSetup(const config::Input& input, const PluginCatalogue& catalogue) {
   return {std::move(loaded.values), std::move(loaded.errors), std::move(loaded.warnings)};
 }
 
-void warnOfEmptyFolders(const config::Values& values, Logger& log) {
+void warnAboutPluginFolders(const config::Values& values, Logger& log) {
   for (const auto& folder : values.list("plugins.path")) {
     if (!PluginCatalogue({folder}, {}).available().empty()) continue;
     log.write(Level::Warning, "plugins-missing",
               "plugins.path: expected a directory with plugins, such as auth-mine.so, found none in " + folder +
                   "; correct the path, or remove it");
+  }
+  const PluginCatalogue catalogue(pluginFolders(values.list("plugins.path")));
+  for (const auto& warning : catalogue.shadowedFiles(defaultPluginFolders())) {
+    log.write(Level::Warning, "plugin-shadowed", warning);
   }
 }
 

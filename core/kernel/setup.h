@@ -36,9 +36,9 @@ PluginCatalogue catalogueOf(const config::Input& input);
 /// Checks the whole configuration. [main]
 Setup readSetup(const config::Input& input, const PluginCatalogue& catalogue);
 
-/// Warns of each folder in `plugins.path` that has no plugin. The node has plugins of its own as well, so nothing else
-/// shows that a folder was mistyped. [main]
-void warnOfEmptyFolders(const config::Values& values, Logger& log);
+/// Warns about each folder in `plugins.path` that has no plugin, and each file that a built-in plugin shadows. The node
+/// still starts with its own plugins, so nothing else would reveal these mistakes. [main]
+void warnAboutPluginFolders(const config::Values& values, Logger& log);
 
 /// The plugins that the values name. [any]
 PluginChoice choiceOf(const config::Values& values);

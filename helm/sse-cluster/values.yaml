@@ -343,7 +343,8 @@ dashboard:
   annotations: {}
 
 # Custom plugins. An entry {name, image, command} copies them from an image in an init container, by default with cp
-# from /plugins to /target. An entry {name, volume} mounts a volume instead.
+# from /plugins to /target. An entry {name, volume} mounts a volume instead. The node searches them in this order,
+# before the plugins of its image. `sse-cluster new-plugin` creates a project with a suitable Dockerfile.
 extraPlugins: []
 # Additional environment variables for the node. Do not use this for options that the chart depends on, and use
 # valueFrom for secrets.

@@ -316,9 +316,9 @@ test('plugins come from images and volumes, in folders that the node searches', 
   });
   const config = configOf(objects);
   assert.deepEqual(config.plugins.path, [
-    '/usr/local/lib/sse-cluster/plugins',
     '/var/lib/sse-cluster/plugins/a',
     '/var/lib/sse-cluster/plugins/b',
+    '/usr/local/lib/sse-cluster/plugins',
   ]);
   assert.deepEqual(config.audit, { level: 3 });
   assert.deepEqual(podOf(objects).spec.initContainers.map((one) => one.name), ['plugin-a']);

@@ -10,7 +10,7 @@ let today;
 
 // After the minimum has been raised, no release has to be compatible until the next one.
 if (!releases.length || releases.some(only)) {
-  released("today's SDK keeps the layout that its auth, discovery and input plugins use", async (_, release) => {
+  released("today's SDK keeps the layout that its binary-compatible plugins use", async (_, release) => {
     today ??= layoutOf(sdk);
     const layouts = await Promise.all([layoutOf(release.sources('core/sdk')), today]);
     const forbidden = changesBetween(...layouts).filter(({ optIn }) => !optIn);

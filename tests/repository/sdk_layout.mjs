@@ -1,7 +1,8 @@
-// The binary layout of every SDK type that auth, discovery and input plugins can reach, and the rules for changing it.
+// The binary layout of every SDK type that auth, discovery, input and filter plugins can reach, and the rules for
+// changing it.
 // `node tests/repository/sdk_layout.mjs` records compatible additions in sdk_layout.txt.
 import assert from 'node:assert/strict';
-import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { debugEntriesOf, parametersOf, qualifiedName, spell } from './dwarf.mjs';
 
@@ -10,7 +11,7 @@ const snapshotFile = join(import.meta.dirname, 'sdk_layout.txt');
 const recordCommand = 'node tests/repository/sdk_layout.mjs';
 
 /** Interfaces that these plugins implement. */
-const pluginInterfaces = ['Auth', 'Discovery', 'Input'];
+const pluginInterfaces = ['Auth', 'Discovery', 'Filter', 'Input'];
 /** Interfaces that only the node implements for them. Stream is missing because TlsStream's slots follow its own. */
 const hostInterfaces = [
   ...['Bus', 'ChannelSet', 'Host', 'HttpClient', 'Journal', 'Logger', 'Loop', 'Metrics'],
@@ -81,6 +82,7 @@ export async function layoutOf(folder) {
   }
   const layout = new Map();
   const reachable = new Set([...roots, ...messages.map(({ name }) => name)]);
+  if (!existsSync(join(folder, 'sse/filter.h'))) reachable.delete('Filter'); // The SDK of a release before filters.
   for (const name of reachable) {
     const entry = definitions.get(`sse::${name}`);
     assert.ok(entry, `sse::${name} is reachable, but sse/sdk.h does not define it; a template needs an entry in roots`);

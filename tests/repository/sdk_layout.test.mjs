@@ -1,5 +1,5 @@
-// Auth, discovery and input plugins that were built for a release must keep working, so the SDK types that they can
-// reach may only change in compatible ways. CONTRIBUTING.md states the rules.
+// Auth, discovery, input and filter plugins that were built for a release must keep working, so the SDK types that they
+// can reach may only change in compatible ways. CONTRIBUTING.md states the rules.
 import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,6 +14,9 @@ const atEndOf = (type, text) => [new RegExp(`(^\\w+ (?:\\w+ )?${type}\\b[^;{]*\\
 const samples = {
   'a trailing field': ['auth.h', 'Decision', atEndOf('Decision', 'std::string added;'), /type is frozen/],
   'a field in the padding': ['option.h', 'Option', atEndOf('Option', 'bool added = false;'), /type is frozen/],
+  'a field that filters read': ['filter.h', 'FilterEvent', atEndOf('FilterEvent', 'bool added;'), /type is frozen/],
+  'a field that filters return': ['filter.h', 'FilterResult', atEndOf('FilterResult', 'int added;'), /type is frozen/],
+  'a new type of filtered event': ['filter.h', 'FilterEvent::Type', [/Removal,/, '$& Added,'], /opt in/],
   'a changed alias': ['metrics.h', 'Metrics', [/(using Labels = ).*;/, '$1std::string;'], /their order/],
   'a destructor': ['event.h', 'Floors', atEndOf('Floors', '~Floors() {}'), /type is frozen/],
   'a field in a bus message': ['messages.h', 'Warned', atEndOf('Warned', 'int added = 0;'), /new topic/],
@@ -48,11 +51,17 @@ async function layoutWithSamples() {
 const [today, withSamples] = [layoutOf(sdk), layoutWithSamples()];
 await Promise.allSettled([today, withSamples]);
 
-test('the SDK types that auth, discovery and input plugins can reach keep their layout', async () => {
+test('the SDK types that auth, discovery, input and filter plugins can reach keep their layout', async () => {
   const { layout } = readSnapshot();
   assert.ok(layout.size >= 90, `sdk_layout.txt has only ${layout.size} types`);
   const changes = changesBetween(layout, await today);
   assert.ok(changes.length === 0, `\n${changes.map(({ text }) => text).join('\n')}`);
+});
+
+test('the node accepts no revision that is older than the recorded layout', () => {
+  const rules = readFileSync(join(sdk, 'sse/compatibility.h'), 'utf8');
+  const minimums = [...rules.matchAll(/case Kind::\w+: return (\d+);/g)].map(([, revision]) => Number(revision));
+  assert.equal(Math.min(...minimums), readSnapshot().minimumRevision);
 });
 
 for (const [title, [, type, , advice]] of Object.entries(samples)) {

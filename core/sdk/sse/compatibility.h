@@ -38,8 +38,8 @@ inline std::optional<std::string> incompatibilityOf(Kind kind, const char* build
     return "rebuild the plugin with this node's SDK, and define it with SSE_DEFINE_PLUGIN";
   }
   if (id.substr(dash) != kOwn.substr(kOwn.find('-'))) {
-    return "rebuild the plugin with this node's toolchain (" SSE_BUILD_COMPILER
-           ", C++20), because its compiler, standard library or sanitizers differ";
+    return "rebuild the plugin against this node's SDK with the same compiler (" SSE_BUILD_COMPILER
+           "), because the compiler, C++ standard, standard library and sanitizers must match";
   }
   if (revision > SSE_SDK_REVISION) {
     return "rebuild the plugin with this node's SDK or upgrade the node, because the plugin is for a newer release";

@@ -119,8 +119,10 @@
 {{- if .Values.tls.enabled }}{{ $watch = append $watch (include "sse.tlsFolder" .) }}{{ end -}}
 {{- $config = merge $config (dict "reload" (dict "watch" $watch)) -}}
 {{- with .Values.extraPlugins -}}
-{{- $paths := list "/usr/local/lib/sse-cluster/plugins" -}}
+{{- $paths := list -}}
 {{- range . }}{{ $paths = append $paths (printf "%s/%s" (include "sse.pluginFolder" $) .name) }}{{ end -}}
+{{- /* The oldest images search only the listed folders. */}}
+{{- $paths = append $paths "/usr/local/lib/sse-cluster/plugins" -}}
 {{- $config = merge $config (dict "plugins" (dict "path" $paths)) -}}
 {{- end -}}
 {{- toJson $config -}}

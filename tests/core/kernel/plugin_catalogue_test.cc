@@ -67,6 +67,15 @@ TEST_CASE("what is linked in wins over files, the first folder over the next") {
   CHECK(opened.file == kBuilt + "/auth-open.so");
 }
 
+TEST_CASE("a file is reported if a plugin with its name is linked in") {
+  const auto descriptor = linkedOpen();
+  const std::array<const PluginDescriptor*, 1> linked = {&descriptor};
+  const auto warnings = PluginCatalogue({kBuilt}, linked).shadowedFiles({});
+  REQUIRE(warnings.size() == 1);
+  CHECK(has(warnings[0], kBuilt + "/auth-open.so is ignored, because the built-in plugin auth/open is linked into"));
+  CHECK(PluginCatalogue({kBuilt}, {}).shadowedFiles({kBuilt}).empty());
+}
+
 TEST_CASE("a link that leads nowhere is a problem, though a later folder has the plugin") {
   const auto own = std::filesystem::temp_directory_path() / ("sse-links-" + std::to_string(::getpid()));
   const auto link = own / "auth-open.so";

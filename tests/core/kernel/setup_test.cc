@@ -11,7 +11,7 @@ using namespace sse;
 TEST_CASE("a folder of plugins that is none is told, whatever stands there") {
   const auto warnings = [](const std::string& folder) {
     conformance::FakeLogger log;
-    kernel::warnOfEmptyFolders(test::Sample{{{"plugins.path", folder}}}.values(), log);
+    kernel::warnAboutPluginFolders(test::Sample{{{"plugins.path", folder}}}.values(), log);
     return log.lines();
   };
   for (const char* folder : {"/nowhere", "/etc", "/etc/hostname"}) {

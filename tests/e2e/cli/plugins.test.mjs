@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Program, linkedIn, plugins, run } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { within } from '../../harness/wait.mjs';
+import { until, within } from '../../harness/wait.mjs';
 
 const names = ['auth-open', 'discovery-hosts', 'transport-relay'];
 
@@ -51,6 +51,30 @@ scenario('plugins that are linked in are listed without a file', async () => {
   for (const name of names.map((each) => each.split('-')[1])) {
     assert.equal(lines.some((line) => line.includes(` ${name} `)), linkedIn, stdout);
   }
+});
+
+scenario('a file that a built-in plugin shadows is reported by check, plugins, the log and /status', async (stage) => {
+  const path = mkdtempSync(join(tmpdir(), 'sse-plugins-'));
+  stage.defer(() => rmSync(path, { recursive: true, force: true }));
+  const file = join(path, 'auth-open.so');
+  writeFileSync(file, 'not a library');
+  const options = { env: { PLUGINS_PATH: linkedIn ? path : `${plugins},${path}` } };
+  const warning = `${file} is ignored, because the built-in plugin auth/open`;
+  for (const command of ['check', 'plugins']) {
+    const { code, output } = await run([command], options);
+    assert.equal(code, 0, output);
+    assert.ok(output.includes(warning), output);
+  }
+  const node = await stage.node({}, options);
+  await node.logged(/plugin-shadowed/);
+  const isListed = ({ id, text }) => id === 'plugin-shadowed' && text.includes(warning);
+  await until('/status lists the warning', async () => (await node.status()).warnings.some(isListed));
+});
+
+library('a file in plugins.path replaces an installed plugin without a warning', async (stage) => {
+  const options = { env: { PLUGINS_PATH: folder(stage) } };
+  assert.ok((await run(['plugins', 'open'], options)).stdout.includes(options.env.PLUGINS_PATH));
+  assert.doesNotMatch((await run(['check'], options)).output, /plugin-shadowed/);
 });
 
 library('the real plugins are there', async () => {

@@ -23,10 +23,13 @@ import { WebhookServer } from '../../harness/webhook.mjs';
 const skip = linkedIn && 'the plugins are linked in';
 const today = new Build(binary, plugins);
 
-/** Whether today's node must accept a plugin of `release`: it has the same toolchain, and SDK revision 22 or later. */
-function isAccepted(release) {
-  const [, revision, toolchain] = release.buildId.match(/^sdk(\d+)(-.*)$/);
-  return Number(revision) >= 22 && today.buildId.endsWith(toolchain);
+const needsCurrentRevision = (plugin) => /^(transport|protocol)-/.test(plugin);
+const hasSameToolchain = (release) => today.buildId.endsWith(release.buildId.replace(/^sdk\d+/, ''));
+
+/** Whether today's node must accept `plugin` of `release`. */
+function isAccepted(release, plugin) {
+  const minimum = needsCurrentRevision(plugin) ? today.sdkRevision : 22;
+  return release.sdkRevision >= minimum && hasSameToolchain(release);
 }
 
 /** Options of a node that finds `plugin` in `release`, and all other plugins in today's build. */
@@ -50,12 +53,14 @@ released("today's node accepts each plugin, or rejects it and names both build i
     // The list shows a version only for a file that the node has loaded.
     const row = listed.split('\n').find((line) => line.includes(release.pluginFile(plugin)));
     const isLoaded = /^\w+ +[\w-]+ +\d+\.\d+/.test(row);
-    assert.equal(isLoaded, isAccepted(release), `${plugin} in:\n${listed}`);
+    assert.equal(isLoaded, isAccepted(release, plugin), `${plugin} in:\n${listed}`);
     if (!isLoaded) {
       const { code, output } = await run(['check', ...flagsFor(plugin)], withPlugin(stage, release, plugin));
       const rejection = `${plugin}.so: expected build id "${today.buildId}", found "${release.buildId}"; rebuild`;
       assert.equal(code, 78, output);
       assert.ok(output.includes(rejection), output);
+      const reason = needsCurrentRevision(plugin) ? /work only with the SDK revision of/ : /revision 22 or later/;
+      assert.match(output, hasSameToolchain(release) ? reason : /same compiler/);
     }
   }
 }, { skip });
@@ -149,7 +154,7 @@ const uses = {
 const missingTools = { 'discovery-dns': noDns, 'transport-nats': noNats };
 
 for (const [plugin, use] of Object.entries(uses)) {
-  const only = (release) => release.has(plugin) && isAccepted(release);
+  const only = (release) => release.has(plugin) && isAccepted(release, plugin);
   // After a new SDK revision there may be no such release. The first test then verifies that each one is rejected.
   if (!releases.some(only)) continue;
   released(`its ${plugin}.so works in today's node`, async (stage, release) => {
