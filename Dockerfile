@@ -1,4 +1,5 @@
-# The image of sse-cluster: one program, its plugins and the libraries they need. BASE may be Debian 12 or 13.
+# The image of sse-cluster: one program, its plugins, the libraries they need, and the SDK with which the Dockerfile of
+# a custom plugin builds it. BASE may be Debian 12 or 13.
 ARG BASE=docker.io/library/debian:bookworm-slim
 
 FROM ${BASE} AS build
@@ -21,7 +22,8 @@ RUN cmake --preset release -DSSE_ALL_PLUGINS=ON -DSSE_REVISION="${REVISION}" -DS
     cmake --build --preset release -j "${JOBS:-$(nproc)}" && \
     cmake --install build/release --prefix /program --strip --component runtime && \
     cmake --install build/release --prefix /program --strip --component postgres && \
-    rm -rf /program/share/man && \
+    cmake --install build/release --prefix /program --strip --component dev && \
+    rm -rf /program/share/man /program/share/doc/sse-cluster-dev && \
     install -D -m 644 LICENSE /program/share/doc/sse-cluster/copyright
 # The packages of the libraries that the program and its plugins name. Each Debian calls them something else.
 RUN find /program -type f \( -name '*.so' -o -path '*/bin/*' \) -exec objdump -p {} + >/headers && \

@@ -62,7 +62,7 @@ set(CPACK_COMPONENT_DEV_DESCRIPTION
   "Applications publish events over HTTP, and browsers and services subscribe.
 
 This package contains the headers, CMake package, conformance suite and
-example for building discovery, transport and authentication plugins.")
+examples for building plugins.")
 set(CPACK_DEBIAN_POSTGRES_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_POSTGRES_PACKAGE_DEPENDS "sse-cluster (= ${SSE_DEB_VERSION})")
 set(CPACK_COMPONENT_POSTGRES_DESCRIPTION

@@ -29,6 +29,6 @@ install(DIRECTORY config/ DESTINATION ${CMAKE_INSTALL_DATADIR}/sse-cluster/confi
 # The image is built without the chart.
 install(FILES helm/sse-cluster/files/alerts.yaml helm/sse-cluster/files/dashboard.json
   DESTINATION ${CMAKE_INSTALL_DATADIR}/sse-cluster/watch COMPONENT runtime OPTIONAL)
-install(DIRECTORY plugins/example plugins/example-auth plugins/example-channels plugins/example-http
-  plugins/example-protocol
+install(DIRECTORY plugins/example plugins/example-auth plugins/example-channels plugins/example-filter
+  plugins/example-http plugins/example-input plugins/example-protocol plugins/example-transport
   DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/sse-cluster-dev COMPONENT dev)

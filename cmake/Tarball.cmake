@@ -1,9 +1,10 @@
 # A folder that runs wherever it is unpacked, with glibc alone: the executable with all plugins, the libraries it needs
-# and their licences, and a unit for /opt/sse-cluster.
+# and their licences, a unit for /opt/sse-cluster, and the plugin SDK.
 set(libraries lib/sse-cluster/runtime)
-set_target_properties(sse-cluster PROPERTIES INSTALL_RPATH "$ORIGIN/../${libraries}")
+set_target_properties(sse-cluster sse-plugin-check PROPERTIES INSTALL_RPATH "$ORIGIN/../${libraries}")
 # The older tag, since those libraries look for each other there as well.
 target_link_options(sse-cluster PRIVATE -Wl,--disable-new-dtags)
+target_link_options(sse-plugin-check PRIVATE -Wl,--disable-new-dtags)
 set(link_map ${CMAKE_BINARY_DIR}/sse-cluster.map)
 target_link_options(sse-cluster PRIVATE -Wl,-Map=${link_map})
 
@@ -37,7 +38,7 @@ sse_install_manuals(.)
 install(FILES LICENSE CHANGELOG.md DESTINATION . COMPONENT runtime)
 
 set(CPACK_GENERATOR TGZ)
-set(CPACK_COMPONENTS_ALL runtime postgres)
+set(CPACK_COMPONENTS_ALL runtime dev postgres)
 set(CPACK_ARCHIVE_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_GROUPING ALL_COMPONENTS_IN_ONE)
 set(CPACK_COMPONENT_INCLUDE_TOPLEVEL_DIRECTORY ON)

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "command/commands.h"
+#include "command/new_plugin.h"
 #include "command/own_node.h"
 #include "config/cli.h"
 #include "config/describe.h"
@@ -206,6 +207,7 @@ int run(const std::vector<std::string>& arguments) {
                                       {"check", check},
                                       {"options", options},
                                       {"plugins", plugins},
+                                      {"new-plugin", command::newPlugin},
                                       {"publish", command::publish},
                                       {"subscribe", command::subscribe},
                                       {"export", command::exportData},

@@ -15,6 +15,7 @@ if(NOT SseCluster_FOUND)
 endif()
 
 sse_cluster_add_plugin(auth basic plugin.cc users.cc LIBRARIES crypt)
+sse_cluster_install_plugin(auth-basic)
 
 enable_testing()
 add_executable(users_test users_test.cc users.cc)

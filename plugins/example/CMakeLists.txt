@@ -3,6 +3,7 @@ project(sse-discovery-file VERSION 1.0.0 LANGUAGES CXX)
 
 find_package(SseCluster REQUIRED)
 sse_cluster_add_plugin(discovery file plugin.cc member_file.cc)
+sse_cluster_install_plugin(discovery-file)
 
 enable_testing()
 add_executable(member_file_test member_file_test.cc member_file.cc)

@@ -39,7 +39,7 @@ sse::Result<sse::Member> parsePeer(const std::string& where, const std::string& 
 sse::Result<std::vector<sse::Member>> parseMembers(const std::string& text) {
   const auto json = nlohmann::json::parse(text, nullptr, false);
   if (!json.is_object() || !json.contains("peers") || !json["peers"].is_array()) {
-    return wrong("file", R"({"peers": [...]})", json.is_discarded() ? "no JSON" : "another shape");
+    return wrong("top level", R"({"peers": [...]})", json.is_discarded() ? "no JSON" : "another shape");
   }
   std::vector<sse::Member> members;
   for (const auto& peer : json["peers"]) {

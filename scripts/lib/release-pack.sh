@@ -23,14 +23,15 @@ pack_all() {
   cp "$packed"/* "$out/"
 }
 
-# unpack_program TARBALL: without its manuals and its service.
+# unpack_program TARBALL: without its manuals, its service and the plugin SDK.
 unpack_program() {
   local name folder
   [ -f "$1" ] || { echo "release: expected a tarball $1, found none; scripts/release builds one" >&2; return 1; }
   name=$(basename "$1" .tar.gz)
   folder=$programs/linux-${name##*-}
   mkdir -p "$folder"
-  tar --no-same-owner -xzf "$1" -C "$folder" --strip-components=1 "$name"/{bin,lib/sse-cluster,share/{doc,sse-cluster}}
+  tar --no-same-owner -xzf "$1" -C "$folder" --strip-components=1 \
+    "$name"/{bin/sse-cluster,lib/sse-cluster,share/{doc/,}sse-cluster}
   cp "$folder/share/doc/sse-cluster/sbom.cdx.json" "$packed/$name.cdx.json"
 }
 

@@ -8,7 +8,7 @@ import { build, ctest } from './examples.mjs';
 import { root } from './process.mjs';
 
 /** A variable of CMake in the build under test; empty if it has no value. */
-function cached(name) {
+export function cached(name) {
   const value = readFileSync(join(build, 'CMakeCache.txt'), 'utf8').match(new RegExp(`^${name}:\\w+=(.*)$`, 'm'))?.[1];
   return !value || value.endsWith('NOTFOUND') ? '' : value;
 }

@@ -52,7 +52,8 @@ imageTest('it has its licence and those of what it is made of, and nothing of ho
   for (const name of ['sse-cluster', 'libssl', 'libpoconet', 'libnghttp2-', 'libc'])
     assert.ok(files.some((file) => new RegExp(`/share/doc/${name}(\\d\\w*)?/copyright$`).test(file)), name);
   const wanted = /^\/usr\/local\/(bin\/sse-cluster|lib\/sse-cluster\/|share\/sse-cluster\/)|\/copyright$/;
-  assert.deepEqual(files.filter((file) => !wanted.test(file)), []);
+  const sdk = /^\/usr\/local\/(bin\/sse-plugin-check|include\/sse\/|lib\/(cmake\/SseCluster\/|libsse_\w+\.a$))/;
+  assert.deepEqual(files.filter((file) => !wanted.test(file) && !sdk.test(file)), []);
 });
 
 imageTest('without configuration it runs a single node, with nothing writable and no shell', async (undo) => {

@@ -46,6 +46,7 @@ function membersOf(header, name) {
 test('the tables of the plugin guide have every field that authors use', () => {
   const guide = read('docs/plugin-guide.md');
   const known = { 'auth.h': ['AuthRequest', 'Decision'], 'rights.h': ['Rights'], 'option.h': ['Option', 'OptionType'] };
+  known['filter.h'] = ['FilterEvent'];
   for (const [header, names] of Object.entries(known)) {
     for (const name of names) {
       const members = membersOf(header, name);

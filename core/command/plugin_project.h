@@ -1,0 +1,18 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "sse/result.h"
+
+namespace sse::command {
+
+/// The text of each file of a project, by file name.
+using ProjectFiles = std::map<std::string, std::string>;
+
+/// Returns a project for a new plugin: the example of that kind in plugins/example*, renamed to `name`, and the files
+/// of plugins/template. Fails if `kind` is unknown or `name` is not a valid plugin name. [any]
+Result<ProjectFiles> pluginProject(std::string_view kind, std::string_view name);
+
+}  // namespace sse::command

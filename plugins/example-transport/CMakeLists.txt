@@ -1,0 +1,9 @@
+cmake_minimum_required(VERSION 3.25)
+project(sse-transport-memory VERSION 1.0.0 LANGUAGES CXX)
+
+find_package(SseCluster REQUIRED)
+sse_cluster_add_plugin(transport memory plugin.cc event_log.cc)
+sse_cluster_install_plugin(transport-memory)
+
+enable_testing()
+add_test(NAME conformance COMMAND SseCluster::plugin-check $<TARGET_FILE:transport-memory>)
