@@ -81,6 +81,7 @@ nav:
       - production-checklist.md
       - configuration.md
       - Security: security.md
+      - filters.md
       - proxies.md
       - history.md
       - redis-cluster.md

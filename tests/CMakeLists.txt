@@ -51,7 +51,7 @@ endforeach()
 
 # What the end-to-end tests run, and install to build a plugin against it.
 get_property(plugins GLOBAL PROPERTY SSE_PLUGINS)
-add_custom_target(node DEPENDS sse-cluster lossy_switch jitter sick_disk example_loader sse-plugin-check ${plugins})
+add_custom_target(node DEPENDS sse-cluster lossy_switch jitter sick_disk filter_probe example_loader sse-plugin-check ${plugins})
 
 # What the unit tests run.
 get_property(programs GLOBAL PROPERTY SSE_TEST_PROGRAMS)

@@ -23,6 +23,7 @@ struct ProblemCode {
 inline constexpr ProblemCode kBadRequest{400, "bad-request"};
 inline constexpr ProblemCode kInvalidParameter{400, "invalid-parameter"};
 inline constexpr ProblemCode kInvalidBody{400, "invalid-body"};
+inline constexpr ProblemCode kEventRejected{400, "event-rejected"};
 inline constexpr ProblemCode kUnauthenticated{401, "unauthenticated"};
 inline constexpr ProblemCode kForbidden{403, "forbidden"};
 inline constexpr ProblemCode kNotFound{404, "not-found"};

@@ -321,8 +321,11 @@ void Node::stop() {
     webhooks_.hook.reset();
     presence_sync_.exchange.reset();
     presence_sync_.first_lists.reset();
-    // Open connections still carry requests, and the loops call auth and protocol plugins for them.
-    parts_.plugins.stop([this] { loops_.stop(); });
+    // Open connections still carry requests, and the loops call auth, protocol and filter plugins for them.
+    parts_.plugins.stop([this] {
+      loops_.stop();
+      replica_.publishing().filters.stop();
+    });
     subscriptions_.clear();
     replica_.publishing().peers.stop();
     drain_.cancel();

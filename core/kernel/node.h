@@ -40,7 +40,7 @@ namespace sse::kernel {
 ///
 /// The order of everything:
 ///   built      the fields below, from top to bottom
-///   started    ports, control thread, loops, plugins (auth, protocol, transport, discovery, input), connections
+///   started    ports, control thread, loops, plugins (in the order of PluginSet), connections
 ///   stopped    plugins (transports first), loops, control thread, workers
 ///   destroyed  the fields below, from bottom to top
 class Node {

@@ -52,6 +52,11 @@ void NodeApi::usePlugins() {
   shared_.protocols = api::Protocols(parts_.plugins.protocols(), {is_set("limits.body"), is_set("limits.body_time")});
   shared_.transport = parts_.plugins.guarantees();
   upgrades_ = parts_.plugins.upgrades();
+  const auto keeps_value = [&journal = parts_.publishing.journal](std::string_view channel) {
+    return journal.values() != nullptr && journal.values()->groups().has(channel);
+  };
+  parts_.publishing.filters.start(
+      {parts_.plugins.filters(), parts_.values.size("limits.body"), keeps_value, parts_.metrics, *log_});
 }
 
 void NodeApi::answerLookups(Bus& bus, std::function<std::shared_ptr<const cluster::ClusterView>()> cluster) {

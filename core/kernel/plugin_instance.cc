@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "kernel/stop_watchdog.h"
-#include "sse/filter.h"
 #include "sse/input.h"
 
 namespace sse::kernel {
@@ -63,7 +62,7 @@ bool PluginInstance::implementsKind() const {
     case Kind::Transport: return transport() != nullptr;
     case Kind::Discovery: return dynamic_cast<Discovery*>(plugin_) != nullptr;
     case Kind::Input: return dynamic_cast<Input*>(plugin_) != nullptr;
-    case Kind::Filter: return dynamic_cast<Filter*>(plugin_) != nullptr;
+    case Kind::Filter: return filter() != nullptr;
   }
   return false;
 }

@@ -12,6 +12,7 @@
 #include "sse/auth.h"
 #include "sse/descriptor.h"
 #include "sse/discovery.h"
+#include "sse/filter.h"
 #include "sse/host.h"
 #include "sse/log.h"
 #include "sse/loop.h"
@@ -79,6 +80,7 @@ class PluginInstance {
   /// The plugin's interface; nullptr: it is of another kind, or not made yet.
   [[nodiscard]] Auth* auth() const { return dynamic_cast<Auth*>(plugin_); }
   [[nodiscard]] Protocol* protocol() const { return dynamic_cast<Protocol*>(plugin_); }
+  [[nodiscard]] Filter* filter() const { return dynamic_cast<Filter*>(plugin_); }
 
  private:
   enum class Stage : std::uint8_t { Opened, Created, Configured, Running, Draining, Stopped };

@@ -15,8 +15,9 @@ namespace sse::kernel {
 namespace {
 
 /// Other nodes cut their links as soon as discovery tells them that this node left. So transports stop first, and send
-/// what they still have.
-constexpr std::array kStopOrder = {Kind::Input, Kind::Transport, Kind::Discovery, Kind::Protocol, Kind::Auth};
+/// what they still have. Filters start first and stop last, because they must run whenever anything can publish.
+constexpr std::array kStopOrder = {Kind::Input,    Kind::Transport, Kind::Discovery,
+                                   Kind::Protocol, Kind::Auth,      Kind::Filter};
 
 }  // namespace
 
@@ -24,6 +25,7 @@ PluginSet::~PluginSet() { stop(); }
 
 PluginSet::Problems PluginSet::open(const PluginCatalogue& catalogue, const PluginChoice& choice) {
   Problems problems;
+  openKind(catalogue, Kind::Filter, choice.filter, problems);
   openKind(catalogue, Kind::Auth, choice.auth, problems);
   openKind(catalogue, Kind::Protocol, choice.protocol, problems);
   openKind(catalogue, Kind::Transport, choice.transport, problems);
@@ -165,6 +167,14 @@ std::vector<Protocol*> PluginSet::protocols() const {
   std::vector<Protocol*> all;
   for (const auto& plugin : plugins_) {
     if (auto* protocol = plugin->protocol()) all.push_back(protocol);
+  }
+  return all;
+}
+
+std::vector<publish::Filters::Named> PluginSet::filters() const {
+  std::vector<publish::Filters::Named> all;
+  for (const auto& plugin : plugins_) {
+    if (auto* filter = plugin->filter()) all.push_back({plugin->descriptor().name, filter});
   }
   return all;
 }

@@ -10,6 +10,7 @@
 
 #include "kernel/plugin_catalogue.h"
 #include "kernel/plugin_instance.h"
+#include "publish/filters.h"
 
 namespace sse::kernel {
 
@@ -20,11 +21,12 @@ struct PluginChoice {
   std::vector<std::string> auth;
   std::vector<std::string> protocol = {};
   std::vector<std::string> input = {};
+  std::vector<std::string> filter = {};
 };
 
 /// The plugins of a node: either all of them run, or none. The steps are `open` → `configure` → `start`, each for all
-/// plugins in the order auth, protocol, transport, discovery, input. A step that fails returns every problem, undoes
-/// all steps in reverse and leaves the set empty. Made by main, before the node. [control]
+/// plugins in the order filter, auth, protocol, transport, discovery, input. A step that fails returns every problem,
+/// undoes all steps in reverse and leaves the set empty. Made by main, before the node. [control]
 class PluginSet {
  public:
   using Problems = std::vector<std::string>;
@@ -55,9 +57,9 @@ class PluginSet {
     for (const auto& plugin : plugins_) note(*plugin, plugin->drain());
   }
 
-  /// Stops inputs, transports, discovery, protocols and auth, in this order and within the limit. Then frees all and
-  /// leaves the set empty. Logs exceptions.
-  /// `end_requests` is called before protocol and auth plugins stop. After it, no other thread may call a plugin.
+  /// Stops inputs, transports, discovery, protocols, auth and filters, in this order and within the limit. Then frees
+  /// all and leaves the set empty. Logs exceptions.
+  /// `end_requests` is called before the protocol plugins stop. After it, no other thread may call a plugin.
   void stop(const std::function<void()>& end_requests = nullptr);
   /// Tries settings, and the files that they name, on another instance of each running plugin. Returns what was
   /// refused.
@@ -75,6 +77,8 @@ class PluginSet {
   [[nodiscard]] std::vector<Auth*> auths() const;
   /// Likewise of the option `protocol`.
   [[nodiscard]] std::vector<Protocol*> protocols() const;
+  /// The filter plugins in the order of the option `filter`. Valid until `stop`.
+  [[nodiscard]] std::vector<publish::Filters::Named> filters() const;
   /// What the transport promises. After `configure`.
   [[nodiscard]] Guarantees guarantees() const;
   /// The protocols that transports take connections of.

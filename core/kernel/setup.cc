@@ -58,6 +58,11 @@ constexpr std::array kOptions = {
            .type = OptionType::List,
            .default_text = nullptr,
            .help = "input plugins, which publish events from an external source such as a database"},
+    Option{.key = "filter",
+           .type = OptionType::List,
+           .default_text = nullptr,
+           .help = "filter plugins, which accept, reject or rewrite each event that is published on this node, in the "
+                   "order in which they run"},
     Option{.key = "plugins.path",
            .type = OptionType::List,
            .default_text = nullptr,
@@ -176,11 +181,8 @@ void warnAboutPluginFolders(const config::Values& values, Logger& log) {
 }
 
 PluginChoice choiceOf(const config::Values& values) {
-  return {values.list("discovery"),
-          {values.string("transport")},
-          values.list("auth"),
-          values.list("protocol"),
-          values.list("input")};
+  return {values.list("discovery"), {values.string("transport")}, values.list("auth"),
+          values.list("protocol"),  values.list("input"),         values.list("filter")};
 }
 
 PluginSet::Settings pluginSettings(const config::Values& values) {

@@ -29,14 +29,26 @@ Result<void> InputEvents::check(const Publication& event) const {
   return parts_.appender.checkLatest(event.channels.front());
 }
 
+Result<channel::EntryRef> InputEvents::entryOf(std::string_view owner, const Publication& event, std::string_view key) {
+  if (auto good = check(event); !good) return std::move(good).error();
+  if (filter_failure_) return *filter_failure_;
+  const Filters::Origin origin{.input = owner.substr(owner.find('/') + 1)};
+  const auto idempotency = key.empty() ? "" : channel::inputKey(owner, key, event.data);
+  auto entry = makeEntry(event, parts_.appender.shared().filters, origin, idempotency);
+  if (!entry && entry.error().code == Code::Unavailable) {
+    filter_failure_ = entry.error();
+    parts_.appender.loop().post([this] { filter_failure_.reset(); });
+  }
+  return entry;
+}
+
 void InputEvents::publish(std::string_view owner, const Publication& event, std::string_view key,
                           Host::Published done) {
   Loop& control = parts_.appender.loop();
-  if (const auto good = check(event); !good) {
-    return control.post([done = std::move(done), why = good.error()] { done(why); });
-  }
+  auto entry = entryOf(owner, event, key);
+  if (!entry) return control.post([done = std::move(done), why = entry.error()] { done(why); });
   if (submissions_.empty()) control.post([this] { flush(); });
-  submissions_.push_back({makeEntry(event, key.empty() ? "" : channel::inputKey(owner, key, event.data))});
+  submissions_.push_back({std::move(entry).value()});
   answers_.push_back(std::move(done));
 }
 

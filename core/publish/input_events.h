@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -32,6 +33,8 @@ class InputEvents {
 
  private:
   [[nodiscard]] Result<void> check(const Publication& event) const;
+  [[nodiscard]] Result<channel::EntryRef> entryOf(std::string_view owner, const Publication& event,
+                                                  std::string_view key);
   void flush();
   void append();
   void refuse();
@@ -40,6 +43,9 @@ class InputEvents {
   Submissions submissions_;
   std::vector<Host::Published> answers_;
   bool failed_ = false;  ///< an append has failed, and the journal has not caught up with the log since
+  /// Set from a filter's exception to the end of the loop iteration. The input retries that event, so the events after
+  /// it must fail too, or they would overtake it.
+  std::optional<Error> filter_failure_;
   Registration patience_;
   Clock::time_point current_until_;  ///< until then, the log remembers the keys of all events that the journal lacks
 };

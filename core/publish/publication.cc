@@ -12,6 +12,11 @@ namespace {
 constexpr std::size_t kMaxId = 128;
 constexpr std::size_t kMaxEvent = 256;
 
+channel::Draft draftOfPublication(const Publication& event, std::string_view more, std::string_view idempotency) {
+  const auto kind = kindOf(event.channels.size(), event.restricted);
+  return {kind, event.channels.front(), {}, event.id, idempotency, event.event, event.data, event.retry_ms, {}, more};
+}
+
 }  // namespace
 
 /// Other ids break real clients for good: browsers and libraries send them back in a header.
@@ -58,11 +63,15 @@ Result<void> checkPublication(const Publication& event) {
   return checkId(event.id);
 }
 
-channel::EntryRef makeEntry(const Publication& event, std::string_view idempotency) {
+Result<channel::EntryRef> makeEntry(const Publication& event, const Filters& filters, const Filters::Origin& origin,
+                                    std::string_view idempotency) {
   const auto more = joinedNames(std::span(event.channels).subspan(1));
-  const auto kind = kindOf(event.channels.size(), event.restricted);
-  return channel::Entry::make(channel::Draft{
-      kind, event.channels.front(), {}, event.id, idempotency, event.event, event.data, event.retry_ms, {}, more});
+  return filters.makeEntry(draftOfPublication(event, more, idempotency), origin);
+}
+
+channel::EntryRef makeOwnEntry(const Publication& event) {
+  const auto more = joinedNames(std::span(event.channels).subspan(1));
+  return channel::Entry::make(draftOfPublication(event, more, {}));
 }
 
 }  // namespace sse::publish

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "channel/entry.h"
+#include "publish/filters.h"
 #include "sse/protocol.h"
 #include "sse/result.h"
 
@@ -30,7 +31,11 @@ Result<void> checkEvent(std::string_view event);
 /// Checks the channels, encoding, name and ID of `event` by the rules that apply to publishing over HTTP.
 Result<void> checkPublication(const Publication& event);
 
-/// Creates the journal entry for a plugin's event, which must have at least one channel.
-channel::EntryRef makeEntry(const Publication& event, std::string_view idempotency = {});
+/// Creates the journal entry for a plugin's event, which must have at least one channel. See Filters::makeEntry.
+Result<channel::EntryRef> makeEntry(const Publication& event, const Filters& filters, const Filters::Origin& origin,
+                                    std::string_view idempotency = {});
+
+/// Creates the journal entry for an event that the node itself generates, which is never filtered.
+channel::EntryRef makeOwnEntry(const Publication& event);
 
 }  // namespace sse::publish

@@ -8,6 +8,7 @@
 #include "base/tag.h"
 #include "channel/journal.h"
 #include "publish/event_log.h"
+#include "publish/filters.h"
 #include "publish/inflight_limiter.h"
 #include "publish/peer_progress.h"
 #include "publish/source.h"
@@ -45,8 +46,8 @@ struct Counters {
   }
 };
 
-/// State shared by the Appenders of all threads. Owned by the running node, and outlives the event loops. `log` and
-/// `wait_for_peers` are set before the first append; after that, the object may be used from any thread.
+/// State shared by the Appenders of all threads. Owned by the running node, and outlives the event loops. `log`,
+/// `wait_for_peers` and `filters` are set before the first append; after that, the object may be used from any thread.
 struct Shared {
   channel::Journal& journal;
   Counters& counters;
@@ -56,6 +57,7 @@ struct Shared {
   bool log_is_own = false;      ///< no other node appends to `log`; set together with `log`
   PeerProgress peers = {};
   InflightLimiter inflight = {};
+  Filters filters = {};
   /// Calls `done`, on any thread, when the journal has everything that peers have sent so far. `patience` limits the
   /// wait for buffered marks. Must be set before PeerProgress::isReported becomes true.
   std::function<void(std::function<void()> done, Duration patience)> await_arrivals = {};

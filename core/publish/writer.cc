@@ -367,15 +367,42 @@ void Writer::appendLot(Submissions pieces) {
   appender_.append(std::move(pieces), Source::Writer, done);
 }
 
-/// A fault behind good pieces is found again by the next call.
+bool Writer::filter(const BodyCutter::Cut& cut, Filters::Changes& changes) {
+  // Text must stay as it is: the journal trims a chunk that overlaps stored bytes by its offsets in the body.
+  const bool is_text = terms_.kind == BodyCutter::Kind::Text;
+  const std::string_view channel = terms_.channel;
+  auto checked =
+      appender_.shared().filters.check({.type = is_text ? FilterEvent::Type::RunText : FilterEvent::Type::RunEvent,
+                                        .channels = {&channel, 1},
+                                        .event = cut.event,
+                                        .data = *cut.data,
+                                        .identity = terms_.identity,
+                                        .may_rewrite = !is_text});
+  if (!checked) {
+    filter_error_ = std::move(checked).error();
+    return false;
+  }
+  changes = std::move(checked).value();
+  return true;
+}
+
+/// An error after valid events is returned by the next call, so that those events are appended first.
 Result<Submissions> Writer::cutPieces() {
+  if (filter_error_) return *filter_error_;
+  const bool has_filters = !appender_.shared().filters.empty();
+  Filters::Changes changes;
   Submissions pieces;
   while (on_way_ + pieces.size() < InflightLimiter::kLot && !unread().empty() && cuts_ < slice_) {
-    const auto cut = cutter_.cut(unread(), at_ == 0, body_ended_ && !terms_.pauses());
+    auto cut = cutter_.cut(unread(), at_ == 0, body_ended_ && !terms_.pauses());
     if (!cut && pieces.empty()) return cut.error();
     if (!cut || cut->size == 0) break;
     held_back_ = cut->data && !client_->mayPublish();
     if (held_back_) break;
+    if (has_filters && cut->data) {
+      if (!filter(*cut, changes)) return pieces.empty() ? Result<Submissions>(*filter_error_) : std::move(pieces);
+      if (changes.event) cut->event = *changes.event;
+      if (changes.data) cut->data = *changes.data;
+    }
     consume(cut->size);
     if (++cuts_ == kLeastSlice) {
       slice_ = std::clamp(appender_.shared().journal.history().eventsPerStep(), kLeastSlice, kSlice);
@@ -514,7 +541,8 @@ void Writer::reply(std::optional<Error> refusal) {
   auto ending = run.endingFor(terms_.key);
   if (refusal && replaced) ending = Ending::Stopped;
   if (!refusal && opened_run_ != 0) ending = terms_.ends() ? Ending::Done : Ending::None;
-  client_->reply({std::move(refusal), stored_.bytes, stored_.events, last_id_, ending, conflict_});
+  const bool filtered = refusal && filter_error_ && refusal->text == filter_error_->text;
+  client_->reply({std::move(refusal), stored_.bytes, stored_.events, last_id_, ending, conflict_, filtered});
 }
 
 channel::EntryRef endOf(const Shared& shared, std::string_view channel, const channel::ChannelState& found,

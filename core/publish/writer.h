@@ -50,7 +50,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     AtBodyEnd at_body_end = AtBodyEnd::EndRun;
     std::uint32_t timeout_ms = 10'000;
     std::uint32_t ttl_ms = 0;
-    std::string about = {};  ///< see WriterMark::about
+    std::string about = {};     ///< see WriterMark::about
+    std::string identity = {};  ///< of the publisher, for filters
 
     [[nodiscard]] bool ends() const { return at_body_end == AtBodyEnd::EndRun; }
     [[nodiscard]] bool pauses() const { return at_body_end == AtBodyEnd::Pause; }
@@ -65,6 +66,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     Identity last_id = {};                           ///< number 0 if there is no event
     channel::Ending ending = channel::Ending::None;  ///< how the run that the body was sent to has ended
     Conflict conflict = Conflict::None;
+    bool filtered = false;  ///< `refusal` comes from the filters
   };
   /// The source of the body, and the recipient of the reply.
   class Client {
@@ -147,6 +149,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   [[nodiscard]] bool reserveSlots();
   void appendLot(Submissions pieces);
   [[nodiscard]] Result<Submissions> cutPieces();
+  /// Passes an event of the body through the filters. Returns false, and sets `filter_error_`, if it does not pass.
+  [[nodiscard]] bool filter(const BodyCutter::Cut& cut, Filters::Changes& changes);
   void onPieceStored(const channel::Submission& outcome);
   void setReading(bool reading);
   // Finishing the request.
@@ -187,6 +191,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   std::size_t cuts_ = 0;  ///< cuts since the writer last yielded
   Reservation reservation_ = Reservation::None;
   Conflict conflict_ = Conflict::None;
+  std::optional<Error> filter_error_;  ///< why the event at `at_` did not pass the filters
   int tries_ = 0;
   bool caught_up_ = false;
   int recoveries_ = 0;

@@ -16,7 +16,7 @@ namespace sse::setup {
 namespace {
 
 /// The options that choose plugins, by the kind in the owner's name "<kind>/<name>".
-constexpr std::array kChoosing = {"auth", "discovery", "input", "protocol", "transport"};
+constexpr std::array kChoosing = {"auth", "discovery", "filter", "input", "protocol", "transport"};
 
 std::vector<std::string> chosen(const config::Values& values, const std::string& kind) {
   if (kind == "transport") return {values.string(kind)};

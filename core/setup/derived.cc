@@ -17,7 +17,7 @@ bool isThisHost(const std::string& entry) {
 }  // namespace
 
 void derive(config::Values& values) {
-  for (const char* key : {"transport", "discovery", "auth", "protocol", "input"}) values.lower(key);
+  for (const char* key : {"transport", "discovery", "auth", "protocol", "input", "filter"}) values.lower(key);
   constexpr std::array kGossip = {"gossip.bind", "gossip.advertise"};
   const auto& registry = values.registry();
   const bool free = registry.find("gossip.hosts") != nullptr &&

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "api/json_text.h"
+#include "api/protocol/edit_filter.h"
 #include "api/protocol/readings.h"
 #include "base/clock.h"
 #include "base/name.h"
@@ -34,12 +35,14 @@ void forbidEmbedding(HeaderLines& headers) {
   headers.emplace_back("X-Frame-Options", "SAMEORIGIN");
 }
 
-/// Returns the body of a plugin's problem document, with the general code for its status if the plugin has set none.
-std::string withProblemCode(const Reply& reply) {
+/// Returns the body of a plugin's problem document, with the node's code if the plugin has set none.
+std::string withProblemCode(const Reply& reply, bool filtered) {
+  const bool rejected = filtered && reply.status == http::kEventRejected.status;
+  const auto code = rejected ? http::kEventRejected : http::ProblemCode(reply.status);
   auto problem = nlohmann::json::parse(reply.body, nullptr, false);
-  if (!problem.is_object()) return http::problemJson(reply.status, reply.body);
+  if (!problem.is_object()) return http::problemJson(code, reply.body);
   if (problem.contains("code")) return reply.body;
-  problem["code"] = http::ProblemCode(reply.status).name;
+  problem["code"] = code.name;
   return jsonText(problem);
 }
 
@@ -71,26 +74,30 @@ struct ChangeHandler::Task {
 
   std::shared_ptr<access::WriterQuota> bodies = {};  ///< a task may outlive its handler
   std::unique_ptr<access::WriterQuota::Place> body = {};
+  std::unique_ptr<EditFilter> filter = {};  ///< null if the node has no filters
 };
 
 ChangeHandler::ChangeHandler(const Parts& parts) : parts_(parts) { bodies_->set({SIZE_MAX, kMostWaiting}); }
 
-void respond(server::Exchange& connection, const Reply& reply) {
+void respond(server::Exchange& connection, const Reply& reply, bool filtered) {
   std::vector<http::Header> headers;
   headers.reserve(reply.headers.size());
   for (const auto& [name, value] : reply.headers) headers.push_back({name, value});
   if (reply.status >= 400 && reply.type.starts_with(http::kProblemType)) {
-    return connection.respond(reply.status, reply.type, withProblemCode(reply), headers);
+    return connection.respond(reply.status, reply.type, withProblemCode(reply, filtered), headers);
   }
   connection.respond(reply.status, reply.type, reply.body, headers);
 }
 
-void ChangeHandler::answer(const Request& request, const std::function<Next()>& first) {
+void ChangeHandler::answer(const Request& request, const Decision& caller, const std::function<Next()>& first) {
   if (parts_.node.state.load(std::memory_order_acquire) == publish::NodeState::Starting) {
     return parts_.errors.retryLater(request, 503, "node: starting");
   }
   const auto now = parts_.loop.now();
-  run(request, std::make_shared<Task>(Task{now + kLongestTry, now + kLosing}), std::cref(first));
+  const auto task = std::make_shared<Task>(Task{now + kLongestTry, now + kLosing});
+  const auto& filters = parts_.appender.shared().filters;
+  if (!filters.empty()) task->filter = std::make_unique<EditFilter>(filters, caller.identity);
+  run(request, task, std::cref(first));
 }
 
 void ChangeHandler::run(const Request& request, const Shared& task, const std::function<Step()>& first) {
@@ -110,7 +117,7 @@ void ChangeHandler::run(const Request& request, const Shared& task, const std::f
       throw std::logic_error("the plugin returned an Edit outside of Change::decide");
     auto* reply = std::get_if<Reply>(&*step);
     if (task->is_private) forbidEmbedding(reply != nullptr ? reply->headers : std::get<Reading>(*step).head.headers);
-    if (reply != nullptr) return respond(request.connection, *reply);
+    if (reply != nullptr) return respond(request.connection, *reply, task->filter && task->filter->hasRejected());
     read(request, task, std::get<Reading>(*std::move(step)));
   } catch (const std::exception& error) {
     parts_.node.log->write(Level::Error, "protocol-failed",
@@ -138,13 +145,14 @@ ChangeHandler::Step ChangeHandler::inspect(const Request& request, const Shared&
   const std::string_view name = channel;
   const Access access{change.rights.back(), {&name, 1}};
   change.rights.pop_back();
-  parts_.authorizer.authorize(
-      request, access,
-      [this, task, change = std::move(change)](const Request& asked, const Decision& decision) mutable {
-        task->decision = decision;
-        task->is_private = task->is_private || isPrivate(asked, decision, change.channel);
-        run(asked, task, [&change] { return std::move(change); });
-      });
+  parts_.authorizer.authorize(request, access,
+                              [this, task, action = access.action, change = std::move(change)](
+                                  const Request& asked, const Decision& decision) mutable {
+                                task->decision = decision;
+                                if (task->filter) task->filter->onAuthorized(action, change.channel, decision);
+                                task->is_private = task->is_private || isPrivate(asked, decision, change.channel);
+                                run(asked, task, [&change] { return std::move(change); });
+                              });
   return {};
 }
 
@@ -253,6 +261,12 @@ ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& ta
     const bool passes = edit.data ? publishes.takes(request, task->decision, change.channel)
                                   : publishes.underRate(request, task->decision, 1);
     if (!passes) return {};
+  }
+  if (task->filter) {
+    if (const auto accepted = task->filter->check(change.channel, edit); !accepted) {
+      node.counters->refused.add();
+      return edit.then(accepted.error());
+    }
   }
   if (!parts_.appender.isImmediate(publish::Source::Edit)) {
     awaitEdit(request, task, std::move(change), std::move(edit), *std::move(entry));

@@ -39,8 +39,8 @@ class ChangeHandler {
   };
   explicit ChangeHandler(const Parts& parts);
 
-  /// `first` asks the plugin. [loop]
-  void answer(const Request& request, const std::function<Next()>& first);
+  /// `first` calls the plugin. `caller` is the auth plugins' decision on the request's token. [loop]
+  void answer(const Request& request, const Decision& caller, const std::function<Next()>& first);
 
   /// How long a request tries, while others edit its channel first.
   static constexpr Duration kLongestTry{10'000};
@@ -81,7 +81,8 @@ class ChangeHandler {
   std::map<const Task*, Registration> paused_;
 };
 
-/// Writes the answer of a protocol plugin. [loop]
-void respond(server::Exchange& connection, const Reply& reply);
+/// Writes the response of a protocol plugin. `filtered` is true if the request's content did not pass the filters.
+/// [loop]
+void respond(server::Exchange& connection, const Reply& reply, bool filtered = false);
 
 }  // namespace sse::api

@@ -74,7 +74,7 @@ void ProtocolHandler::ask(const Request& request, const Protocols::Entry& protoc
                                  head.headers(),   base,      caller,     parts_.cors.foreign(head),
                                  http::validJson};
   if (auto* plugin = protocol.plugin->withChannels())
-    return changes_.answer(request, [&] { return plugin->answer(question); });
+    return changes_.answer(request, decision, [&] { return plugin->answer(question); });
   std::variant<Reply, Publication, Subscription> answer;
   try {
     match::Allowance allowance;

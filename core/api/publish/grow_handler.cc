@@ -87,12 +87,26 @@ channel::Ending endingNamed(std::string_view name) {
   return name == "true" ? Done : None;
 }
 
-/// A `detail` is cut, and never refused: the end matters more than its text.
-publish::EndRequest endRequestOf(const Request& request, const Decision& publisher, channel::Ending ending) {
+std::string truncatedDetail(std::string_view text) {
   constexpr std::size_t kLongestDetail = 512;
+  text = text.substr(0, kLongestDetail);
+  while (!base::validUtf8(text)) text.remove_suffix(1);
+  return std::string(text);
+}
+
+/// The `detail` is truncated, or dropped if it does not pass the filters. It never makes the request fail, because
+/// ending the run matters more than explaining why.
+publish::EndRequest endRequestOf(const Request& request, const Decision& publisher, channel::Ending ending,
+                                 const publish::Filters& filters) {
   const auto given = http::param(request.head.query, "detail");
-  auto detail = given && ending == channel::Ending::Lost ? given->value_or("").substr(0, kLongestDetail) : "";
-  while (!base::validUtf8(detail)) detail.pop_back();
+  auto detail = given && ending == channel::Ending::Lost ? truncatedDetail(given->value_or("")) : "";
+  if (!filters.empty() && !detail.empty()) {
+    const auto changes = filters.check({.type = FilterEvent::Type::RunEnding,
+                                        .channels = {&request.channel, 1},
+                                        .data = detail,
+                                        .identity = publisher.identity});
+    detail = changes ? truncatedDetail(changes->data.value_or(detail)) : "";
+  }
   return {ending, keyOf(request, publisher), std::move(detail)};
 }
 
@@ -171,6 +185,7 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
   }
   const auto address = access::clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
   terms.most_bytes = server_->settings().body;
+  if (!parts_.appender.shared().filters.empty()) terms.identity = publisher.identity;
   auto rate_name = parts_.publishes.nameOf(request, publisher);
   auto place = enterQuota(request, rate_name);
   if (place == nullptr) return;
@@ -322,12 +337,14 @@ void GrowHandler::appendEnd(const Request& request, const channel::ChannelState&
                             channel::Ending ending) {
   if (!parts_.publishes.mayBegin(request)) return;
   const auto& run = found.run;
-  const auto end_request = endRequestOf(request, publisher, ending);
+  const auto& filters = parts_.appender.shared().filters;
   const auto name = runNameIn(request.head.query);
   const bool may_wait = name && !name->empty() && request.body.empty();
   if (!run.begun() && hasEvent(request) && !may_wait) return parts_.publishes.publish(request);
   if (!name) return parts_.errors.problem(request, http::kInvalidParameter, name.error().text);
-  if (!name->empty() && !isNamed(run, *name)) return endEarly(request, publisher, *name, end_request);
+  if (!name->empty() && !isNamed(run, *name)) {
+    return endEarly(request, publisher, *name, endRequestOf(request, publisher, ending, filters));
+  }
   if (!run.begun()) return parts_.errors.problem(request, 409, kNotBegun);
   if (run.edited)
     return parts_.errors.problem(request, 409,
@@ -335,7 +352,8 @@ void GrowHandler::appendEnd(const Request& request, const channel::ChannelState&
   if (ending == channel::Ending::None)
     return parts_.errors.problem(request, http::kInvalidParameter, "end: expected true, stopped or lost");
   if (run.ended()) {
-    const bool same = request.body.empty() || (end_request.key != 0 && keyOfEnd(*run.end) == end_request.key);
+    const auto key = keyOf(request, publisher);
+    const bool same = request.body.empty() || (key != 0 && keyOfEnd(*run.end) == key);
     if (same && ending == run.shownEnding()) return request.connection.respondId(channel::identityText(run.last_id));
     auto problem = nlohmann::json::parse(http::problemJson(http::kRunEnded, "channel: it has ended"));
     problem["ended"] = nameOf(run.shownEnding());
@@ -350,8 +368,12 @@ void GrowHandler::appendEnd(const Request& request, const channel::ChannelState&
     if (!parts_.publishes.underRate(request, publisher, 1)) return;
     const auto idempotency = idempotencyOf(request, publisher, request.channel, {}, request.body);
     event->more_channels.clear();
-    entries.push_back(makeEntry(*event, EventKind::Channel, request.channel, {}, idempotency));
+    auto entry = makeEntry(*event, {EventKind::Channel, request.channel, {}, idempotency}, filters,
+                           {.identity = publisher.identity, .type = FilterEvent::Type::RunEvent});
+    if (!entry) return parts_.publishes.rejectFiltered(request, entry.error());
+    entries.push_back(std::move(entry).value());
   }
+  const auto end_request = endRequestOf(request, publisher, ending, filters);
   entries.push_back(publish::endOf(parts_.appender.shared(), request.channel, found, end_request));
   const auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(reply->open = entries.size());

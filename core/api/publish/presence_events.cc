@@ -26,7 +26,7 @@ channel::EntryRef eventOf(const presence::Move& move, const Node& node) {
   const auto* protocol = node.protocols.find(move.client.channel);
   const auto told = protocol == nullptr ? std::nullopt : protocol->plugin->told(move.client, move.here);
   if (!told || told->channels.empty()) return {};
-  return publish::makeEntry(
+  return publish::makeOwnEntry(
       {.channels = told->channels, .event = told->event, .data = told->data, .restricted = told->restricted});
 }
 

@@ -195,11 +195,12 @@ Result<PublishEvent> parsePublish(http::MediaType type, std::string_view body, S
   return event;
 }
 
-channel::EntryRef makeEntry(const PublishEvent& event, EventKind kind, std::string_view channel,
-                            std::string_view client, std::string_view idempotency) {
+Result<channel::EntryRef> makeEntry(const PublishEvent& event, const Envelope& envelope,
+                                    const publish::Filters& filters, const publish::Filters::Origin& origin) {
   const auto more = publish::joinedNames(event.more_channels);
-  return channel::Entry::make(channel::Draft{kind, channel, client, event.id, idempotency, event.event, event.data,
-                                             event.retry_ms, event.been_to, more});
+  return filters.makeEntry({envelope.kind, envelope.channel, envelope.client, event.id, envelope.idempotency,
+                            event.event, event.data, event.retry_ms, event.been_to, more},
+                           origin);
 }
 
 }  // namespace sse::api

@@ -10,6 +10,7 @@
 
 #include "channel/entry.h"
 #include "http/media_type.h"
+#include "publish/filters.h"
 #include "sse/protocol.h"
 #include "sse/result.h"
 
@@ -50,8 +51,16 @@ Result<PublishEvent> parsePublish(http::MediaType type, std::string_view body, S
 /// Whether `text` begins like a JSON object, white space aside. [any]
 bool beginsObject(std::string_view text);
 
-/// The entry to append. [any]
-channel::EntryRef makeEntry(const PublishEvent& event, EventKind kind, std::string_view channel,
-                            std::string_view client, std::string_view idempotency);
+/// The recipients of an event, and the key by which the journal recognizes a retry.
+struct Envelope {
+  EventKind kind = EventKind::Channel;
+  std::string_view channel;
+  std::string_view client;
+  std::string_view idempotency;
+};
+
+/// Creates the entry to append. See publish::Filters::makeEntry. [any]
+Result<channel::EntryRef> makeEntry(const PublishEvent& event, const Envelope& envelope,
+                                    const publish::Filters& filters, const publish::Filters::Origin& origin);
 
 }  // namespace sse::api

@@ -129,6 +129,12 @@ bool PublishHandler::channelTakes(const Request& request, std::string_view chann
   return !refusal;
 }
 
+void PublishHandler::rejectFiltered(const Request& request, const Error& error) const {
+  parts_.counters.refused.add();
+  if (error.code == Code::Unavailable) return parts_.errors.retryLater(request, 503, error.text);
+  parts_.errors.problem(request, problemCodeOf(error, http::kEventRejected), error.text);
+}
+
 void PublishHandler::publish(const Request& request) {
   if (!mayBegin(request)) return;
   const bool to_all = request.verb == Verb::PublishAll;
@@ -160,9 +166,11 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
   if (!request.head.query.empty())
     std::ranges::move(ignoredByPublish(request.head.query), std::back_inserter(event->ignored));
   const auto idempotency = idempotencyOf(request, publisher, request.channel, request.client, request.body);
-  auto entry = makeEntry(*event, kindOf(request.verb), request.channel, request.client, idempotency);
-  parts_.publisher.add(std::move(entry), request.connection, {std::move(event->ignored), event->hint, subscribers},
-                       *deadline);
+  const Envelope envelope{kindOf(request.verb), request.channel, request.client, idempotency};
+  auto entry = makeEntry(*event, envelope, filters(), {publisher.identity});
+  if (!entry) return rejectFiltered(request, entry.error());
+  parts_.publisher.add(std::move(entry).value(), request.connection,
+                       {std::move(event->ignored), event->hint, subscribers}, *deadline);
 }
 
 void PublishHandler::removeValue(const Request& request) {
@@ -176,7 +184,9 @@ void PublishHandler::removeValue(const Request& request) {
     const auto data = channel::removalData(asked.channel);
     const auto key = idempotencyOf(asked, publisher, asked.channel, {}, kRemovalEvent);
     const channel::Draft removal{EventKind::Channel, asked.channel, {}, {}, key, kRemovalEvent, data, {}};
-    parts_.publisher.add(channel::Entry::make(removal), asked.connection, Remarks(), *deadline);
+    auto entry = filters().makeEntry(removal, {publisher.identity});
+    if (!entry) return rejectFiltered(asked, entry.error());
+    parts_.publisher.add(std::move(entry).value(), asked.connection, Remarks(), *deadline);
   };
   parts_.authorizer.authorize(request, {Action::Publish, {&request.channel, 1}}, remove);
 }
@@ -208,6 +218,12 @@ void PublishHandler::publish(const Request& request, const Publication& event, c
   }
   const auto has_room = [&](const std::string& channel) { return channelTakes(request, channel); };
   if (!std::ranges::all_of(event.channels, has_room)) return;
+  auto entry = publish::makeEntry(event, filters(), {publisher.identity});
+  if (!entry) {
+    parts_.counters.refused.add();
+    parts_.publisher.flush();
+    return answer(request.connection, entry.error());
+  }
   const auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(1);
   reply->open = 1;
@@ -219,7 +235,7 @@ void PublishHandler::publish(const Request& request, const Publication& event, c
     }
     answer(connection, line.status == 0 ? Result<std::string>(line.id) : Error{code, line.detail});
   };
-  parts_.publisher.add(publish::makeEntry(event), request.connection, reply, 0);
+  parts_.publisher.add(std::move(entry).value(), request.connection, reply, 0);
 }
 
 void PublishHandler::publishBatch(const Request& request) {
@@ -272,6 +288,26 @@ std::optional<BatchReply::Line> PublishHandler::refusalOf(const Result<Batch::Li
   return BatchReply::Line::failed(http::kLimitReached, refusal->text);
 }
 
+channel::EntryRef PublishHandler::entryOfLine(const Request& request, const Decision& publisher,
+                                              const Result<Batch::Line>& line, std::size_t index,
+                                              BatchReply::Line& response) const {
+  if (auto refusal = refusalOf(line)) {
+    response = *std::move(refusal);
+    return {};
+  }
+  const auto& [event, text] = *line;
+  const auto kind = publish::kindOf(1 + event.more_channels.size(), event.restricted);
+  const auto key = idempotencyOf(request, publisher, event.channel, std::to_string(index), text);
+  auto entry = makeEntry(event, {kind, event.channel, {}, key}, filters(), {publisher.identity});
+  if (!entry) {
+    parts_.counters.refused.add();
+    response = BatchReply::Line::failed(problemCodeOf(entry.error(), http::kEventRejected), entry.error().text);
+    return {};
+  }
+  response.ignored = event.ignored;
+  return std::move(entry).value();
+}
+
 void PublishHandler::appendBatch(const Request& request, const Batch& batch, const Decision& publisher) {
   const auto deadline = readDeadline(request.head, request.connection);
   if (!deadline) return parts_.errors.problem(request, 400, deadline.error().text);
@@ -281,26 +317,19 @@ void PublishHandler::appendBatch(const Request& request, const Batch& batch, con
   reply->lines.resize(lines.size());
   reply->deadline_ms = *deadline;
   reply->ignored = ignoredByPublish(request.head.query);
-  std::vector<bool> refused;
+  std::vector<channel::EntryRef> entries(lines.size());
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    auto refusal = refusalOf(lines[i]);
-    refused.push_back(refusal.has_value());
-    if (refusal) parts_.errors.log(request, refusal->status, refusal->detail);
-    if (refusal) reply->lines[i] = *std::move(refusal);
-    reply->open += refused[i] ? 0 : 1;
+    auto& response = reply->lines[i];
+    entries[i] = entryOfLine(request, publisher, lines[i], i, response);
+    if (entries[i]) {
+      ++reply->open;
+    } else {
+      parts_.errors.log(request, response.status, response.detail);
+    }
   }
   if (reply->open == 0) {
     parts_.publisher.flush();
     return Publisher::answerBatch(request.connection, *reply);
-  }
-  std::vector<channel::EntryRef> entries(lines.size());
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    if (refused[i]) continue;
-    const auto& [event, text] = *lines[i];
-    reply->lines[i].ignored = event.ignored;
-    const auto kind = publish::kindOf(1 + event.more_channels.size(), event.restricted);
-    const auto key = idempotencyOf(request, publisher, event.channel, std::to_string(i), text);
-    entries[i] = makeEntry(event, kind, event.channel, "", key);
   }
   if (parts_.publisher.addBatch(std::move(entries), request.connection, std::move(reply))) return;
   parts_.counters.limited_batches.add();

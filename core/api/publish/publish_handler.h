@@ -70,8 +70,12 @@ class PublishHandler {
   [[nodiscard]] std::string nameOf(const Request& request, const Decision& publisher) const;
   /// As `takes`, by `limits.publish_rate` alone. [loop]
   [[nodiscard]] bool underRate(const Request& request, const Decision& publisher, std::uint64_t events) const;
+  /// Responds to a request whose event did not pass the filters. [loop]
+  void rejectFiltered(const Request& request, const Error& error) const;
 
  private:
+  [[nodiscard]] const publish::Filters& filters() const { return parts_.appender.shared().filters; }
+
   // Checks that answer the request where they say false.
   [[nodiscard]] bool nodeAccepts(const Request& request) const;
   [[nodiscard]] bool isPlain(const Request& request) const;
@@ -87,6 +91,10 @@ class PublishHandler {
 
   void decided(const Request& request, const std::shared_ptr<Batch>& batch, const Decision& decision);
   void appendBatch(const Request& request, const Batch& batch, const Decision& publisher);
+  /// Creates the entry for the line at `index`, and fills in its part of the response. Returns null if it is rejected.
+  [[nodiscard]] channel::EntryRef entryOfLine(const Request& request, const Decision& publisher,
+                                              const Result<Batch::Line>& line, std::size_t index,
+                                              BatchReply::Line& response) const;
   [[nodiscard]] std::optional<BatchReply::Line> refusalOf(const Result<Batch::Line>& line) const;
   [[nodiscard]] Result<void> mayCarry(const Result<Batch::Line>& line) const;
 

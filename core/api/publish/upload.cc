@@ -74,6 +74,7 @@ http::ProblemCode Upload::problemCodeFor(const publish::Writer::Reply& reply) co
   if (reply.conflict == Conflict::OffsetMismatch) return http::kOffsetMismatch;
   if (reply.conflict == Conflict::NewRequired) return http::kNewRequired;
   if (error.code == Code::AlreadyExists && reply.ending != channel::Ending::None) return http::kRunEnded;
+  if (reply.filtered) return problemCodeOf(error, http::kEventRejected);
   if (error.code == Code::Timeout) return http::kRequestTimeout;
   // Broken HTTP framing says nothing about the content, so the client may send the same content again.
   return problemCodeOf(error, body_lost_ ? http::kBadRequest : http::kInvalidBody);

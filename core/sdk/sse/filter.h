@@ -22,6 +22,7 @@ struct FilterEvent {
     RunEnding,    ///< the detail text with which a run ends; if it is rejected, the run ends without it
     StreamBytes,  ///< content that a protocol plugin appends to a stream, such as a Durable Streams append
     Removal,      ///< the removal of a current value; it has no data
+    StreamFork,   ///< a new stream inherits the content of another one; `data` is the channel of that source
   };
 
   Type type = Type::Event;

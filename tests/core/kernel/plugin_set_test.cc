@@ -67,6 +67,12 @@ class Scout final : public Recorder<Discovery> {
   Scout() : Recorder("scout") {}
 };
 
+class Sieve final : public Recorder<Filter> {
+ public:
+  Sieve() : Recorder("sieve") {}
+  FilterResult check(const FilterEvent&) override { return {}; }
+};
+
 template <typename Type>
 PluginDescriptor descriptorOf(Kind kind, const char* name) {
   return {SSE_ABI_VERSION,
@@ -128,6 +134,20 @@ TEST_CASE_FIXTURE(Recorded, "transports are stopped first, then discovery, then 
                            "scout destroy", "carrier destroy", "guard destroy"});
   plugins.stop();
   CHECK(takeTold().empty());
+}
+
+TEST_CASE_FIXTURE(Recorded, "filters keep their order, start first, and stop after the last request") {
+  const auto one = descriptorOf<Sieve>(Kind::Filter, "one");
+  const auto two = descriptorOf<Sieve>(Kind::Filter, "two");
+  const std::array linked = {&kGuard, &one, &two};
+  const PluginChoice choice{.discovery = {}, .transport = {}, .auth = {"guard"}, .filter = {"two", "one"}};
+  REQUIRE(run(PluginCatalogue({}, linked), choice).empty());
+  CHECK(Told(told.end() - 3, told.end()) == Told{"sieve start", "sieve start", "guard start"});
+  CHECK(plugins.filters().at(0).name == "two");
+  CHECK(plugins.filters().at(1).name == "one");
+  takeTold();
+  plugins.stop([] { told.emplace_back("requests end"); });
+  CHECK(Told(told.begin(), told.begin() + 4) == Told{"requests end", "guard stop", "sieve stop", "sieve stop"});
 }
 
 TEST_CASE_FIXTURE(Recorded, "opening runs nothing of a plugin") {

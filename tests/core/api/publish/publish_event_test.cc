@@ -177,7 +177,7 @@ TEST_CASE("an event's name has no control characters and is none of ours") {
 TEST_CASE("an event becomes an entry with all its parts") {
   const std::string body = R"({"event":"e","data":"a","id":"i","retry":7})";
   const auto event = parsePublish(MediaType::Json, body);
-  const auto entry = makeEntry(*event, EventKind::Client, "news", "bob", "key");
+  const auto entry = makeEntry(*event, {EventKind::Client, "news", "bob", "key"}, publish::Filters(), {}).value();
   CHECK(entry->kind() == EventKind::Client);
   CHECK(entry->channel() == "news");
   CHECK(entry->client() == "bob");
