@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "command/commands.h"
+#include "command/import.h"
 #include "command/new_plugin.h"
 #include "command/own_node.h"
 #include "config/cli.h"
@@ -55,7 +56,8 @@ observe::LogFormat logFormat(const config::Values& values) {
 struct Preparation {
   Preparation(const config::CommandLine& line, bool quiet) : Preparation(kernel::inputOf(line), quiet) {}
 
-  Preparation(const config::Input& input, bool quiet)
+  /// With `storage_only`, no plugin but the transport is opened.
+  Preparation(const config::Input& input, bool quiet, bool storage_only = false)
       : catalogue(kernel::catalogueOf(input)),
         setup(kernel::readSetup(input, catalogue)),
         sink(std::cerr, logFormat(setup.values),
@@ -64,9 +66,9 @@ struct Preparation {
         plugins(*log, endHanging),
         problems(setup.errors) {
     for (const auto& warning : setup.warnings) log->write(Level::Warning, "variable-passed-over", warning);
-    for (auto& problem : plugins.open(catalogue, kernel::choiceOf(setup.values))) {
-      problems.push_back(std::move(problem));
-    }
+    auto choice = kernel::choiceOf(setup.values);
+    if (storage_only) choice = {{}, choice.transport, {}};
+    for (auto& problem : plugins.open(catalogue, choice)) problems.push_back(std::move(problem));
   }
 
   const kernel::PluginCatalogue catalogue;
@@ -106,6 +108,19 @@ std::function<void(std::uint16_t)> welcome(const config::Values& values, observe
   };
 }
 
+int statusOf(const Error& error) { return error.code == Code::InvalidArgument ? kConfig : kSystem; }
+
+/// Starts a node that is created with Parts::imports, and imports the file before the node serves.
+Result<void> startWithImport(kernel::Node& node, const config::CommandLine& line, Logger& log) {
+  command::Import import(line, [&log](Level level, const std::string& text) { log.write(level, "import", text); });
+  auto file = import.verify(line.command_flags.at("import"));
+  if (!file) return file.error();
+  if (auto started = node.start(); !started) return started;
+  auto imported = import.run(*file, node.importTarget());
+  imported ? node.finishImport() : node.stop();
+  return imported;
+}
+
 /// `start` and `dev`.
 int start(const config::CommandLine& line) {
   kernel::SignalLoop::blockSignals();
@@ -120,8 +135,12 @@ int start(const config::CommandLine& line) {
   if (!values.boolean("node.stop_with_parent")) parent.reset();
   kernel::FileWatch files(values.list("reload.watch"));
   const auto on_ready = line.command == "dev" ? welcome(values, ready.sink) : nullptr;
-  kernel::Node node({values, ready.sink, ready.metrics, ready.plugins, SSE_VERSION, on_ready});
-  if (const auto started = node.start(); !started) {
+  const bool imports = line.command_flags.contains("import");
+  if (!imports && !line.command_flags.empty()) {
+    return complain({"start: --" + line.command_flags.begin()->first + " requires --import"});
+  }
+  kernel::Node node({values, ready.sink, ready.metrics, ready.plugins, SSE_VERSION, on_ready, imports});
+  if (const auto started = imports ? startWithImport(node, line, *ready.log) : node.start(); !started) {
     tellFailure(ready, {started.error().text});
     return ended(node, ready.sink, started.error().code == Code::System ? kSystem : kConfig);
   }
@@ -130,6 +149,23 @@ int start(const config::CommandLine& line) {
   node.stop();
   ready.log->write(Level::Info, "stopped", "stopped");
   return ended(node, ready.sink, kOk);
+}
+
+int importFile(const config::CommandLine& line) {
+  kernel::SignalLoop::blockSignals();
+  Preparation ready(kernel::inputOf(line), true, true);
+  if (!ready.problems.empty()) return complain(ready.problems);
+  command::Import import(line, [](Level level, const std::string& text) {
+    std::fprintf(stderr, "import: %s%s\n", level == Level::Warning ? "warning: " : "", text.c_str());
+  });
+  auto file = import.verify(line.positional.front());
+  kernel::Node node({ready.setup.values, ready.sink, ready.metrics, ready.plugins, SSE_VERSION, nullptr, true});
+  auto outcome = file ? node.startOffline() : file.error();
+  if (outcome) outcome = import.run(*file, node.importTarget());
+  node.stop();
+  ready.sink.flush();
+  if (!outcome) complain({outcome.error().text});
+  return ended(node, ready.sink, outcome ? kOk : statusOf(outcome.error()));
 }
 
 int check(const config::CommandLine& line) {
@@ -214,6 +250,7 @@ int run(const std::vector<std::string>& arguments) {
                                       {"delete", command::deleteChannels},
                                       {"probe", command::probe},
                                       {"token", command::token},
+                                      {"import", importFile},
                                       {"sql", postgresSql},
                                       {"help", help}};
   for (const auto& row : kCommands) {

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "archive/import_gate.h"
 #include "channel/frame.h"
 #include "channel/values/value.h"
 #include "sse/units.h"
@@ -75,6 +76,7 @@ std::optional<Record> stepOfRun(const channel::Entry& entry) {
 }  // namespace
 
 std::optional<Record> recordOf(const channel::Entry& entry) {
+  if (entry.channel() == kImportChannel) return std::nullopt;
   if (entry.kind() == EventKind::Hole) return emptyRecordOf(Record::Type::Gap, entry);
   if (entry.kind() == EventKind::DeleteChannel) return emptyRecordOf(Record::Type::Deletion, entry);
   if (entry.step() != channel::Step::None) return stepOfRun(entry);

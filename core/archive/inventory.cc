@@ -7,7 +7,7 @@ namespace sse::archive {
 void Inventory::add(const Record& record) {
   ++number_;
   switch (record.type) {
-    case Record::Type::Event: ++counts_.events; return;
+    case Record::Type::Event: return addEvent(record);
     case Record::Type::Value: ++counts_.values; return;
     case Record::Type::Deletion: channels_[record.channels.front()] = {.cancelled_upto = number_}; return;
     case Record::Type::RunEnd: return endRun(channels_[record.channels.front()], record);
@@ -32,12 +32,27 @@ void Inventory::add(const Record& record) {
   }
 }
 
+void Inventory::addEvent(const Record& event) {
+  ++counts_.events;
+  for (const auto& name : event.channels) {
+    const auto found = channels_.find(name);
+    if (found == channels_.end() || found->second.end == 0) continue;
+    found->second = {.cancelled_upto = found->second.end};
+    --counts_.finished_runs;
+    ++counts_.expired_runs;
+  }
+}
+
 void Inventory::endRun(Channel& channel, const Record& end) {
   const bool is_complete = channel.start > last_gap_;
   const bool has_expired = channel.ttl_ms != 0 && end.ended_ms != 0 && end.ended_ms + channel.ttl_ms <= now_ms_;
   auto& count = is_complete ? counts_.finished_runs : counts_.incomplete_runs;
   ++(has_expired ? counts_.expired_runs : count);
-  channel = {.cancelled_upto = is_complete && !has_expired ? channel.cancelled_upto : number_};
+  if (is_complete && !has_expired) {
+    channel = {.cancelled_upto = channel.cancelled_upto, .end = number_};
+  } else {
+    channel = {.cancelled_upto = number_};
+  }
 }
 
 std::vector<std::string> Inventory::openRuns() const {

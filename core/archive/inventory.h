@@ -13,6 +13,7 @@ namespace sse::archive {
 /// record can cancel earlier ones. A channel's records are cancelled up to:
 ///   - its deletion;
 ///   - the end of a run that has expired, or that lacks its start or has a gap;
+///   - the end of a run that an ordinary event follows, which shows that the cluster had forgotten the run;
 ///   - the end of the file, if its run is still open.
 ///
 /// It needs memory for each channel with a run or a deletion, but not for each event. Used by one thread at a time.
@@ -44,8 +45,10 @@ class Inventory {
     bool is_open = false;
     std::uint64_t start = 0;  ///< number of the open run's start; 0 if that is missing, or a gap has followed it
     std::uint32_t ttl_ms = 0;
+    std::uint64_t end = 0;  ///< number of the newest run's end, if that run is complete and has not expired
   };
 
+  void addEvent(const Record& event);
   void endRun(Channel& channel, const Record& end);
 
   const std::int64_t now_ms_;

@@ -80,6 +80,17 @@ const std::vector<CommandFlag> kOfToken{
     {"admin", "PATTERNS", "channels it may administer; * also grants access to /status, /channels and /metrics"},
     {"expires", "TIME", "expiry, such as 30d or 2027-01-31T12:00:00Z (default: never for new, 1h for jwt)"}};
 
+const std::vector<CommandFlag> kOfImport{
+    {"keep-ids", nullptr, "keep the publishers' own event IDs; use it only if no event was published after the export"},
+    {"allow-eviction", nullptr, "import a history that is larger than the target keeps, and evict its oldest events"}};
+
+std::vector<CommandFlag> flagsOfStart() {
+  auto flags = kOfImport;
+  flags.insert(flags.begin(),
+               {"import", "EXPORT", "load a file written by export into an empty cluster before serving"});
+  return flags;
+}
+
 /// What other programs call a command.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 8> kCommandsElsewhere{{{"run", "start"},
                                                                                            {"serve", "start"},
@@ -96,7 +107,7 @@ constexpr std::size_t kLeastBeginning = 3;
 const std::vector<Command>& commands() {
   static const std::vector<Command> known_commands{
       {"start", "[FILE] [--OPTION VALUE ...]", "run a node, with an optional configuration file", 0, 1, Takes::Options,
-       kNoFlags, true},
+       flagsOfStart(), true},
       {"dev", "[FILE] [--OPTION VALUE ...]",
        "run a local development node with the console and CORS enabled, and print example commands", 0, 1,
        Takes::Options, kNoFlags, true, kDefaultsOfDev},
@@ -135,6 +146,9 @@ const std::vector<Command>& commands() {
       {"new-plugin", "KIND NAME [DIRECTORY]",
        "create a project for a plugin of the kind auth, discovery, filter, input, protocol or transport", 2, 3,
        Takes::Nothing, kNoFlags},
+      {"import", "EXPORT|- [-c FILE] [--keep-ids] [--allow-eviction] [--OPTION VALUE ...]",
+       "write a file from export into the unused storage that the configuration names, before its nodes start", 1, 1,
+       Takes::Options, kOfImport},
       {"sql", "", "print the SQL that creates or upgrades the tables and functions of the postgres input", 0, 0,
        Takes::Nothing, kNoFlags},
       {"help", "[COMMAND]", "list the commands, or show the flags of one command (also -h and --help)", 0, 1,

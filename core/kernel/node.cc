@@ -151,6 +151,8 @@ NodeApi::Parts Node::apiParts() {
 
 ReadinessCheck::Parts Node::readinessParts() {
   const auto ask = [this] {
+    if (imports_.is_importing) return Readiness{false, "import: in progress"};
+    if (const auto problem = imports_.gate.problem(); !problem.empty()) return Readiness{false, std::string(problem)};
     auto readiness = parts_.plugins.readiness();
     return readiness.ready ? cluster_.readiness() : readiness;
   };
@@ -313,6 +315,46 @@ Result<void> Node::start() {
   return {};
 }
 
+Result<void> Node::startOffline() {
+  control_.start();
+  loops_.start();
+  auto started = startPlugins();
+  if (started && replica_.log() == nullptr) {
+    started = invalid("import: transport " + parts_.values.string("transport") +
+                      " keeps events only in memory; start the first node with --import FILE instead");
+  }
+  if (!started) {
+    stop();
+    return started;
+  }
+  control_.run([this] {
+    bus_.publish(NodeStateChanged{NodeStateChanged::State::Starting});
+    tick();
+  });
+  return {};
+}
+
+archive::ImportTarget Node::importTarget() {
+  const auto waiting_for = [this]() -> std::string {
+    if (replica_.log() != nullptr ? replica_.log()->isCurrent() : cluster_.isSettled()) return "";
+    const auto readiness = parts_.plugins.readiness();
+    return readiness.ready ? "the node has not finished starting" : readiness.reason;
+  };
+  const auto find_evicted = [this](std::function<void(std::uint64_t)> done) {
+    replica_.log()->pages().begins(0, replica_.journal().head(), std::move(done));
+  };
+  Guarantees guarantees;
+  control_.run([&] { guarantees = parts_.plugins.guarantees(); });
+  return {replica_.appender(), guarantees, waiting_for, find_evicted};
+}
+
+void Node::finishImport() {
+  control_.run([this] {
+    imports_.is_importing = false;
+    becomeReady();
+  });
+}
+
 void Node::stop() {
   if (!control_.running()) return;
   control_.run([this] {
@@ -327,6 +369,7 @@ void Node::stop() {
       replica_.publishing().filters.stop();
     });
     subscriptions_.clear();
+    imports_.gate.stop();
     replica_.publishing().peers.stop();
     drain_.cancel();
     ticker_.cancel();
@@ -410,8 +453,9 @@ Result<void> Node::startPlugins() {
     outcome = outcomeOf(configurePlugins());
     if (!outcome) return;
     const bool has_inputs = !parts_.values.list("input").empty();
-    replica_.publishing().peers.follow(bus_, has_inputs || replica_.publishing().wait_for_peers,
+    replica_.publishing().peers.follow(bus_, has_inputs || parts_.imports || replica_.publishing().wait_for_peers,
                                        parts_.plugins.guarantees().acknowledges);
+    imports_.gate.watch(bus_);
     api_.usePlugins();
     api_.answerLookups(bus_, [this] { return cluster_.view(); });
     api_.serveExports(bus_, [this](std::uint64_t after, std::uint64_t until, auto done) {
@@ -483,6 +527,7 @@ void Node::notePeers() {
 }
 
 void Node::becomeReady() {
+  if (imports_.is_importing || !imports_.gate.problem().empty()) return;
   if (!cluster_.isSettled() || (replica_.log() != nullptr && !replica_.log()->isCurrent())) return;
   if (presence_sync_.exchange && !presence_sync_.exchange->isSettled()) return;
   if (presence_sync_.first_lists && presence_sync_.first_lists->delaysStart()) return;

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "archive/import_gate.h"
+#include "archive/importer.h"
 #include "bus/message_bus.h"
 #include "cluster/cluster.h"
 #include "config/values.h"
@@ -53,6 +55,7 @@ class Node {
     PluginSet& plugins;
     std::string version;
     ReadinessCheck::OnReady on_ready = nullptr;
+    bool imports = false;  ///< the node does not serve until `finishImport` is called
   };
 
   /// Builds the parts. No port is open, and no plugin has an instance yet.
@@ -68,6 +71,13 @@ class Node {
   /// Opens the ports, starts threads and plugins, and accepts connections. After an error nothing runs.
   /// Code::InvalidArgument: the configuration or a plugin; Code::System: the system refused. [main]
   Result<void> start();
+  /// Like `start`, but opens no port and does not contact peers. The node only follows its transport's event log, so
+  /// that an import can write to it. Code::InvalidArgument if the transport has no event log. [main]
+  Result<void> startOffline();
+  /// For a started node with Parts::imports. The result must not be used after `stop`. [main]
+  [[nodiscard]] archive::ImportTarget importTarget();
+  /// Lets a node with Parts::imports become ready. [main]
+  void finishImport();
   /// Begins to leave the cluster. Calls `gone` on the control thread when all streams have ended and the peers have
   /// what was published here, or when `drain.flush` is over. [any]
   void drain(std::function<void()> gone);
@@ -119,6 +129,11 @@ class Node {
     std::unique_ptr<presence::Hook> hook;
   };
 
+  struct Imports {
+    archive::ImportGate gate;  ///< imports by other processes
+    bool is_importing;         ///< this node's own import is not finished
+  };
+
   const Parts parts_;
   const std::unique_ptr<Logger> log_;
   const std::unique_ptr<Logger> bus_log_;
@@ -131,6 +146,7 @@ class Node {
   HttpPorts ports_;
   api::Node api_shared_;  ///< filled by `api_`; the replica reads the node's state from it
   replica::Replica replica_;
+  Imports imports_{{replica_.appender(), [this] { becomeReady(); }}, parts_.imports};
   cluster::Cluster cluster_;
   presence::Presence presence_;
   NodeApi api_;

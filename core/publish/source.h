@@ -26,6 +26,7 @@ enum class Source : std::uint8_t {
   Input,      ///< an event from an input plugin
   Presence,   ///< a client joined or left a channel
   Lost,       ///< the End of a run whose writer timed out
+  Import,     ///< an event from an export file
 };
 
 /// How the Appender treats the events of one Source.
@@ -52,7 +53,7 @@ struct Policy {
 };
 
 /// The policy of each source, indexed by Source.
-inline constexpr std::array<Policy, 9> kPolicies{{
+inline constexpr std::array<Policy, 10> kPolicies{{
     {true, Policy::Wait::ByOption, Policy::Counts::All},
     {true, Policy::Wait::ByOption, Policy::Counts::Nothing},
     {true, Policy::Wait::Never, Policy::Counts::Published},
@@ -65,6 +66,8 @@ inline constexpr std::array<Policy, 9> kPolicies{{
     // Presence: the last clients disconnect while the node is leaving.
     {false, Policy::Wait::Never, Policy::Counts::Nothing},
     {true, Policy::Wait::Never, Policy::Counts::Nothing},
+    // Import: the node is still starting. Waiting keeps it from evicting events that a peer has not read.
+    {false, Policy::Wait::Always, Policy::Counts::Nothing},
 }};
 
 [[nodiscard]] constexpr const Policy& policyOf(Source source) { return kPolicies.at(static_cast<std::size_t>(source)); }

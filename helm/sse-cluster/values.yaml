@@ -236,6 +236,10 @@ resources:
   limits:
     memory: 1Gi
 
+# Run the pods with their volumes and secrets, but without nodes, so that you can restore a backup with kubectl exec.
+# Clients cannot connect meanwhile.
+maintenance: false
+
 # Startup probe settings. The probe requests /startupz to detect a failed start.
 startupProbe:
   periodSeconds: 1

@@ -44,6 +44,11 @@ struct ValueCursor {
   return body.starts_with(kField) ? body.substr(kField.size(), body.find('\n') - kField.size()) : "";
 }
 
+/// Returns true if a value may not have this event name, because streams of values use it for their own events.
+[[nodiscard]] inline bool isReservedForValues(std::string_view name) {
+  return name == "reset" || name == "current" || name == "removed" || name == "sse-cluster-position";
+}
+
 /// Returns true if `entry` removes its channel's value: it is a removal event or deletes the channel.
 [[nodiscard]] bool isRemoval(const Entry& entry);
 

@@ -12,11 +12,7 @@
 namespace sse::channel {
 namespace {
 
-/// Streams of values have events of these names of their own.
-bool hasReservedName(const Entry& entry) {
-  const auto name = eventNameOf(entry);
-  return name == "reset" || name == "current" || name == "removed" || name == "sse-cluster-position";
-}
+bool hasReservedName(const Entry& entry) { return isReservedForValues(eventNameOf(entry)); }
 
 /// What a group with `latest` does not take; null: nothing. A value has to be the same for all its readers. An End
 /// passes, for a run from before the group.

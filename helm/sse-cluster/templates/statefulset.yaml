@@ -105,7 +105,12 @@ spec:
         - name: sse-cluster
           image: {{ include "sse.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- if .Values.maintenance }}
+          {{- /* Process 1 ignores SIGTERM unless it has a handler. */}}
+          command: [sh, -c, "trap 'exit 0' TERM; sleep infinity & wait"]
+          {{- else }}
           args: [start, --config, /etc/sse-cluster/config/config.json]
+          {{- end }}
           env:
             - name: NODE_NAME
               valueFrom:
@@ -145,12 +150,14 @@ spec:
               containerPort: {{ include "sse.gossipPort" . }}
               protocol: UDP
             {{- end }}
+          {{- if not .Values.maintenance }}
           startupProbe:
             {{- include "sse.probe" (dict "root" $ "path" "/startupz" "times" .Values.startupProbe) | nindent 12 }}
           livenessProbe:
             {{- include "sse.probe" (dict "root" $ "path" "/livez" "times" .Values.livenessProbe) | nindent 12 }}
           readinessProbe:
             {{- include "sse.probe" (dict "root" $ "path" "/readyz" "times" .Values.readinessProbe) | nindent 12 }}
+          {{- end }}
           {{- with int64 .Values.preStopSleepSeconds }}
           lifecycle:
             preStop:
@@ -182,6 +189,10 @@ spec:
             - name: plugin-{{ .name }}
               mountPath: {{ include "sse.pluginFolder" $ }}/{{ .name }}
               readOnly: true
+            {{- end }}
+            {{- if .Values.maintenance }}
+            - name: maintenance
+              mountPath: /tmp
             {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
@@ -223,6 +234,10 @@ spec:
           {{- else }}
           {{- toYaml .volume | nindent 10 }}
           {{- end }}
+        {{- end }}
+        {{- if .Values.maintenance }}
+        - name: maintenance
+          emptyDir: {}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -1,0 +1,119 @@
+#include "archive/export_file.h"
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <string_view>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <utility>
+
+#include "archive/file_format.h"
+#include "base/clock.h"
+
+namespace sse::archive {
+namespace {
+
+using Stream = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
+
+constexpr std::size_t kReadBytes = std::size_t{256} << 10U;
+
+Error systemError(const std::string& what) { return {Code::System, what + ": " + std::strerror(errno)}; }
+
+Result<Stream> copyToTemporaryFile(std::FILE* pipe) {
+  const char* variable = std::getenv("TMPDIR");
+  const std::string folder = variable != nullptr && *variable != '\0' ? variable : "/tmp";
+  const auto failed = [&folder] {
+    return systemError("cannot copy the input to " + folder + "; set TMPDIR to a writable directory with enough space");
+  };
+  std::string path = folder + "/sse-cluster-import-XXXXXX";
+  Stream copy(::fdopen(::mkstemp(path.data()), "w+b"), std::fclose);
+  if (!copy) return failed();
+  ::unlink(path.c_str());
+  std::string buffer(kReadBytes, '\0');
+  while (std::feof(pipe) == 0) {
+    const auto size = std::fread(buffer.data(), 1, buffer.size(), pipe);
+    if (std::ferror(pipe) != 0) return systemError("cannot read the input");
+    if (std::fwrite(buffer.data(), 1, size, copy.get()) != size) return failed();
+  }
+  if (std::fflush(copy.get()) != 0) return failed();
+  return copy;
+}
+
+Result<Stream> openSeekable(const std::string& path) {
+  Stream stream(path == "-" ? ::fdopen(::dup(STDIN_FILENO), "rb") : std::fopen(path.c_str(), "rbe"), std::fclose);
+  struct stat status{};
+  if (!stream || ::fstat(::fileno(stream.get()), &status) != 0) return invalid(systemError("cannot be read").text);
+  if (S_ISDIR(status.st_mode)) return invalid("expected a file written by sse-cluster export, got a directory");
+  if (S_ISREG(status.st_mode)) return stream;
+  return copyToTemporaryFile(stream.get());
+}
+
+/// Calls `visit` with each line from the start of `stream`. Only the last line may lack its line feed.
+Result<void> forEachLine(std::FILE* stream, const std::function<Result<void>(std::string_view)>& visit) {
+  if (std::fseek(stream, 0, SEEK_SET) != 0) return systemError("cannot be read");
+  std::string buffer;
+  while (std::feof(stream) == 0) {
+    auto searched = buffer.size();
+    if (searched > kMaxLineBytes) return invalid("expected a file written by sse-cluster export, got an endless line");
+    buffer.resize(searched + kReadBytes);
+    buffer.resize(searched + std::fread(&buffer[searched], 1, kReadBytes, stream));
+    if (std::ferror(stream) != 0) return systemError("cannot be read");
+    std::size_t start = 0;
+    for (auto end = buffer.find('\n', searched); end != std::string::npos; end = buffer.find('\n', start)) {
+      if (auto visited = visit(std::string_view(buffer).substr(start, end + 1 - start)); !visited) return visited;
+      start = end + 1;
+    }
+    buffer.erase(0, start);
+  }
+  return buffer.empty() ? Result<void>() : visit(buffer);
+}
+
+}  // namespace
+
+ExportFile::ExportFile(std::string name, Stream stream)
+    : name_(std::move(name)), stream_(std::move(stream)), inventory_(base::unixMilliseconds()) {}
+
+Result<ExportFile> ExportFile::verify(const std::string& path, const Visitor& on_record) {
+  const auto name = path == "-" ? "standard input" : path;
+  auto stream = openSeekable(path);
+  if (!stream) return Error{stream.error().code, name + ": " + stream.error().text};
+  ExportFile file(name, std::move(*stream));
+  const auto verified = file.read([&](Record& record) {
+    file.note(record);
+    return on_record(record);
+  });
+  if (!verified) return verified.error();
+  return file;
+}
+
+Result<void> ExportFile::read(const Visitor& visit) {
+  Decoder decoder;
+  Result<void> visited;
+  auto outcome = forEachLine(stream_.get(), [&](std::string_view line) -> Result<void> {
+    auto record = decoder.add(line);
+    if (!record) return record.error();
+    if (*record) visited = visit(**record);
+    return visited;
+  });
+  if (!visited) return visited;
+  if (outcome) outcome = decoder.finish();
+  if (outcome && !trailer_.empty() && trailer_ != decoder.trailer()) outcome = invalid("changed while it was imported");
+  if (!outcome) return Error{outcome.error().code, name_ + ": " + outcome.error().text};
+  header_ = decoder.header();
+  trailer_ = decoder.trailer();
+  return {};
+}
+
+void ExportFile::note(const Record& record) {
+  inventory_.add(record);
+  ++needs_.records;
+  needs_.several_channels = needs_.several_channels || record.channels.size() > 1;
+  needs_.restricted = needs_.restricted || record.restricted;
+  needs_.has_gaps = needs_.has_gaps || record.type == Record::Type::Gap;
+  if (!record.data) return;
+  auto& bytes = record.type == Record::Type::Value ? needs_.value_bytes : needs_.history_bytes;
+  bytes += record.event.size() + record.data->size();
+}
+
+}  // namespace sse::archive

@@ -1,0 +1,63 @@
+#include "archive/import_gate.h"
+
+#include <utility>
+
+namespace sse::archive {
+
+channel::EntryRef importMarker() {
+  return channel::Entry::make(channel::Draft{EventKind::Client, kImportChannel, "import", {}, {}, {}, "running", {}});
+}
+
+channel::EntryRef importCompletion() {
+  return channel::Entry::make(channel::Draft{EventKind::DeleteChannel, kImportChannel, {}, {}, {}, {}, {}, {}});
+}
+
+void ImportGate::watch(Bus& bus) {
+  subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { onEvents(message); }));
+  subscriptions_.push_back(bus.subscribe<LogChanged>([this](const LogChanged& message) {
+    // The transport now delivers the newest events again, including any marker that is still stored.
+    if (message.state == LogChanged::State::Current && !has_marker_) open();
+    if (message.state == LogChanged::State::Entered) has_marker_ = false;
+  }));
+}
+
+void ImportGate::stop() {
+  subscriptions_.clear();
+  renewal_.cancel();
+}
+
+std::string_view ImportGate::problem() const {
+  if (!is_closed_) return {};
+  return "import: an import is running or was interrupted, so the data is incomplete; if it was interrupted, stop all "
+         "nodes, empty the storage and import again";
+}
+
+void ImportGate::onEvents(const PeerEvents& message) {
+  for (const auto& event : message.batch.events) {
+    if (event.channel != kImportChannel) continue;
+    if (event.kind == EventKind::DeleteChannel) {
+      open();
+    } else {
+      close();
+    }
+  }
+}
+
+/// An event log evicts old markers but keeps current values. Without a newer marker, a node that restarts after the
+/// log's retention time would serve the values of half an import.
+void ImportGate::close() {
+  is_closed_ = has_marker_ = true;
+  if (!appender_.shared().hasLog()) return;
+  renewal_ = appender_.loop().after(kRenewalInterval, [this] {
+    appender_.append({{importMarker()}}, publish::Source::Import, [](std::size_t, const channel::Submission&) {});
+    close();
+  });
+}
+
+void ImportGate::open() {
+  renewal_.cancel();
+  has_marker_ = false;
+  if (std::exchange(is_closed_, false)) opened_();
+}
+
+}  // namespace sse::archive

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <functional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "channel/entry.h"
+#include "publish/appender.h"
+#include "sse/bus.h"
+#include "sse/loop.h"
+#include "sse/messages.h"
+
+namespace sse::archive {
+
+/// The channel that exists while an import is incomplete. No client can name it, because of the control character.
+inline constexpr std::string_view kImportChannel = "\x03import";
+
+/// An import writes this marker with each batch of events, so the newest events of an interrupted import always include
+/// one. It is addressed to one client, which keeps it away from pattern subscriptions. [any]
+[[nodiscard]] channel::EntryRef importMarker();
+/// The last entry of an import, which deletes all its markers. [any]
+[[nodiscard]] channel::EntryRef importCompletion();
+
+/// Keeps a node from serving an incomplete import. It watches the events that arrive from the event log or from peers
+/// for an import's markers. Owned by the node. [control]
+class ImportGate {
+ public:
+  /// Shorter than any useful retention, and longer than any pause of a running import.
+  static constexpr Duration kRenewalInterval{300'000};
+
+  /// Calls `opened` when an import that was incomplete has completed, or the storage has been replaced.
+  ImportGate(publish::Appender& appender, std::function<void()> opened)
+      : appender_(appender), opened_(std::move(opened)) {}
+
+  /// Call it before the transport starts.
+  void watch(Bus& bus);
+  void stop();
+
+  /// Returns why the node must not serve, or an empty string.
+  [[nodiscard]] std::string_view problem() const;
+
+ private:
+  void onEvents(const PeerEvents& message);
+  void close();
+  void open();
+
+  publish::Appender& appender_;
+  const std::function<void()> opened_;
+  bool is_closed_ = false;
+  bool has_marker_ = false;  ///< a marker has arrived since the node entered the current event log
+  Registration renewal_;
+  std::vector<Registration> subscriptions_;
+};
+
+}  // namespace sse::archive
