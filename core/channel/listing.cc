@@ -9,8 +9,6 @@
 #include <utility>
 
 #include "channel/ranking.h"
-#include "sse/channel_pattern.h"
-#include "sse/presence.h"
 
 namespace sse::channel {
 namespace {
@@ -19,8 +17,9 @@ constexpr std::size_t kHomesPerSlice = 2048;
 constexpr std::chrono::microseconds kPauseBetweenSlices{50};
 
 bool isListed(const StoredLog& log) {
-  return (log.loops.readers != 0 || log.size() > 0 || log.run() != nullptr) && !ChannelPattern::isName(log.name()) &&
-         !isPresenceChannel(log.name());
+  // Patterns, presence lists and imports use names that begin with a control character.
+  const bool is_internal = !log.name().empty() && static_cast<unsigned char>(log.name().front()) < ' ';
+  return (log.loops.readers != 0 || log.size() > 0 || log.run() != nullptr) && !is_internal;
 }
 
 /// The busier a channel, the smaller its rank.

@@ -4,6 +4,8 @@
 #include <csignal>
 #include <cstdint>
 
+#include "client/progress.h"
+
 namespace sse::command {
 namespace {
 
@@ -15,15 +17,11 @@ bool isStopRequested() {
   return ::sigpending(&pending) == 0 && (sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1);
 }
 
-std::string countOf(std::uint64_t count, const std::string& noun) {
-  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
-}
-
 }  // namespace
 
 Result<archive::ExportFile> Import::verify(const std::string& path) {
   std::uint64_t records = 0;
-  const std::function<std::string()> describe = [&records] { return "verified " + countOf(records, "record"); };
+  const std::function<std::string()> describe = [&records] { return "verified " + client::counted(records, "record"); };
   auto file = archive::ExportFile::verify(path, [&](const archive::Record&) {
     ++records;
     return onProgress(describe);
@@ -36,7 +34,7 @@ Result<void> Import::run(archive::ExportFile& file, archive::ImportTarget target
   const auto progress = [&](std::uint64_t records) {
     return onProgress([&] {
       if (records == 0) return std::string("waiting for the target");
-      return "imported " + std::to_string(records) + " of " + countOf(file.needs().records, "record");
+      return "imported " + std::to_string(records) + " of " + client::counted(file.needs().records, "record");
     });
   };
   archive::Importer importer(std::move(target), file,
@@ -69,7 +67,7 @@ Result<void> Import::onProgress(const std::function<std::string()>& describe) {
 void Import::report(const archive::ExportFile& file, const archive::Importer::Report& written) const {
   const auto& counts = file.inventory().counts();
   const auto leave_out = [this](std::uint64_t count, const std::string& noun, const std::string& reason) {
-    if (count > 0) output_(Level::Warning, "left out " + countOf(count, noun) + " " + reason);
+    if (count > 0) output_(Level::Warning, "left out " + client::counted(count, noun) + " " + reason);
   };
   leave_out(file.inventory().openRuns().size(), "run", "that had not ended at the time of the export");
   leave_out(counts.incomplete_runs, "run", "with evicted or lost events");
@@ -81,9 +79,9 @@ void Import::report(const archive::ExportFile& file, const archive::Importer::Re
             "storage or, with relay, the history options, and import again");
   }
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(Clock::now() - started_at_).count();
-  output_(Level::Info, "imported " + countOf(written.events, "event") + " in " + std::to_string(seconds) +
-                           " s; the cluster has " + countOf(counts.values, "current value") + " and " +
-                           countOf(counts.finished_runs, "finished run"));
+  output_(Level::Info, "imported " + client::counted(written.events, "event") + " in " + std::to_string(seconds) +
+                           " s; the cluster has " + client::counted(counts.values, "current value") + " and " +
+                           client::counted(counts.finished_runs, "finished run"));
 }
 
 }  // namespace sse::command

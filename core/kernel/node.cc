@@ -341,7 +341,8 @@ archive::ImportTarget Node::importTarget() {
     return readiness.ready ? "the node has not finished starting" : readiness.reason;
   };
   const auto find_evicted = [this](std::function<void(std::uint64_t)> done) {
-    replica_.log()->pages().begins(0, replica_.journal().head(), std::move(done));
+    const auto& journal = replica_.journal();
+    replica_.log()->pages().begins(journal.names().base(), journal.head(), std::move(done));
   };
   Guarantees guarantees;
   control_.run([&] { guarantees = parts_.plugins.guarantees(); });

@@ -27,7 +27,7 @@ const onNats = (options) => async (stage) => ({
  * By name: starts the storage, and returns the configuration of a node that uses it.
  * @type {Record<string, (stage: Stage) => Promise<object>>}
  */
-const storages = {
+export const storages = {
   relay: async () => ({}),
   disk: async (stage) => ({ transport: 'disk', disk: { path: folder(stage) } }),
   redis: onRedis({ batch: false }),

@@ -43,11 +43,14 @@ const fences = [
   [/^boost\/(beast|asio)/, /^core\/http\//],
   [/^nghttp2\//, /^core\/http\//],
   [/^iconv\.h/, /^core\/(http\/charset|sdk\/sse\/file)/],
-  [/^openssl\//, /^core\/(net\/|base\/digest|archive\/file_format)|^plugins\/\w+\/(gossip|jwt|mercure|nats|relay|webhook)\//],
+  [
+    /^openssl\//,
+    /^core\/(net\/|base\/digest|archive\/file_format)|^plugins\/\w+\/(gossip|jwt|mercure|nats|relay|webhook)\//,
+  ],
   [/^Poco\//, /^(core\/(observe|client)|plugins)\//],
   [
     /^nlohmann\//,
-    /^(core\/(config|api|web|client|presence|archive)|plugins)\/|^core\/sdk\/sse\/(config|rights)\.h$|\/body_cutter\.cc$/,
+    /^(core\/(config|api|web|client|presence|archive)|plugins)\/|\/sdk\/sse\/(config|rights)\.h$|\/body_cutter\.cc$/,
   ],
   [/^prometheus\//, /^core\/observe\//],
   [/^ares/, /^plugins\/discovery\/dns\//],

@@ -4,6 +4,7 @@
 
 #include "api/export/channel_scan.h"
 #include "api/export/export_scan.h"
+#include "archive/import_gate.h"
 #include "base/tag.h"
 #include "sse/messages.h"
 #include "sse/units.h"
@@ -44,6 +45,10 @@ Result<std::uint64_t> Scans::start(const Query& query) {
   auto& node = parts_.node;
   if (node.state.load() == publish::NodeState::Starting || is_syncing_) {
     return Error{Code::Unavailable, "node: it is still loading the history; retry later"};
+  }
+  if (const auto markers = node.journal->listing().find(archive::kImportChannel);
+      markers && markers->extent.events > 0) {
+    return Error{Code::Conflict, "import: an import is running or was interrupted, so the data is incomplete"};
   }
   if (!node.can_read_log.load()) {
     return Error{Code::Conflict, "log: it has a format that this version cannot read; use an upgraded node"};

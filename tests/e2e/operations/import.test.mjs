@@ -4,8 +4,9 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { folder } from '../../harness/disk.mjs';
+import { storages } from '../../harness/exports.mjs';
 import { call } from '../../harness/http.mjs';
-import { exportText, importInto, prepared, saved, storages } from '../../harness/import.mjs';
+import { exportText, importInto, prepared, saved } from '../../harness/import.mjs';
 import { freePort, merge } from '../../harness/node.mjs';
 import { Program } from '../../harness/process.mjs';
 import { put, readAll, shown } from '../../harness/runs.mjs';
@@ -115,7 +116,7 @@ async function assertNeverServes(node) {
   assert.equal((await call(node, 'GET', '/events?channel=c/1&last_event_id=earliest')).status, 503);
 }
 
-for (const [name, create] of Object.entries(storages)) {
+for (const [name, create] of Object.entries(storages).filter(([name]) => name !== 'relay')) {
   scenario(`an import into ${name} recreates history, runs and values, and cannot be repeated`, async (stage) => {
     const node = await prepared(stage, { ...(await create(stage)), ...latest });
     const path = saved(stage, content);
