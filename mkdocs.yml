@@ -84,6 +84,7 @@ nav:
       - filters.md
       - proxies.md
       - history.md
+      - operations.md
       - redis-cluster.md
       - Kubernetes: kubernetes.md
       - upgrade.md

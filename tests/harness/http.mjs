@@ -5,8 +5,12 @@ import assert from 'node:assert/strict';
 import { documentedCodes } from './error_codes.mjs';
 import { alarm } from './wait.mjs';
 
-/** A request to `node`: from the address `node.from`, by TLS where `node.tls` says how ({ca, servername, …}). */
+/**
+ * A request to `node`: from the address `node.from`, by TLS where `node.tls` says how ({ca, servername, …}), and with
+ * the headers in `node.credentials`.
+ */
 export function requestTo(node, options) {
+  if (node.credentials) options = { ...options, headers: { ...node.credentials, ...options.headers } };
   const where = { host: node.address ?? '127.0.0.1', port: node.port, localAddress: node.from };
   return node.tls ? https.request({ ...where, ...node.tls, ...options }) : http.request({ ...where, ...options });
 }

@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
+import { guideBlock } from '../harness/operations_guide.mjs';
 import { root } from '../harness/process.mjs';
 import { until } from '../harness/wait.mjs';
 import { withFolder } from '../helm/chart.mjs';
-import { base, confined, image, imageTest, inspect, podman, ready, start, told } from './podman.mjs';
+import { base, command, confined, image, imageTest, inspect, podman, ready, start, told } from './podman.mjs';
 
 const dockerfile = readFileSync(join(root, 'Dockerfile'), 'utf8');
 const last = dockerfile.split(/^FROM /m).at(-1);
@@ -79,6 +80,26 @@ imageTest('with transport disk and a new volume it keeps its events', async (und
   await ready(second);
   const read = ['exec', second, 'timeout', '5', 'sse-cluster', 'subscribe', 'news', '--last', '1'];
   assert.match(podman(...read).output, /kept/);
+});
+
+imageTest('the commands of the operations guide back up a container and restore it into a new volume', async (undo) => {
+  const [old, restored] = ['old', 'restored'].map((name) => `sse-test-${name}-${process.pid}`);
+  undo.push(() => podman('volume', 'rm', '--force', old, restored));
+  const onDisk = (volume) => [`--volume=${volume}:/var/lib/sse-cluster`, '--env=TRANSPORT=disk'];
+  const first = start(undo, onDisk(old));
+  await ready(first);
+  told('exec', first, 'sse-cluster', 'publish', 'news', 'kept');
+  const script = [
+    guideBlock('docker exec').replace(' events ', ` ${first} `),
+    guideBlock('docker run').replace('restored:', `${restored}:`).replace(' sse-cluster ', ` --network=none ${image} `),
+  ].join('');
+  await withFolder((cwd) => {
+    const { status, output } = command('bash', ['-ec', script.replaceAll('docker ', 'podman ')], { cwd });
+    assert.equal(status, 0, output);
+  });
+  const second = start(undo, onDisk(restored));
+  await ready(second);
+  assert.match(podman('exec', second, 'timeout', '5', 'sse-cluster', 'subscribe', 'news', '--last', '1').output, /kept/);
 });
 
 imageTest('every plugin and every ready-made configuration is there', async () => {
