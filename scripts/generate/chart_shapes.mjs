@@ -139,6 +139,7 @@ const properties = (config) => ({
     behavior: object({ scaleUp: foreign, scaleDown: foreign }),
   }),
   podDisruptionBudget: section({ enabled: boolean, maxUnavailable: numberOrPercent, minAvailable: numberOrPercent }),
+  maintenance: boolean,
   minReadySeconds: whole(0),
   terminationGracePeriodSeconds: orNull(whole(1)),
   preStopSleepSeconds: whole(0),
