@@ -11,7 +11,7 @@ namespace {
 
 constexpr const char* kUnusable = "credential-file-unusable";
 constexpr Duration kRetryInterval{1'000};
-constexpr std::size_t kMaxFileMib = 1;
+constexpr std::size_t kMaxFileMib = 16;
 
 }  // namespace
 

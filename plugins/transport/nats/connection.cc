@@ -104,10 +104,40 @@ void limit(const SSL* connection, int what, int /*value*/) {
     ::setsockopt(SSL_get_fd(connection), SOL_SOCKET, name, &kHandshake, sizeof kHandshake);
 }
 
-/// Turns on TLS, with the files that `access` names. The library has no limit of its own for a handshake, and writes
+/// A file that only this process has: the library reads credentials from files alone.
+class MemoryFile {
+ public:
+  explicit MemoryFile(const std::string& text) : fd_(::memfd_create("credentials", MFD_CLOEXEC)) {
+    if (::write(fd_, text.data(), text.size()) != std::ssize(text)) path_.clear();
+  }
+  ~MemoryFile() { ::close(fd_); }
+  MemoryFile(const MemoryFile&) = delete;
+  MemoryFile& operator=(const MemoryFile&) = delete;
+  [[nodiscard]] const char* path() const { return path_.c_str(); }
+
+ private:
+  const int fd_;
+  std::string path_ = "/proc/self/fd/" + std::to_string(fd_);
+};
+
+/// They must exist until the connection is made, because the library may read them during the handshake.
+struct AccessFiles {
+  explicit AccessFiles(const Access& access)
+      : credentials(access.credentials),
+        ca(access.ca),
+        certificate(access.client_certificate),
+        key(access.client_key) {}
+
+  MemoryFile credentials;
+  MemoryFile ca;
+  MemoryFile certificate;
+  MemoryFile key;
+};
+
+/// Turns on TLS, with the certificates in `access`. The library has no limit of its own for a handshake, and writes
 /// all that it has before it returns. With these options a silent server ends the handshake after some seconds, and a
 /// call writes 16 KiB at most. [worker]
-natsStatus setTls(natsOptions* options, const Access& access) {
+natsStatus setTls(natsOptions* options, const Access& access, const AccessFiles& files) {
   [[maybe_unused]] static const int index = SSL_CTX_get_ex_new_index(0, nullptr, remember, nullptr, nullptr);
   newest = nullptr;
   auto outcome = natsOptions_SetSecure(options, true);
@@ -115,10 +145,10 @@ natsStatus setTls(natsOptions* options, const Access& access) {
     SSL_CTX_set_info_callback(newest, limit);
     SSL_CTX_set_mode(newest, SSL_MODE_ENABLE_PARTIAL_WRITE);
   }
-  if (outcome == NATS_OK && !access.ca_file.empty())
-    outcome = natsOptions_LoadCATrustedCertificates(options, access.ca_file.c_str());
+  if (outcome == NATS_OK && !access.ca.empty())
+    outcome = natsOptions_LoadCATrustedCertificates(options, files.ca.path());
   if (outcome == NATS_OK && !access.client_certificate.empty())
-    outcome = natsOptions_LoadCertificatesChain(options, access.client_certificate.c_str(), access.client_key.c_str());
+    outcome = natsOptions_LoadCertificatesChain(options, files.certificate.path(), files.key.path());
   return outcome;
 }
 
@@ -245,22 +275,6 @@ Error notConnected(const Access& access) {
   return {Code::Unavailable, servers + ": " + lastError().text + advice};
 }
 
-/// A file that only this process has: the library reads credentials from files alone.
-class MemoryFile {
- public:
-  explicit MemoryFile(const std::string& text) : fd_(::memfd_create("credentials", MFD_CLOEXEC)) {
-    if (::write(fd_, text.data(), text.size()) != std::ssize(text)) path_.clear();
-  }
-  ~MemoryFile() { ::close(fd_); }
-  MemoryFile(const MemoryFile&) = delete;
-  MemoryFile& operator=(const MemoryFile&) = delete;
-  [[nodiscard]] const char* path() const { return path_.c_str(); }
-
- private:
-  const int fd_;
-  std::string path_ = "/proc/self/fd/" + std::to_string(fd_);
-};
-
 natsStatus setLogin(natsOptions* options, const Access& access, const MemoryFile& credentials) {
   auto outcome = NATS_OK;
   if (!access.user.empty()) outcome = natsOptions_SetUserInfo(options, access.user.c_str(), orNull(access.password));
@@ -319,7 +333,7 @@ void forbid(natsConnection* connection, natsSubscription* /*of*/, natsStatus wha
   if (const auto mailbox = listeners().find(connection)) mailbox->add(Message(kForbidden, "", lastError().text));
 }
 
-Result<Options> optionsOf(const Access& access, const MemoryFile& credentials, int* socket) {
+Result<Options> optionsOf(const Access& access, const AccessFiles& files, int* socket) {
   natsOptions* made = nullptr;
   if (natsOptions_Create(&made) != NATS_OK) return lastError();
   Options options(made);
@@ -335,8 +349,8 @@ Result<Options> optionsOf(const Access& access, const MemoryFile& credentials, i
   if (outcome == NATS_OK) outcome = natsOptions_SetSendAsap(made, true);
   if (outcome == NATS_OK) outcome = natsOptions_SetIOBufSize(made, kBuffer);
   if (outcome == NATS_OK) outcome = natsOptions_SetErrorHandler(made, forbid, nullptr);
-  if (outcome == NATS_OK) outcome = setLogin(made, access, credentials);
-  if (outcome == NATS_OK) outcome = access.tls ? setTls(made, access) : NATS_OK;
+  if (outcome == NATS_OK) outcome = setLogin(made, access, files.credentials);
+  if (outcome == NATS_OK) outcome = access.tls ? setTls(made, access, files) : NATS_OK;
   if (outcome != NATS_OK) return lastError();
   return options;
 }
@@ -380,10 +394,10 @@ std::vector<Message> Mailbox::take() {
 
 /// The library tries the servers in any order, and one name may stand for several of them.
 Result<std::unique_ptr<Line>> Line::open(const Access& access, const std::string& feed, const std::string& answers) {
-  const MemoryFile credentials(access.credentials);
+  const AccessFiles files(access);
   for (int tries = 1;; ++tries) {
     std::unique_ptr<Line> line(new Line());
-    const auto options = optionsOf(access, credentials, &line->socket_);
+    const auto options = optionsOf(access, files, &line->socket_);
     if (!options) return options.error();
     if (natsConnection_Connect(&line->connection_, options->get()) != NATS_OK) return notConnected(access);
     listeners().add(line->connection_, line->answered_);

@@ -21,7 +21,7 @@ struct Access {
   std::string password;
   std::string token;
   std::string credentials;  ///< JWT and seed, as the text of a .creds file
-  std::string ca_file;
+  std::string ca;           ///< PEM text, as are the next two
   std::string client_certificate;
   std::string client_key;
   bool tls = false;

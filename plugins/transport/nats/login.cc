@@ -43,12 +43,12 @@ Result<void> checkCreds(const std::string& text) {
   return invalid(kNotCreds);
 }
 
-/// A text that differs if any credential differs. The library reads the certificate itself, for each connection.
+/// A text that differs if any credential differs.
 std::string identityOf(const Access& access) {
-  const auto certificate = credentials::readRegularFile(access.client_certificate);
-  std::string identity = certificate ? *certificate : access.client_certificate;
-  for (const auto* part : {&access.user, &access.password, &access.token, &access.credentials, &access.ca_file}) {
-    identity.append(1, '\0').append(*part);
+  std::string identity;
+  for (const auto* part :
+       {&access.user, &access.password, &access.token, &access.credentials, &access.ca, &access.client_certificate}) {
+    identity.append(*part).push_back('\0');
   }
   return identity;
 }
@@ -79,22 +79,19 @@ Result<void> Login::configure(const Settings& settings) {
   const auto creds = settings.string("nats.credentials");
   const bool is_valid = secrets_ ? checkCreds(creds).ok() : creds.find(kSeedMarker) != std::string::npos;
   if (!creds.empty() && !is_valid) return invalid(std::string("nats.credentials: ") + kNotCreds);
-  auto next = access_;
-  next.user = settings.string("nats.user");
-  next.ca_file = settings.string("nats.ca_file");
-  next.client_certificate = settings.string("nats.client_certificate");
-  next.client_key = settings.string("nats.client_key");
-  // A reload never turns TLS off for servers that were configured with it.
-  next.tls = access_.tls || hasTlsServer(settings) || !next.ca_file.empty() || !next.client_certificate.empty();
-  if (next.tls) {
-    // The host's errors about these files are better than those of the library.
-    const auto client = host_.tlsClient({.options = "nats",
-                                         .ca_file = next.ca_file,
-                                         .client_certificate = next.client_certificate,
-                                         .client_key = next.client_key});
-    if (!client) return client.error();
+  // A reload never turns TLS off.
+  if (tls_ || hasTlsServer(settings) || settings.has("nats.ca_file") || settings.has("nats.client_certificate")) {
+    auto files = credentials::TlsFiles::load(host_, {.options = "nats",
+                                                     .ca_file = settings.string("nats.ca_file"),
+                                                     .client_certificate = settings.string("nats.client_certificate"),
+                                                     .client_key = settings.string("nats.client_key")});
+    if (!files) return files.error();
+    // Otherwise the library would silently use the system trust store.
+    if (settings.has("nats.ca_file") && (*files)->contents().ca.empty())
+      return invalid("nats.ca_file: expected a regular file of at most 16MiB");
+    tls_ = std::move(*files);
   }
-  access_ = std::move(next);
+  access_.user = settings.string("nats.user");
   secrets_ = std::make_unique<Secrets>(host_, settings);
   return {};
 }
@@ -109,6 +106,13 @@ Access Login::reread() {
   access.password = secrets_->password.reread();
   access.token = secrets_->token.reread();
   access.credentials = secrets_->creds.reread();
+  if (tls_) {
+    tls_->reread();
+    access.tls = true;
+    access.ca = tls_->contents().ca;
+    access.client_certificate = tls_->contents().certificate;
+    access.client_key = tls_->contents().key;
+  }
   return access;
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "shared/credentials/credential.h"
+#include "shared/credentials/tls_files.h"
 #include "sse/config.h"
 #include "sse/host.h"
 #include "sse/result.h"
@@ -55,7 +56,8 @@ class Login {
   void cancelTest();
 
   Host& host_;
-  Access access_;  ///< without the secrets
+  Access access_;                               ///< without the secrets and TLS
+  std::unique_ptr<credentials::TlsFiles> tls_;  ///< null for plain TCP
   std::unique_ptr<Secrets> secrets_;
   std::string in_use_;  ///< identifies the credentials of the plugin's connection
   bool needs_reconnect_ = false;

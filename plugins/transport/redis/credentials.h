@@ -5,7 +5,7 @@
 #include <string>
 
 #include "shared/credentials/credential.h"
-#include "shared/credentials/rereader.h"
+#include "shared/credentials/tls_files.h"
 #include "sse/config.h"
 #include "sse/host.h"
 #include "sse/result.h"
@@ -31,16 +31,9 @@ class Credentials {
   std::shared_ptr<const TlsClient> tls();
 
  private:
-  Result<void> enableTls(const Settings& settings, Host& host);
-  Result<void> readTls(Host& host);
-
   std::string user_;
   std::optional<credentials::Credential> password_;
-  TlsClientSettings tls_settings_;
-  std::string tls_files_;  ///< their content when they were last loaded, successfully or not
-  Result<void> tls_outcome_;
-  std::shared_ptr<const TlsClient> tls_;
-  std::optional<credentials::Rereader> tls_rereader_;
+  std::unique_ptr<credentials::TlsFiles> tls_;  ///< null for plain TCP
 };
 
 }  // namespace sse::redis

@@ -1,5 +1,7 @@
 // Follows the procedures of docs/security.md for the credentials of NATS, under load.
 import assert from 'node:assert/strict';
+import { copyFileSync } from 'node:fs';
+import { Authority } from '../../harness/certificates.mjs';
 import { NatsServer, missing, natsNodes } from '../../harness/nats.mjs';
 import { natsCredentials } from '../../harness/nats_credentials.mjs';
 import { reload } from '../../harness/reload.mjs';
@@ -88,6 +90,33 @@ scenario(
 
     await load.assertNothingFailed();
     assert.deepEqual(await warningsOf(node, 'credential-file-unusable'), []);
+  },
+  options,
+);
+
+scenario(
+  'a client certificate is rotated without a failed request, and a half-replaced pair is not used',
+  async (stage) => {
+    const authority = new Authority(stage);
+    const own = authority.issue('DNS:localhost');
+    const [client, renewed] = ['first', 'second'].map((name) => authority.issue(`DNS:${name}`));
+    const files = `cert_file: "${own.certificate}", key_file: "${own.key}", ca_file: "${authority.file}"`;
+    const allow = (...names) =>
+      `tls { ${files}, verify_and_map: true }\nauthorization { users: [${names.map((name) => `{user: ${name}}`)}] }\n`;
+    const server = await NatsServer.start(stage, allow('first', 'second'));
+    const tls = { ca_file: authority.file, client_certificate: client.certificate, client_key: client.key };
+    const [node] = await natsNodes(stage, server, 1, { nats: { servers: [`localhost:${server.port}`], ...tls } });
+    const load = await Load.start(stage, [node]);
+
+    copyFileSync(renewed.certificate, client.certificate);
+    const restartServer = () => server.kill().then(() => server.start());
+    await causes([node], 'credential-file-unusable', () => disconnect(node, load, restartServer));
+    copyFileSync(renewed.key, client.key);
+    await causes([node], 'credential-accepted', () => reload(node, () => {}));
+    await load.continues();
+    await reloadServer(server, allow('second'));
+
+    await load.assertNothingFailed();
   },
   options,
 );

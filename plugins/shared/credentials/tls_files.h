@@ -1,0 +1,49 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "shared/credentials/rereader.h"
+#include "sse/host.h"
+#include "sse/result.h"
+#include "sse/tls.h"
+
+namespace sse::credentials {
+
+/// The CA file, client certificate and key with which a plugin connects to a server. It follows the files, and keeps
+/// the last set that was valid as a whole, so a certificate is not used before its key has been replaced too.
+///
+/// Owned by a plugin, which replaces it on a reload and destroys it when it stops. [control]
+class TlsFiles {
+ public:
+  /// The text of each file. Empty if the file is not configured, or is not a regular file.
+  struct Contents {
+    std::string ca;
+    std::string certificate;
+    std::string key;
+    bool operator==(const Contents&) const = default;
+  };
+
+  /// Loads the files. Code::InvalidArgument names the option and the file.
+  static Result<std::unique_ptr<TlsFiles>> load(Host& host, TlsClientSettings settings);
+  TlsFiles(Host& host, TlsClientSettings settings);
+
+  /// Call it for each new connection. [control] [started]
+  void reread() { rereader_.reread(); }
+  [[nodiscard]] const std::shared_ptr<const TlsClient>& client() const { return client_; }
+  /// For libraries that implement TLS themselves.
+  [[nodiscard]] const Contents& contents() const { return valid_; }
+
+ private:
+  Result<void> loadIfChanged();
+
+  Host& host_;
+  const TlsClientSettings settings_;
+  std::shared_ptr<const TlsClient> client_;
+  Contents valid_;        ///< from which `client_` was created
+  Contents latest_;       ///< as they were last loaded, successfully or not
+  Result<void> outcome_;  ///< of loading `latest_`
+  Rereader rereader_;
+};
+
+}  // namespace sse::credentials
