@@ -21,6 +21,7 @@ ARG WERROR=OFF
 RUN cmake --preset release -DSSE_ALL_PLUGINS=ON -DSSE_REVISION="${REVISION}" -DSSE_WERROR="${WERROR}" && \
     cmake --build --preset release -j "${JOBS:-$(nproc)}" && \
     cmake --install build/release --prefix /program --strip --component runtime && \
+    cmake --install build/release --prefix /program --strip --component kafka && \
     cmake --install build/release --prefix /program --strip --component postgres && \
     cmake --install build/release --prefix /program --strip --component dev && \
     rm -rf /program/share/man /program/share/doc/sse-cluster-dev && \

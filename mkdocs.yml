@@ -71,6 +71,7 @@ nav:
       - htmx, Datastar and Turbo: server-rendered.md
       - LLM streaming: streams.md
       - PostgreSQL events: postgres.md
+      - Kafka events: kafka.md
       - Current values: values.md
       - Presence: presence.md
       - Mobile apps: phones.md
@@ -120,6 +121,7 @@ nav:
           - discovery/dns: plugins/discovery/dns/README.md
           - discovery/gossip: plugins/discovery/gossip/README.md
           - discovery/hosts: plugins/discovery/hosts/README.md
+          - input/kafka: plugins/input/kafka/README.md
           - input/postgres: plugins/input/postgres/README.md
           - protocol/durable: plugins/protocol/durable/README.md
           - protocol/mercure: plugins/protocol/mercure/README.md

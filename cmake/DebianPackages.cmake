@@ -1,4 +1,5 @@
-# sse-cluster (component runtime), sse-cluster-dev and sse-cluster-postgres. The preset `package` sets the prefix /usr.
+# sse-cluster (component runtime), sse-cluster-dev, sse-cluster-kafka and sse-cluster-postgres. The preset `package` sets
+# the prefix /usr.
 set(SSE_MAINTAINER "sse-cluster contributors <sse-cluster@localhost>" CACHE STRING "maintainer of Debian packages")
 set(SSE_DEB_RELEASE 1 CACHE STRING "what follows the version of Debian packages")
 set(SSE_DEB_VERSION ${PROJECT_VERSION}-${SSE_DEB_RELEASE})
@@ -29,7 +30,7 @@ install(FILES packaging/config.json DESTINATION /etc/sse-cluster COMPONENT runti
 install(FILES packaging/deb/lintian-overrides DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME sse-cluster
   COMPONENT runtime)
 sse_install_manuals(${CMAKE_INSTALL_DOCDIR})
-foreach(component runtime dev postgres)
+foreach(component runtime dev kafka postgres)
   string(REPLACE -runtime "" package sse-cluster-${component})
   install(FILES ${made}/copyright ${made}/changelog.gz ${made}/changelog.Debian.gz
     DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package} COMPONENT ${component})
@@ -41,7 +42,7 @@ endforeach()
 set(CPACK_GENERATOR DEB)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_GROUPING IGNORE)
-set(CPACK_COMPONENTS_ALL runtime dev postgres)
+set(CPACK_COMPONENTS_ALL runtime dev kafka postgres)
 set(CPACK_PACKAGING_INSTALL_PREFIX ${CMAKE_INSTALL_PREFIX})
 set(CPACK_DEBIAN_PACKAGE_MAINTAINER ${SSE_MAINTAINER})
 set(CPACK_DEBIAN_PACKAGE_RELEASE ${SSE_DEB_RELEASE})
@@ -70,6 +71,12 @@ set(CPACK_COMPONENT_POSTGRES_DESCRIPTION
 
 This package contains the plugin that publishes events from committed
 PostgreSQL transactions, and the SQL file that sets up the database.")
+set(CPACK_DEBIAN_KAFKA_PACKAGE_SECTION net)
+set(CPACK_DEBIAN_KAFKA_PACKAGE_DEPENDS "sse-cluster (= ${SSE_DEB_VERSION})")
+set(CPACK_COMPONENT_KAFKA_DESCRIPTION
+  "Applications publish events over HTTP, and browsers and services subscribe.
+
+This package contains the plugin that publishes the records of Kafka topics.")
 foreach(script postinst prerm postrm conffiles)
   list(APPEND CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA ${CMAKE_SOURCE_DIR}/packaging/deb/${script})
 endforeach()

@@ -16,7 +16,7 @@ packages_of() {
     checked) echo clang nats redis ;;
     tidy) echo clang tidy node ;;
     tidy-new) echo tidy-new node ;;
-    long) echo node e2e timing ;;
+    long) echo node e2e timing kafka ;;
     machines) echo node machines ;;
     packages) echo node e2e pack packages image ;;
     arm64) echo node e2e arm64 ;;
@@ -225,7 +225,7 @@ suite_arm64() {
   local files=(tests/e2e/cluster/{cluster,gossip,dns}.test.mjs tests/e2e/storage/{nats,redis,disk}.test.mjs
     tests/e2e/protocols/{durable,mercure}.test.mjs tests/e2e/http/{http,http2_tls,gzip}.test.mjs
     tests/e2e/streams/{resume,patterns}.test.mjs tests/e2e/auth/{jwt,webhook}.test.mjs
-    tests/e2e/cli/{commands,config_encodings,dev}.test.mjs tests/e2e/{postgres/postgres,runs/single_node}.test.mjs
+    tests/e2e/cli/{commands,config_encodings,dev}.test.mjs tests/e2e/{kafka/kafka,postgres/postgres,runs/single_node}.test.mjs
     tests/arm64/*.test.mjs)
   build_node && build arm64 && node_packages && step tests/arm64/prepare || return 1
   SSE_LINKED_IN=1 node_suite qemu $((2 * jobs)) 4 "${files[@]}"

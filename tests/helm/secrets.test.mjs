@@ -22,6 +22,7 @@ test('the URL of a database and the secret of a hook stay out of the ConfigMap',
   assert.match(said, /config\.postgres\.url: .*ConfigMap/);
   assert.match(said, /config\.presence\.hook\.secret: .*ConfigMap/);
   assert.doesNotMatch(said, /hunter2/);
+  assert.match(refusal({ config: { kafka: { password: 'hunter2' } } }), /config\.kafka\.password: .*ConfigMap/);
   assert.match(refusal({ config: { input: ['postgres'] } }), /config\.input: .*postgres\.url_file/);
 });
 

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { diskNode, folder } from '../harness/disk.mjs';
 import { call } from '../harness/http.mjs';
 import { JwksServer, Signer } from '../harness/jwks.mjs';
+import { mockTopic } from '../harness/kafka.mjs';
 import { freePort } from '../harness/node.mjs';
 import { redisNodes, redisServer } from '../harness/redis.mjs';
 import { TokenFile, newToken } from '../harness/tokens.mjs';
@@ -118,8 +119,9 @@ export async function keepingNodes(stage) {
 export async function realMetrics(stage) {
   const pages = await Promise.all((await keepingNodes(stage)).map((node) => pageOf(node, '/metrics')));
   // The plugin has its metrics even without a database, so its socket folder is empty.
-  const postgres = { input: ['postgres'], postgres: { url: `postgresql:///none?host=${folder(stage)}` } };
-  const more = ({ certificate, key }) => ({ ...postgres, tls: { certificate: [certificate], key: [key] } });
+  const postgres = { url: `postgresql:///none?host=${folder(stage)}` };
+  const inputs = { input: ['postgres', 'kafka'], postgres, kafka: (await mockTopic(stage)).config().kafka };
+  const more = ({ certificate, key }) => ({ ...inputs, tls: { certificate: [certificate], key: [key] } });
   const [{ admin, gossip }] = await fullNodes(stage, 1, more);
   const socket = createSocket('udp4');
   stage.defer(() => socket.close());

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root as here } from '../harness/process.mjs';
-import { command, newer, node, packageTest, plugins, postgres, root, roundTrip, sdk, told } from './root.mjs';
+import { command, kafka, newer, node, packageTest, plugins, postgres, root, roundTrip, sdk, told } from './root.mjs';
 
 /** Every file of a root with its kind, rights and owner, but for the notes of dpkg and of those who keep accounts. */
 function everything(where) {
@@ -27,7 +27,7 @@ packageTest('lintian finds no error, and no warning but those that a package out
     'initial-upload-closes-no-bugs', // no bug of Debian asks for this package
     'package-has-long-file-name', // of a tree with changes; the limit is for Debian's discs
   ].join();
-  const args = ['--fail-on', 'error,warning', '--suppress-tags', without, node(), sdk(), postgres()];
+  const args = ['--fail-on', 'error,warning', '--suppress-tags', without, node(), sdk(), kafka(), postgres()];
   const { status, output } = command('lintian', ['--allow-root', ...args]);
   assert.equal(status, 0, output);
 });

@@ -21,6 +21,7 @@ export function released(pattern) {
 
 export const node = () => released(/^sse-cluster_.*\.deb$/);
 export const sdk = () => released(/^sse-cluster-dev_.*\.deb$/);
+export const kafka = () => released(/^sse-cluster-kafka_.*\.deb$/);
 export const postgres = () => released(/^sse-cluster-postgres_.*\.deb$/);
 export const tarball = () => released(new RegExp(`-${machine()}\\.tar\\.gz$`));
 

@@ -56,6 +56,7 @@ const fences = [
   [/^ares/, /^plugins\/discovery\/dns\//],
   [/^nats\//, /^plugins\/transport\/nats\//],
   [/^re2\//, /^core\/match\//],
+  [/^librdkafka\//, /^plugins\/input\/kafka\/|^(tests|bench)\//],
   [/^hiredis\//, /^plugins\/transport\/redis\//],
   [/^zlib\.h/, /^core\/stream\/gzip\.cc|^(tests|bench)\//],
   [/^doctest\//, /^tests\//],

@@ -1,0 +1,98 @@
+#include "input/kafka/batch.h"
+
+#include <algorithm>
+#include <string_view>
+#include <unordered_map>
+
+#include "sse/units.h"
+#include "sse/values.h"
+
+namespace sse::kafka {
+
+void Batch::add(Record record) {
+  // The timestamp distinguishes the records of a topic that was recreated, whose offsets start again at 0.
+  auto key = record.partition->name + '/' + std::to_string(record.offset) + '/' + std::to_string(record.timestamp_ms);
+  entries_.push_back({std::move(record), std::move(key)});
+}
+
+void Batch::publish() {
+  was_unavailable_ = false;
+  for (Entry& entry : entries_) {
+    if (entry.is_done) continue;
+    ++pending_;
+    auto done = [this, &entry, alive = std::weak_ptr(alive_)](const Result<std::string>& id) {
+      if (alive.expired()) return;
+      complete(entry, id);
+      if (--pending_ == 0) finish();
+    };
+    host_.publish(entry.record.event, entry.key, std::move(done));
+  }
+}
+
+void Batch::complete(Entry& entry, const Result<std::string>& id) {
+  entry.is_done = id || id.error().code != Code::Unavailable;
+  if (id) {
+    entry.id = *id;
+    if (!is_repairing_) monitor_.published();
+  } else if (entry.is_done) {
+    monitor_.rejected(*entry.record.partition, entry.record.offset, id.error().text);
+  } else {
+    was_unavailable_ = true;
+    monitor_.paused(id.error().text);
+  }
+}
+
+void Batch::finish() {
+  if (!was_unavailable_) repairValues();
+  if (std::ranges::all_of(entries_, &Entry::is_done)) clear();
+  on_idle_();
+}
+
+void Batch::repairValues() {
+  if (values_ == nullptr) return;
+  // For each channel: its last record, and the event that this has to follow.
+  std::unordered_map<std::string_view, std::pair<Entry*, std::string>> overtaken;
+  for (Entry& entry : entries_) {
+    if (entry.id.empty()) continue;
+    const auto& channel = entry.record.event.channels.front();
+    auto& newest_id = entry.record.partition->newest_id;
+    if (!newest_id.empty() && mayPrecede(entry.id, newest_id)) {
+      if (values_->covers(channel)) overtaken[channel] = {&entry, newest_id};
+    } else {
+      newest_id = entry.id;
+      overtaken.erase(channel);
+    }
+  }
+  if (std::exchange(is_repairing_, true)) return;
+  for (const auto& [channel, repair] : overtaken) {
+    repair.first->key += " after " + repair.second;
+    repair.first->is_done = false;
+  }
+}
+
+/// An ID such as `12-0a1b2c3d` consists of a number and an epoch. Events of different epochs have no order, but a relay
+/// node only returns another node's ID for a duplicate, which can be of any age.
+bool Batch::mayPrecede(const std::string& id, const std::string& other) const {
+  const auto epoch_of = [](std::string_view each) { return each.substr(each.find('-') + 1); };
+  const auto number_of = [](std::string_view each) {
+    return parseNumber<std::uint64_t>(each.substr(0, each.find('-')));
+  };
+  if (epoch_of(id) == epoch_of(other)) return number_of(id) < number_of(other);
+  return !has_log_ && epoch_of(id) != text(host_.node().tag);
+}
+
+void Batch::clear() {
+  entries_.clear();
+  was_unavailable_ = false;
+  is_repairing_ = false;
+  monitor_.resumed();
+}
+
+std::int64_t Batch::oldestTimestamp(std::int64_t now_ms) const {
+  for (const auto& entry : entries_) {
+    if (entry.record.timestamp_ms >= 0) now_ms = std::min(now_ms, entry.record.timestamp_ms);
+  }
+  return now_ms;
+}
+
+}  // namespace sse::kafka

@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "input/kafka/monitor.h"
+#include "input/kafka/partition.h"
+#include "sse/host.h"
+#include "sse/messages.h"
+
+namespace sse::kafka {
+
+/// A record that has been read, and the event that it becomes.
+struct Record {
+  Partition* partition;
+  std::int64_t offset;
+  std::int64_t timestamp_ms;  ///< Unix time; negative: none
+  Publication event;
+};
+
+/// Publishes a series of records in order, and keeps them until each one is published or permanently rejected. Owned by
+/// the Reader, which decides when to publish and to retry. The records' partitions must outlive them. [control]
+///
+/// A channel's current value has to be its last record. Suppose that storage rejects `price 1` and accepts `price 2`.
+/// The retry of `price 1`, on this node or the partition's next owner, would then replace the newer value. The event
+/// IDs reveal that, and the batch publishes `price 2` once more.
+class Batch {
+ public:
+  /// `values` is null without a `latest` group. `on_idle` is called when every call of Host::publish has completed.
+  Batch(Host& host, const ValueSync* values, Monitor& monitor, std::function<void()> on_idle)
+      : host_(host), values_(values), monitor_(monitor), on_idle_(std::move(on_idle)) {}
+
+  /// Requires that `publish` has not been called since the batch was last empty.
+  void add(Record record);
+  /// Publishes the remaining records. The batch is empty at `on_idle`, unless it needs another call.
+  void publish();
+  /// Drops the records. Requires `!isPublishing()`.
+  void clear();
+
+  [[nodiscard]] bool isPublishing() const { return pending_ > 0; }
+  /// True if the node could not accept an event in the last call of `publish`.
+  [[nodiscard]] bool wasUnavailable() const { return was_unavailable_; }
+  [[nodiscard]] bool empty() const { return entries_.empty(); }
+  [[nodiscard]] std::size_t size() const { return entries_.size(); }
+  /// The lowest timestamp of the records, or `now_ms` if that is lower.
+  [[nodiscard]] std::int64_t oldestTimestamp(std::int64_t now_ms) const;
+
+ private:
+  struct Entry {
+    Record record;
+    std::string key;      ///< the idempotency key
+    std::string id = {};  ///< the event's ID, once it is published
+    bool is_done = false;
+  };
+
+  void complete(Entry& entry, const Result<std::string>& id);
+  void finish();
+  /// Marks the values that an older record has replaced to be published again.
+  void repairValues();
+  /// Whether the event `id` may have been stored before the event `other`.
+  [[nodiscard]] bool mayPrecede(const std::string& id, const std::string& other) const;
+
+  Host& host_;
+  const ValueSync* const values_;
+  Monitor& monitor_;
+  const std::function<void()> on_idle_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::vector<Entry> entries_;
+  std::size_t pending_ = 0;  ///< calls of Host::publish that have not completed
+  bool was_unavailable_ = false;
+  bool is_repairing_ = false;
+  bool has_log_ = false;
+  const Registration log_changed_ = host_.bus().subscribe<LogChanged>([this](const LogChanged&) { has_log_ = true; });
+};
+
+}  // namespace sse::kafka

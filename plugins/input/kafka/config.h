@@ -1,0 +1,35 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "input/kafka/channel_template.h"
+#include "sse/config.h"
+#include "sse/loop.h"
+#include "sse/result.h"
+
+namespace sse::kafka {
+
+/// One librdkafka configuration property.
+struct Property {
+  std::string name;
+  std::string value;
+  bool operator==(const Property&) const = default;
+};
+
+/// The plugin's validated options. A plain value. [any]
+struct Config {
+  /// Also reads the certificate files. An error names the option, and never contains a secret.
+  /// `password` replaces `kafka.password`, whose file may have changed.
+  static Result<Config> parse(const Settings& settings, const std::string& password);
+
+  std::vector<std::string> topics;
+  ChannelTemplate channel;
+  std::string event_header;
+  bool starts_at_earliest = true;
+  Duration session_timeout{};
+  std::vector<Property> properties;  ///< later ones take precedence
+  std::string certificates;          ///< the contents of the TLS files, so that a reload can detect a change
+};
+
+}  // namespace sse::kafka

@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstdint>
+#include <future>
+#include <librdkafka/rdkafka.h>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "input/kafka/config.h"
+#include "input/kafka/partition.h"
+#include "sse/result.h"
+
+namespace sse::kafka {
+
+/// A librdkafka consumer for an event loop. Shared by the Reader and its calls on worker threads. The `query`
+/// methods block; all others are for the control thread.
+///
+/// Records and group events have separate queues. The Reader can therefore stop reading records for any length of time
+/// and still stay in the group. librdkafka stops fetching when the record queue is full.
+class Consumer {
+ public:
+  using Event = std::unique_ptr<rd_kafka_event_t, void (*)(rd_kafka_event_t*)>;
+  using Message = std::unique_ptr<rd_kafka_message_t, void (*)(rd_kafka_message_t*)>;
+  struct Commit {
+    std::int64_t offset;  ///< negative: the group has none
+    std::string metadata;
+  };
+  using Commits = std::map<PartitionId, Commit>;
+
+  /// Leaving the group can take long if the brokers are unreachable, so the last owner's release does that on a
+  /// separate thread. `closed` becomes ready when it has finished.
+  static Result<std::shared_ptr<Consumer>> create(const std::vector<Property>& properties);
+  [[nodiscard]] std::shared_future<void> closed() const { return closed_; }
+
+  Consumer(const Consumer&) = delete;
+  Consumer& operator=(const Consumer&) = delete;
+
+  /// Becomes readable when one of the queues is no longer empty. Call `resetWakeup` before reading them.
+  [[nodiscard]] int wakeupFd() const { return wakeup_fd_; }
+  void resetWakeup() const;
+  /// Returns the next rebalance, commit result, error or log line, or null.
+  Event nextEvent();
+  /// Returns the next record, end of a partition or error of a partition, or null.
+  Message nextMessage();
+
+  /// Joins the group.
+  Result<void> subscribe(const std::vector<std::string>& topics);
+  /// Reads these partitions, each from its `next` offset, and discards all prefetched records.
+  void assign(const Partitions& partitions);
+  /// Routes the partitions' messages to `nextMessage`. Call it regularly: when `assign` restarts a partition,
+  /// librdkafka removes the route at some later time.
+  void route(const Partitions& partitions);
+  /// Completes the revocation of all partitions.
+  void unassign();
+  /// True if the group has expelled this member, which therefore cannot commit.
+  [[nodiscard]] bool isAssignmentLost() const { return rd_kafka_assignment_lost(handle_) != 0; }
+  /// Commits each partition's `safe` offset. Returns true if there was one, in which case an event reports the result.
+  bool commit(const Partitions& partitions, const std::string& metadata);
+  /// Fetches the group's offsets. Blocks for up to five seconds. [any]
+  [[nodiscard]] Result<Commits> queryCommits(const std::vector<PartitionId>& partitions) const;
+  /// Replaces each value with the partition's current end, if Kafka responds within a second. [any]
+  void queryEnds(std::map<PartitionId, std::int64_t>& ends) const;
+  /// The end of the partition as of the last fetch. Negative: unknown.
+  [[nodiscard]] std::int64_t endOffset(const PartitionId& partition) const;
+
+ private:
+  Consumer(rd_kafka_t* handle, int wakeup_fd);
+  ~Consumer();
+
+  rd_kafka_t* const handle_;
+  const int wakeup_fd_;
+  rd_kafka_queue_t* const events_;
+  rd_kafka_queue_t* const messages_;
+  std::promise<void> close_;
+  const std::shared_future<void> closed_ = close_.get_future();
+};
+
+}  // namespace sse::kafka

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "input/kafka/partition.h"
+#include "sse/host.h"
+#include "sse/standing_warnings.h"
+
+namespace sse::kafka {
+
+/// The plugin's metrics, warnings in /status, and rate-limited log lines. Owned by the Reader. [control]
+class Monitor {
+ public:
+  static constexpr std::size_t kLoggedRejectionsPerMinute = 100;
+
+  explicit Monitor(Host& host);
+
+  void published() { published_.add(); }
+  void skipped() { skipped_.add(); }
+  void rejected(const Partition& partition, std::int64_t offset, const std::string& reason);
+  /// Reading should have continued at `partition.missing_from`, but continues at `offset`.
+  void missed(const Partition& partition, std::int64_t offset);
+
+  /// The cluster cannot accept events. The warning lasts until `resumed`.
+  void paused(const std::string& reason);
+  void resumed();
+  /// A connection or request has failed. The warning lasts until `recovered`, or for two minutes.
+  void failed(const std::string& reason);
+  void recovered();
+  [[nodiscard]] bool hasFailed() const { return has_failed_; }
+  /// A topic does not exist, or cannot be read.
+  void topicFailed(const std::string& reason);
+
+  void setProgress(std::size_t partitions, std::int64_t lag_records, std::int64_t lag_seconds);
+
+ private:
+  /// Always warns in /status, and logs unless `next_log` is in the future.
+  void warn(const char* id, const std::string& text, Clock::time_point& next_log);
+
+  Host& host_;
+  Counter& published_;
+  Counter& rejected_;
+  Counter& skipped_;
+  Counter& expired_;
+  Gauge& partitions_;
+  Gauge& lag_records_;
+  Gauge& lag_seconds_;
+  StandingWarnings pause_warning_;
+  bool is_paused_ = false;
+  bool has_failed_ = false;
+  std::size_t rejections_this_minute_ = 0;
+  Clock::time_point minute_ends_at_ = Clock::time_point::min();
+  Clock::time_point next_failure_log_ = Clock::time_point::min();
+  Clock::time_point next_topic_log_ = Clock::time_point::min();
+};
+
+}  // namespace sse::kafka

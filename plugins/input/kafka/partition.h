@@ -1,0 +1,33 @@
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <string>
+
+namespace sse::kafka {
+
+struct PartitionId {
+  std::string topic;
+  std::int32_t number = 0;
+  auto operator<=>(const PartitionId&) const = default;
+};
+
+/// This node's progress in a partition that the consumer group has assigned to it.
+struct Partition {
+  std::string name;  ///< `topic/number`
+  /// The offset to read next. It is negative until Kafka has resolved "earliest" or "latest".
+  std::int64_t next = -1;
+  /// The offset to commit: no record before it is needed again. Negative: none is known yet.
+  std::int64_t safe = -1;
+  /// The partition's end when it was last queried. Negative: it has not been.
+  std::int64_t end = -1;
+  /// An offset that Kafka no longer has, until reading resumes and shows how much is missing. Negative: none.
+  std::int64_t missing_from = -1;
+  /// The ID of the newest event that a record of this partition has become.
+  std::string newest_id = {};
+};
+
+using Partitions = std::map<PartitionId, Partition>;
+
+}  // namespace sse::kafka

@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstddef>
+#include <future>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "input/kafka/batch.h"
+#include "input/kafka/config.h"
+#include "input/kafka/consumer.h"
+#include "input/kafka/monitor.h"
+#include "input/kafka/partition.h"
+#include "sse/host.h"
+
+namespace sse::kafka {
+
+/// Reads this node's partitions one batch at a time: read, publish, commit. Owned by the plugin. [control]
+///
+/// Invariants:
+/// - It commits an offset only if every earlier record is rejected, or published and not only on this node.
+/// - It returns its partitions to the group only while no publish is in flight.
+/// - It publishes only while it has a *lease*: Kafka has accepted a commit that was sent less than half a session
+///   timeout ago. No other node can own the partitions within that time, even if this process was suspended.
+class Reader {
+ public:
+  static constexpr std::size_t kBatchRecords = 1'000;
+  static constexpr std::size_t kBatchBytes = std::size_t{4} << 20U;
+  static constexpr Duration kTick{250};  ///< between retries, and between updates of the metrics
+
+  /// Joins the group when the node is ready.
+  Reader(Host& host, Config config, std::shared_ptr<Consumer> consumer);
+  ~Reader();
+  Reader(const Reader&) = delete;
+  Reader& operator=(const Reader&) = delete;
+
+  /// Commits and leaves the group once no publish is in flight. Then joins again with `successor`, unless it is null.
+  void replaceConsumer(std::shared_ptr<Consumer> successor);
+  /// Becomes ready when the most recent consumer has left the group.
+  [[nodiscard]] std::shared_future<void> closed() const { return closed_; }
+  /// True from a failed connection or request until Kafka has accepted one.
+  [[nodiscard]] bool isFailing() const { return monitor_.hasFailed(); }
+
+ private:
+  static constexpr std::string_view kEpochPrefix = "sse-cluster relay ";  ///< of the metadata of a commit
+
+  void join();
+  void step();
+  void handle(rd_kafka_event_t* event);
+  void handleCommit(rd_kafka_resp_err_t error);
+  void fetchOffsets(const std::vector<PartitionId>& assigned);
+  void assign(const Consumer::Commits& commits);
+  [[nodiscard]] bool hasLostValues(const PartitionId& id, const Consumer::Commit& commit) const;
+  void release();
+  /// Fills the empty batch. Returns true if more messages may be waiting.
+  bool read();
+  void handle(const rd_kafka_message_t& message);
+  void addRecord(Partition& partition, const rd_kafka_message_t& message);
+  void markSafe();
+  void commit();
+  void updateMetrics();
+  void queryEnds();
+  [[nodiscard]] Clock::time_point now() const { return host_.loop().now(); }
+
+  Host& host_;
+  const Config config_;
+  std::shared_ptr<Consumer> consumer_;  ///< null once the node has left the group
+  std::shared_ptr<Consumer> successor_;
+  std::shared_future<void> closed_;
+  Partitions partitions_;
+  Monitor monitor_;
+  Batch batch_;
+  std::shared_ptr<bool> assigning_;  ///< exists while the offsets of a new assignment are being fetched
+  std::shared_ptr<bool> querying_ends_;
+  bool is_node_ready_ = false;
+  bool is_cut_off_ = false;  ///< see ReachChanged
+  bool has_log_ = false;     ///< the transport is persistent
+  bool is_revoked_ = false;  ///< the group is waiting for the partitions
+  bool is_leaving_ = false;
+  bool has_progress_ = false;  ///< a safe offset has changed since the last commit
+  int pending_commits_ = 0;
+  Clock::time_point commit_sent_at_ = Clock::time_point::min();
+  Clock::time_point lease_ends_at_ = Clock::time_point::min();
+  Clock::time_point retry_at_ = Clock::time_point::min();
+  Clock::time_point tick_due_at_ = Clock::time_point::min();
+  std::vector<Registration> subscriptions_;
+  Registration wakeup_;
+  Registration timer_;
+  Registration offsets_retry_;
+};
+
+}  // namespace sse::kafka

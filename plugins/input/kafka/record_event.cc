@@ -1,0 +1,50 @@
+#include "input/kafka/record_event.h"
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "sse/values.h"
+
+namespace sse::kafka {
+namespace {
+
+std::string_view bytesOf(const void* bytes, std::size_t size) {
+  return bytes == nullptr ? std::string_view() : std::string_view(static_cast<const char*>(bytes), size);
+}
+
+/// Returns the last header with this name, or an empty string.
+std::string_view headerOf(const rd_kafka_message_t& record, const std::string& name) {
+  rd_kafka_headers_t* headers = nullptr;
+  const void* value = nullptr;
+  std::size_t size = 0;
+  if (rd_kafka_message_headers(&record, &headers) == RD_KAFKA_RESP_ERR_NO_ERROR) {
+    rd_kafka_header_get_last(headers, name.c_str(), &value, &size);
+  }
+  return bytesOf(value, size);
+}
+
+}  // namespace
+
+Result<Publication> eventOf(const rd_kafka_message_t& record, const Config& config) {
+  auto channel = config.channel.expand([&record](ChannelTemplate::Field field, const std::string& header) {
+    if (field == ChannelTemplate::Field::Topic) return std::string_view(rd_kafka_topic_name(record.rkt));
+    return field == ChannelTemplate::Field::Key ? bytesOf(record.key, record.key_len) : headerOf(record, header);
+  });
+  if (!channel) return channel.error();
+  Publication event;
+  if (record.payload == nullptr) {
+    event.event = kRemovalEvent;
+    event.data = nlohmann::json{{"channel", *channel}}.dump();
+  } else {
+    if (!config.event_header.empty()) event.event = headerOf(record, config.event_header);
+    event.data = bytesOf(record.payload, record.len);
+  }
+  event.channels.push_back(std::move(*channel));
+  return event;
+}
+
+}  // namespace sse::kafka

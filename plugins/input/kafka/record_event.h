@@ -1,0 +1,15 @@
+#pragma once
+
+#include <librdkafka/rdkafka.h>
+
+#include "input/kafka/config.h"
+#include "sse/protocol.h"
+#include "sse/result.h"
+
+namespace sse::kafka {
+
+/// Converts a record to an event. A tombstone becomes the removal of its channel's value. Fails if the record lacks a
+/// field that the channel template uses; the node validates everything else when the event is published. [any]
+Result<Publication> eventOf(const rd_kafka_message_t& record, const Config& config);
+
+}  // namespace sse::kafka

@@ -1,0 +1,19 @@
+<!-- The Kafka broker that scripts/tools/find-kafka downloads. After a change, update SHA256SUMS. -->
+<project>
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>sse-cluster</groupId>
+  <artifactId>kafka-broker</artifactId>
+  <version>1</version>
+  <dependencies>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka_2.13</artifactId>
+      <version>4.1.0</version>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <version>1.7.36</version>
+    </dependency>
+  </dependencies>
+</project>
