@@ -17,11 +17,12 @@ test('the notes warn if an upgrade changes nats.pack and keeps the stream', asyn
   assert.doesNotMatch(await notes(packed), /nats\.pack/);
 });
 
-test('the notes warn of an input that neither the image nor extraPlugins can provide', async () => {
-  const config = { input: ['postgres', 'mqtt'], postgres: { url_file: '/url' } };
+test('the notes warn of an input or filter that neither the image nor extraPlugins can provide', async () => {
+  const config = { input: ['postgres', 'mqtt'], filter: 'schema,mask', postgres: { url_file: '/url' } };
   const warnings = (await notes({ config })).match(/^WARNING.*/gm);
-  assert.equal(warnings.length, 1);
-  assert.match(warnings[0], /config\.input names the plugin "mqtt"/);
+  assert.equal(warnings.length, 2);
+  assert.match(warnings[0], /config\.filter names the plugin "mask"/);
+  assert.match(warnings[1], /config\.input names the plugin "mqtt"/);
   assert.doesNotMatch(await notes({ config, extraPlugins: [{ name: 'mine', image: 'i' }] }), /WARNING/);
 });
 
