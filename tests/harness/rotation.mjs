@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Watcher, assertAll } from './checker.mjs';
+import { Watcher } from './checker.mjs';
 import { publish } from './http.mjs';
 import { folder } from './jwks.mjs';
 import { pause, until } from './wait.mjs';
@@ -83,8 +83,7 @@ export class Load {
     const wanted = this.acknowledged.length + 5;
     const hasArrived = () => {
       if (this.#failure) throw this.#failure;
-      const received = this.watchers.every((watcher) => watcher.numbersOf(this).includes(wanted));
-      return received && this.acknowledged.length >= wanted;
+      return this.acknowledged.length >= wanted && this.#allHaveReceived(wanted);
     };
     await until('more events are published and delivered', hasArrived, 20_000);
   }
@@ -94,11 +93,19 @@ export class Load {
     await this.continues();
     await this.#stop();
     assert.ifError(this.#failure);
-    await until('the last event arrives', () => this.watchers.every((watcher) => watcher.has(this)));
+    await until('the last event arrives', () => this.#allHaveReceived(this.acknowledged.length));
     for (const watcher of this.watchers) {
-      assertAll(watcher, this);
+      const numbers = watcher.numbersOf(this);
+      // The relay keeps the order only among the events that were published to the same node.
+      if (this.watchers.length > 1) numbers.sort((a, b) => a - b);
+      assert.deepEqual(numbers, this.acknowledged, watcher.name);
       assert.equal(watcher.gaps, 0, `${watcher.name} received a gap`);
     }
+  }
+
+  /** @param {number} count */
+  #allHaveReceived(count) {
+    return this.watchers.every((watcher) => watcher.numbersOf(this).filter((n) => n <= count).length >= count);
   }
 
   #stop() {
