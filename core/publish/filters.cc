@@ -139,7 +139,8 @@ Result<channel::EntryRef> Filters::makeFilteredEntry(channel::Draft draft, const
                           .event = draft.event,
                           .data = draft.data.value_or(std::string_view()),
                           .identity = origin.identity,
-                          .input = origin.input};
+                          .input = origin.input,
+                          .sets_retry = draft.retry_ms.has_value()};
   if (removesValue(event)) {
     auto removal = event;
     removal.type = FilterEvent::Type::Removal;

@@ -31,5 +31,6 @@ export const described = (fields) => ({
   identity: '',
   input: '',
   may_rewrite: true,
+  sets_retry: false,
   ...fields,
 });

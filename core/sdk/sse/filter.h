@@ -37,6 +37,8 @@ struct FilterEvent {
   std::string_view input = {};
   /// Whether the event may be changed. If not, a result that changes it rejects it.
   bool may_rewrite = true;
+  /// Whether the event has a `retry` field, which changes the reconnection delay of its subscribers.
+  bool sets_retry = false;
 };
 
 /// A filter's decision on one event. The default accepts the event unchanged.

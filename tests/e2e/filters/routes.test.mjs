@@ -75,6 +75,7 @@ function singleEvents(pathOf, recipients = {}) {
   return {
     text: format((data) => data, text),
     JSON: format((data) => `{"id":"i","event":"e","data":${data}}`, json, named),
+    'JSON with retry': format((data) => `{"retry":1,"data":${data}}`, json, () => ({ sets_retry: true })),
     'JSON that claims to be forwarded': format((data) => `{"data":${data},"been_to":["other"]}`, json),
     HTML: format((data) => data, { 'content-type': 'text/html' }),
     'a form': format((data) => String(new URLSearchParams({ ...named(), data })), form, named),
