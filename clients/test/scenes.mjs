@@ -14,6 +14,7 @@ import {
 } from '../../tests/harness/runs.mjs';
 import { call, publishAll } from '../../tests/harness/http.mjs';
 import { freePort } from '../../tests/harness/node.mjs';
+import { useProbe } from '../../tests/harness/probe_filter.mjs';
 import { Proxy } from '../../tests/harness/proxy.mjs';
 import { lastBeforeValues, released, releases } from '../../tests/harness/released.mjs';
 import { linked, scenario } from '../../tests/harness/stage.mjs';
@@ -298,6 +299,19 @@ for (const [name, [format, pieces, detail]] of Object.entries(badPieces)) {
     await assertLost(stage, node, '1', detail);
   };
 }
+
+ending["a filter's rejection is final, and the readers of a run do not see its reason"] = async (stage, library) => {
+  const node = await useProbe(stage).node();
+  const codeOf = async (method, args, options, error = 'Refused') =>
+    (await (await library([node], method, args, options)).failure(error, /forbidden/)).code;
+  assert.equal(await codeOf('publish', ['other', 'forbidden']), 'event-rejected');
+  const batch = [{ channel: 'other', data: 'forbidden' }];
+  assert.equal(await codeOf('publishMany', [batch], {}, 'BatchFailed'), 'event-rejected');
+  const run = { source: [1, 'forbidden', 3], format: 'json', writerTimeout: 600 };
+  assert.equal(await codeOf('write', ['c'], run), 'event-rejected');
+  await assertLost(stage, node, '1', /^a filter has rejected an event$/);
+  assert.equal(await node.metric('sse_publish_filter_rejected_total'), 3, 'nothing is retried');
+};
 
 const reading = {
   async 'a pattern that gets less from earliest than is kept has one gap, also over a break'(stage, library) {

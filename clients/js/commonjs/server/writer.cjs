@@ -89,6 +89,7 @@ class Writer {
       this.#stopReading();
       if (failure && error === failure.error) await this.#endAsLost(this.#config.explain, error);
       else if (isInvalidBody(error)) await this.#endAsLost(explainRejection, error);
+      else if (isFiltered(error)) await this.#endAsLost(explainFiltered, error);
       throw failure ? failure.error : error;
     }
   }
@@ -129,6 +130,8 @@ class Writer {
 }
 const explainByType = (error) => `the source has failed: ${error?.name ?? "Error"}`;
 const explainRejection = ({ detail }) => detail.split(", got ")[0];
+const explainFiltered = () => "a filter has rejected an event";
+const isFiltered = (error) => error instanceof import_errors.Refused && error.code === "event-rejected";
 const isInvalidBody = (error) => error instanceof import_errors.Refused && (error.status === 413 || error.code === "invalid-body");
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {

@@ -78,6 +78,7 @@ export class Writer {
       this.#stopReading();
       if (failure && error === failure.error) await this.#endAsLost(this.#config.explain, error);
       else if (isInvalidBody(error)) await this.#endAsLost(explainRejection, error);
+      else if (isFiltered(error)) await this.#endAsLost(explainFiltered, error);
       throw failure ? failure.error : error;
     }
   }
@@ -132,6 +133,12 @@ const explainByType = (error) => `the source has failed: ${error?.name ?? 'Error
  * @param {Refused} rejection
  */
 const explainRejection = ({ detail }) => detail.split(', got ')[0];
+
+/** Leaves out the filter's reason, which may quote the content that it has kept from the readers. */
+const explainFiltered = () => 'a filter has rejected an event';
+
+/** @param {unknown} error */
+const isFiltered = (error) => error instanceof Refused && error.code === 'event-rejected';
 
 /**
  * A proxy's 413 has no code.

@@ -166,6 +166,9 @@ class Writer:
             if isinstance(error, Refused) and (error.status == 413 or error.code == "invalid-body"):
                 # The part that is cut off quotes the body, which may be a model's error message.
                 yield from self._end_as_lost(error.detail.partition(", got ")[0])
+            elif isinstance(error, Refused) and error.code == "event-rejected":
+                # The filter's reason may quote the content that it has kept from the readers.
+                yield from self._end_as_lost("a filter has rejected an event")
             raise
 
     def _end_as_lost(self, detail: str) -> Steps[None]:
