@@ -59,6 +59,8 @@ const durable = (content, followed = content, status = 200) => ({
   nodes: [{ name: 'n1', status, content }],
 });
 
+const filtered = (data, ...writes) => ({ writes, received: [data] });
+
 /** By feature: [what happened, history, timeline, the expected kind of violation if there is one]. */
 const table = {
   channels: [
@@ -138,6 +140,15 @@ const table = {
     ['a reader keeps what was lost', durable('0,', '0,1,'), loss(18, 22, true), 'reader differs'],
     ['the stream is gone', durable('', '', 410), {}, 'unreadable'],
     ['410 reports a loss', durable('', '', 410), loss(18, 22)],
+  ],
+  filters: [
+    ['a stamped event arrives', filtered('stamp 1 @7'), {}],
+    ['a rejected event arrives', filtered('forbidden 0'), {}, 'not filtered once'],
+    ['an event arrives unchanged', filtered('stamp 1'), {}, 'not filtered once'],
+    ['two nodes have stamped it', filtered('stamp 1 @7 @3'), {}, 'not filtered once'],
+    ['a rejection is missing', filtered('stamp 1 @7', { data: 'forbidden 0', acknowledged: true }), {}, 'not rejected'],
+    ['a retry is a conflict', filtered('stamp 1 @7', { data: 'stamp 1', error: 'Refused: reused' }), {}, 'rejected'],
+    ['nothing arrives', { writes: [], received: [] }, {}, 'no events'],
   ],
   latency: [
     ['the probe arrives', { probes: [{ node: 'n1', delayMs: 0 }] }, {}],

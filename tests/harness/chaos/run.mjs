@@ -2,10 +2,12 @@
 // this program in namespaces of its own, with a job in JSON as its argument. It prints the result in JSON.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { useProbe } from '../probe_filter.mjs';
 import { Stage } from '../stage.mjs';
 import { pause, stretched } from '../wait.mjs';
 import { PythonProcess } from './clients.mjs';
 import { nodeFaults } from './faults.mjs';
+import { filters } from './features/filters.mjs';
 import { features as allFeatures } from './features/index.mjs';
 import { recover } from './processes.mjs';
 import { redisClusterFaults } from './redis_cluster_faults.mjs';
@@ -13,8 +15,11 @@ import { storageFaults } from './storage_faults.mjs';
 import { World, now } from './world.mjs';
 
 const { plan, folder, python, releaseOptions, deadlineMs } = JSON.parse(process.argv[2]);
-const features = allFeatures.filter(({ transports }) => transports?.includes(plan.transport) ?? true);
-const world = new World(new Stage(), plan);
+// A released node has no filters, and would accept the events that the others reject.
+const features = allFeatures
+  .filter(({ transports }) => transports?.includes(plan.transport) ?? true)
+  .filter((feature) => feature !== filters || !plan.released);
+const world = new World(features.includes(filters) ? useProbe(new Stage()) : new Stage(), plan);
 
 function inject({ kind, node: index, ms }) {
   const node = index === undefined ? undefined : world.node(index);

@@ -3,6 +3,7 @@ import { bulkValues } from './bulk_values.mjs';
 import { channels } from './channels.mjs';
 import { deletion } from './deletion.mjs';
 import { durableStreams } from './durable_streams.mjs';
+import { filters } from './filters.mjs';
 import { latency } from './latency.mjs';
 import { memory } from './memory.mjs';
 import { presence } from './presence.mjs';
@@ -24,4 +25,15 @@ import { values } from './values.mjs';
  */
 
 /** @type {Feature[]} */
-export const features = [channels, values, bulkValues, runs, presence, deletion, durableStreams, latency, memory];
+export const features = [
+  channels,
+  values,
+  bulkValues,
+  runs,
+  presence,
+  deletion,
+  durableStreams,
+  filters,
+  latency,
+  memory,
+];
