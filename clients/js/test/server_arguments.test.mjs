@@ -27,6 +27,15 @@ test('token rejects a user without an ID, and accepts every ID with a string for
   }
 });
 
+test('token has the time of signing as iat, unless the caller sets it', async () => {
+  const before = Math.floor(Date.now() / 1000);
+  const { iat } = claimsOf(await clientWith({ secret }).token('ann', { claims: { iat: undefined } }));
+  assert.ok(Number.isInteger(iat) && before <= iat && iat <= Date.now() / 1000);
+  const client = clientWith({ secret, claims: { iat: 5 } });
+  assert.equal(claimsOf(await client.token('ann')).iat, 5);
+  assert.equal(claimsOf(await client.token('ann', { claims: { iat: 0 } })).iat, 0);
+});
+
 test('token has the lifetime that was asked for, or is rejected', async () => {
   const client = clientWith({ secret });
   const century = 100 * 365 * 86_400;

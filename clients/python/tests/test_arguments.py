@@ -57,6 +57,13 @@ def test_a_token_is_not_signed_unless_expires_is_a_lifetime(expires):
         claims_of("ann", expires=expires)
 
 
+def test_a_token_has_the_time_of_signing_as_iat_unless_the_caller_sets_it():
+    before = int(time.time())
+    assert before <= claims_of("ann")["iat"] <= time.time()
+    assert claims_of("ann", claims={"iat": 0})["iat"] == 0
+    assert jwt.decode(Client(URL, secret=SECRET, claims={"iat": 5}).token("ann"), SECRET, ["HS256"])["iat"] == 5
+
+
 @pytest.mark.parametrize("days", [1, 3650, 36500])
 def test_expires_may_be_a_timedelta(days):
     before = time.time()

@@ -78,7 +78,7 @@ class Client {
     const { secret, claims } = this.#options;
     if (!secret) throw new TypeError("token: expected the option secret, with the nodes' jwt.secret");
     const own = (0, import_token.claimsOf)(user, (0, import_arguments.checkOptions)("token", options, arguments.length));
-    return (0, import_token.signToken)({ ...claims, ...own }, secret);
+    return (0, import_token.signToken)((0, import_token.withIssueTime)({ ...claims, ...own }), secret);
   }
   /**
    * Publishes one event. Calls for one channel take effect in the order in which they were made.

@@ -20,7 +20,8 @@ var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: tru
 var stdin_exports = {};
 __export(stdin_exports, {
   claimsOf: () => claimsOf,
-  signToken: () => signToken
+  signToken: () => signToken,
+  withIssueTime: () => withIssueTime
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_arguments = require("./arguments.cjs");
@@ -34,6 +35,9 @@ function claimsOf(user, { expires, expiresIn, claims, ...permissions }) {
   const lifetime = expiresIn === void 0 ? lifetimeOf("expires", expires) : lifetimeOf("expiresIn", expiresIn);
   const sse = Object.fromEntries(Object.entries(permissions).map(([name, value]) => [name, [value ?? []].flat()]));
   return { ...claims, sub: identityOf(user), exp: Math.ceil(Date.now() / 1e3 + lifetime), sse };
+}
+function withIssueTime(claims) {
+  return { ...claims, iat: claims.iat ?? Math.floor(Date.now() / 1e3) };
 }
 function identityOf(user) {
   const isObject = (0, import_arguments.typeOf)(user) === "an object" && typeof user.toString === "function";
@@ -65,5 +69,6 @@ function base64url(bytes) {
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
   claimsOf,
-  signToken
+  signToken,
+  withIssueTime
 });

@@ -5,7 +5,7 @@ import { BatchFailed } from './errors.mjs';
 import { Nodes } from './nodes.mjs';
 import { readEvents } from './reader.mjs';
 import { stopRun } from './stop.mjs';
-import { claimsOf, signToken } from './token.mjs';
+import { claimsOf, signToken, withIssueTime } from './token.mjs';
 import { readValues, removeValue } from './values.mjs';
 import { Writer } from './writer.mjs';
 
@@ -65,7 +65,7 @@ export class Client {
     const { secret, claims } = this.#options;
     if (!secret) throw new TypeError("token: expected the option secret, with the nodes' jwt.secret");
     const own = claimsOf(user, checkOptions('token', options, arguments.length));
-    return signToken({ ...claims, ...own }, secret);
+    return signToken(withIssueTime({ ...claims, ...own }), secret);
   }
 
   /**
@@ -272,7 +272,7 @@ async function notify(onRetry, retry) {
  * @property {Patterns} [admin] The channels that the user may administer. Default: none.
  * @property {number} [expires] The token's lifetime in seconds. Default: 3600.
  * @property {number} [expiresIn] Another name for `expires`.
- * @property {object} [claims] Additional claims for this token.
+ * @property {object} [claims] Additional claims for this token. `iat` is the current time unless you set it.
  */
 
 /**

@@ -20,6 +20,15 @@ export function claimsOf(user, { expires, expiresIn, claims, ...permissions }) {
 }
 
 /**
+ * Adds `iat` unless the claims have it, so that `jwt.deny_file` can tell old tokens from new ones. It is rounded down,
+ * because some JWT libraries reject a token that was issued in the future.
+ * @param {Record<string, unknown>} claims
+ */
+export function withIssueTime(claims) {
+  return { ...claims, iat: claims.iat ?? Math.floor(Date.now() / 1000) };
+}
+
+/**
  * A value without a string form of its own would give many users one identity, such as `undefined`.
  * @param {any} user
  */

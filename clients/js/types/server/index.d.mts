@@ -226,7 +226,7 @@ export interface TokenOptions {
      */
     expiresIn?: number | undefined;
     /**
-     * Additional claims for this token.
+     * Additional claims for this token. `iat` is the current time unless you set it.
      */
     claims?: object | undefined;
 }

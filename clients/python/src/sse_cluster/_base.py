@@ -95,7 +95,7 @@ class BaseClient:
             end: The patterns of the channels whose runs the user may end.
             admin: The patterns of the channels that the user may administer.
             expires: How long the token is valid.
-            claims: Additional claims for this token.
+            claims: Additional claims for this token. `iat` is the current time unless you set it.
 
         Returns:
             A JSON Web Token, signed with HS256.

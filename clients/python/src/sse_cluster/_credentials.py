@@ -41,7 +41,11 @@ class Credentials:
         own = {"sub": _subject_of(user), "exp": math.ceil(time.time() + _lifetime_of(expires)), "sse": sse}
         for name in own.keys() & (claims or {}).keys():
             warn(f'claims: "{name}" is ignored, because token() sets it from its other arguments')
-        return jwt.encode({**self._claims, **(claims or {}), **own}, self._secret, "HS256")
+        payload = {**self._claims, **(claims or {}), **own}
+        if payload.get("iat") is None:
+            # Rounded down, because PyJWT rejects a token that was issued in the future.
+            payload["iat"] = math.floor(time.time())
+        return jwt.encode(payload, self._secret, "HS256")
 
     def headers(self) -> Steps[dict[str, str]]:
         """The headers that authenticate the next request."""
