@@ -38,9 +38,9 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
       protocols_({errors_, authorizer_, publishes_, subscribes_, node.cors, node.trusted_proxies, *node.log},
                  {node, authorizer_, errors_, publishes_, appender_, subscribes_, waiting_, streamer, loop}),
       renewals_({errors_, authorizer_, waiting_, *node.info, node.loops, loop}),
-      admin_({errors_, authorizer_, publisher_}),
+      admin_({errors_, authorizer_, publisher_, {*node.log, node.trusted_proxies}}),
       clients_({authorizer_, *node.presence, *node.journal}),
-      users_({authorizer_, page_maker_, node.peers.lookups}),
+      users_({authorizer_, page_maker_, node.peers.lookups, {*node.log, node.trusted_proxies}}),
       exports_({errors_, authorizer_, waiting_, node.scans, loop}) {}
 
 void Api::attach(server::HttpServer& server) {
@@ -56,7 +56,7 @@ void Api::attach(server::HttpServer& server) {
   });
 }
 
-void Api::revoke(const std::vector<std::uint64_t>& credentials) {
+void Api::revoke(const stream::RevokedCredentials& credentials) {
   authorizer_.revoke(credentials);
   grows_.revoke(credentials);
   streamer_.expiry().revoke(credentials);

@@ -47,7 +47,7 @@ class Api final : public server::Handler {
   }
 
   /// Credentials count no more: their streams end, and requests that wait open none. [loop]
-  void revoke(const std::vector<std::uint64_t>& credentials);
+  void revoke(const stream::RevokedCredentials& credentials);
   /// The node is about to close its connections: writers are sent to another one. [loop]
   void drain() { grows_.drain(); }
 

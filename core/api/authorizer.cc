@@ -174,18 +174,18 @@ bool Authorizer::isAmbient(const Request& request) const {
   return credentials && credentials->ambient();
 }
 
-void Authorizer::revoke(std::span<const std::uint64_t> credentials) {
+void Authorizer::revoke(const stream::RevokedCredentials& credentials) {
   const auto oldest = parts_.waiting.oldest();
   while (!revoked_.empty() && revoked_.front().newest < oldest) revoked_.pop_front();
   const auto newest = parts_.waiting.newest();
   if (newest < oldest) return;  // no request waits
-  for (const auto credential : credentials) revoked_.push_back({newest, credential});
+  revoked_.push_back({newest, credentials});
 }
 
 bool Authorizer::isRevoked(const Decision& decision, Ticket since) const {
-  return decision.credential != 0 && std::ranges::any_of(revoked_, [&](const Revoked& each) {
-           return each.newest >= since && each.credential == decision.credential;
-         });
+  return std::ranges::any_of(revoked_, [&](const Revoked& each) {
+    return each.newest >= since && each.credentials.contains(decision.credential);
+  });
 }
 
 bool Authorizer::isOutdated(const Decision& decision, Ticket ticket) const {

@@ -18,6 +18,7 @@
 #include "api/waiting_requests.h"
 #include "sse/auth.h"
 #include "sse/metrics.h"
+#include "stream/revoked_credentials.h"
 
 namespace sse::api {
 
@@ -107,8 +108,8 @@ class Authorizer {
   /// Whether a browser may have added the request's credentials by itself, as it does with cookies. [loop]
   [[nodiscard]] bool isAmbient(const Request& request) const;
 
-  /// Credentials count no more. [loop]
-  void revoke(std::span<const std::uint64_t> credentials);
+  /// Outdates the decisions on waiting requests that were made with these credentials. Takes constant time. [loop]
+  void revoke(const stream::RevokedCredentials& credentials);
   /// Whether the plugins have to be asked again: since request `ticket` came, the credentials behind the decision have
   /// expired or were revoked. [loop]
   [[nodiscard]] bool isOutdated(const Decision& decision, Ticket ticket) const;
@@ -117,7 +118,7 @@ class Authorizer {
   using Decided = std::function<void(const Request&, const Decision&)>;
   struct Revoked {
     Ticket newest;  ///< at that time: requests with this ticket and smaller ones were there already
-    std::uint64_t credential;
+    stream::RevokedCredentials credentials;
   };
 
   /// The decision, which may be Later: then `answered` is called with `question`.

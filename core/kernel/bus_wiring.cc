@@ -1,9 +1,8 @@
 #include "kernel/bus_wiring.h"
 
-#include <memory>
-
 #include "sse/log_status.h"
 #include "sse/messages.h"
+#include "stream/revoked_credentials.h"
 
 namespace sse::kernel {
 namespace {
@@ -31,8 +30,8 @@ std::vector<Registration> wireBus(Bus& bus, const Subscribers& parts) {
   wired.push_back(bus.subscribe<OriginalNodes>(
       [&api = parts.api](const OriginalNodes& message) { api.original_nodes.replace(message.addresses); }));
   wired.push_back(bus.subscribe<CredentialsRevoked>([&loops = parts.loops](const CredentialsRevoked& message) {
-    const auto revoked = std::make_shared<const std::vector<std::uint64_t>>(message.credentials);
-    loops.onEach([revoked](NodeLoop& each) { each.api.revoke(*revoked); });
+    const stream::RevokedCredentials revoked(message.credentials);
+    loops.onEach([revoked](NodeLoop& each) { each.api.revoke(revoked); });
   }));
   wired.push_back(bus.subscribe<LogCompatibilityChanged>(
       [&api = parts.api, &loops = parts.loops](const LogCompatibilityChanged& message) {

@@ -92,10 +92,10 @@ bool Expiry::renew(std::uint32_t slot, std::uint32_t generation, std::optional<C
   return true;
 }
 
-void Expiry::revoke(const std::vector<std::uint64_t>& credentials) {
+void Expiry::revoke(const RevokedCredentials& credentials) {
   for (Session* session : owner_.slots_) {
-    if (session == nullptr || session->extra() == nullptr || session->extra()->credential == 0) continue;
-    if (std::ranges::find(credentials, session->extra()->credential) == credentials.end()) continue;
+    if (session == nullptr || session->extra() == nullptr || !credentials.contains(session->extra()->credential))
+      continue;
     set(*session, owner_.loop_.now());
     timed_[session->slot()].end = now();
   }

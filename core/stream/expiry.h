@@ -7,6 +7,7 @@
 
 #include "sse/loop.h"
 #include "stream/expiry_wheel.h"
+#include "stream/revoked_credentials.h"
 
 namespace sse::stream {
 
@@ -41,7 +42,7 @@ class Expiry {
   bool renew(std::uint32_t slot, std::uint32_t generation, std::optional<Clock::time_point> end,
              std::uint64_t credential);
   /// Ends every stream of these credentials. Looks at all streams. [loop]
-  void revoke(const std::vector<std::uint64_t>& credentials);
+  void revoke(const RevokedCredentials& credentials);
 
  private:
   [[nodiscard]] std::uint32_t now() const;

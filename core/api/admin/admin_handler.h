@@ -1,5 +1,6 @@
 #pragma once
 
+#include "api/admin/audit_log.h"
 #include "api/authorizer.h"
 #include "api/error_responder.h"
 #include "api/publish/publisher.h"
@@ -16,6 +17,7 @@ class AdminHandler {
     const ErrorResponder& errors;
     Authorizer& authorizer;
     Publisher& publisher;
+    AuditLog audit;
   };
   explicit AdminHandler(const Parts& parts) : parts_(parts) {}
 
@@ -24,7 +26,7 @@ class AdminHandler {
 
  private:
   void authorize(const Request& request, EventKind kind);
-  void append(const Request& request, EventKind kind) const;
+  void append(const Request& request, EventKind kind, const Decision& caller) const;
 
   const Parts parts_;
 };

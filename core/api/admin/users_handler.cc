@@ -1,12 +1,14 @@
 #include "api/admin/users_handler.h"
 
 #include <chrono>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "api/admin/lookups.h"
 #include "api/json_text.h"
 #include "api/subscribe/wanted_channels.h"
+#include "base/joined.h"
 #include "http/uri.h"
 #include "match/allowance.h"
 
@@ -45,18 +47,24 @@ void answerTrial(const Request& request, const Decision& decision) {
 
 }  // namespace
 
+void UsersHandler::authorize(const Request& request, std::function<void(const Request&, const Decision&)> next) const {
+  if (request.connection.admin()) return next(request, {});
+  parts_.authorizer.authorize(request, {Action::Admin}, std::move(next));
+}
+
 void UsersHandler::lookUp(const Request& request) const {
-  parts_.authorizer.authorizeOperator(request, {}, [this](const Request& asked) {
+  authorize(request, [this](const Request& asked, const Decision& caller) {
+    parts_.audit.record(AuditAction::LookUpUser, asked, caller, asked.channel);
     auto finish = parts_.pages.begin(asked, "application/json");
     if (finish) parts_.lookups->ask(std::string(asked.channel), std::move(finish));
   });
 }
 
 void UsersHandler::tryToken(const Request& request) const {
-  parts_.authorizer.authorizeOperator(request, {}, [this](const Request& asked) { checkToken(asked); });
+  authorize(request, [this](const Request& asked, const Decision& caller) { checkToken(asked, caller); });
 }
 
-void UsersHandler::checkToken(const Request& request) const {
+void UsersHandler::checkToken(const Request& request, const Decision& caller) const {
   const auto action = triedAction(request.head.query);
   if (!action) return request.connection.problem(http::kInvalidParameter, action.error().text);
   match::Allowance allowance;
@@ -64,6 +72,7 @@ void UsersHandler::checkToken(const Request& request) const {
   if (!channels) return request.connection.problem(http::kInvalidParameter, channels.error().text);
   const auto asked_for = askedFor(*channels);
   const std::vector<std::string_view> names(asked_for.begin(), asked_for.end());
+  parts_.audit.record(AuditAction::TryToken, request, caller, base::joined(*channels, ","));
   parts_.authorizer.tryToken(request, {*action, names}, request.head.header("Try-Token"), answerTrial);
 }
 

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <functional>
+
+#include "api/admin/audit_log.h"
 #include "api/admin/page_maker.h"
 #include "api/authorizer.h"
 
@@ -16,6 +19,7 @@ class UsersHandler {
     Authorizer& authorizer;
     PageMaker& pages;
     Lookups* const& lookups;  ///< set before the first request
+    AuditLog audit;
   };
   explicit UsersHandler(const Parts& parts) : parts_(parts) {}
 
@@ -23,7 +27,9 @@ class UsersHandler {
   void tryToken(const Request& request) const;  ///< `GET /auth/try` [loop]
 
  private:
-  void checkToken(const Request& request) const;
+  /// Calls `next` if the caller is an operator. On admin.port, every caller is an anonymous one.
+  void authorize(const Request& request, std::function<void(const Request&, const Decision&)> next) const;
+  void checkToken(const Request& request, const Decision& caller) const;
 
   const Parts parts_;
 };

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "api/admin/audit_log.h"
 #include "api/json_text.h"
 #include "api/protocol/edit_filter.h"
 #include "api/protocol/readings.h"
@@ -130,6 +131,9 @@ std::function<void(bool)> ChangeHandler::later(const Request& request, const Sha
   return [this, task, ticket = parts_.waiting.keep(request), change = std::move(change)](bool known) {
     parts_.waiting.goOn(ticket, [&](const Request& kept) {
       if (!known) return parts_.errors.retryLater(kept, 503, publish::kLogAway);
+      if (reads(kept) && parts_.authorizer.isOutdated(task->decision, ticket)) {
+        return parts_.errors.retryLater(kept, 503, "credentials: expired or revoked while the request waited");
+      }
       run(kept, task, [&change] { return change; });
     });
   };
@@ -145,14 +149,18 @@ ChangeHandler::Step ChangeHandler::inspect(const Request& request, const Shared&
   const std::string_view name = channel;
   const Access access{change.rights.back(), {&name, 1}};
   change.rights.pop_back();
-  parts_.authorizer.authorize(request, access,
-                              [this, task, action = access.action, change = std::move(change)](
-                                  const Request& asked, const Decision& decision) mutable {
-                                task->decision = decision;
-                                if (task->filter) task->filter->onAuthorized(action, change.channel, decision);
-                                task->is_private = task->is_private || isPrivate(asked, decision, change.channel);
-                                run(asked, task, [&change] { return std::move(change); });
-                              });
+  auto authorized = [this, task, action = access.action, change = std::move(change)](const Request& asked,
+                                                                                     const Decision& decision) mutable {
+    if (action == Action::Admin && asked.head.method == http::Method::Delete) {
+      const AuditLog audit(*parts_.node.log, parts_.node.trusted_proxies);
+      audit.record(AuditAction::DeleteChannel, asked, decision, change.channel);
+    }
+    task->decision = decision;
+    if (task->filter) task->filter->onAuthorized(action, change.channel, decision);
+    task->is_private = task->is_private || isPrivate(asked, decision, change.channel);
+    run(asked, task, [&change] { return std::move(change); });
+  };
+  parts_.authorizer.authorize(request, access, std::move(authorized));
   return {};
 }
 

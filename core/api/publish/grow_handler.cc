@@ -226,9 +226,9 @@ void GrowHandler::tick() {
   if (!writers_.empty()) ticker_ = parts_.loop.after(kWriterTick, [this] { tick(); });
 }
 
-void GrowHandler::revoke(std::span<const std::uint64_t> credentials) {
+void GrowHandler::revoke(const stream::RevokedCredentials& credentials) {
   for (const auto& [writer, expires, credential] : writers_) {
-    if (credential == 0 || std::ranges::find(credentials, credential) == credentials.end()) continue;
+    if (!credentials.contains(credential)) continue;
     writer->abort(
         Error{Code::Unauthenticated, "credentials: revoked; resume with new credentials and the same Idempotency-Key"});
   }

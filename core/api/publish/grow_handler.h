@@ -47,7 +47,7 @@ class GrowHandler {
   bool end(const Request& request);
 
   /// Aborts the writers that use any of these credentials with status 401. [loop]
-  void revoke(std::span<const std::uint64_t> credentials);
+  void revoke(const stream::RevokedCredentials& credentials);
   /// Aborts all writers with status 503, so that their clients continue on another node. [loop]
   void drain();
 

@@ -238,8 +238,13 @@ void SubscribeHandler::awaitViews(const Request& request, const Wanted& wanted, 
 void SubscribeHandler::checkAgain(const Request& request, Wanted wanted, const Decision& decision,
                                   WaitingRequests::Ticket ticket) {
   const ErrorResponder::ForUser user(parts_.errors, request, decision.identity);
-  if (parts_.authorizer.isOutdated(decision, ticket)) return authorize(request, std::move(wanted));
-  check(request, std::move(wanted), decision);
+  if (!parts_.authorizer.isOutdated(decision, ticket)) return check(request, std::move(wanted), decision);
+  // Only the protocol plugin can evaluate its own token. Authorizing the request here could admit the client as
+  // anonymous while it keeps the permissions of that token.
+  if (wanted.protocol && (wanted.protocol->judged || wanted.protocol->rights)) {
+    return parts_.admission.refuse(request, "credentials: expired or revoked while the request waited");
+  }
+  authorize(request, std::move(wanted));
 }
 
 void SubscribeHandler::ask(const Request& request, const Wanted& wanted, const Decision& decision,

@@ -34,6 +34,22 @@ TEST_CASE("a key that is revoked while a plugin looks at it opens no stream") {
   CHECK(world.streams() == 0);
 }
 
+TEST_CASE("a waiting request is found among 100,000 credentials that are revoked in any order") {
+  ApiWorld world;
+  world.auth.decision = decisionOf(Verdict::Later);
+  Client client(world.port);
+  client.send("GET /subscribe/c HTTP/1.1\r\nHost: h\r\n\r\n");
+  world.waitFor([&] { return world.auth.answers.size() == 1; });
+  std::vector<std::uint64_t> descending;
+  for (std::uint64_t credential = 100'000; credential > 0; --credential) descending.push_back(credential);
+  world.revoke(stream::RevokedCredentials(descending));
+  world.revoke({8});
+  world.auth.answers[0](decisionOf(Verdict::Allow, 7));
+  REQUIRE(client.readUntil("\r\n\r\n"));
+  CHECK(client.text.starts_with("HTTP/1.1 503 "));
+  CHECK(world.streams() == 0);
+}
+
 TEST_CASE("another key that is revoked meanwhile changes nothing") {
   ApiWorld world;
   world.auth.decision = decisionOf(Verdict::Later);

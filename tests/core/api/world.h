@@ -90,7 +90,7 @@ struct ApiWorld {
     bool is = false;
     while (!is) on([&] { is = done(); });
   }
-  void revoke(const std::vector<std::uint64_t>& credentials) {
+  void revoke(const stream::RevokedCredentials& credentials) {
     on([&] { api.revoke(credentials); });
   }
   /// Waits until the peers are asked about a position.
