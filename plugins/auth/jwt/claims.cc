@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 
 #include "auth/jwt/json_object.h"
 #include "sse/unix_time.h"
@@ -51,17 +52,27 @@ bool isFor(const Json& claims, const std::vector<std::string>& audience) {
 Result<std::string> readIdentity(const Json& claims, const std::string& name) {
   const Json* found = find(claims, name);
   if (found == nullptr) return std::string();
-  auto identity = nameFrom(*found);
-  if (!identity) return wrong(name + ": expected a string, or a whole number of at most 64 bits");
+  auto identity = identityFrom(*found);
+  if (!identity) return wrong(name + ": " + identity.error().text);
+  return identity;
+}
+
+}  // namespace
+
+Result<std::string> identityFrom(const Json& value) {
+  auto identity = nameFrom(value);
+  if (!identity) return wrong("expected a string, or a whole number of at most 64 bits");
   const bool printable = std::none_of(identity->begin(), identity->end(),
                                       [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
   if (identity->empty() || identity->size() > kMaxIdentity || !printable) {
-    return wrong(name + ": expected 1 to 256 bytes without control characters");
+    return wrong("expected 1 to 256 bytes without control characters");
   }
   return *std::move(identity);
 }
 
-}  // namespace
+std::uint64_t credentialOf(std::string_view identity) {
+  return identity.empty() ? 0 : std::hash<std::string_view>()(identity) | 1U;
+}
 
 std::optional<std::string> Grant::refusal(Time now) const {
   if (expires && now >= *expires + leeway) return "the token has expired";
@@ -101,6 +112,9 @@ Result<Grant> readClaims(const Json& claims, const Issuer& issuer) {
   if (!identity.ok()) return identity.error();
   Grant grant;
   grant.identity = std::move(*identity);
+  grant.credential = credentialOf(grant.identity);
+  // An invalid `iat` does not make the token invalid, because only the deny file uses that claim.
+  if (const auto issued = readTime(claims, "iat"); issued.ok()) grant.issued = issued.value().value_or(Time::min());
   grant.rights_claim = issuer.rights_claim;
   grant.not_before = not_before.value();
   grant.expires = expires.value();

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include <nlohmann/json.hpp>
 
@@ -16,7 +18,9 @@ using Time = std::chrono::system_clock::time_point;
 
 /// What a token whose signature is good says. Immutable; shared by the cache.
 struct Grant {
-  std::string identity;  ///< may be empty
+  std::string identity;          ///< may be empty
+  std::uint64_t credential = 0;  ///< see credentialOf
+  Time issued = Time::min();     ///< `iat`; a token without a valid one counts as older than any ban
   Rights rights;
   std::string rights_claim;  ///< where the rights stand…
   bool has_rights = false;   ///< …if the token has that claim
@@ -36,6 +40,13 @@ struct Grant {
 
 /// Reads and checks the claims that do not depend on time. The texts name claims, never their values. [any]
 Result<Grant> readClaims(const nlohmann::json& claims, const Issuer& issuer);
+
+/// Returns the identity in a claim, or what is wrong with the value. [any]
+Result<std::string> identityFrom(const nlohmann::json& value);
+
+/// Returns the Decision::credential that all tokens of an identity share, or 0 for tokens without an identity. It is a
+/// hash: if two identities collide, a ban of one only makes the other reconnect. [any]
+std::uint64_t credentialOf(std::string_view identity);
 
 /// Why `isFrom` says no, for people. [any]
 std::string wrongIssuer(const nlohmann::json& claims);

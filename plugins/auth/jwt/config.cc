@@ -231,6 +231,7 @@ Result<Config> readConfig(std::string_view settings_json) {
   Config config;
   config.max_size = settings.size("jwt.max_size");
   config.cache_entries = static_cast<std::size_t>(settings.integer("jwt.cache_entries"));
+  config.deny_file = settings.string("jwt.deny_file");
   config.jwks_max_age = settings.duration("jwt.jwks_max_age");
   config.jwks_min_interval = settings.duration("jwt.jwks_min_interval");
   config.jwks_timeout = settings.duration("jwt.jwks_timeout");

@@ -60,6 +60,7 @@ struct Config {
   std::vector<Issuer> issuers;  ///< at least one
   std::size_t max_size = 0;     ///< of a token
   std::size_t cache_entries = 0;
+  std::string deny_file;  ///< empty: none
   Duration jwks_max_age{};
   Duration jwks_min_interval{};
   Duration jwks_timeout{};

@@ -71,6 +71,12 @@ Result<Jwt::Read> Jwt::read(std::string_view settings_json) {
 Result<void> Jwt::configure(Host& host, std::string_view settings_json) {
   auto read = Jwt::read(settings_json);
   if (!read.ok()) return read.error();
+  // A node with a port reads the deny file in `start` or `reload`. Reading it here as well would block the control
+  // thread at every reload, and a bad row would prevent unrelated reloads. That leaves `sse-cluster check`.
+  if (host.node().http_port == 0 && !read->config.deny_file.empty()) {
+    const auto version = DenyFile(read->config.deny_file, std::make_shared<const DenyList>()).read();
+    if (!version.ok()) return version.error();
+  }
   host_ = &host;
   read_ = std::move(*read);
   warn(read_.config);
@@ -78,6 +84,8 @@ Result<void> Jwt::configure(Host& host, std::string_view settings_json) {
 }
 
 Result<void> Jwt::start() {
+  bans_ = std::make_unique<Bans>(*host_);
+  if (auto watched = bans_->watch(read_.config.deny_file); !watched.ok()) return watched;
   alive_ = std::make_shared<bool>(true);
   counters_ = std::make_unique<Counters>(host_->metrics());
   cache_ = std::make_unique<GrantCache>(read_.config.cache_entries, counters_->cache_entries);
@@ -88,6 +96,7 @@ Result<void> Jwt::start() {
 Result<void> Jwt::reload(std::string_view settings_json) {
   auto read = Jwt::read(settings_json);
   if (!read.ok()) return read.error();
+  if (auto watched = bans_->watch(read->config.deny_file); !watched.ok()) return watched;
   warn(read->config);
   begin(std::move(*read));
   return {};
@@ -172,6 +181,7 @@ void Jwt::settled(std::size_t issuer, bool changed) {
 void Jwt::stop() {
   if (!alive_) return;
   alive_.reset();
+  bans_->stop();
   warnings_.clear();
   sources_.clear();
   for (const auto& waiting : std::exchange(waiting_, {})) answer(waiting, forNow(kStopping));
@@ -224,6 +234,10 @@ Decision Jwt::decide(const Grant& grant, Action action, std::span<const std::str
     counters_->time.add();
     return unauthorized(*refusal, grant.identity);
   }
+  if (bans_->denies(grant, now)) {
+    counters_->banned.add();
+    return unauthorized("the token has been revoked: its user is listed in jwt.deny_file", grant.identity);
+  }
   if (!grant.valid_for.cover(action)) {
     counters_->key.add();
     return unauthorized(grant.valid_for.publish
@@ -239,6 +253,7 @@ Decision Jwt::decide(const Grant& grant, Action action, std::span<const std::str
   Decision decision;
   decision.verdict = Verdict::Allow;
   decision.identity = grant.identity;
+  decision.credential = grant.credential;
   decision.expires = grant.endOfStream(now);
   if (identify) {
     decision.claims = grant.claims;

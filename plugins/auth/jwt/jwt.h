@@ -14,6 +14,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "auth/jwt/bans.h"
 #include "auth/jwt/claims.h"
 #include "auth/jwt/config.h"
 #include "auth/jwt/judge.h"
@@ -35,6 +36,7 @@ struct Counters {
   Counter& key = refused("key");
   Counter& claims = refused("claims");
   Counter& time = refused("time");
+  Counter& banned = refused("banned");
   Counter& forbidden =
       metrics.counter("sse_jwt_forbidden_total", "requests whose JWT was valid but lacked the required permission");
   Counter& undecided = metrics.counter("sse_jwt_undecided_total",
@@ -199,6 +201,7 @@ class Jwt final : public Auth {
   std::shared_ptr<const State> state_;
   std::unique_ptr<GrantCache> cache_;
   std::unique_ptr<Counters> counters_;
+  std::unique_ptr<Bans> bans_;
   std::shared_ptr<bool> alive_;
 };
 

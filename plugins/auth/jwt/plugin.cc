@@ -109,6 +109,12 @@ constexpr std::array kOptions = {
                 .help = "JSON file that configures multiple issuers, each with its own keys and claims",
                 .reload = true,
                 .path = true},
+    sse::Option{.key = "jwt.deny_file",
+                .type = sse::OptionType::String,
+                .default_text = nullptr,
+                .help = "JSON file that lists banned users; the node watches it, and closes their streams",
+                .reload = true,
+                .path = true},
     sse::Option{
         .key = "jwt.jwks_max_age",
         .type = sse::OptionType::Duration,

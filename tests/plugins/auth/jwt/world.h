@@ -52,6 +52,7 @@ struct World {
                 {"jwt.leeway", 30'000},
                 {"jwt.ca_file", nullptr},
                 {"jwt.issuers", nullptr},
+                {"jwt.deny_file", nullptr},
                 {"jwt.jwks_max_age", 3'600'000},
                 {"jwt.jwks_min_interval", 10'000},
                 {"jwt.jwks_timeout", 5'000},
