@@ -18,14 +18,26 @@ namespace {
 constexpr const char* kExpectedArray =
     R"(expected a JSON array such as ["anna", {"sub": "bob", "issued_before": 1790000000}], or [] to ban nobody)";
 
-/// Returns the time of a Unix timestamp in seconds, or of a string in RFC 3339 format.
+/// Converts the forms that databases and `date` print, such as `2027-01-31 12:00:00+01` and `…+0100`, to RFC 3339.
+std::string toRfc3339(std::string text) {
+  constexpr std::size_t kDateSize = 10;
+  if (text.size() <= kDateSize) return text;
+  if (text[kDateSize] == ' ') text[kDateSize] = 'T';
+  const auto sign = text.find_first_of("+-", kDateSize);
+  if (sign == std::string::npos) return text;
+  if (text.size() - sign == 3) text += "00";
+  if (text.size() - sign == 5) text.insert(sign + 3, ":");
+  return text;
+}
+
+/// Returns the time of a Unix timestamp in seconds, or of a date and time with a time zone.
 std::optional<Time> denyTimeFrom(const nlohmann::json& value) {
   std::optional<double> seconds;
   if (value.is_number()) seconds = value.get<double>();
   if (value.is_string()) {
     const auto& text = value.get_ref<const std::string&>();
     seconds = parseNumber<double>(text);
-    if (!seconds) return timeFrom(text);
+    if (!seconds) return timeFrom(toRfc3339(text));
   }
   if (seconds && *seconds >= 0 && *seconds <= kLatestUnixTime) return fromUnixTime(*seconds);
   return std::nullopt;

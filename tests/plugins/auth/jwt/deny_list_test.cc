@@ -58,8 +58,9 @@ TEST_CASE("a row bans exactly one identity, given as a string or an integer") {
 }
 
 TEST_CASE("issued_before bans older tokens and tokens without iat, in each time format") {
-  for (const std::string time : {"1700000000", "1700000000.0", R"("1700000000")", R"("2023-11-14T22:13:20Z")",
-                                 R"("2023-11-14T23:13:20.000000+01:00")"}) {
+  for (const std::string time :
+       {"1700000000", "1700000000.0", R"("1700000000")", R"("2023-11-14T22:13:20Z")",
+        R"("2023-11-14T23:13:20.000000+01:00")", R"("2023-11-14 23:13:20+01")", R"("2023-11-14T21:13:20-0100")"}) {
     CAPTURE(time);
     const auto list = denyListOf(R"([{"sub": "anna", "issued_before": )" + time + "}]");
     CHECK(list.denies(grantOfUser("anna", 1'699'999'999), kDenyNow));
