@@ -112,7 +112,9 @@ int statusOf(const Error& error) { return error.code == Code::InvalidArgument ? 
 
 /// Starts a node that is created with Parts::imports, and imports the file before the node serves.
 Result<void> startWithImport(kernel::Node& node, const config::CommandLine& line, Logger& log) {
-  command::Import import(line, [&log](Level level, const std::string& text) { log.write(level, "import", text); });
+  command::Import import(line,
+                         {[&log](const std::string& text) { log.write(Level::Info, "import", text); },
+                          [&log](const std::string& text) { log.write(Level::Warning, "import-warning", text); }});
   auto file = import.verify(line.command_flags.at("import"));
   if (!file) return file.error();
   if (auto started = node.start(); !started) return started;
@@ -155,9 +157,8 @@ int importFile(const config::CommandLine& line) {
   kernel::SignalLoop::blockSignals();
   Preparation ready(kernel::inputOf(line), true, true);
   if (!ready.problems.empty()) return complain(ready.problems);
-  command::Import import(line, [](Level level, const std::string& text) {
-    std::fprintf(stderr, "import: %s%s\n", level == Level::Warning ? "warning: " : "", text.c_str());
-  });
+  command::Import import(line, {[](const std::string& text) { std::cerr << "import: " + text + "\n"; },
+                                [](const std::string& text) { std::cerr << "import: warning: " + text + "\n"; }});
   auto file = import.verify(line.positional.front());
   kernel::Node node({ready.setup.values, ready.sink, ready.metrics, ready.plugins, SSE_VERSION, nullptr, true});
   auto outcome = file ? node.startOffline() : file.error();

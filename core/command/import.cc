@@ -60,28 +60,28 @@ Result<void> Import::onProgress(const std::function<std::string()>& describe) {
   if (isStopRequested()) return Error{Code::System, "interrupted"};
   if (now - shown_at_ < kImportProgressInterval) return {};
   shown_at_ = now;
-  output_(Level::Info, describe());
+  output_.inform(describe());
   return {};
 }
 
 void Import::report(const archive::ExportFile& file, const archive::Importer::Report& written) const {
   const auto& counts = file.inventory().counts();
   const auto leave_out = [this](std::uint64_t count, const std::string& noun, const std::string& reason) {
-    if (count > 0) output_(Level::Warning, "left out " + client::counted(count, noun) + " " + reason);
+    if (count > 0) output_.warn("left out " + client::counted(count, noun) + " " + reason);
   };
   leave_out(file.inventory().openRuns().size(), "run", "that had not ended at the time of the export");
   leave_out(counts.incomplete_runs, "run", "with evicted or lost events");
   leave_out(counts.expired_runs, "run", "that had expired");
   leave_out(written.incompatible_events, "event", "that a channel group with \"latest\" does not accept");
   if (written.has_evicted) {
-    output_(Level::Warning,
-            "the target's limits have evicted the oldest imported events; to keep them all, raise the size of its "
-            "storage or, with relay, the history options, and import again");
+    output_.warn(
+        "the target's limits have evicted the oldest imported events; to keep them all, raise the size of its "
+        "storage or, with relay, the history options, and import again");
   }
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(Clock::now() - started_at_).count();
-  output_(Level::Info, "imported " + client::counted(written.events, "event") + " in " + std::to_string(seconds) +
-                           " s; the cluster has " + client::counted(counts.values, "current value") + " and " +
-                           client::counted(counts.finished_runs, "finished run"));
+  output_.inform("imported " + client::counted(written.events, "event") + " in " + std::to_string(seconds) +
+                 " s; the cluster has " + client::counted(counts.values, "current value") + " and " +
+                 client::counted(counts.finished_runs, "finished run"));
 }
 
 }  // namespace sse::command

@@ -8,7 +8,6 @@
 #include "archive/importer.h"
 #include "base/clock.h"
 #include "config/cli.h"
-#include "sse/log.h"
 #include "sse/result.h"
 
 namespace sse::command {
@@ -17,8 +16,11 @@ namespace sse::command {
 /// Owned by main, which must have blocked SIGINT and SIGTERM. [main]
 class Import {
  public:
-  /// Shows one line to the user.
-  using Output = std::function<void(Level level, const std::string& text)>;
+  /// Each function shows one line to the user.
+  struct Output {
+    std::function<void(const std::string& text)> inform;
+    std::function<void(const std::string& text)> warn;
+  };
 
   Import(const config::CommandLine& line, Output output) : line_(line), output_(std::move(output)) {}
 

@@ -99,7 +99,8 @@ imageTest('the commands of the operations guide back up a container and restore 
   });
   const second = start(undo, onDisk(restored));
   await ready(second);
-  assert.match(podman('exec', second, 'timeout', '5', 'sse-cluster', 'subscribe', 'news', '--last', '1').output, /kept/);
+  const read = ['exec', second, 'timeout', '5', 'sse-cluster', 'subscribe', 'news', '--last', '1'];
+  assert.match(podman(...read).output, /kept/);
 });
 
 imageTest('every plugin and every ready-made configuration is there', async () => {

@@ -110,9 +110,11 @@ async function importUntilKilled(stage, node, path) {
 async function assertNeverServes(node) {
   node.spawn();
   const readiness = () => call(node, 'GET', '/readyz').catch(() => ({ body: '' }));
-  await until('the node reports the import', async () => node.findPort() && /interrupted/.test((await readiness()).body));
+  await until('the node names its port', () => node.findPort());
+  await until('the node reports the import', async () => /interrupted/.test((await readiness()).body));
   assert.equal((await readiness()).status, 503);
   assert.equal((await post(node, 'c/1', 'x')).status, 503);
+  assert.equal((await call(node, 'GET', '/export')).status, 503);
   assert.equal((await call(node, 'GET', '/events?channel=c/1&last_event_id=earliest')).status, 503);
 }
 
@@ -140,8 +142,9 @@ for (const [name, create] of Object.entries(storages).filter(([name]) => name !=
 
 async function relayPair(stage, path) {
   const ports = [await freePort(), await freePort()];
-  const shared = { ...latest, hosts: { peers: ports.map((port) => `127.0.0.1:${port}`) } };
-  const config = (i) => ({ ...shared, node: { name: `n${i}` }, http: { port: ports[i] }, cluster: { start_timeout: '1s' } });
+  const peers = ports.map((port) => `127.0.0.1:${port}`);
+  const shared = { ...latest, hosts: { peers }, cluster: { start_timeout: '1s' } };
+  const config = (i) => ({ ...shared, node: { name: `n${i}` }, http: { port: ports[i] } });
   return [stage.prepare(config(0), { args: ['--import', path] }), stage.prepare(config(1))];
 }
 

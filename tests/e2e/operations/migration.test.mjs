@@ -68,7 +68,7 @@ async function publishEverything(stage, node, round) {
       { channels: ['erased', 'news/0'], text: `shared ${round}` },
     ]),
   );
-  await accepted(call(node, 'POST', '/channel/public/client/ann', { body: `for ann ${round}`, headers: text }));
+  await accepted(call(node, 'POST', '/channel/public/client/backend', { body: `for one client ${round}`, headers: text }));
   await accepted(call(node, 'POST', '/channel', { body: `to all ${round}`, headers: text }));
   await accepted(call(node, 'DELETE', '/channel/erased'));
   await accepted(put(node, `/publish/done-${round}`, '{"delta":"Hel"}\n{"delta":"lo"}\n', ndjson));
@@ -83,7 +83,8 @@ async function publishEverything(stage, node, round) {
 async function readEverything(stage, node, rounds) {
   const history = async (reader, path) => {
     const stream = await stage.subscribe(reader, `${path}last_event_id=earliest`);
-    await until(`the history of ${path}`, () => stream.datas.includes(`to all ${rounds}`), 30_000);
+    assert.equal(stream.status, 200, path);
+    await until(`the history of ${path}`, () => stream.datas.includes(`to all ${rounds}`));
     const ownId = (id) => (id.startsWith('own-') ? id : undefined);
     return stream.events.map(({ id, event, data, retry }) => ({ id: ownId(id), event, data, retry }));
   };
@@ -91,7 +92,7 @@ async function readEverything(stage, node, rounds) {
     channel: await history(node, '/subscribe/news/0?'),
     pattern: await history(node, '/subscribe?match=news/*&'),
     anonymous: await history(anonymous(node), '/subscribe/public?'),
-    client: await history(node, '/channel/public/client/ann?'),
+    client: await history(node, '/channel/public/client/backend?'),
     deleted: await history(node, '/subscribe/erased?'),
     values: await valuesOf(node),
   };
@@ -118,7 +119,7 @@ async function assertToldToStartOver(stage, node, { eventId, valueId, values }) 
   assert.deepEqual(table.events.reduce(applied, values), await valuesOf(node));
 }
 
-scenario('a cluster moves from disk to three nodes on Redis and then to NATS, and readers see the same', async (stage) => {
+scenario('readers see the same after moves from disk to three nodes on Redis, and then to NATS', async (stage) => {
   const operator = await Operator.start(stage);
   const redis = await storages['redis with batches'](stage);
   const documented = JSON.parse(guideBlock('"transport": "redis"'));
@@ -135,8 +136,8 @@ scenario('a cluster moves from disk to three nodes on Redis and then to NATS, an
     await publishEverything(stage, nodes[0], round);
     const expected = await readEverything(stage, nodes[0], round);
     assert.equal(expected.pattern.length, 305 * round);
-    assert.doesNotMatch(JSON.stringify([expected.anonymous, expected.deleted]), /secret|for ann|deleted|shared/);
-    assert.match(JSON.stringify(expected.client), /for ann 1/);
+    assert.doesNotMatch(JSON.stringify([expected.anonymous, expected.deleted]), /secret|for one client|deleted|shared/);
+    assert.match(JSON.stringify(expected.client), /for one client 1/);
     const positions = await positionsAt(stage, nodes[0]);
 
     const next = await operator.cluster(name, 3, storage);
@@ -144,7 +145,7 @@ scenario('a cluster moves from disk to three nodes on Redis and then to NATS, an
     await Promise.all(next.map((node) => node.start()));
     await Promise.all(nodes.map((node) => node.stop()));
     nodes = next;
-    for (const node of nodes) assert.deepEqual(await readEverything(stage, node, round), expected, node.config.node.name);
+    for (const node of nodes) assert.deepEqual(await readEverything(stage, node, round), expected);
     await assertToldToStartOver(stage, nodes[1], positions);
   }
 }, { seconds: 240 });
