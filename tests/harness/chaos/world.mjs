@@ -32,14 +32,17 @@ const transportConfig = {
   nats: { nats: { timeout: '3s', max_bytes: '24MiB' } },
 };
 
+/** Drops the program and environment of a released node. Any other node needs its environment to find the filter. */
+const forCurrentBuild = ({ prefix, program, env }) => (program ? { prefix } : { prefix, env });
+
 /** Applies from the node's next start. With so small a span, most reads of history go through stored blocks. */
 export function enableBatches(node) {
-  node.options = { prefix: node.options.prefix, args: ['--redis.batch', 'true', '--redis.index_span', '32'] };
+  node.options = { ...forCurrentBuild(node.options), args: ['--redis.batch', 'true', '--redis.index_span', '32'] };
 }
 
 /** Applies from the node's next start, like `enableBatches`. A released node does not know the option. */
 export function useSmallDiskSpans(node) {
-  node.options = { prefix: node.options.prefix, args: ['--disk.index_span', '8'] };
+  node.options = { ...forCurrentBuild(node.options), args: ['--disk.index_span', '8'] };
 }
 
 /** Like `until`, but polls rarely, because many runs wait at the same time. A probe that throws counts as false. */
