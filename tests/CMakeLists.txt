@@ -55,6 +55,7 @@ add_custom_target(node DEPENDS sse-cluster lossy_switch jitter sick_disk filter_
 if(TARGET kafka_tool)
   add_dependencies(node kafka_tool)
 endif()
+add_dependencies(node zoo_transport_filelog zoo_input_lines)
 
 # What the unit tests run.
 get_property(programs GLOBAL PROPERTY SSE_TEST_PROGRAMS)

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <thread>
 #include <unistd.h>
+#include <vector>
 
 #include "sse/conformance/process.h"
 #include "sse/conformance/suite.h"
@@ -19,16 +20,27 @@ namespace {
 using namespace sse::conformance;
 
 constexpr int kUsage = 2;
-constexpr const char* kHelp =
-    "usage: sse-plugin-check PLUGIN.so [--set KEY=VALUE]... [--only TEXT] [--patience TIME]\n\nRuns the conformance "
-    "suite for the plugin's kind and prints one line per check.\n  --set KEY=VALUE   set a plugin option; {port} in "
-    "the value is replaced by a free port\n  --only TEXT       run only the checks whose names contain TEXT\n  "
-    "--patience TIME   timeout after which a check is considered hung (default: 2m)\nExit status: 0 if all checks "
-    "passed, 1 if some failed, 2 for an invalid command line.\n";
+constexpr const char* kHelp = R"(usage: sse-plugin-check PLUGIN.so [OPTION]...
+
+Runs the conformance suite for the plugin's kind and prints one line per check.
+Transports and inputs write to their storage or source, so give them one that holds no real data.
+
+  --set KEY=VALUE       set a plugin option; {port} in the value is replaced by a free port
+  --produce COMMAND     for an input: a shell command that adds one event to the source for each line of its
+                        standard input, with that line as the event's data
+  --event CHANNEL=DATA  for a filter: an event that it accepts from the user "alice"; may be repeated
+  --only TEXT           run only the checks whose names contain TEXT
+  --skip TEXT           skip the checks whose names contain TEXT; may be repeated
+  --timeout TIME        how long to wait for a response from an event log or an input (default: 30s)
+  --patience TIME       timeout after which a check is considered hung (default: 2m)
+
+Exit status: 0 if no check failed, 1 if some failed, 2 for an invalid command line.
+)";
 
 struct Command {
   Subject subject;
   std::string only;
+  std::vector<std::string> skips;
   sse::Duration patience{120'000};
 };
 
@@ -99,50 +111,68 @@ void told(const Outcome& outcome) {
   say(text);
 }
 
+/// Returns false for an unknown flag or an invalid value.
+bool parseFlag(std::string_view flag, const std::string& value, Command& command) {
+  const auto equals = value.find('=');
+  const auto duration = sse::parseDuration(value);
+  if (flag == "--set" && equals != std::string::npos) {
+    command.subject.values[value.substr(0, equals)] = value.substr(equals + 1);
+  } else if (flag == "--event" && equals != std::string::npos) {
+    command.subject.samples.push_back({value.substr(0, equals), value.substr(equals + 1)});
+  } else if (flag == "--produce") {
+    command.subject.produce = value;
+  } else if (flag == "--only") {
+    command.only = value;
+  } else if (flag == "--skip") {
+    command.skips.push_back(value);
+  } else if (flag == "--timeout" && duration) {
+    command.subject.timeout = sse::Duration(*duration);
+  } else if (flag == "--patience" && duration) {
+    command.patience = sse::Duration(*duration);
+  } else {
+    return false;
+  }
+  return true;
+}
+
 bool parse(int argc, char** argv, Command& command) {
   for (int i = 1; i < argc; ++i) {
     const std::string_view word = argv[i];
-    const bool more = i + 1 < argc;
-    if (word == "--set" && more) {
-      const std::string_view pair = argv[++i];
-      const auto equals = pair.find('=');
-      if (equals == std::string_view::npos) return false;
-      command.subject.values[std::string(pair.substr(0, equals))] = pair.substr(equals + 1);
-    } else if (word == "--only" && more) {
-      command.only = argv[++i];
-    } else if (word == "--patience" && more) {
-      const auto patience = sse::parseDuration(argv[++i]);
-      if (!patience) return false;
-      command.patience = sse::Duration(*patience);
-    } else if (word.starts_with("-") || !command.subject.file.empty()) {
-      return false;
-    } else {
+    if (word.starts_with("-")) {
+      if (++i == argc || !parseFlag(word, argv[i], command)) return false;
+    } else if (command.subject.file.empty()) {
       command.subject.file = word;
+    } else {
+      return false;
     }
   }
   return !command.subject.file.empty();
 }
 
-void checkFile(Report& report, Subject& subject, const std::string& only) {
+void checkFile(Report& report, Command& command) {
+  auto& subject = command.subject;
   const bool opened = report.run("library: loads and exports a descriptor", [&](Check& check) {
     const auto descriptor = openPlugin(subject.file);
     if (!descriptor) return check.fail(descriptor.error().text);
     subject.descriptor = *descriptor;
   });
-  report.only(only);
+  report.only(command.only);
+  for (const auto& part : command.skips) report.exclude(part);
   if (opened) checkPlugin(report, subject);
 }
 
 int run(Command& command) {
   std::thread watchdog(watchOver, command.patience);
   Report report(told, begun);
-  checkFile(report, command.subject, command.only);
+  checkFile(report, command);
   {
     const std::lock_guard lock(progress.mutex);
     progress.ended = true;
   }
   progress.changed.notify_one();
   watchdog.join();
+  if (report.skipped() > 0)
+    say("not checked: " + std::to_string(report.skipped()) + "; the lines that begin with \"skip\" say why\n");
   say(std::to_string(report.passed()) + " passed, " + std::to_string(report.failed()) + " failed\n");
   return report.failed() == 0 ? 0 : 1;
 }

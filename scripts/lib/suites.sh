@@ -9,11 +9,11 @@ packages_of() {
   [ "$1" = lint ] || [ "$1" = machines ] || echo build unit
   case $1 in
     lint) echo lint node ;;
-    unit) echo nats redis ;;
+    unit) echo nats redis postgres ;;
     repository) echo node ;;
     clients | e2e | released-plugins | chaos) echo node e2e ;;
     helm | image | kubernetes) echo node helm nats redis "$1" ;;
-    checked) echo clang nats redis ;;
+    checked) echo clang nats redis postgres ;;
     tidy) echo clang tidy node ;;
     tidy-new) echo tidy-new node ;;
     long) echo node e2e timing kafka ;;

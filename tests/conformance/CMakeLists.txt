@@ -2,12 +2,19 @@
 # tree. A plugin that needs options has them in settings/<kind>-<name>.txt, one key=value a line, in which @HERE@ is this
 # folder and @FOLDER@ one that the plugin may write to. A plugin that needs a server has a program that runs a command
 # with one, servers/<kind>-<name>; its test is skipped where that server is not installed.
-# Most of its time the suite waits for what a broken plugin does not do, so half of it is an entry of its own.
+# Most of its time the suite waits for what a broken plugin does not do, so the longest tests are entries of their own.
 set(longest "a transport that spoils events is found")
-sse_tests(conformance ${CMAKE_CURRENT_SOURCE_DIR} LIBRARIES sse_config ARGUMENTS "--test-case-exclude=${longest}")
+sse_tests(conformance ${CMAKE_CURRENT_SOURCE_DIR} LIBRARIES sse_config
+  ARGUMENTS "--test-case-exclude=${longest}" --test-suite-exclude=inputs)
+add_test(NAME conformance_inputs COMMAND test_conformance --test-suite=inputs --no-skipped-summary)
 add_test(NAME conformance_spoiled COMMAND test_conformance "--test-case=${longest}" --no-skipped-summary)
-set_tests_properties(conformance conformance_spoiled PROPERTIES COST 100) # they begin
+set_tests_properties(conformance conformance_inputs conformance_spoiled PROPERTIES COST 100) # they begin
 add_dependencies(test_conformance sse-plugin-check)
+
+function(conformance_test name)
+  add_test(NAME conformance_${name} COMMAND ${ARGN})
+  set_tests_properties(conformance_${name} PROPERTIES SKIP_RETURN_CODE 77)
+endfunction()
 
 get_property(plugins GLOBAL PROPERTY SSE_PLUGINS)
 foreach(plugin ${plugins})
@@ -28,12 +35,14 @@ foreach(plugin ${plugins})
   if(NOT EXISTS ${server})
     set(server "")
   endif()
-  add_test(NAME conformance_${name}
-    COMMAND ${server} $<TARGET_FILE:sse-plugin-check> $<TARGET_FILE:${plugin}> ${arguments})
-  set_tests_properties(conformance_${name} PROPERTIES SKIP_RETURN_CODE 77)
+  set(command $<TARGET_FILE:sse-plugin-check> $<TARGET_FILE:${plugin}> ${arguments})
+  conformance_test(${name} ${server} ${command})
   if(name STREQUAL "transport-redis")
-    add_test(NAME conformance_${name}_batches COMMAND ${server} $<TARGET_FILE:sse-plugin-check> $<TARGET_FILE:${plugin}>
-      --set redis.batch=true --set redis.index_span=8)
-    set_tests_properties(conformance_${name}_batches PROPERTIES SKIP_RETURN_CODE 77)
+    conformance_test(${name}_batches ${server} ${command} --set redis.batch=true --set redis.index_span=8)
+    conformance_test(${name}_packs ${server} ${command} --set redis.pack=true --only log:)
+  elseif(name STREQUAL "transport-nats")
+    conformance_test(${name}_packs ${server} ${command} --set nats.pack=true --only log:)
+  elseif(name STREQUAL "input-postgres")
+    conformance_test(${name}_unreachable ${command} --only life:)
   endif()
 endforeach()

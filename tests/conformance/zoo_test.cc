@@ -1,49 +1,18 @@
-#include <array>
-#include <cstdio>
 #include <doctest/doctest.h>
+#include <fstream>
 #include <string>
 #include <string_view>
-#include <sys/wait.h>
 
+#include "conformance/tool.h"
 #include "sse/conformance/process.h"
 #include "support/folders.h"
 #include "support/sanitizer.h"
 
 namespace {
 
-const std::string kTool = std::string(sse::folders::kBuilt) + "/bin/sse-plugin-check";
-const std::string kZoo = std::string(sse::folders::kBuilt) + "/zoo/";
-
-/// What the tool said of a plugin.
-struct Verdict {
-  int status = -1;
-  std::string text;
-  [[nodiscard]] bool says(std::string_view part) const { return text.find(part) != std::string::npos; }
-};
-
-Verdict runTool(const std::string& arguments) {
-  Verdict verdict;
-  FILE* const output = ::popen((kTool + " " + arguments + " 2>&1").c_str(), "r");
-  REQUIRE(output != nullptr);
-  std::array<char, 4096> bytes;
-  while (const auto size = std::fread(bytes.data(), 1, bytes.size(), output)) verdict.text.append(bytes.data(), size);
-  verdict.status = ::pclose(output);
-  if (WIFEXITED(verdict.status)) verdict.status = WEXITSTATUS(verdict.status);
-  return verdict;
-}
-
-/// A broken plugin must fail this check with this finding.
-void expectFailure(const std::string& animal, std::string_view check, std::string_view finding,
-                   const std::string& options = {}) {
-  CAPTURE(animal);
-  CAPTURE(options);
-  const auto verdict = runTool(kZoo + animal + ".so " + options);
-  CAPTURE(verdict.text);
-  CHECK(verdict.status == 1);
-  CHECK(verdict.says("FAIL  " + std::string(check)));
-  CHECK(verdict.says(finding));
-  CHECK(verdict.says(" failed\n"));
-}
+using tool::expectFailure;
+using tool::kZoo;
+using tool::runTool;
 
 /// The same of the plugin of this kind that has the defect it is told.
 void expectDefect(const std::string& kind, const std::string& defect, std::string_view check, std::string_view finding,
@@ -188,6 +157,20 @@ TEST_CASE("--only selects a check by its name in version 0.2.0") {
   CAPTURE(verdict.text);
   CHECK(verdict.says("protocol: every request gets a valid response"));
   CHECK(verdict.says("2 passed, 0 failed"));
+}
+
+TEST_CASE("--only accepts the name of every check that was ever released") {
+  std::ifstream names(std::string(sse::folders::kSource) + "/tests/conformance/released_check_names.txt");
+  int count = 0;
+  for (std::string name; std::getline(names, name); ++count) {
+    CAPTURE(name);
+    const auto area = name.substr(0, name.find(':'));
+    const bool is_kind = area == "discovery" || area == "protocol" || area == "transport";
+    const auto plugin = area == "log" ? "transport-filelog" : (is_kind ? area : "auth") + "-broken";
+    // An empty --skip lists the selected checks without running them.
+    CHECK(runTool(kZoo + "loaded/" + plugin + ".so --skip '' --only \"" + name + '"').says("not checked: 1;"));
+  }
+  CHECK(count > 40);
 }
 
 TEST_CASE("a protocol whose steps break a rule is found") {

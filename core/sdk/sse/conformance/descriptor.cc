@@ -6,6 +6,7 @@
 #include <span>
 #include <string_view>
 
+#include "sse/compatibility.h"
 #include "sse/conformance/option_value.h"
 
 namespace sse::conformance {
@@ -43,15 +44,15 @@ void checkLayout(Check& check, const PluginDescriptor& is) {
                     std::to_string(is.struct_size), kRebuild)) {
     return;
   }
-  check.expect(is.build_id != nullptr && std::string_view(is.build_id) == SSE_BUILD_ID, "build id \"" SSE_BUILD_ID "\"",
-               shown(is.build_id), kRebuild);
+  const auto advice = incompatibilityOf(is.kind, is.build_id);
+  check.expect(!advice, "build id \"" SSE_BUILD_ID "\"", shown(is.build_id), advice.value_or(""));
 }
 
 void checkContent(Check& check, const Subject& subject) {
   const auto& is = *subject.descriptor;
   const bool known = is.kind >= Kind::Discovery && is.kind <= Kind::Filter;
-  check.expect(known, "kind discovery, transport, auth, protocol or input", std::to_string(static_cast<int>(is.kind)),
-               kFillIn);
+  check.expect(known, "kind discovery, transport, auth, protocol, input or filter",
+               std::to_string(static_cast<int>(is.kind)), kFillIn);
   check.expect(is.name != nullptr && isWords(is.name, '-', ""), "a name of lower case letters, digits and dashes",
                shown(is.name), kFillIn);
   check.expect(is.version != nullptr && *is.version != '\0', "a version", shown(is.version), kFillIn);

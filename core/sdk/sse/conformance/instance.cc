@@ -57,7 +57,7 @@ Instance::Instance(Check& check, const Subject& subject, const std::string& name
 
 Instance::~Instance() {
   if (running_) stop();
-  if (plugin_ != nullptr) call("destroy", [this] { subject_.descriptor->destroy(std::exchange(plugin_, nullptr)); });
+  destroy();
   (void)runUntil([this] { return worker_.pending() == 0; });
   for (int i = 0; i < kLastTurns; ++i) turn(0);
 }
@@ -70,7 +70,11 @@ void Instance::create() {
   if (isOfKind(plugin_, kind)) return;
   check_.fail(std::string("expected an instance of the interface for kind ") + kindName(kind) +
               ", found a different type; derive the plugin from the interface for its kind");
-  call("destroy", [this] { subject_.descriptor->destroy(std::exchange(plugin_, nullptr)); });
+  destroy();
+}
+
+void Instance::destroy() {
+  if (plugin_ != nullptr) call("destroy", [this] { subject_.descriptor->destroy(std::exchange(plugin_, nullptr)); });
 }
 
 bool Instance::configure() {
@@ -122,6 +126,18 @@ bool Instance::runUntil(const std::function<bool()>& done, Duration limit) {
   while (!done()) {
     if (Clock::now() > end) return false;
     turn();
+  }
+  return true;
+}
+
+bool Instance::await(const std::function<bool()>& done, Duration limit, Instance* other) {
+  const auto begun = Clock::now();
+  const Stopwatch stopwatch;
+  while (!done()) {
+    const auto passed = Clock::now() - begun;
+    if (passed > limit && stopwatch.passed() > limit) return false;
+    turn(passed < std::chrono::milliseconds(100) ? 1 : 5);  // long waits should cost little CPU time
+    if (other != nullptr) other->turn(0);
   }
   return true;
 }

@@ -41,6 +41,8 @@ class Instance {
   bool run() { return made() && configure() && start(); }
   void drain();
   void stop();
+  /// Frees the plugin, which must have stopped. The host and the loop remain.
+  void destroy();
 
   /// Calls the plugin as the node would: guarded and measured. `what` names the call. Returns false where it threw.
   bool call(const std::string& what, const std::function<void()>& body);
@@ -49,6 +51,9 @@ class Instance {
   void turn(int wait_ms = 1);
   /// Turns until `done` says so; false where `limit` of real time passed before.
   bool runUntil(const std::function<bool()>& done, Duration limit = Duration(10'000));
+  /// Like `runUntil`, but time in which a busy machine did not run this thread does not count. `other`, if not null,
+  /// runs as well.
+  bool await(const std::function<bool()>& done, Duration limit, Instance* other = nullptr);
   /// Lets this much time pass on the loop's clock, in steps, with a turn after each.
   void pass(Duration time, Duration step);
 

@@ -8,6 +8,7 @@
 #include "sse/conformance/process.h"
 #include "sse/conformance/settings_checks.h"
 #include "sse/messages.h"
+#include "sse/transport.h"
 
 namespace sse::conformance {
 namespace {
@@ -151,6 +152,9 @@ void checkSideBySide(Check& check, const Subject& subject) {
 void checkNames(Check& check, const Subject& subject) {
   Instance instance(check, subject);
   if (!instance.run()) return;
+  // Which metrics a persistent transport has may depend on its storage, which responds in real time.
+  if (subject.descriptor->kind == Kind::Transport && instance.as<Transport>().guarantees().log)
+    (void)instance.await([&] { return instance.plugin().ready().ready; }, subject.timeout);
   live(instance);
   const auto before = instance.host().metrics().names().size();
   live(instance);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,49 +15,77 @@
 
 namespace sse::conformance {
 
-/// What of a node stands around a transport that keeps a log: offers events, and keeps what comes back. Lives in one
-/// check, on its thread.
+/// Plays the node for a persistent transport: offers events, requests reads, and records the responses. A response that
+/// is malformed, or missing after Subject::timeout, fails the check. Lives in one check, on its thread.
 class LogNode {
  public:
   using Entry = FakeJournal::Entry;
   using Outcome = EventsTaken::Outcome;
 
+  /// The pages of one read, joined.
+  struct Read {
+    std::vector<Entry> events;
+    std::uint64_t lost = 0;  ///< the highest OlderEventsRead::lost
+  };
+
   LogNode(Check& check, const Subject& subject, const std::string& name);
 
-  /// Starts the transport and waits until the log has been read. A failure goes to the check. Returns whether it went
-  /// well.
+  /// Starts the transport and waits until it has read the log and is ready. Returns whether that succeeded.
   bool run();
+  /// Starts this node and `other`. From now on, each runs while the other waits, so destroy them together.
+  bool runWith(LogNode& other);
   void stop() { instance_.stop(); }
-  /// Those of `entries` that the transport carries.
+  /// Runs the node until `done` returns true. Returns false after the timeout.
+  bool await(const std::function<bool()>& done);
+  /// Returns those of `entries` that the transport supports.
   [[nodiscard]] std::vector<Entry> carried(std::vector<Entry> entries);
 
-  /// Offers events together, and waits for what became of each; fewer outcomes if some are missing after 10 s.
-  std::vector<Outcome> offer(const std::vector<Entry>& entries);
-  /// Waits until the event with this number has been handed over; false after 10 s.
+  /// Offers events in one message, without waiting. Returns the first ticket.
+  std::uint64_t submit(const std::vector<Entry>& entries);
+  /// Waits for the outcomes of `count` tickets. Returns those that arrived in time.
+  std::vector<Outcome> outcomes(std::uint64_t first_ticket, std::size_t count);
+  std::vector<Outcome> offer(const std::vector<Entry>& entries) { return outcomes(submit(entries), entries.size()); }
+  /// Offers events, sets their IDs, and waits until they are delivered. Fails the check unless all are stored.
+  bool store(std::vector<Entry>& entries);
+  /// Waits until the event with this number has been delivered.
   bool reach(std::uint64_t number);
-  /// All older events of `channel` and those to all channels, after `after` and up to `until`, page by page.
-  std::vector<Entry> older(const std::string& channel, std::uint64_t after, std::uint64_t until);
-  /// The number before the newest event of `channel` or to all channels, up to `until`; none after 10 s.
+
+  /// Requests one page. The result is valid until the next request, and null if the read failed.
+  const OlderEventsRead* page(OlderEventsWanted wanted);
+  /// Reads all pages of a range.
+  Read read(const std::vector<std::string>& channels, std::uint64_t after, std::uint64_t until);
+  std::vector<Entry> older(const std::string& channel, std::uint64_t after, std::uint64_t until) {
+    return read({channel}, after, until).events;
+  }
+  /// Returns the number before the newest event of `channel` or broadcast, up to `until`.
   std::optional<std::uint64_t> beforeNewest(const std::string& channel, std::uint64_t until);
 
-  /// The log that the node follows.
-  [[nodiscard]] const Tag& log() const { return log_; }
-  /// Events that were handed over, in their order.
+  [[nodiscard]] Instance& instance() { return instance_; }
+  /// The last LogChanged with the state Entered.
+  [[nodiscard]] const Tag& log() const { return entered_.log; }
+  [[nodiscard]] std::uint64_t enteredAfter() const { return entered_.after; }
+  /// The delivered events, in their order.
   [[nodiscard]] const std::vector<Entry>& events() const { return events_; }
+  /// The number of events that were acknowledged before they were delivered.
+  [[nodiscard]] std::size_t earlyAcknowledgements() const { return early_acknowledgements_; }
 
  private:
-  void take(const LogChanged& message);
-  /// None if there is no answer in 10 s, or the log cannot be read.
-  const OlderEventsRead* ask(OlderEventsWanted wanted);
+  void onLogChanged(const LogChanged& message);
+  void onEvents(const PeerEvents& message);
+  void onTaken(const EventsTaken& message);
+  [[nodiscard]] std::uint64_t head() const { return events_.empty() ? 0 : events_.back().id.number; }
 
   Instance instance_;
-  std::vector<Registration> subscriptions_;
+  Instance* other_ = nullptr;
+  Duration timeout_;
   std::uint64_t last_ticket_ = 0;
   std::map<std::uint64_t, Outcome> outcomes_;
   std::vector<Entry> events_;
-  std::shared_ptr<std::vector<OlderEventsRead>> older_;
-  Tag log_{};
+  std::optional<OlderEventsRead> page_;
+  LogChanged entered_;
   bool current_ = false;
+  std::size_t early_acknowledgements_ = 0;
+  std::vector<Registration> subscriptions_;
 };
 
 }  // namespace sse::conformance

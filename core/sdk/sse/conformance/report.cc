@@ -89,7 +89,8 @@ bool Report::run(const std::string& check, const std::function<void(Check&)>& bo
   if (!isSelected(check, only_)) return true;
   if (begun_) begun_(check);
   Check under_way;
-  const auto thrown = thrownBy([&] { body(under_way); });
+  const bool excluded = std::ranges::any_of(excluded_, [&](const auto& part) { return isSelected(check, part); });
+  const auto thrown = thrownBy([&] { excluded ? under_way.skip("excluded by --skip") : body(under_way); });
   if (!thrown.empty())
     under_way.fail("expected the check to finish, found an exception in the check itself: " + thrown);
   Outcome outcome{check, Outcome::Verdict::Passed, std::move(under_way.findings_)};

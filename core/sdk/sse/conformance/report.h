@@ -51,6 +51,9 @@ class Report {
   /// Only checks whose names contain `part` are run from now on; the others count as nothing.
   void only(std::string part) { only_ = std::move(part); }
 
+  /// Checks whose names contain `part` are reported as skipped from now on.
+  void exclude(std::string part) { excluded_.push_back(std::move(part)); }
+
   /// Runs one check. What it throws is a finding. Returns whether it did not fail.
   bool run(const std::string& check, const std::function<void(Check&)>& body);
 
@@ -62,6 +65,7 @@ class Report {
   Told told_;
   Begun begun_;
   std::string only_;
+  std::vector<std::string> excluded_;
   std::size_t passed_ = 0;
   std::size_t failed_ = 0;
   std::size_t skipped_ = 0;

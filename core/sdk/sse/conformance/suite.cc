@@ -3,6 +3,8 @@
 #include "sse/conformance/auth.h"
 #include "sse/conformance/descriptor.h"
 #include "sse/conformance/discovery.h"
+#include "sse/conformance/filter.h"
+#include "sse/conformance/input.h"
 #include "sse/conformance/lifecycle.h"
 #include "sse/conformance/protocol.h"
 #include "sse/conformance/transport.h"
@@ -16,8 +18,8 @@ void checkPlugin(Report& report, const Subject& subject) {
     case Kind::Transport: return checkTransport(report, subject);
     case Kind::Auth: return checkAuth(report, subject);
     case Kind::Protocol: return checkProtocol(report, subject);
-    case Kind::Input:
-    case Kind::Filter: return;
+    case Kind::Input: return checkInput(report, subject);
+    case Kind::Filter: return checkFilter(report, subject);
   }
 }
 

@@ -30,20 +30,48 @@ std::string reasonToSkip(const Subject& subject) {
 Guarantees guaranteesOf(const Subject& subject) {
   Check unheard;
   Instance instance(unheard, subject);
-  return instance.made() ? instance.as<Transport>().guarantees() : Guarantees{};
+  if (!instance.made()) return {};
+  (void)instance.configure();  // guarantees may depend on the settings
+  return instance.as<Transport>().guarantees();
 }
 
+/// Returns the first of these reasons that is not empty.
+std::string eitherReason(const std::string& first, const std::string& second) { return first.empty() ? second : first; }
+
 void checkLog(Report& report, const Subject& subject) {
-  const auto run = [&](const char* name, void (*body)(Check&, const Subject&)) {
-    return report.run(name, [&](Check& check) { body(check, subject); });
+  const auto run = [&](const char* name, void (*body)(Check&, const Subject&), const std::string& skip = {}) {
+    return report.run(name, [&](Check& check) { skip.empty() ? body(check, subject) : check.skip(skip); });
   };
+  const auto declared = guaranteesOf(subject);
+  const std::string no_marks = declared.marks ? "" : "guarantees() does not set marks, so runs are unavailable";
+  const std::string no_values = declared.values ? "" : "guarantees() does not set values";
+  const std::string no_presence = declared.presence ? "" : "guarantees() does not set presence";
+  const std::string transient = declared.durable ? "" : "guarantees() does not set durable";
+  const std::string one_node = declared.one_node ? "guarantees() sets one_node" : "";
   if (!run("log: events are numbered, and delivered once, in order and unchanged", checkLogEvents)) return;
+  run("log: an event is delivered before it is acknowledged", checkLogAcknowledgements);
   run("log: a repeated Idempotency-Key returns the first event's number", checkLogKeys);
   run("log: older events are read page by page", checkLogOlder);
+  run("log: a read returns exactly the requested range and channels", checkLogRanges);
+  run("log: a read beyond the end finds the newest event", checkLogEnd);
   run("log: events for several channels appear in each of them", checkLogLabels);
-  const auto promised = guaranteesOf(subject);
-  if (promised.marks) run("log: marks are preserved, including those of events without a body", checkLogMarks);
-  if (promised.durable) run("log: the log continues after a restart", checkLogRestart);
+  run("log: marks are preserved, including those of events without a body", checkLogMarks, no_marks);
+  run("log: the chunks of a run are numbered and read individually", checkLogChunks, no_marks);
+  run("log: a deleted channel's events are hidden from every read", checkLogDeletion);
+  run("log: the log continues after a restart", checkLogRestart, transient);
+  run("log: a starting node receives every event after LogChanged::after", checkLogStartup, transient);
+  run("log: Idempotency-Keys survive a restart", checkLogKeysAfterRestart, transient);
+  run("log: deletions survive a restart", checkLogDeletionAfterRestart, transient);
+  run("log: two nodes receive the same events in the same order", checkSharedOrder, one_node);
+  run("log: two nodes share their Idempotency-Keys", checkSharedKeys, one_node);
+  run("log: two nodes both hide a deleted channel", checkSharedDeletion, one_node);
+  run("log: two nodes receive each other's presence notices", checkSharedNotices, eitherReason(one_node, no_presence));
+  run("values: the saved copy returns the rows and the state that were stored", checkCopyRows, no_values);
+  run("values: a save with an outdated version is rejected and stores nothing", checkCopyConflict, no_values);
+  run("values: the saved copy survives a restart", checkCopyAfterRestart, eitherReason(no_values, transient));
+  run("values: two nodes share one saved copy", checkSharedCopy, eitherReason(no_values, one_node));
+  // This one comes last, because it leaves the log full.
+  run("log: evicted events are reported as lost", checkLogEviction);
 }
 
 void checkOffer(Check& check, const Subject& subject) {

@@ -25,6 +25,29 @@ void checkLogLabels(Check& check, const Subject& subject);
 void checkLogMarks(Check& check, const Subject& subject);
 void checkLogRestart(Check& check, const Subject& subject);
 
+// transport_log_order.cc: the order of deliveries and acknowledgements, on one node and on two.
+void checkLogAcknowledgements(Check& check, const Subject& subject);
+void checkLogChunks(Check& check, const Subject& subject);
+void checkLogStartup(Check& check, const Subject& subject);
+void checkLogKeysAfterRestart(Check& check, const Subject& subject);
+void checkSharedOrder(Check& check, const Subject& subject);
+void checkSharedKeys(Check& check, const Subject& subject);
+void checkSharedNotices(Check& check, const Subject& subject);
+
+// transport_log_reads.cc: what reads return, also after deletion and eviction.
+void checkLogRanges(Check& check, const Subject& subject);
+void checkLogEnd(Check& check, const Subject& subject);
+void checkLogDeletion(Check& check, const Subject& subject);
+void checkLogDeletionAfterRestart(Check& check, const Subject& subject);
+void checkSharedDeletion(Check& check, const Subject& subject);
+void checkLogEviction(Check& check, const Subject& subject);
+
+// transport_values.cc: the saved copy of the current values.
+void checkCopyRows(Check& check, const Subject& subject);
+void checkCopyConflict(Check& check, const Subject& subject);
+void checkCopyAfterRestart(Check& check, const Subject& subject);
+void checkSharedCopy(Check& check, const Subject& subject);
+
 // transport_peers.cc: peers that do not keep up.
 void checkStuckPeer(Check& check, const Subject& subject);
 void checkAcknowledged(Check& check, const Subject& subject);

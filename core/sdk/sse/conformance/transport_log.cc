@@ -1,9 +1,9 @@
 // A transport that keeps a log, without the server that it may need: it is asked as the kernel asks it.
 #include <algorithm>
-#include <random>
 #include <string>
 #include <vector>
 
+#include "sse/conformance/log_events.h"
 #include "sse/conformance/log_node.h"
 #include "sse/conformance/transport_checks.h"
 
@@ -14,14 +14,6 @@ using Entry = LogNode::Entry;
 using Entries = std::vector<Entry>;
 
 std::string bodyOf(int number) { return "data: " + std::to_string(number) + "\n"; }
-
-/// An `idempotency` that no earlier check has used: 16 bytes that name the key, then 8 that tell the content.
-std::string newKey() {
-  std::random_device random;
-  std::string key(24, '1');
-  for (std::size_t i = 0; i < 16; ++i) key[i] = static_cast<char>('a' + random() % 26);
-  return key;
-}
 
 /// The kinds that a channel has, and a body with everything that may stand in one.
 Entries kinds() {
@@ -44,7 +36,7 @@ Entries eventsOfSeveral() {
 /// Events of the channel `c` with marks from the shortest to one of several KB, in which every byte occurs.
 Entries markedEvents() {
   const auto mark = [](std::size_t size) {
-    auto bytes = newKey();
+    auto bytes = newIdempotencyKey();
     for (unsigned char byte = 0; bytes.size() < size; ++byte) bytes += static_cast<char>(byte);
     return bytes;
   };
@@ -52,11 +44,6 @@ Entries markedEvents() {
           {.channel = "c", .publisher_id = "p", .idempotency = mark(300), .body = bodyOf(1)},
           {.channel = "c", .idempotency = mark(8'000), .body = bodyOf(2)},
           {.channel = "c", .idempotency = mark(1'024)}};
-}
-
-bool isSame(const Entry& a, const Entry& b) {
-  return a.kind == b.kind && a.channel == b.channel && a.client == b.client && a.publisher_id == b.publisher_id &&
-         a.body == b.body && a.more_channels == b.more_channels;
 }
 
 bool allTaken(Check& check, const std::vector<LogNode::Outcome>& outcomes, std::size_t expected) {
@@ -75,7 +62,7 @@ void checkLogEvents(Check& check, const Subject& subject) {
   if (!allTaken(check, outcomes, offered.size()) || !node.reach(outcomes.back().id.number)) return;
   const auto& events = node.events();
   const auto first = std::ranges::find(events, outcomes.front().id, &Entry::id);
-  const bool same = std::equal(first, events.end(), offered.begin(), offered.end(), isSame);
+  const bool same = std::equal(first, events.end(), offered.begin(), offered.end(), isSameEvent);
   check.expect(same, "the events as they were offered, in their order", "others", "deliver them unchanged");
   const bool ordered = std::ranges::is_sorted(events, {}, [](const Entry& event) { return event.id.number; });
   const bool of_log = std::ranges::all_of(events, [&](const Entry& event) { return event.id.origin == node.log(); });
@@ -86,7 +73,7 @@ void checkLogEvents(Check& check, const Subject& subject) {
 void checkLogKeys(Check& check, const Subject& subject) {
   LogNode node(check, subject, "a");
   if (!node.run()) return;
-  const Entry first{.channel = "c", .idempotency = newKey(), .body = bodyOf(1)};
+  const Entry first{.channel = "c", .idempotency = newIdempotencyKey(), .body = bodyOf(1)};
   Entry other = first;
   other.idempotency.back() = '2';
   const auto outcomes = node.offer({first, first, other});
@@ -112,8 +99,8 @@ void checkLogOlder(Check& check, const Subject& subject) {
   if (!allTaken(check, outcomes, entries.size())) return;
   std::erase_if(entries, [](const Entry& entry) { return entry.channel == "other"; });
   const auto older = node.older("c", outcomes.front().id.number - 1, outcomes.back().id.number);
-  check.expect(std::ranges::equal(older, entries, isSame), "all events of the channel and all broadcasts, in order",
-               std::to_string(older.size()) + " others",
+  check.expect(std::ranges::equal(older, entries, isSameEvent),
+               "all events of the channel and all broadcasts, in order", std::to_string(older.size()) + " others",
                "respond to OlderEventsWanted with pages that each set `upto`");
   const auto every = node.older(std::string(kEveryChannel), outcomes.front().id.number - 1, outcomes.back().id.number);
   check.expect(every.size() == outcomes.size(), std::to_string(outcomes.size()) + " events of every channel",
@@ -132,11 +119,11 @@ void checkLogLabels(Check& check, const Subject& subject) {
   if (!allTaken(check, outcomes, offered.size()) || !node.reach(outcomes.back().id.number)) return;
   const auto& events = node.events();
   const auto first = std::ranges::find(events, outcomes.front().id, &Entry::id);
-  const bool live = std::equal(first, events.end(), offered.begin(), offered.end(), isSame);
+  const bool live = std::equal(first, events.end(), offered.begin(), offered.end(), isSameEvent);
   check.expect(live, "events for several channels, and restricted ones, as they were offered", "others",
                "keep EventView::kind and more_channels");
   const auto older = node.older("c", outcomes.front().id.number - 1, outcomes.back().id.number);
-  check.expect(std::ranges::equal(older, offered, isSame),
+  check.expect(std::ranges::equal(older, offered, isSameEvent),
                "each of them among the older events of each of its channels", std::to_string(older.size()) + " others",
                "also search more_channels");
 }
@@ -147,7 +134,9 @@ void checkLogMarks(Check& check, const Subject& subject) {
   const auto offered = markedEvents();
   const auto outcomes = node.offer(offered);
   if (!allTaken(check, outcomes, offered.size()) || !node.reach(outcomes.back().id.number)) return;
-  const auto is_whole = [](const Entry& a, const Entry& b) { return isSame(a, b) && a.idempotency == b.idempotency; };
+  const auto is_whole = [](const Entry& a, const Entry& b) {
+    return isSameEvent(a, b) && a.idempotency == b.idempotency;
+  };
   const char* const advice = "preserve an `idempotency` of more than 24 bytes, or do not declare Guarantees::marks";
   const auto& events = node.events();
   const auto first = std::ranges::find(events, outcomes.front().id, &Entry::id);

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sse/conformance/subject.h"
+#include "sse/filter.h"
+
+namespace sse::conformance {
+
+/// A FilterEvent that owns its text. A value.
+struct FilterCase {
+  FilterEvent::Type type = FilterEvent::Type::Event;
+  std::vector<std::string> channels = {};
+  std::string client = {};
+  std::string id = {};
+  std::string event = {};
+  std::string data = {};
+  std::string identity = {};
+  std::string input = {};
+  bool may_rewrite = true;
+
+  /// Points into this object and into `channel_views`, which it fills.
+  FilterEvent view(std::vector<std::string_view>& channel_views) const;
+  /// Describes the event for a finding.
+  [[nodiscard]] std::string describe() const;
+};
+
+/// A sample as an ordinary event of the user "alice".
+FilterCase caseOfSample(const SampleEvent& sample);
+
+/// Events of every type that a node can pass to a filter, with unusual data, names and recipients. They use the
+/// channels of the samples and include variations of their data. All text is valid UTF-8. [any]
+std::vector<FilterCase> filterCases(const std::vector<SampleEvent>& samples);
+
+}  // namespace sse::conformance

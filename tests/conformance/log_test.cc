@@ -1,0 +1,79 @@
+// Each check for persistent transports fails on transport/filelog with a defect, and passes without one.
+#include <doctest/doctest.h>
+#include <string>
+#include <string_view>
+
+#include "conformance/tool.h"
+
+namespace {
+
+const std::string kFileLog = "loaded/transport-filelog";
+
+void expectLogDefect(const std::string& defect, const std::string& check, std::string_view finding,
+                     const std::string& options = {}) {
+  const tool::Scratch folder;
+  tool::expectFailure(kFileLog, check, finding,
+                      "--set filelog.path=" + folder.path + "/log --set filelog.defect=" + defect + " --only \"" +
+                          check + "\" " + options);
+}
+
+}  // namespace
+
+TEST_CASE("a correct persistent transport passes every check") {
+  const tool::Scratch folder;
+  tool::expectSuccess(kFileLog, "--set filelog.path=" + folder.path + "/log");
+}
+
+TEST_CASE("a log that acknowledges an event before it delivers it fails") {
+  const auto* finding = "expected PeerEvents before the corresponding EventsTaken";
+  expectLogDefect("acknowledges-first", "log: an event is delivered before", finding);
+  expectLogDefect("acknowledges-first", "log: two nodes receive the same", finding);
+}
+
+TEST_CASE("a log that returns deleted events fails") {
+  const std::string check = "log: a deleted channel";
+  expectLogDefect("keeps-deleted", check, "expected no deleted events in a read of their channel");
+  expectLogDefect("keeps-deleted-for-patterns", check, "expected no deleted events in a read of all channels");
+  expectLogDefect("keeps-deleted-in-lists", check, "expected no deleted events in a read of two channels");
+  expectLogDefect("counts-deleted", check, "expected `last` to count only events that remain");
+  expectLogDefect("deletions-in-memory", "log: deletions survive", "expected no deleted events");
+  expectLogDefect("deletions-in-memory", "log: two nodes both hide", "expected no deleted events");
+}
+
+TEST_CASE("a log whose reads are wrong fails") {
+  expectLogDefect("matches-prefixes", "log: a read returns exactly", "expected the requested channels' events");
+  expectLogDefect("counts-from-until", "log: a read beyond the end", "expected the number before the newest event");
+  expectLogDefect("ends-at-last-body", "log: a read beyond the end", "even one without a body");
+  expectLogDefect("counts-to-after", "log: a read beyond the end", "the node waits for an event that does not exist");
+  expectLogDefect("drops-chunk-marks", "log: the chunks of a run", "expected each chunk to be delivered");
+  expectLogDefect("hides-loss", "log: evicted events", "expected `lost` to cover every evicted event");
+  expectLogDefect("starts-with-newest", "log: a starting node", "expected all events after LogChanged::after");
+}
+
+TEST_CASE("a log that nodes do not share completely fails") {
+  expectLogDefect("keys-in-memory", "log: Idempotency-Keys survive", "a key that is retried after a restart");
+  expectLogDefect("keys-in-memory", "log: two nodes share", "a key that is retried on another node");
+  expectLogDefect("reads-only-on-request", "log: two nodes receive the same",
+                  "expected each stored event to be delivered", "--timeout 3s");
+  expectLogDefect("no-own-notices", "log: two nodes receive each other", "found none on the sender", "--timeout 3s");
+}
+
+TEST_CASE("a log that damages the saved values fails") {
+  expectLogDefect("one-page-of-rows", "values: the saved copy returns", "missing or changed");
+  expectLogDefect("keeps-deleted-rows", "values: the saved copy returns", "found the extra row");
+  expectLogDefect("ignores-version", "values: a save with an outdated", "expected Code::Conflict");
+  expectLogDefect("saves-despite-conflict", "values: a save with an outdated", "saves after a conflict");
+  expectLogDefect("values-in-memory", "values: the saved copy survives", "saves after a restart");
+  expectLogDefect("values-in-memory", "values: two nodes share", "saves on another node");
+}
+
+TEST_CASE("the eviction check says how to enable it, and --skip excludes checks") {
+  const tool::Scratch folder;
+  const auto command = tool::kZoo + kFileLog + ".so --set filelog.path=" + folder.path + "/log --only evicted ";
+  const auto large = tool::runTool(command + "--set filelog.max_bytes=1GiB");
+  CHECK(large.says("skip  log: evicted events are reported as lost: if the log evicts events, use --set"));
+  CHECK(large.says("not checked: 1;"));
+  const auto excluded = tool::runTool(command + "--set filelog.defect=hides-loss --skip lost");
+  CHECK(excluded.status == 0);
+  CHECK(excluded.says("skip  log: evicted events are reported as lost: excluded by --skip"));
+}
