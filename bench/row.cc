@@ -43,6 +43,7 @@ const std::vector<Row> kRows = {
      runValues,
      {Ours},
      true},
+    {"kafka", "a backlog of 1,000,000 Kafka records, compared with HTTP batches of 200 events", runKafka, {Ours}},
     {"idle", "19,000 idle subscribers: memory, CPU per new connection", runIdle, kPeers},
     {"connect", "19,000 new connections, 400 queued at a time: CPU per connection", runConnect, kAll},
     {"stuck", "2,000 subscribers, 16 KiB events, 10 % never read", runStuck, {Nchan, Ours}},

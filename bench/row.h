@@ -71,6 +71,7 @@ RowResults runPublishPipelined(const Servers& servers, const Sizes& sizes);
 RowResults runPublishSingly(const Servers& servers, const Sizes& sizes);
 RowResults runPublishAlone(const Servers& servers, const Sizes& sizes);
 RowResult runPublishJwt(Server& server, const Sizes& sizes);
+RowResult runKafka(Server& server, const Sizes& sizes);
 RowResult runPieces(Server& server, const Sizes& sizes);
 RowResult runAnswers(Server& server, const Sizes& sizes);
 RowResult runPatterns(Server& server, const Sizes& sizes);
