@@ -46,6 +46,12 @@ const unstopped = (status) =>
 const failedWrite = run({ text: '', outcome: undefined }, { kind: 'complete', writer: { began: 10, ended: 20 } });
 const failedWrites = { runs: [...failedWrite.runs, ...failedWrite.runs] };
 
+const kafkaTable = (value, uncommitted = 0) => ({
+  records: [acknowledged(10, { key: 'k', value: 'old' }), acknowledged(20, { key: 'k', value: 'new' })],
+  uncommitted,
+  nodes: [{ name: 'n1', values: { 'table/k': value } }],
+});
+
 const presence = (listed, shown) => ({ connected: ['ann'], nodes: [{ name: 'n1', listed, shown }] });
 
 const deletion = (events, more) => ({
@@ -149,6 +155,12 @@ const table = {
     ['a rejection is missing', filtered('stamp 1 @7', { data: 'forbidden 0', acknowledged: true }), {}, 'not rejected'],
     ['a retry is a conflict', filtered('stamp 1 @7', { data: 'stamp 1', error: 'Refused: reused' }), {}, 'rejected'],
     ['nothing arrives', { writes: [], received: [] }, {}, 'no events'],
+  ],
+  kafka: [
+    ['the last record is the value', kafkaTable('new'), {}],
+    ['an older record is the value', kafkaTable('old'), {}, 'wrong value'],
+    ['the storage has lost the last record', kafkaTable('old'), loss(18, 22)],
+    ['a record is never committed', kafkaTable('new', 1), {}, 'not committed'],
   ],
   latency: [
     ['the probe arrives', { probes: [{ node: 'n1', delayMs: 0 }] }, {}],

@@ -18,6 +18,7 @@ const { plan, folder, python, releaseOptions, deadlineMs } = JSON.parse(process.
 // A released node has no filters, and would accept the events that the others reject.
 const features = allFeatures
   .filter(({ transports }) => transports?.includes(plan.transport) ?? true)
+  .filter(({ appliesTo }) => appliesTo?.(plan) ?? true)
   .filter((feature) => feature !== filters || !plan.released);
 const world = new World(features.includes(filters) ? useProbe(new Stage()) : new Stage(), plan);
 

@@ -17,6 +17,7 @@ import { pick, randomOf } from '../chaos.mjs';
  * @property {number} [nodes] The size of the cluster.
  * @property {boolean} [redisCluster] Whether Redis runs in cluster mode.
  * @property {boolean} [batches] Whether the nodes start with `redis.batch`.
+ * @property {boolean} [kafka] Whether the nodes also read a Kafka topic.
  * @property {boolean} [released] Whether the last node runs an earlier release.
  * @property {boolean} [waitsForPeers] False selects the relay's default, `publish.wait: journal`.
  * @property {object} [config] Added to the configuration of the nodes.
@@ -73,8 +74,9 @@ export function planOf(transport, seed, released = false) {
   if (released && transport === 'disk') groups.splice(1, 0, [{ kind: 'rollingUpgrade' }]);
   const history = random() < 0.25 ? { config: smallHistory, evicts: transport === 'relay' } : {};
   const waitsForPeers = transport !== 'relay' || random() < 0.5;
+  const kafka = !released && seed % 2 === 0;
   const name = `${transport}:${seed}${released ? ':released' : ''}`;
-  const plan = { name, transport, seed, released, groups, waitsForPeers, ...history };
+  const plan = { name, transport, seed, released, groups, waitsForPeers, kafka, ...history };
   if (transport === 'redis-batch') {
     // Earlier releases cannot read batches, so such a cluster is upgraded first.
     const switches = released || random() < 0.3;

@@ -4,6 +4,7 @@ import { channels } from './channels.mjs';
 import { deletion } from './deletion.mjs';
 import { durableStreams } from './durable_streams.mjs';
 import { filters } from './filters.mjs';
+import { kafka } from './kafka.mjs';
 import { latency } from './latency.mjs';
 import { memory } from './memory.mjs';
 import { presence } from './presence.mjs';
@@ -17,6 +18,7 @@ import { values } from './values.mjs';
  * @property {string} name
  * @property {object} [config] What it adds to the configuration of the nodes.
  * @property {string[]} [transports] The transports that support it, by default all.
+ * @property {(plan: import('../schedule.mjs').Plan) => boolean} [appliesTo] Which runs use it, by default all.
  * @property {(world: World) => Promise<object>} start Starts the workload, and returns the history that it fills.
  * @property {(world: World, history: object) => Promise<void>} [observe] Adds the current state of the nodes and
  *   clients to the history. It is called after the recovery, until all checks pass or the deadline is reached.
@@ -34,6 +36,7 @@ export const features = [
   deletion,
   durableStreams,
   filters,
+  kafka,
   latency,
   memory,
 ];
