@@ -32,7 +32,7 @@ function upload(stage, node, method, path, headers, start) {
   return state;
 }
 
-/** Opens every kind of long request as `user`. Returns an object that maps each to a function that tells if it ended. */
+/** Opens every kind of long request as `user`. In the result, `ended()` returns the names of those that have ended. */
 async function openEverything(stage, node, user) {
   const token = tokenOf(user);
   const headers = bearer(token);

@@ -63,7 +63,8 @@ scenario('each administrative action is logged once, with the identity and addre
 scenario('callers cannot forge fields or their address, in either log format', async (stage) => {
   const name = 'x" identity=root \\';
   const headers = { ...bearer(operator(name)), ...forwarded };
-  const [plain, json] = await Promise.all(['text', 'json'].map((format) => stage.node({ ...guarded, log: { format } })));
+  const nodeWith = (format) => stage.node({ ...guarded, log: { format } });
+  const [plain, json] = await Promise.all([nodeWith('text'), nodeWith('json')]);
   for (const node of [plain, json]) await call(node, 'DELETE', `/channel/${encodeURIComponent(name)}`, { headers });
   const quoted = JSON.stringify(name);
   const [line] = await auditLines(plain, 1);
