@@ -48,6 +48,8 @@ bool Eraser::eraseSome(std::uint64_t lost) {
   if (leaveSome(erasure.channel, deletion)) return true;
   if (erasure.found >= kLargeChannel) StatementRun(add_erased_, deletion, erasure.channel).finish();
   StatementRun(done_, erasure.channel).finish();
+  // The files are scrubbed now, and again when retention has removed the deletion, which contains the channel's name.
+  StatementRun(request_scrub_, deletion).finish();
   erasure_.reset();
   return true;
 }

@@ -80,6 +80,7 @@ class Eraser {
   Statement erased_{db_, "SELECT number - 1 FROM index_erased WHERE channel = ?"};
   Statement add_erased_{db_, "INSERT OR REPLACE INTO index_erased VALUES (?, ?)"};
   Statement done_{db_, "DELETE FROM deleted WHERE channel = ?"};
+  Statement request_scrub_{db_, "INSERT OR IGNORE INTO scrub VALUES (0), (?)"};
   Statement erase_{db_, "DELETE FROM event WHERE number = ? AND channel = ?"};
   Statement shared_{db_, "SELECT number FROM also WHERE channel = ? AND number < ? ORDER BY number LIMIT 16"};
   Statement leave_{db_, "DELETE FROM also WHERE channel = ? AND number = ?"};

@@ -21,6 +21,7 @@
 #include "transport/disk/idempotency_keys.h"
 #include "transport/disk/index_writer.h"
 #include "transport/disk/rescue.h"
+#include "transport/disk/scrub_schedule.h"
 #include "transport/disk/sqlite.h"
 
 namespace sse::disk {
@@ -66,15 +67,17 @@ std::string bootId() {
 
 /// Everything that needs the tables. It is destroyed before the connection.
 struct EventFile::Tables {
-  Tables(SQLite::Database& db, ChannelIndex& index, const Terms& terms, log_index::Range kept,
+  Tables(SQLite::Database& db, Scrubber& scrubber, ChannelIndex& index, const Terms& terms, log_index::Range kept,
          IndexWriter::HasRoom has_room)
       : eraser(db, index),
+        scrubs(db, scrubber),
         index_writer(db, index, terms.index_span, std::move(has_room)),
         keys(db, index.hasher(), terms.max_keys, kept),
         insert(db, "INSERT INTO event VALUES (?, ?, ?, CAST(? AS TEXT), ?, ?, ?, CAST(? AS TEXT))"),
         insert_also(db, "INSERT OR IGNORE INTO also VALUES (?, ?)") {}
 
   Eraser eraser;
+  ScrubSchedule scrubs;
   IndexWriter index_writer;
   IdempotencyKeys keys;
   Statement insert;
@@ -89,6 +92,7 @@ EventFile::~EventFile() {
     [[maybe_unused]] const auto ended = connection_->tryExec("UPDATE log SET running = '' WHERE running <> ''");
   }
   tables_.reset();
+  scrubber_.reset();
   connection_.reset();
   if (lock_ >= 0) ::close(lock_);
 }
@@ -132,7 +136,9 @@ void EventFile::makeUsable() {
 
 void EventFile::connect() {
   const int flags = SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE | SQLite::OPEN_NOMUTEX;
+  scrubber_.reset();
   connection_ = std::make_unique<SQLite::Database>(terms_.path, flags, kBusyTimeoutMs);
+  scrubber_ = std::make_unique<Scrubber>(*connection_);
   connection_->exec("PRAGMA cache_size = -16384; PRAGMA secure_delete = OFF");
   sqlite3_db_config(connection_->getHandle(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
 }
@@ -172,7 +178,7 @@ void EventFile::load() {
   index_ =
       std::make_shared<ChannelIndex>(log_index::Hasher(indexSeed(*connection_), terms_.hash_bits), terms_.index_span);
   const log_index::Range kept{lost_, last_};
-  tables_ = std::make_unique<Tables>(*connection_, *index_, terms_, kept, [this](std::size_t bytes) {
+  tables_ = std::make_unique<Tables>(*connection_, *scrubber_, *index_, terms_, kept, [this](std::size_t bytes) {
     volume_.refresh();
     return hasRoom(bytes, tables_->eraser.used());
   });
@@ -203,9 +209,7 @@ void EventFile::syncNext(bool sync) {
 
 /// Sets the size of the WAL at which a commit runs a checkpoint. The next transaction has to wait for that.
 void EventFile::checkpointAfter(std::uint64_t pages) {
-  pages = std::min(pages, volume_.walBytes() / kPageBytes);
-  if (std::exchange(wal_pages_, pages) == pages) return;
-  connection_->exec("PRAGMA wal_autocheckpoint = " + std::to_string(pages));
+  scrubber_->checkpointAfter(std::min(pages, volume_.walBytes() / kPageBytes));
 }
 
 /// An event with several channels has all of them in one text, which is no channel's name, and a row in `also` for
@@ -352,10 +356,11 @@ Result<bool> EventFile::runMaintenance() {
     syncNext(false);
     const bool more_to_index = tables_->index_writer.step();
     const bool more_keys = tables_->keys.maintain({lost_, last_}, nowUs());
+    const bool more_to_scrub = tables_->scrubs.step(lost_);
     // This comes last, because smaller appends may still succeed, and their blocks and keys must not pile up in memory.
     if (rejected_bytes_ != kNone) requireRoom(rejected_bytes_);
     rejected_bytes_ = kNone;
-    return *more_to_delete || more_to_index || more_keys;
+    return *more_to_delete || more_to_index || more_keys || more_to_scrub;
   });
 }
 
@@ -385,6 +390,7 @@ Status EventFile::takeStatus() {
   status.repairs = tables_->index_writer.takeRepairs();
   status.keys = tables_->keys.table().size();
   status.evicted_keys = tables_->keys.takeEvicted();
+  status.erasing = tables_->scrubs.isPending();
   status.migration_problem = std::exchange(migration_problem_, {});
   return status;
 }

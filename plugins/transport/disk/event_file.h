@@ -14,6 +14,7 @@
 #include "sse/loop.h"
 #include "sse/result.h"
 #include "transport/disk/channel_index.h"
+#include "transport/disk/scrubber.h"
 #include "transport/disk/volume.h"
 
 namespace sse::disk {
@@ -47,6 +48,7 @@ struct Status {
   std::vector<log_index::Range> repairs;  ///< parts of the index that were missing or damaged
   std::size_t keys = 0;
   std::size_t evicted_keys = 0;
+  bool erasing = false;           ///< the files may still contain events of a deleted channel
   std::string migration_problem;  ///< why the key index of an older version was kept, or empty
 };
 
@@ -64,9 +66,9 @@ class EventFile {
 
   /// Stores all of `events` or none, and assigns their numbers.
   Result<std::vector<Stored>> append(std::span<const EventView> events);
-  /// Syncs what was stored, deletes expired and surplus events and those of deleted channels, and stores index blocks.
-  /// Call it once a second, and again soon if it returns true: it works for only a few milliseconds at a time. After a
-  /// failed append, it fails for as long as that append would.
+  /// Syncs what was stored, deletes expired and surplus events and those of deleted channels, scrubs the files, and
+  /// stores index blocks. Call it once a second, and again soon if it returns true: it works for only a few
+  /// milliseconds at a time. After a failed append, it fails for as long as that append would.
   Result<bool> runMaintenance();
   /// Does not block.
   [[nodiscard]] Status takeStatus();
@@ -111,6 +113,7 @@ class EventFile {
   Volume volume_;
   int lock_ = -1;
   std::unique_ptr<SQLite::Database> connection_;
+  std::unique_ptr<Scrubber> scrubber_;
   std::shared_ptr<ChannelIndex> index_;
   std::unique_ptr<Tables> tables_;
   Tag tag_{};
@@ -118,7 +121,6 @@ class EventFile {
   std::uint64_t lost_ = 0;
   bool syncs_ = true;                   ///< the last argument of syncNext
   bool unsynced_ = false;               ///< events were committed without a sync
-  std::uint64_t wal_pages_ = 0;         ///< the last setting of checkpointAfter
   std::uint64_t idle_wal_ = 0;          ///< bytes of the WAL that the next transaction can reuse
   std::uint64_t headroom_ = 0;          ///< bytes that can be written before the limits must be checked again
   std::size_t rejected_bytes_ = kNone;  ///< size of the smallest append that has failed

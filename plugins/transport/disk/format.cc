@@ -27,6 +27,7 @@ constexpr const char* kTables = R"(
   CREATE TABLE IF NOT EXISTS index_block (upto INTEGER NOT NULL, part INTEGER NOT NULL, bytes BLOB NOT NULL,
                                           PRIMARY KEY (upto, part));
   CREATE TABLE IF NOT EXISTS index_erased (number INTEGER PRIMARY KEY, channel TEXT NOT NULL UNIQUE);
+  CREATE TABLE IF NOT EXISTS scrub (lost INTEGER PRIMARY KEY);
   CREATE INDEX IF NOT EXISTS also_number ON also (number);
   CREATE TRIGGER IF NOT EXISTS erase_deleted AFTER UPDATE OF running ON log WHEN EXISTS (SELECT 1 FROM deleted) BEGIN
     DELETE FROM event WHERE number IN (SELECT event.number FROM deleted CROSS JOIN event

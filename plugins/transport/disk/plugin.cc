@@ -182,7 +182,7 @@ class Disk final : public Transport {
   void opened(const Connections& connections) {
     const auto& [file, reader, loader] = connections;
     setFile(file, reader);
-    reporter_->report(file->takeStatus());
+    reporter_->report(file->takeStatus(), values_->needsScrub());
     file->keeps_old = copy_lags_;
     if (delivered_.origin != file->tag()) {
       const auto oldest = file->last() > kNewest ? file->last() - kNewest : 0;
@@ -378,7 +378,19 @@ class Disk final : public Transport {
         reportFailure({Code::Timeout, terms_.path + ": the disk has not responded for 10 s"});
       maintenance_due_ = true;
       work();
+      scrubValues();
     });
+  }
+
+  /// After a failure, the next second brings another attempt.
+  void scrubValues() {
+    if (scrubbing_values_ || !current_ || !values_->needsScrub()) return;
+    scrubbing_values_ = true;
+    onWorker([file = values_] { return file->scrub(); },
+             [this](const Result<bool>& more) {
+               scrubbing_values_ = false;
+               if (more && *more) scrubValues();
+             });
   }
 
   void runMaintenance() {
@@ -386,7 +398,7 @@ class Disk final : public Transport {
     onWorker([file = writer_] { return file->runMaintenance(); },
              [this](const Result<bool>& more) {
                writing_ = false;
-               if (writer_) reporter_->report(writer_->takeStatus());
+               if (writer_) reporter_->report(writer_->takeStatus(), values_->needsScrub());
                maintenance_due_ = more && *more;
                if (!more && needsReopen(more.error())) return fail(more.error());
                more ? reportRecovery() : reportFailure(more.error());
@@ -421,6 +433,7 @@ class Disk final : public Transport {
   bool wrote_ = false;       ///< the writer's last call was a write, not maintenance
   bool maintenance_due_ = false;
   bool reading_ = false;
+  bool scrubbing_values_ = false;
   bool current_ = false;  ///< everything in the file is in the journal, and the file accepts events
   bool started_ = false;  ///< `current_` has been true at least once
   std::string problem_;   ///< why events cannot be stored, or empty

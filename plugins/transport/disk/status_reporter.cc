@@ -14,9 +14,12 @@ StatusReporter::StatusReporter(Host& host)
                                       "Missing or damaged index blocks that were found and are rebuilt from the log.")),
       keys_(host.metrics().gauge("sse_disk_keys", "Idempotency keys that the disk transport holds in memory.")),
       evicted_keys_(host.metrics().counter("sse_disk_keys_evicted_total",
-                                           "Idempotency keys that were forgotten early because of disk.max_keys.")) {}
+                                           "Idempotency keys that were forgotten early because of disk.max_keys.")),
+      erasing_(host.metrics().gauge("sse_disk_erasure_pending",
+                                    "1 while the files may still contain deleted channels or removed values.")) {}
 
-void StatusReporter::report(const Status& status) {
+void StatusReporter::report(const Status& status, bool scrubs_values) {
+  erasing_.set(status.erasing || scrubs_values ? 1 : 0);
   index_bytes_.set(static_cast<std::int64_t>(status.index_bytes));
   index_blocks_.set(static_cast<std::int64_t>(status.index_blocks));
   repairs_.add(status.repairs.size());

@@ -12,7 +12,7 @@ class StatusReporter {
  public:
   explicit StatusReporter(Host& host);
 
-  void report(const Status& status);
+  void report(const Status& status, bool scrubs_values);
 
  private:
   Host& host_;
@@ -21,6 +21,7 @@ class StatusReporter {
   Counter& repairs_;
   Gauge& keys_;
   Counter& evicted_keys_;
+  Gauge& erasing_;
   Clock::time_point next_eviction_warning_;
 };
 

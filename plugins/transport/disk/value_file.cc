@@ -21,26 +21,56 @@ bool hasMoved(const SQLite::Database& database) {
 
 }  // namespace
 
-void ValueFile::open() {
+void ValueFile::close() {
+  needs_scrub_ = false;
+  scrubber_.reset();
   database_.reset();
+}
+
+void ValueFile::open() {
+  close();
   database_ = std::make_unique<SQLite::Database>(path_, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE, kBusyTimeoutMs);
   database_->exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = 4194304");
   database_->exec("CREATE TABLE IF NOT EXISTS value (channel TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID");
+  scrubber_ = std::make_unique<Scrubber>(*database_);
+  // The last process may have been killed before its pass. The file is small enough to scrub at every start.
+  needs_new_pass_ = true;
 }
+
+/// Called only when all rows were read or saved, because a damaged file must stay unchanged.
+void ValueFile::updateNeedsScrub() { needs_scrub_ = needs_new_pass_ || scrubber_->isRunning(); }
 
 /// A damaged file stays as it is: unlike events, values cannot be told as a gap.
 template <typename Work>
-Result<CopyAnswered> ValueFile::attempt(Work work) {
-  const std::unique_lock lock(mutex_, std::try_to_lock);
-  if (!lock) return Error{Code::Timeout, path_ + ": the disk is not responding"};
+auto ValueFile::attempt(Work work) -> Result<decltype(work())> {
+  const std::scoped_lock lock(mutex_);
   auto outcome = guarded(path_, [&] {
     if (!database_ || hasMoved(*database_)) open();
     return work();
   });
   if (outcome) return outcome;
-  database_.reset();
+  close();
   const bool is_damaged = outcome.error().code == Code::Conflict;
   return Error{Code::System, outcome.error().text + (is_damaged ? "; restore it from a backup, or delete it" : "")};
+}
+
+template <typename Work>
+Result<CopyAnswered> ValueFile::serve(Work work) {
+  const std::unique_lock lock(request_mutex_, std::try_to_lock);
+  if (!lock) return Error{Code::Timeout, path_ + ": the disk is not responding"};
+  return attempt(work);
+}
+
+Result<bool> ValueFile::scrub() {
+  return attempt([&] {
+    if (needs_new_pass_ && scrubber_->mayBegin()) {
+      scrubber_->begin();
+      needs_new_pass_ = false;
+    }
+    const bool more = scrubber_->isRunning() && scrubber_->step() == Scrubber::Progress::More;
+    updateNeedsScrub();
+    return more;
+  });
 }
 
 std::string ValueFile::state() {
@@ -50,7 +80,7 @@ std::string ValueFile::state() {
 }
 
 Result<CopyAnswered> ValueFile::answer(const CopyWanted& wanted) {
-  return attempt([&] {
+  return serve([&] {
     CopyAnswered answer{wanted.ticket};
     if (!wanted.rows_from) {
       answer.state = state();
@@ -64,21 +94,27 @@ Result<CopyAnswered> ValueFile::answer(const CopyWanted& wanted) {
       bytes += answer.rows.back().bytes.size();
     }
     if (!answer.rows.empty()) answer.next = answer.rows.back().channel;
+    if (answer.rows.empty()) updateNeedsScrub();
     return answer;
   });
 }
 
 Result<CopyAnswered> ValueFile::answer(const CopyOffered& offered) {
-  return attempt([&]() -> CopyAnswered {
+  return serve([&]() -> CopyAnswered {
     SQLite::Transaction whole(*database_, SQLite::TransactionBehavior::IMMEDIATE);
     if (state() != offered.version) return {offered.ticket, Error{Code::Conflict, "the file was replaced"}};
     SQLite::Statement put(*database_, "INSERT OR REPLACE INTO value VALUES (?, ?)");
     SQLite::Statement erase(*database_, "DELETE FROM value WHERE channel = ?");
     for (const auto& [channel, bytes] : offered.rows) {
-      bytes.empty() ? StatementRun(erase, channel).finish() : StatementRun(put, channel, Blob{bytes}).finish();
+      if (!bytes.empty()) {
+        StatementRun(put, channel, Blob{bytes}).finish();
+      } else if (StatementRun(erase, channel).finish() > 0) {
+        needs_new_pass_ = true;
+      }
     }
     StatementRun(put, kOfState, Blob{offered.state}).finish();
     whole.commit();
+    updateNeedsScrub();
     return {offered.ticket};
   });
 }

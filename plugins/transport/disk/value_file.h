@@ -1,12 +1,14 @@
 #pragma once
 
 #include <SQLiteCpp/Database.h>
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <utility>
 
 #include "sse/values.h"
+#include "transport/disk/scrubber.h"
 
 namespace sse::disk {
 
@@ -20,15 +22,29 @@ class ValueFile {
   Result<CopyAnswered> answer(const CopyWanted& wanted);
   Result<CopyAnswered> answer(const CopyOffered& offered);
 
+  /// Whether the files may still contain a value that was removed. Does not block. [any]
+  [[nodiscard]] bool needsScrub() const { return needs_scrub_; }
+  /// Works for a few milliseconds on removing such values from the files. Returns true if it should be called again
+  /// soon.
+  Result<bool> scrub();
+
  private:
   template <typename Work>
-  Result<CopyAnswered> attempt(Work work);
+  Result<CopyAnswered> serve(Work work);
+  template <typename Work>
+  auto attempt(Work work) -> Result<decltype(work())>;
   void open();
+  void close();
+  void updateNeedsScrub();
   [[nodiscard]] std::string state();
 
   const std::string path_;
-  std::mutex mutex_;  ///< the node asks again if the disk has not answered in time
+  std::mutex request_mutex_;  ///< held during a request; the node retries one that takes too long
+  std::mutex mutex_;          ///< protects the following fields
   std::unique_ptr<SQLite::Database> database_;
+  std::unique_ptr<Scrubber> scrubber_;
+  bool needs_new_pass_ = false;  ///< a value may have been removed since the last pass began
+  std::atomic<bool> needs_scrub_ = false;
 };
 
 }  // namespace sse::disk

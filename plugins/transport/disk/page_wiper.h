@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+struct sqlite3;
+struct sqlite3_file;
+
+namespace sse::disk {
+
+/// Overwrites with zeros the bytes of a database file that SQLite no longer uses: free pages, and the unused parts of
+/// other pages (https://sqlite.org/fileformat2.html). It bypasses the WAL, so it needs no disk space. It never changes
+/// a byte that is in use, so readers are not affected, and an interrupted write does no harm.
+///
+/// For as long as it exists, the WAL must be fully checkpointed and the connection must hold the write lock. Used by a
+/// Scrubber for one step. Throws as described at `Failure`.
+class PageWiper {
+ public:
+  explicit PageWiper(sqlite3* database);
+
+  /// Pages are numbered from 1.
+  [[nodiscard]] std::uint32_t pageCount() const { return page_count_; }
+  [[nodiscard]] std::size_t pageSize() const { return page_size_; }
+  [[nodiscard]] bool isFree(std::uint32_t number) const { return number < free_.size() && free_[number]; }
+  [[nodiscard]] std::size_t pagesWritten() const { return written_; }
+
+  /// An overflow page is not wiped by its own number, but together with the page that refers to it.
+  void wipe(std::uint32_t number);
+  /// Makes the writes durable.
+  void sync();
+
+ private:
+  void readFreeList(std::uint32_t trunk, std::uint32_t expected);
+  [[nodiscard]] bool isPointerMap(std::uint32_t number) const;
+  [[nodiscard]] bool isTreePage(std::uint32_t number, std::size_t type) const;
+  void wipeTreePage(std::uint32_t number, std::string page);
+  void wipeOverflowTail(const std::string& page, std::size_t type, std::size_t cell);
+  [[nodiscard]] std::string read(std::uint32_t number, std::size_t bytes) const;
+  void writeIfChanged(std::uint32_t number, const std::string& page, bool changed);
+
+  sqlite3_file* file_ = nullptr;  ///< SQLite's own, because closing another descriptor would release its locks
+  std::size_t page_size_ = 0;
+  std::size_t usable_ = 0;  ///< bytes of a page without its reserved end
+  std::uint32_t page_count_ = 0;
+  bool has_pointer_maps_ = false;
+  std::vector<bool> free_;                       ///< by page number
+  std::map<std::uint32_t, std::size_t> trunks_;  ///< the free pages that hold the list, with the bytes that it uses
+  std::size_t written_ = 0;
+};
+
+/// The big-endian number in `size` bytes at `offset`. Bytes beyond the end count as zero. [any]
+std::uint32_t bigEndianAt(const std::string& bytes, std::size_t offset, std::size_t size);
+
+}  // namespace sse::disk

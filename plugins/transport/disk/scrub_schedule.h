@@ -1,0 +1,33 @@
+#pragma once
+
+#include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/Statement.h>
+#include <cstdint>
+
+#include "transport/disk/scrubber.h"
+
+namespace sse::disk {
+
+/// Runs the Scrubber on the event database when the table `scrub` requests it, which the Eraser fills. A request stays
+/// in the table until a whole pass has finished, so it survives a crash. Owned by an EventFile. No transaction may be
+/// open. Throws as described at `Failure`.
+class ScrubSchedule {
+ public:
+  ScrubSchedule(SQLite::Database& database, Scrubber& scrubber) : db_(database), scrubber_(scrubber) {}
+
+  /// Begins or continues a pass if one is due. The log has no events up to `lost`. Returns true if it should be called
+  /// again soon.
+  bool step(std::uint64_t lost);
+  /// Whether, at the last step, the files may still have contained events of a deleted channel.
+  [[nodiscard]] bool isPending() const { return pending_; }
+
+ private:
+  SQLite::Database& db_;
+  Scrubber& scrubber_;
+  SQLite::Statement erasing_{db_, "SELECT 1 FROM deleted LIMIT 1"};
+  SQLite::Statement due_{db_, "SELECT 1 FROM scrub WHERE lost <= ? LIMIT 1"};
+  SQLite::Statement take_{db_, "DELETE FROM scrub WHERE lost <= ?"};
+  bool pending_ = true;
+};
+
+}  // namespace sse::disk
