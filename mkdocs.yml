@@ -68,6 +68,7 @@ nav:
       - Django notifications and live table: django.md
       - User notifications: signed-in-user.md
       - Browser client: pages.md
+      - Publishing from browsers: publish-from-browsers.md
       - htmx, Datastar and Turbo: server-rendered.md
       - LLM streaming: streams.md
       - PostgreSQL events: postgres.md
@@ -121,6 +122,7 @@ nav:
           - discovery/dns: plugins/discovery/dns/README.md
           - discovery/gossip: plugins/discovery/gossip/README.md
           - discovery/hosts: plugins/discovery/hosts/README.md
+          - filter/schema: plugins/filter/schema/README.md
           - input/kafka: plugins/input/kafka/README.md
           - input/postgres: plugins/input/postgres/README.md
           - protocol/durable: plugins/protocol/durable/README.md

@@ -26,8 +26,23 @@ function(add_debian_package root pattern)
   string(REGEX MATCH "^[^:, ]+(:[a-z0-9]+)?" owner "${owner}")
   output_of(fields ${query} --show [[--showformat=${Package} ${Version} ${Architecture} ${source:Package}]] ${owner})
   separate_arguments(fields)
-  list(POP_FRONT fields name version processor source)
-  file(COPY_FILE ${root}/usr/share/doc/${name}/copyright ${documents}/licences/${name})
+  list(GET fields 0 name)
+  add_debian_component(${root}/usr/share/doc/${name} ${fields})
+endfunction()
+
+# add_header_package(<folder of its documents>): a package that is installed, or that scripts/tools/unpack-headers has
+# unpacked.
+function(add_header_package folder)
+  if(NOT EXISTS ${folder}/control)
+    add_debian_package("" ${folder}/copyright)
+    return()
+  endif()
+  file(STRINGS ${folder}/control fields)
+  add_debian_component(${folder} ${fields})
+endfunction()
+
+function(add_debian_component folder name version processor source)
+  file(COPY_FILE ${folder}/copyright ${documents}/licences/${name})
   cmake_host_system_information(RESULT system QUERY DISTRIB_ID)
   cmake_host_system_information(RESULT release QUERY DISTRIB_VERSION_ID)
   add_component(${name} ${version}
@@ -105,6 +120,7 @@ add_archives()
 # Libraries that are only headers leave no trace in the linker's map.
 add_debian_package("${sysroot}" */boost/version.hpp)
 add_debian_package("${sysroot}" */nlohmann/json.hpp)
+add_header_package(${valijson_documents})
 if(cxx_runtime)
   add_conda_packages()
 endif()

@@ -105,7 +105,8 @@ imageTest('the commands of the operations guide back up a container and restore 
 
 imageTest('every plugin and every ready-made configuration is there', async () => {
   const plugins = told('run', '--rm', ...confined, image, 'plugins');
-  for (const name of ['gossip', 'dns', 'hosts', 'relay', 'open']) assert.match(plugins, new RegExp(`\\b${name}\\b`));
+  for (const name of ['gossip', 'dns', 'hosts', 'relay', 'open', 'schema'])
+    assert.match(plugins, new RegExp(`\\b${name}\\b`));
   const file = '/usr/local/share/sse-cluster/config/single.json';
   const checked = podman('run', '--rm', ...confined, image, 'check', '--config', file);
   assert.equal(checked.status, 0, checked.output);

@@ -26,7 +26,7 @@ export const postgres = () => released(/^sse-cluster-postgres_.*\.deb$/);
 export const tarball = () => released(new RegExp(`-${machine()}\\.tar\\.gz$`));
 
 /** The names of the plugins whose sources are in this tree: what a release holds. */
-export const plugins = ['auth', 'discovery', 'protocol', 'transport']
+export const plugins = ['auth', 'discovery', 'filter', 'protocol', 'transport']
   .flatMap((kind) => readdirSync(join(top, 'plugins', kind), { withFileTypes: true }))
   .filter((entry) => entry.isDirectory())
   .map((entry) => entry.name)

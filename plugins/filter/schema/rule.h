@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "filter/schema/stamp.h"
+#include "filter/schema/validator.h"
+#include "sse/channel_pattern.h"
+#include "sse/filter.h"
+
+namespace sse::schema {
+
+/// One entry of the rules file, which README.md describes. It has a validator, a stamp or both. Immutable once it has
+/// been parsed. [any]
+struct Rule {
+  std::vector<std::string> channels;
+  std::vector<ChannelPattern> patterns;
+  std::vector<std::string> events = {"message"};  ///< allowed event names; "*" allows all
+  std::vector<std::string> trusted_users;         ///< none is empty
+  std::vector<std::string> trusted_inputs;        ///< none is empty
+  std::size_t max_bytes = 16UL * 1024;            ///< of the data, as published
+  bool allow_id = false;
+  bool allow_removal = false;
+  std::optional<Stamp> stamp;
+  std::optional<Validator> validator;
+
+  /// Whether the event can reach one of the rule's channels, and its publisher is not trusted.
+  [[nodiscard]] bool covers(const FilterEvent& event) const;
+  /// Checks everything that does not require parsing the data. The error is meant for the publisher.
+  [[nodiscard]] Result<void> admits(const FilterEvent& event) const;
+};
+
+}  // namespace sse::schema

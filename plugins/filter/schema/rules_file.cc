@@ -1,0 +1,129 @@
+#include "filter/schema/rules_file.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "filter/schema/schema_compiler.h"
+#include "filter/schema/strict_json.h"
+#include "sse/file.h"
+
+namespace sse::schema {
+namespace {
+
+constexpr std::size_t kMaxFileDepth = 128;
+constexpr std::size_t kLargestMaxBytes = 1UL << 20;
+
+// The errors of these functions are relative to `value`, as those of parseStrictly are.
+
+bool isNonEmptyString(const Json& value) { return value.is_string() && !value.get_ref<const std::string&>().empty(); }
+
+Result<void> readNames(const Json& value, std::vector<std::string>& names) {
+  if (!value.is_array() || !std::all_of(value.begin(), value.end(), isNonEmptyString))
+    return unexpectedValue("an array of non-empty strings", value);
+  names = value.get<std::vector<std::string>>();
+  return {};
+}
+
+Result<void> readFlag(const Json& value, bool& flag) {
+  if (!value.is_boolean()) return unexpectedValue("true or false", value);
+  flag = value.get<bool>();
+  return {};
+}
+
+Result<void> readChannels(const Json& value, Rule& rule) {
+  std::vector<std::string> names;
+  if (auto listed = readNames(value, names); !listed) return listed;
+  for (auto& name : names) {
+    // Permissions have this placeholder. Here it would match no channel, and leave all of them unguarded.
+    if (name.find("{sub}") != std::string::npos) return invalid(": {sub} cannot be used here; write * in its place");
+    if (name.find('*') == std::string::npos) {
+      rule.channels.push_back(std::move(name));
+      continue;
+    }
+    auto pattern = ChannelPattern::wildcard(name);
+    if (!pattern) return invalid(": " + pattern.error().text);
+    rule.patterns.push_back(std::move(*pattern));
+  }
+  return {};
+}
+
+Result<void> readSchema(const Json& value, Rule& rule) {
+  auto compiled = compileSchema(value);
+  if (!compiled) return compiled.error();
+  auto validator = Validator::create(std::move(*compiled));
+  if (!validator) return validator.error();
+  rule.validator = std::move(*validator);
+  return {};
+}
+
+Result<void> readStamp(const Json& value, Rule& rule) {
+  if (!isNonEmptyString(value)) return unexpectedValue("the name of a field", value);
+  const auto& field = value.get_ref<const std::string&>();
+  // Someone who writes a path expects a nested field to be protected, and it would not be.
+  if (field.find_first_of("./") != std::string::npos)
+    return unexpectedValue("the name of a top-level field, without . or /", value);
+  rule.stamp.emplace(field);
+  return {};
+}
+
+Result<void> readRuleField(const std::string& key, const Json& value, Rule& rule) {
+  if (key == "channels") return readChannels(value, rule);
+  if (key == "schema") return readSchema(value, rule);
+  if (key == "stamp") return readStamp(value, rule);
+  if (key == "events") return readNames(value, rule.events);
+  if (key == "trusted_users") return readNames(value, rule.trusted_users);
+  if (key == "trusted_inputs") return readNames(value, rule.trusted_inputs);
+  if (key == "allow_id") return readFlag(value, rule.allow_id);
+  if (key == "allow_removal") return readFlag(value, rule.allow_removal);
+  if (key == "max_bytes") {
+    if (!value.is_number_unsigned() || value == 0 || value > kLargestMaxBytes)
+      return unexpectedValue("a whole number from 1 to " + std::to_string(kLargestMaxBytes), value);
+    rule.max_bytes = value.get<std::size_t>();
+    return {};
+  }
+  return invalid(
+      ": unknown field; expected channels, schema, stamp, events, max_bytes, allow_id, allow_removal, "
+      "trusted_users or trusted_inputs");
+}
+
+/// Detects the common case of a schema that would reject every stamped event.
+bool forbidsField(const Json& schema, const std::string& field) {
+  if (!schema.is_object() || schema.value("additionalProperties", Json()) != false) return false;
+  return !schema.value("properties", Json::object()).contains(field);
+}
+
+Result<Rule> readRule(const Json& entry) {
+  if (!entry.is_object()) return unexpectedValue("an object", entry);
+  Rule rule;
+  for (const auto& [key, value] : entry.items()) {
+    if (const auto field = readRuleField(key, value, rule); !field)
+      return invalid(pointerSegment(key) + field.error().text);
+  }
+  if (rule.channels.empty() && rule.patterns.empty())
+    return invalid(R"(/channels: expected at least one channel or pattern, such as "chat/*")");
+  if (!rule.stamp && !rule.validator) return invalid(": expected schema, stamp or both, got neither");
+  if (rule.stamp && rule.validator && forbidsField(entry["schema"], entry["stamp"].get<std::string>())) {
+    return invalid("/schema: the schema validates the stamped data, so add " + entry["stamp"].dump() +
+                   " to its properties");
+  }
+  return rule;
+}
+
+}  // namespace
+
+Result<std::vector<Rule>> parseRules(std::string_view text) {
+  const auto file = parseStrictly(withoutHashLines(text), {.max_depth = kMaxFileDepth, .comments = true});
+  if (!file) return invalid(file.error().text.substr(file.error().text.starts_with(": ") ? 2 : 0));
+  if (!file->is_object() || file->size() != 1 || !file->contains("rules") || !file->at("rules").is_array())
+    return invalid(R"(expected {"rules": [{"channels": ["chat/*"], "schema": {...}, "stamp": "user"}, ...]})");
+  std::vector<Rule> rules;
+  for (const auto& entry : file->at("rules")) {
+    auto rule = readRule(entry);
+    if (!rule) return invalid("/rules/" + std::to_string(rules.size()) + rule.error().text);
+    rules.push_back(std::move(*rule));
+  }
+  return rules;
+}
+
+}  // namespace sse::schema
