@@ -1,5 +1,7 @@
 #include "bench/crowd.h"
 
+#include <utility>
+
 #include "bench/sockets.h"
 
 namespace sse::bench {
@@ -12,7 +14,11 @@ constexpr size_t kEventSize = 64;
 
 Crowd::Crowd(Poller& poller, const Server& server, size_t publishers, size_t channels, const Tls* tls,
              std::string_view headers)
-    : poller_(poller), requests_(server.kind(), kEventSize, headers), next_(channels, 0), cursor_(publishers) {
+    : Crowd(poller, server, publishers, channels, PublishRequests(server.kind(), kEventSize, headers), tls) {}
+
+Crowd::Crowd(Poller& poller, const Server& server, size_t publishers, size_t channels, PublishRequests requests,
+             const Tls* tls)
+    : poller_(poller), requests_(std::move(requests)), next_(channels, 0), cursor_(publishers) {
   for (size_t i = 0; i < publishers; ++i) {
     cursor_[i] = i;
     publishers_.push_back(std::make_unique<Publisher>(poller, server.port(), tls));

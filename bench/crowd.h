@@ -17,6 +17,9 @@ class Crowd {
   /// Every request has `headers`, whole lines, besides.
   Crowd(Poller& poller, const Server& server, size_t publishers, size_t channels, const Tls* tls = nullptr,
         std::string_view headers = {});
+  /// Sends `requests` instead of events of 64 B.
+  Crowd(Poller& poller, const Server& server, size_t publishers, size_t channels, PublishRequests requests,
+        const Tls* tls = nullptr);
 
   /// Keeps `window` requests of each publisher in flight for so long, then waits for the last answer.
   void run(size_t window, double seconds);

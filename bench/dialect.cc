@@ -92,6 +92,19 @@ PublishRequests::PublishRequests(ServerKind kind, size_t size, std::string_view 
     body = "{\"data\":" + body + "}";
     digits_from_end_ += 1;
   }
+  setBody(body, headers);
+}
+
+PublishRequests PublishRequests::ofObject(std::string_view object, std::string_view headers) {
+  constexpr std::string_view kEnd = R"("}})";
+  PublishRequests requests(ServerKind::Ours, 0);
+  std::string body = R"({"data":)" + std::string(object.substr(0, object.rfind('"'))) + kMarker;
+  requests.setBody(body.append(kMarkerDigits, '0').append(kEnd), headers);
+  requests.digits_from_end_ = kMarkerDigits + kEnd.size();
+  return requests;
+}
+
+void PublishRequests::setBody(const std::string& body, std::string_view headers) {
   rest_ = " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: " +
           std::to_string(body.size()) + "\r\n" + std::string(headers) + "\r\n" + body;
 }

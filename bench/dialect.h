@@ -38,11 +38,15 @@ class PublishRequests {
  public:
   /// `headers`: whole lines to add, each with its end.
   PublishRequests(ServerKind kind, size_t size, std::string_view headers = {});
+  /// Requests to a node of ours whose data is `object`, which must end with a string member. The marker and the
+  /// sequence number are appended to that string.
+  static PublishRequests ofObject(std::string_view object, std::string_view headers);
 
   /// Appends one whole request to `out`.
   void append(std::string& out, size_t channel, uint64_t sequence) const;
 
  private:
+  void setBody(const std::string& body, std::string_view headers);
   void fillBody(ServerKind kind, size_t size);
 
   std::string head_ = "POST /publish/";  // everything before the channel

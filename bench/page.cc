@@ -86,6 +86,8 @@ const std::vector<Table> kTables{
       {{"gzip", "cpu_ratio"}, "gzip: CPU per delivery (ratio)"},
       {{"gzip", "wire_ratio"}, "gzip: compression factor on the wire"},
       {{"publish-jwt", "cpu_ratio"}, "Cached JWT: CPU per publish (ratio)"},
+      {{"publish-schema", "base_cpu_us_per_publish"}, "Chat message without a filter: CPU per publish (µs)"},
+      {{"publish-schema", "cpu_us_per_publish"}, "Chat message, validated and stamped: CPU per publish (µs)"},
       {{"relay", "reader_cpu_us"}, "Relay: CPU per event on each receiving node (µs)"},
       {{"relay", "added_p50_us"}, "Relay: added delivery latency, p50 (µs)"}}},
 };

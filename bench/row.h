@@ -72,6 +72,7 @@ RowResults runPublishSingly(const Servers& servers, const Sizes& sizes);
 RowResults runPublishAlone(const Servers& servers, const Sizes& sizes);
 RowResult runPublishJwt(Server& server, const Sizes& sizes);
 RowResult runKafka(Server& server, const Sizes& sizes);
+RowResult runPublishSchema(Server& server, const Sizes& sizes);
 RowResult runPieces(Server& server, const Sizes& sizes);
 RowResult runAnswers(Server& server, const Sizes& sizes);
 RowResult runPatterns(Server& server, const Sizes& sizes);
