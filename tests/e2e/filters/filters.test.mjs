@@ -1,12 +1,13 @@
 // Filters in operation: retries, runs that continue, clusters, inputs, reloads and shutdown.
 import assert from 'node:assert/strict';
 import { assertProblem, call, json, ndjson, publish, text } from '../../harness/http.mjs';
+import { mockTopic } from '../../harness/kafka.mjs';
 import { connected } from '../../harness/mixed.mjs';
 import { OriginalNode } from '../../harness/original_node.mjs';
 import { Postgres, withReader } from '../../harness/postgres.mjs';
 import { described, useProbe } from '../../harness/probe_filter.mjs';
 import { reload } from '../../harness/reload.mjs';
-import { Put, assertRefused, clusters, key, put, readAll, relayNodes, shown } from '../../harness/runs.mjs';
+import { Put, assertRefused, clusters, has, key, put, readAll, relayNodes, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -28,10 +29,12 @@ for (const transport of ['relay', 'redis']) {
 
     // Offsets count the uploaded bytes. Stored lines are neither filtered nor published again.
     const headers = { ...ndjson, ...key() };
-    assert.equal((await put(a, '/publish/run?end=pause', 'stamp 1\nstamp 2\nsta', headers)).bytes, 16);
-    const rest = await put(b, '/publish/run?end=false', 'stamp 2\nstamp 3\n', { ...headers, 'upload-offset': '8' });
+    const path = '/publish/run?writer_timeout=1h';
+    assert.equal((await put(a, `${path}&end=pause`, 'stamp 1\nstamp 2\nsta', headers)).bytes, 16);
+    await has(b, 'run', 16);
+    const rest = await put(b, `${path}&end=false`, 'stamp 2\nstamp 3\n', { ...headers, 'upload-offset': '8' });
     assert.deepEqual([rest.status, rest.bytes, rest.events], [200, 24, 3]);
-    assert.equal((await put(a, '/publish/run?end=false', 'stamp 1\nstamp 2\nstamp 3\n', headers)).status, 200);
+    assert.equal((await put(a, `${path}&end=false`, 'stamp 1\nstamp 2\nstamp 3\n', headers)).status, 200);
     const end = () => publish(b, '/publish/run?end=true', { data: 'stamp 4' }, key('end'));
     assert.equal(await end(), await end());
     const run = withoutNumbers(shown(await readAll(stage, c, '/subscribe/run')));
@@ -59,7 +62,7 @@ for (const transport of ['relay', 'disk']) {
 }
 
 scenario('a line that does not pass fails alone, also in a batch of 10,000', async (stage) => {
-  const node = await useProbe(stage).node({ history: { max_events: 20000 } });
+  const node = await useProbe(stage).node({ history: { max_events: 20000, max_bytes: '64MiB' } });
   const reader = await stage.subscribe(node, '/subscribe/c');
   const words = Array.from({ length: 10000 }, (_, i) => ({ 1: 'forbidden', 2: 'explode', 3: 'stamp' })[i % 100] ?? 'a');
   const body = words.map((word) => `{"channel":"c","text":"${word}"}\n`).join('');
@@ -125,6 +128,17 @@ scenario('PostgreSQL rows are filtered: a rejection is final, and a failure is r
   assert.deepEqual(others, []);
   assert.deepEqual(JSON.parse(refused.reason), described({ channels: ['c'], data: 'forbidden', input: 'postgres' }));
 }, { seconds: 90 });
+
+scenario('Kafka records are filtered: a rejection is final, and a failure is retried in order', async (stage) => {
+  const topic = await mockTopic(useProbe(stage));
+  const node = await stage.node(topic.config({ channels: [{ match: 's/*', latest: true }], probe: { explosions: 1 } }));
+  const reader = await stage.subscribe(node, '/subscribe?match=s/*');
+  const records = ['stamp', 'forbidden', 'explode'].map((value) => ({ key: 'a', value }));
+  await topic.produce([...records, { key: 'forbidden' }, { key: 'a', value: 'last' }]);
+  await topic.commits(5);
+  assert.deepEqual(await reader.take(3), ['stamp @1', 'explode', 'last']);
+  assert.equal(await node.metric('sse_publish_filter_rejected_total'), 2, 'a record and a tombstone');
+}, { seconds: 120 });
 
 scenario('a reload changes the settings of a filter, but the list of filters needs a restart', async (stage) => {
   const node = await useProbe(stage).node();

@@ -92,15 +92,14 @@ const openRun = async (channel) =>
 const runEvent = () => ({ type: 'RunEvent' });
 const runText = () => ({ type: 'RunText', may_rewrite: false });
 
-function runs(query) {
+function runs(end) {
+  const pathOf = (channel) => `/publish/${channel}?end=${end}&writer_timeout=1h`;
   const upload = (bodyOf, headers, seen) =>
-    filtersData((channel, data) => send('PUT', `/publish/${channel}${query}`, bodyOf(data), { ...headers, ...key() }), {
-      seen,
-    });
+    filtersData((channel, data) => send('PUT', pathOf(channel), bodyOf(data), { ...headers, ...key() }), { seen });
   return {
-    [`NDJSON${query}`]: upload((data) => `${data}\n`, ndjson, runEvent),
-    [`SSE${query}`]: upload((data) => `event: e\ndata: ${data}\n\n`, blocks, () => ({ ...runEvent(), event: 'e' })),
-    [`text${query}`]: upload((data) => data, text, runText),
+    [`NDJSON, end=${end}`]: upload((data) => `${data}\n`, ndjson, runEvent),
+    [`SSE, end=${end}`]: upload((data) => `event: e\ndata: ${data}\n\n`, blocks, () => ({ ...runEvent(), event: 'e' })),
+    [`text, end=${end}`]: upload((data) => data, text, runText),
   };
 }
 
@@ -202,7 +201,7 @@ const routes = {
     ),
     'a removal': filtersRemoval((channel) => postJson('/publish', { channel, ...removal({ channel }) })),
   },
-  'PUT /publish/{channel}*': { ...runs(''), ...runs('?end=false'), ...runs('?end=pause') },
+  'PUT /publish/{channel}*': { ...runs('true'), ...runs('false'), ...runs('pause') },
   'DELETE /publish/{channel}*': { 'a removal': filtersRemoval((channel) => send('DELETE', `/publish/${channel}`)) },
   'HEAD /publish/{channel}*': publishesNothing,
   'POST /subscribe/{channel}*': publishesNothing,
