@@ -97,6 +97,7 @@ TEST_CASE("what becomes of an event, by its source, the node's state and the tra
       {Source::Post, "!!PL", "----", 1},    {Source::Deletion, "!!PL", "----", 0},  {Source::Writer, "!!!L", "----", 0},
       {Source::BodyEnd, "!!PL", "----", 0}, {Source::BodyClose, "!PPL", "----", 0}, {Source::Edit, "!!!L", "----", 0},
       {Source::Input, "PPPL", "----", 1},   {Source::Presence, "!!!L", "!!!L", 0},  {Source::Lost, "!!!L", "----", 0},
+      {Source::Import, "PPPL", "PPPL", 0},
   };
   static_assert(std::size(rows) == publish::kPolicies.size());
   using enum NodeState;
@@ -106,7 +107,7 @@ TEST_CASE("what becomes of an event, by its source, the node's state and the tra
       std::string fates;
       for (const auto way : {Way::Alone, Way::Peers, Way::PeersAndWait, Way::Log}) {
         Gate gate(way);
-        if (row.source == Source::Input) gate.shared.peers.follow(gate.bus, true);
+        if (row.source == Source::Input || row.source == Source::Import) gate.shared.peers.follow(gate.bus, true);
         gate.state = state;
         fates += gate.fateOf(row.source);
         CHECK(gate.counters.published.value() == (serves ? row.published : 0));
