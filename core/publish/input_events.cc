@@ -13,6 +13,7 @@ namespace {
 /// With the time that an event may wait for the log, this is well within the life of a key.
 constexpr Duration kCurrentFor{5'000};
 constexpr Duration kAfterPause{1'000};
+constexpr Duration kStaleAfter{3'000};
 
 }  // namespace
 
@@ -49,6 +50,11 @@ void InputEvents::publish(std::string_view owner, const Publication& event, std:
   if (!entry) return control.post([done = std::move(done), why = entry.error()] { done(why); });
   if (submissions_.empty()) control.post([this] { flush(); });
   submissions_.push_back({std::move(entry).value()});
+  // During a pause of the process, another node can take over the input and publish newer values. Events that are not
+  // values expire too, so that they overtake none.
+  if (parts_.appender.shared().journal.values() != nullptr) {
+    submissions_.back().expiry.stale_at = control.now() + kStaleAfter;
+  }
   answers_.push_back(std::move(done));
 }
 
@@ -69,9 +75,11 @@ void InputEvents::append() {
   const auto now = parts_.appender.loop().now();
   current_until_ = now + kCurrentFor;
   auto all = std::exchange(submissions_, {});
-  const auto all_answers = std::exchange(answers_, {});
+  auto all_answers = std::exchange(answers_, {});
   Submissions fresh;
   std::vector<Host::Published> answers;
+  fresh.reserve(all.size());
+  answers.reserve(all.size());
   for (std::size_t i = 0; i < all.size(); ++i) {
     const auto key = all[i].entry->idempotency();
     if (const auto known = has_log && !key.empty() ? history.findKey(key, base::microseconds(now)) : std::nullopt) {
@@ -79,7 +87,7 @@ void InputEvents::append() {
       continue;
     }
     fresh.push_back(std::move(all[i]));
-    answers.push_back(all_answers[i]);
+    answers.push_back(std::move(all_answers[i]));
   }
   auto answer = [this, answers = std::move(answers)](std::size_t index, const channel::Submission& outcome) {
     if (outcome.accepted()) return answers[index](channel::identityText(outcome.identity));
