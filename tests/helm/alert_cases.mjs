@@ -145,6 +145,13 @@ export const cases = {
     [{ 'sse_postgres_split a': still(1), 'sse_postgres_split b': still(1) }, 3],
     [{ 'sse_postgres_split a': '0+0x9 1+0x1 0+0x50' }, 11],
   ],
+  SseClusterKafkaRecordsRejected: everSince('sse_kafka_records_total{outcome="rejected"}'),
+  SseClusterKafkaRecordsExpired: everSince('sse_kafka_expired_records_total'),
+  SseClusterKafkaStalled: [
+    [{ 'sse_kafka_partitions a': still(0), 'sse_kafka_partitions b': still(0) }, 30],
+    [{ 'sse_kafka_partitions a': still(0), 'sse_kafka_partitions b': still(1) }, 30],
+    ...above('sse_kafka_lag_seconds', 400, 200),
+  ],
   SseClusterOlderEventsUnread: faster('sse_log_pages_failed_total', 1, 0),
   SseClusterBusDropped: never('sse_bus_dropped_total'),
   SseClusterControlBehind: above('sse_bus_queued', 6001, 6000),

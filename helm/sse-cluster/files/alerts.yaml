@@ -257,6 +257,28 @@ groups:
           summary: "{{ $labels.job }} shares its PostgreSQL outbox with a node that it is not connected to"
           description: Each row is published by only one node, so subscribers of the unconnected nodes miss events without receiving a gap. postgres-split in /status names the node that reads the outbox. Join the nodes into one cluster, or give each cluster its own outbox. The disk transport supports only one node.
           runbook: docs/postgres.md#one-outbox-per-cluster
+      - alert: SseClusterKafkaRecordsRejected
+        expr: increase(sse_kafka_records_total{outcome="rejected"}[1h]) > 0 or (sse_kafka_records_total{outcome="rejected"} > 0 and ignoring (outcome) time() - process_start_time_seconds < 3600)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejected records from Kafka"
+          description: Subscribers did not receive their events. kafka-rejected in the log gives the partition, offset and reason. Fix the cause and produce the records again. This alert ends an hour after the last rejection.
+          runbook: docs/kafka.md#failure-handling
+      - alert: SseClusterKafkaRecordsExpired
+        expr: increase(sse_kafka_expired_records_total[1h]) > 0 or (sse_kafka_expired_records_total > 0 and time() - process_start_time_seconds < 3600)
+        labels: {severity: critical}
+        annotations:
+          summary: Kafka deleted records before {{ $labels.instance }} had read them
+          description: Subscribers did not receive their events. kafka-expired in the log gives the offsets. Increase the topic's retention, or fix the cause of the lag. This alert ends after an hour.
+          runbook: docs/kafka.md#failure-handling
+      - alert: SseClusterKafkaStalled
+        expr: sum by (job, namespace) (sse_kafka_partitions) == 0 or max by (job, namespace) (sse_kafka_lag_seconds) > 300
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} is not reading Kafka, or is more than 5 minutes behind"
+          description: Look for kafka-unavailable, kafka-topic or kafka-paused in /status. Without such a warning, the nodes are working through a backlog, or need more capacity.
+          runbook: docs/kafka.md#failure-handling
       - alert: SseClusterOlderEventsUnread
         expr: increase(sse_log_pages_failed_total[10m]) > 0
         for: 10m
