@@ -6,4 +6,5 @@ sse_cluster_add_plugin(transport memory plugin.cc event_log.cc)
 sse_cluster_install_plugin(transport-memory)
 
 enable_testing()
-add_test(NAME conformance COMMAND SseCluster::plugin-check $<TARGET_FILE:transport-memory>)
+# A small log lets the suite check evictions too.
+add_test(NAME conformance COMMAND SseCluster::plugin-check $<TARGET_FILE:transport-memory> --set memory.max_bytes=16MiB)

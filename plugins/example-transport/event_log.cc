@@ -4,6 +4,7 @@
 #include <random>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace memory {
 namespace {
@@ -95,12 +96,17 @@ sse::OlderEventsRead EventLog::read(const sse::OlderEventsWanted& request) const
 }
 
 std::uint64_t EventLog::numberBeforeLast(const sse::OlderEventsWanted& request) const {
-  auto number = std::min<std::uint64_t>(request.until, evicted_ + events_.size());
-  for (auto missing = request.last; missing > 0 && number > std::max(request.after, evicted_); --number) {
+  const std::uint64_t newest = evicted_ + events_.size();
+  // With this request the node looks for the end of the log, so events of every kind count.
+  const bool finds_end =
+      request.until > newest && request.last == 1 && request.channels == std::vector{std::string(sse::kEveryChannel)};
+  auto missing = request.last;
+  for (auto number = std::min(request.until, newest); number > std::max(request.after, evicted_); --number) {
     const auto& event = *events_[number - evicted_ - 1];
-    if (event.matches(request) && event.client.empty() && !event.body.empty()) --missing;
+    const bool counts = finds_end || (event.matches(request) && event.client.empty() && !event.body.empty());
+    if (counts && --missing == 0) return number - 1;
   }
-  return number;
+  return 0;
 }
 
 sse::EventBatch EventLog::batchOf(Events events) const {

@@ -1,4 +1,5 @@
 #include <array>
+#include <cstddef>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -22,12 +23,13 @@ constexpr std::array kOptions = {
 class LogTransport final : public sse::Transport {
  public:
   [[nodiscard]] sse::Guarantees guarantees() const override {
-    return {.ordered = true, .log = true, .one_node = true, .marks = true};
+    return {.ordered = true, .log = true, .one_node = true, .marks = true, .max_bytes = max_bytes_};
   }
 
   sse::Result<void> configure(sse::Host& host, std::string_view settings_json) override {
     host_ = &host;
-    log_ = std::make_unique<EventLog>(sse::Settings(settings_json).size("memory.max_bytes"));
+    max_bytes_ = sse::Settings(settings_json).size("memory.max_bytes");
+    log_ = std::make_unique<EventLog>(max_bytes_);
     return {};
   }
 
@@ -54,6 +56,7 @@ class LogTransport final : public sse::Transport {
   }
 
   sse::Host* host_ = nullptr;
+  std::size_t max_bytes_ = 0;
   std::unique_ptr<EventLog> log_;
   std::vector<sse::Registration> subscriptions_;
 };

@@ -168,7 +168,7 @@ suite_long() {
   build_node && build test unit && node_packages || return 1
   ctest_suite test 1 -R _simulation
   node_suite test 1 4 tests/simulator/rules.test.mjs # it compiles a module for each rule
-  node_suite test 1 2 tests/openapi/*.test.mjs
+  node_suite test 1 2 tests/openapi/*.test.mjs tests/plugin_projects/*.test.mjs tests/released_plugins/long/*.test.mjs
   node_packages clients/test/runtimes && node_suite test 3 1 clients/test/runtimes/*.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{cluster/gossip,http/framing,streams/client_ids}.test.mjs
   SSE_REDIS_BATCH=1 node_suite test 2 1 tests/e2e/storage/{redis,redis_failover,redis_limits}.test.mjs

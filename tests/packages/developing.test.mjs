@@ -1,7 +1,9 @@
-// The package sse-cluster-dev: a plugin is written with nothing but Debian and the packages.
+// The SDK in the package sse-cluster-dev and in the tarball: a plugin is written with nothing else but Debian.
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
-import { bareRoot, packageTest, node, root, sdk, unpackedProgram } from './root.mjs';
+import { cpSync, mkdirSync } from 'node:fs';
+import { call, text } from '../harness/http.mjs';
+import { Reader } from '../harness/stream.mjs';
+import { bareRoot, packageTest, node, root, sdk, unpack, unpackedProgram } from './root.mjs';
 
 packageTest('the example is built with the package, passes its tests, and runs in the tarball too', async (undo) => {
   const debian = root(undo, 'dev');
@@ -15,6 +17,29 @@ packageTest('the example is built with the package, passes its tests, and runs i
   const bare = bareRoot(undo);
   cpSync(debian.file('my-plugin'), bare.file('my-plugin'), { recursive: true });
   await runsPlugin(undo, bare, unpackedProgram, path);
+});
+
+packageTest('a new filter is built with the SDK in the tarball, and runs on a bare glibc', async (undo) => {
+  const debian = root(undo, 'dev');
+  mkdirSync(debian.file('opt/sse-cluster'));
+  unpack(debian.file('opt/sse-cluster'));
+  const printed = debian.told([unpackedProgram, 'new-plugin', 'filter', 'my-rules']);
+  const commands = [...printed.match(/^ {2}\S.*/gm), 'cmake --install build --prefix /plugins'];
+  assert.match(debian.told(['sh', '-ec', commands.join('\n')], { seconds: 240 }), /100% tests passed/);
+
+  const bare = bareRoot(undo);
+  cpSync(debian.file('plugins'), bare.file('plugins'), { recursive: true });
+  const options = ['--plugins.path', '/plugins', '--filter', 'my-rules'];
+  const server = await bare.serve(undo, [unpackedProgram, 'start', ...options], {
+    env: { CLUSTER_START_TIMEOUT: '100ms', HTTP_ADDRESS: '127.0.0.1' },
+  });
+  const node = { address: '127.0.0.1', port: server.port };
+  await call(node, 'POST', '/publish/news', { body: 'top secret', headers: text });
+  const stream = new Reader(node, '/subscribe/news', { lastEventId: 'earliest' });
+  await stream.opened;
+  assert.deepEqual(await stream.take(1), ['top ******']);
+  stream.close();
+  assert.equal(await server.stop(), 0, server.log);
 });
 
 async function runsPlugin(undo, system, program, path) {

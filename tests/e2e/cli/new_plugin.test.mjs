@@ -1,5 +1,5 @@
-// The files that `sse-cluster new-plugin` writes, and its errors. example_filter.test.mjs and tests/plugin_projects
-// build the projects.
+// The files that `sse-cluster new-plugin` writes, and its errors. tests/e2e/filters/example_project.test.mjs and
+// tests/plugin_projects build the projects.
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

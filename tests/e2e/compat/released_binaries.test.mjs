@@ -12,7 +12,7 @@ import { everyDirection, readersOn } from '../../harness/mixed.mjs';
 import { missing as noNats } from '../../harness/nats.mjs';
 import { freePort } from '../../harness/node.mjs';
 import { Postgres, reading } from '../../harness/postgres.mjs';
-import { binary, linkedIn, plugins, run } from '../../harness/process.mjs';
+import { binary, builtForTests, linkedIn, plugins, run } from '../../harness/process.mjs';
 import { released, releases } from '../../harness/released.mjs';
 import { Build } from '../../harness/released_features.mjs';
 import { engines } from '../../harness/released_stores.mjs';
@@ -62,6 +62,14 @@ released("today's node accepts each plugin, or rejects it and names both build i
       const reason = needsCurrentRevision(plugin) ? /work only with the SDK revision of/ : /revision 22 or later/;
       assert.match(output, hasSameToolchain(release) ? reason : /same compiler/);
     }
+  }
+}, { skip });
+
+released('sse-plugin-check accepts the same build ids as the node', async (_, release) => {
+  const program = builtForTests('sse-plugin-check');
+  for (const plugin of release.plugins) {
+    const { code, output } = await run([release.pluginFile(plugin), '--only', 'descriptor: matches'], { program });
+    assert.equal(code, isAccepted(release, plugin) ? 0 : 1, `${plugin}: ${output}`);
   }
 }, { skip });
 

@@ -1,0 +1,88 @@
+// The project that `sse-cluster new-plugin` creates for each kind builds, passes its own tests and works in a node.
+// tests/e2e/filters/example_project.test.mjs covers filters.
+import assert from 'node:assert/strict';
+import { appendFileSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { folder } from '../harness/disk.mjs';
+import { noBuild } from '../harness/examples.mjs';
+import { call, publish, publishAll, text } from '../harness/http.mjs';
+import { PluginProject } from '../harness/plugin_project.mjs';
+import { linked, scenario } from '../harness/stage.mjs';
+import { until } from '../harness/wait.mjs';
+
+const name = 'my-own';
+const options = { skip: noBuild, seconds: 300 };
+
+/** A use of each kind. `start(settings)` starts a node with the plugin and these options of it. */
+const uses = {
+  async auth(_, start, project) {
+    assert.ok(readdirSync(project.dist).includes('libcrypt.so.1'), 'its library is installed beside it');
+    const node = await start({ file: join(project.source, 'users.json') });
+    const statusWith = async (login) => {
+      const headers = { ...text, authorization: `Basic ${btoa(login)}` };
+      return (await call(node, 'POST', '/publish/news', { body: 'x', headers })).status;
+    };
+    assert.deepEqual([await statusWith('alice:wonderland'), await statusWith('alice:wrong')], [200, 401]);
+  },
+  async discovery(stage, start) {
+    const peer = await stage.node({ node: { name: 'peer' } });
+    const path = join(folder(stage), 'peers.json');
+    writeFileSync(path, JSON.stringify({ peers: [`127.0.0.1:${peer.port}`] }));
+    const node = await start({ path });
+    await linked([node]);
+    assert.ok((await node.metric('sse_my_own_reads_total')) > 0);
+  },
+  async input(stage, start) {
+    const path = join(folder(stage), 'events.txt');
+    const node = await start({ path });
+    const reader = await stage.subscribe(node, '/subscribe/lines');
+    appendFileSync(path, 'one\ntwo\nthr');
+    assert.deepEqual(await reader.take(2), ['one', 'two']);
+    const offset = `${path}.offset`;
+    await until('the offset is saved', () => existsSync(offset) && readFileSync(offset, 'utf8') === '8\n');
+    await node.stop();
+    appendFileSync(path, 'ee\n');
+    await node.start();
+    const resumed = await stage.subscribe(node, '/subscribe/lines', { lastEventId: 'earliest' });
+    assert.deepEqual(await resumed.take(1), ['three']);
+  },
+  async protocol(stage, start) {
+    const node = await start({ event: 'push' });
+    const reader = await stage.subscribe(node, '/hooks/deploys', { raw: true });
+    assert.equal((await call(node, 'POST', '/hooks/deploys', { body: 'x', headers: text })).status, 202);
+    const { event, data } = await reader.next();
+    assert.deepEqual([event, data], ['push', 'x']);
+  },
+  async transport(stage, start) {
+    const node = await start({}, { history: { max_events: 2 } });
+    const lastEventId = await publish(node, '/publish/news', { data: 0 });
+    await publishAll(node, '/publish/news', [1, 2, 3, 4, 5]);
+    const reader = await stage.subscribe(node, '/subscribe/news', { lastEventId });
+    assert.deepEqual(await reader.take(5), ['1', '2', '3', '4', '5']);
+    assert.deepEqual(await (await stage.subscribe(node, '/subscribe/news?last=4')).take(4), ['2', '3', '4', '5']);
+    await node.restart();
+    assert.equal((await (await stage.subscribe(node, '/subscribe/news', { lastEventId })).next()).event, 'gap');
+  },
+};
+
+for (const [kind, use] of Object.entries(uses)) {
+  scenario(`a new ${kind} plugin passes its tests and works in a node`, async (stage) => {
+    const project = await PluginProject.create(kind, name);
+    assert.match(await project.build(), /\d+ passed, 0 failed/);
+    const selection = { [kind]: kind === 'transport' ? name : [name] };
+    const start = (settings, config) =>
+      stage.node({ ...selection, [name]: settings, ...config }, { env: { PLUGINS_PATH: project.dist } });
+    await use(stage, start, project);
+  }, options);
+}
+
+scenario("CMake rejects a compiler that differs from the node's, and names the right one", async () => {
+  const project = await PluginProject.create('filter', 'other-compiler');
+  // An SDK for a compiler that nobody has needs no second compiler on this machine.
+  const config = readdirSync(project.sdk, { recursive: true }).find((file) => file.endsWith('/SseClusterConfig.cmake'));
+  project.edit(join('../sdk', config), /(_sse_expected )"\w+ [\d.]+"/, '$1"GNU 99.1.0"');
+  await assert.rejects(project.configure(), ({ message }) => {
+    assert.match(message.replace(/\s+/g, ' '), /expected the compiler GNU 99, found .* -DCMAKE_CXX_COMPILER=g\+\+-99/);
+    return true;
+  });
+}, options);
