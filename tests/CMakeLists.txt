@@ -60,3 +60,6 @@ add_dependencies(node zoo_transport_filelog zoo_input_lines)
 # What the unit tests run.
 get_property(programs GLOBAL PROPERTY SSE_TEST_PROGRAMS)
 add_custom_target(unit DEPENDS ${programs} sse-plugin-check ${plugins})
+if(TARGET kafka_tool)
+  add_dependencies(unit kafka_tool)
+endif()

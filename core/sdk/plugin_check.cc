@@ -139,7 +139,8 @@ bool parse(int argc, char** argv, Command& command) {
   for (int i = 1; i < argc; ++i) {
     const std::string_view word = argv[i];
     if (word.starts_with("-")) {
-      if (++i == argc || !parseFlag(word, argv[i], command)) return false;
+      ++i;
+      if (i == argc || !parseFlag(word, argv[i], command)) return false;
     } else if (command.subject.file.empty()) {
       command.subject.file = word;
     } else {

@@ -78,6 +78,7 @@ void addEveryOrigin(std::vector<FilterCase>& cases, const FilterCase& base) {
   add().channels = {std::string(256, 'c')};
   add().channels = {"\xC3\xA4 *%/{sub}/../"};
   add().client = "client 1";
+  add().sets_retry = true;
   add().id = "order-17";
   add().event = "message";
   add().event = repeatText("\xC3\xA4", 128);
@@ -91,7 +92,7 @@ void addEveryOrigin(std::vector<FilterCase>& cases, const FilterCase& base) {
 
 FilterEvent FilterCase::view(std::vector<std::string_view>& channel_views) const {
   channel_views.assign(channels.begin(), channels.end());
-  return {type, channel_views, client, id, event, data, identity, input, may_rewrite};
+  return {type, channel_views, client, id, event, data, identity, input, may_rewrite, sets_retry};
 }
 
 std::string FilterCase::describe() const {

@@ -20,6 +20,7 @@ struct FilterCase {
   std::string identity = {};
   std::string input = {};
   bool may_rewrite = true;
+  bool sets_retry = false;
 
   /// Points into this object and into `channel_views`, which it fills.
   FilterEvent view(std::vector<std::string_view>& channel_views) const;

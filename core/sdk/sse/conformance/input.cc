@@ -66,7 +66,8 @@ void checkInputRejection(Check& check, const Subject& subject) {
   if (!cluster.produce(3) || !cluster.expectStored(2, what, advice)) return;
   cluster.runFor(kSettleTime);
   if (!cluster.produce(1) || !cluster.expectStored(3, what, advice)) return;
-  check.expect(cluster.attemptsOf(2) <= 2, "no retries of a rejected event", "several", advice);
+  // A plugin may read an event again, for example after a reconnect.
+  check.expect(cluster.attemptsOf(2) <= 3, "no retries of a rejected event", "several", advice);
 }
 
 void checkInputUnconfirmed(Check& check, const Subject& subject) {

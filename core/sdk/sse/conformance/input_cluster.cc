@@ -109,8 +109,8 @@ bool InputCluster::await(const std::function<bool()>& done, Duration limit) {
 }
 
 void InputCluster::runFor(Duration time) {
-  const auto end = Clock::now() + std::min(time, subject_.timeout);
-  while (Clock::now() < end) turn();
+  const Stopwatch stopwatch;
+  while (stopwatch.passed() < std::min(time, subject_.timeout)) turn();
 }
 
 bool InputCluster::awaitAttempts(int number, int times) {

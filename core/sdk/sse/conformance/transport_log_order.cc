@@ -16,6 +16,7 @@ namespace {
 
 LogEvents numberedEvents(const std::string& channel, int count) {
   LogEvents events;
+  events.reserve(static_cast<std::size_t>(count));
   for (int i = 0; i < count; ++i) events.push_back(eventIn(channel, std::to_string(i)));
   return events;
 }

@@ -150,8 +150,8 @@ void checkLogRanges(Check& check, const Subject& subject) {
   const auto name = randomLetters(12);
   // These names collide if a transport matches prefixes, ignores case, or passes wildcards on to its storage.
   const ChannelNames channels{name + "a", name + "a/b", name + "A", name + "*", name + "%", name + ". \xC3\xA4>"};
-  LogEvents events;
-  for (std::size_t i = 0; i < 60; ++i) events.push_back(eventIn(channels[i % channels.size()], std::to_string(i)));
+  LogEvents events(60);
+  for (std::size_t i = 0; i < events.size(); ++i) events[i] = eventIn(channels[i % channels.size()], std::to_string(i));
   events[20] = {.kind = EventKind::Client, .channel = channels[0], .client = "client", .body = "data: for one\n"};
   events[30] = {.kind = EventKind::Broadcast, .body = "data: for all\n"};
   if (!node.store(events)) return;
