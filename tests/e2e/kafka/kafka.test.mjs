@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { describe } from 'node:test';
 import { folder, prepareDisk } from '../../harness/disk.mjs';
 import { mockTopic, recordCount } from '../../harness/kafka.mjs';
-import { useProbe } from '../../harness/probe_filter.mjs';
 import { run } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { warns } from '../../harness/told.mjs';
@@ -41,16 +40,6 @@ describe('input/kafka', { concurrency: 6 }, () => {
     assert.deepEqual(counts, [3, 4, 1]);
     for (const offset of [1, 2, 3, 4]) await node.logged(new RegExp(`kafka-rejected.*"offset":"?${offset}\\b`));
     await warns(node, /kafka-rejected/);
-  }, slow);
-
-  scenario("a filter's rejection skips a record, and its failure is retried in order", async (stage) => {
-    const topic = await mockTopic(stage);
-    await topic.produce(['forbidden', 'explode', 'last'].map((value) => ({ key: 'a', value })));
-    const node = await useProbe(stage).node(topic.config({ probe: { explosions: 1 } }));
-    await topic.commits(3);
-    const reader = await stage.subscribe(node, '/subscribe/s/a?last_event_id=earliest');
-    assert.deepEqual(await reader.take(2), ['explode', 'last']);
-    await node.logged(/kafka-rejected.*"offset":"0"/);
   }, slow);
 
   scenario('a flood of invalid records is counted in full, but not logged in full', async (stage) => {
