@@ -67,6 +67,14 @@ const durable = (content, followed = content, status = 200) => ({
 
 const filtered = (data, ...writes) => ({ writes, received: [data] });
 
+/** An export at 50 ms, after a, b and c were published and account 1 was deleted. */
+const exported = (records, more) => ({
+  writes: channels('').writes.slice(0, 3),
+  deleted: deletion([]).deleted,
+  exports: [{ node: 'n1', began: 50, afterRecovery: true, code: 0, errors: '', records, ...more }],
+});
+const failedExport = (more) => exported([], { code: 1, afterRecovery: false, ...more });
+
 /** By feature: [what happened, history, timeline, the expected kind of violation if there is one]. */
 const table = {
   channels: [
@@ -161,6 +169,19 @@ const table = {
     ['an older record is the value', kafkaTable('old'), {}, 'wrong value'],
     ['the storage has lost the last record', kafkaTable('old'), loss(18, 22)],
     ['a record is never committed', kafkaTable('new', 1), {}, 'not committed'],
+  ],
+  exports: [
+    ['it has every event', exported(['a', 'b', 'c']), {}],
+    ['one is missing', exported(['a', 'c']), { evicts: true }, 'hole'],
+    ['the newest is missing', exported(['a', 'b']), relay, 'hole'],
+    ['a gap record replaces it', exported(['a', 'gap', 'c']), {}],
+    ['the gap record is too early', exported(['gap', 'a', 'c']), {}, 'hole'],
+    ['the oldest is missing', exported(['b', 'c']), {}, 'hole'],
+    ['retention has evicted it', exported(['b', 'c']), { evicts: true }],
+    ['it has a deleted event', exported(['a', 'b', 'c', 'several 1']), {}, 'deleted event exported'],
+    ['it fails during a fault', failedExport(), {}],
+    ['it fails afterwards', failedExport({ afterRecovery: true }), {}, 'failed after the recovery'],
+    ['the node sends a bad line', failedExport({ errors: 'the download is invalid' }), {}, 'invalid'],
   ],
   latency: [
     ['the probe arrives', { probes: [{ node: 'n1', delayMs: 0 }] }, {}],

@@ -3,6 +3,7 @@ import { bulkValues } from './bulk_values.mjs';
 import { channels } from './channels.mjs';
 import { deletion } from './deletion.mjs';
 import { durableStreams } from './durable_streams.mjs';
+import { exportFiles } from './exports.mjs';
 import { filters } from './filters.mjs';
 import { kafka } from './kafka.mjs';
 import { latency } from './latency.mjs';
@@ -26,7 +27,10 @@ import { values } from './values.mjs';
  *   violation in the history. It has no side effects; tests/e2e/harness/chaos_checkers.test.mjs shows that it can fail.
  */
 
-/** @type {Feature[]} */
+/**
+ * They start in this order. `exportFiles` uses the histories of `channels` and `deletion`.
+ * @type {Feature[]}
+ */
 export const features = [
   channels,
   values,
@@ -37,6 +41,7 @@ export const features = [
   durableStreams,
   filters,
   kafka,
+  exportFiles,
   latency,
   memory,
 ];

@@ -1,0 +1,94 @@
+// Exports: one that succeeds has no hole without a gap record, and no deleted text. During a fault it may fail.
+import { Program } from '../../process.mjs';
+import { stretched } from '../../wait.mjs';
+import { isReleased, mayBeLost } from '../excuses.mjs';
+import { now } from '../world.mjs';
+/** @import { Timeline, World } from '../world.mjs' */
+
+/**
+ * @typedef {object} Export
+ * @property {string} node
+ * @property {number} began
+ * @property {boolean} afterRecovery
+ * @property {number | null} code The exit status, or null if the test stopped waiting.
+ * @property {string} errors
+ * @property {string[]} records The data of the events of the features `channels` and `deletion`, and `gap` for a gap.
+ *
+ * @typedef {{ channel: string, data: string, began: number, ended: number, acknowledged?: boolean }} Write
+ * @typedef {{ number: number, began: number, ended: number }} Account
+ * @typedef {{ exports: Export[], writes: Write[], deleted: Account[] }} History
+ */
+
+const flags = ['--skip-open-runs', '--skip-durable-streams', '--accept-incomplete-values'];
+const relevantLine = /^\{"type":"(?:gap"|event","channels":\["(?:news|account)\/).*/gm;
+
+/** @type {(world: World, history: History, number: number) => Promise<void>} */
+async function exportOnce(world, history, number) {
+  const nodes = world.nodes.filter(({ name }) => !isReleased(world.timeline, name, now()));
+  if (nodes.length === 0) return;
+  const node = nodes[number % nodes.length];
+  const attempt = { node: node.name, began: now(), afterRecovery: !world.running };
+  const program = new Program(['export', '-', node.url, ...flags]);
+  const timer = setTimeout(() => program.signal('SIGKILL'), stretched(10_000));
+  const { code } = await program.exited;
+  clearTimeout(timer);
+  if (program.findings) throw new Error(program.findings);
+  const lines = code === 0 ? (program.stdout.match(relevantLine) ?? []) : [];
+  const records = lines.map((line) => JSON.parse(line).data ?? 'gap');
+  history.exports.push({ ...attempt, code, errors: program.stderr, records });
+}
+
+/**
+ * Returns the first write that was acknowledged before the export began, and that is missing without an explanation.
+ * @type {(file: Export, writes: Write[], timeline: Timeline) => Write | undefined}
+ */
+function firstHole({ began, records }, writes, timeline) {
+  const indexes = new Map(records.map((data, index) => [data, index]));
+  /** @type {Map<string, number>} */
+  const previous = new Map();
+  const mayLackOldest = timeline.evicts || timeline.transport === 'relay';
+  return writes.find((write) => {
+    if (!write.acknowledged || write.ended >= began || mayBeLost(timeline, write)) return false;
+    const index = indexes.get(write.data);
+    if (index !== undefined) previous.set(write.channel, index);
+    if (index !== undefined || (mayLackOldest && !previous.has(write.channel))) return false;
+    return !records.includes('gap', previous.get(write.channel));
+  });
+}
+
+export const exportFiles = {
+  name: 'exports',
+
+  /** @param {World} world */
+  async start(world) {
+    const { channels, deletion } = world.histories;
+    const history = { exports: [], writes: channels.writes, deleted: deletion.deleted };
+    world.every(6000, (/** @type {number} */ number) => exportOnce(world, history, number), 1);
+    return history;
+  },
+
+  /** @type {(world: World, history: History) => Promise<void>} */
+  async observe(world, history) {
+    const hasFinal = history.exports.some(({ afterRecovery }) => afterRecovery);
+    if (hasFinal && [...exportFiles.check(history, world.timeline)].length === 0) return;
+    history.exports = history.exports.filter(({ afterRecovery }) => !afterRecovery);
+    await exportOnce(world, history, history.writes.length);
+  },
+
+  /** @type {(history: History, timeline: Timeline) => Generator<[string, string]>} */
+  *check({ exports, writes, deleted }, timeline) {
+    for (const file of exports) {
+      const name = `the export from ${file.node} at ${file.began}`;
+      if (file.errors.includes('the download is invalid')) yield ['invalid', `${name}: ${file.errors}`];
+      if (file.afterRecovery && file.code !== 0) yield ['failed after the recovery', `${name}: ${file.errors}`];
+      // During a fault, a relay node may lack what other nodes have acknowledged.
+      if (file.code !== 0 || (timeline.transport === 'relay' && !file.afterRecovery)) continue;
+      const hole = firstHole(file, writes, timeline);
+      if (hole) yield ['hole', `${name} lacks "${hole.data}", and has no gap record for it`];
+      const due = deleted.filter((account) => account.ended < file.began && !mayBeLost(timeline, account));
+      const forbidden = due.flatMap(({ number }) => [`single ${number}`, `several ${number}`]);
+      const found = forbidden.find((data) => file.records.includes(data));
+      if (found) yield ['deleted event exported', `${name} has "${found}"`];
+    }
+  },
+};
