@@ -41,7 +41,7 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
       admin_({errors_, authorizer_, publisher_, {*node.log, node.trusted_proxies}}),
       clients_({authorizer_, *node.presence, *node.journal}),
       users_({authorizer_, page_maker_, node.peers.lookups, {*node.log, node.trusted_proxies}}),
-      exports_({errors_, authorizer_, waiting_, node.scans, loop}) {}
+      exports_({errors_, authorizer_, waiting_, node.scans, loop, {*node.log, node.trusted_proxies}}) {}
 
 void Api::attach(server::HttpServer& server) {
   publisher_.attach(server);

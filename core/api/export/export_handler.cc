@@ -12,8 +12,9 @@ namespace sse::api {
 void ExportHandler::exportAll(const Request& request) const {
   if (parts_.errors.forbidForeign(request)) return;
   parts_.authorizer.authorize(request, {Action::Admin}, [this](const Request& as_admin, const Decision&) {
-    parts_.authorizer.authorize(as_admin, {Action::Subscribe},
-                                [this](const Request& allowed, const Decision&) { readPage(allowed, std::nullopt); });
+    parts_.authorizer.authorize(as_admin, {Action::Subscribe}, [this](const Request& allowed, const Decision& caller) {
+      readPage(allowed, caller, std::nullopt);
+    });
   });
 }
 
@@ -22,7 +23,9 @@ void ExportHandler::listChannels(const Request& request) const {
   const auto match = http::param(request.head.query, "match");
   const auto pattern = match ? ChannelPattern::wildcard(match->value_or("")) : match.error();
   if (!pattern) return parts_.errors.problem(request, http::kInvalidParameter, "match: " + pattern.error().text);
-  const auto list = [this, pattern = *pattern](const Request& allowed, const Decision&) { readPage(allowed, pattern); };
+  const auto list = [this, pattern = *pattern](const Request& allowed, const Decision& caller) {
+    readPage(allowed, caller, pattern);
+  };
   if (pattern->beginning().empty()) return parts_.authorizer.authorize(request, {Action::Admin}, list);
   // Every auth plugin can grant all channels, but only some understand a prefix.
   const auto prefix = std::string(kEveryChannel) + pattern->beginning();
@@ -34,12 +37,17 @@ void ExportHandler::listChannels(const Request& request) const {
   });
 }
 
-void ExportHandler::readPage(const Request& request, std::optional<ChannelPattern> pattern) const {
+void ExportHandler::readPage(const Request& request, const Decision& caller,
+                             std::optional<ChannelPattern> pattern) const {
   const auto cursor = http::param(request.head.query, "cursor");
   if (!cursor) return parts_.errors.problem(request, http::kInvalidParameter, cursor.error().text);
   // HEAD would start a scan or use up a page, and return none of it.
   if (request.head.method == http::Method::Head) {
     return request.connection.respond(200, "application/x-ndjson", "", kPrivateLines);
+  }
+  if (cursor->value_or("").empty()) {
+    const auto scope = pattern ? "names of " + std::string(ChannelPattern::shown(pattern->name())) : "all";
+    parts_.audit.record(AuditAction::Export, request, caller, scope);
   }
   const auto ticket = parts_.waiting.keep(request);
   parts_.scans->read({std::move(pattern), cursor->value_or("")}, [this, ticket](Result<Scans::Page> page) {

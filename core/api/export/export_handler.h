@@ -1,5 +1,8 @@
 #pragma once
 
+#include <optional>
+
+#include "api/admin/audit_log.h"
 #include "api/authorizer.h"
 #include "api/error_responder.h"
 #include "api/export/scans.h"
@@ -19,6 +22,7 @@ class ExportHandler {
     WaitingRequests& waiting;
     Scans* const& scans;  ///< set before the first request
     Loop& loop;
+    AuditLog audit;
   };
   explicit ExportHandler(const Parts& parts) : parts_(parts) {}
 
@@ -28,7 +32,7 @@ class ExportHandler {
   void listChannels(const Request& request) const;
 
  private:
-  void readPage(const Request& request, std::optional<ChannelPattern> pattern) const;
+  void readPage(const Request& request, const Decision& caller, std::optional<ChannelPattern> pattern) const;
   void respond(const Request& request, const Result<Scans::Page>& page) const;
 
   const Parts parts_;

@@ -117,6 +117,7 @@ scenario('it needs admin only on the channels that can match', async (stage) => 
     assert.match((await runDelete(node, pattern, '--token', key.token)).stderr, /^delete: 403 /);
   }
   assert.deepEqual(await listed(node, 'u/7/*', '--yes', '--token', key.token), ['u/7/a']);
+  await node.logged(/"audit-export".*"names of u\/7\/\*"[^]*"audit-delete-channel".*"u\/7\/a"/);
 });
 
 scenario('a missing pattern or name deletes nothing', async (stage) => {

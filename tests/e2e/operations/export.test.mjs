@@ -221,7 +221,7 @@ scenario('the file is private, and replaces an earlier one only when it is compl
 
 scenario('an export needs admin and subscribe on *, works over TLS, and is not on admin.port', async (stage) => {
   const [both, admin, reader] = await Promise.all([
-    newToken({ admin: '*', subscribe: '*' }),
+    newToken({ name: 'backup', admin: '*', subscribe: '*' }),
     newToken({ admin: '*', subscribe: 'news/*' }),
     newToken({ admin: 'news/*', subscribe: '*' }),
   ]);
@@ -233,6 +233,8 @@ scenario('an export needs admin and subscribe on *, works over TLS, and is not o
   assert.match((await exportWith(admin.token)).stderr, /^export: 403 .*"subscribe" does not contain "\*"/);
   assert.match((await exportWith(reader.token)).stderr, /^export: 403 .*"admin" does not contain "\*"/);
   assert.equal((await exportWith(both.token)).code, 0);
+  const audit = JSON.parse((await node.logged(/^.*"audit-export".*\n/m))[0]);
+  assert.deepEqual([audit.identity, audit.address, audit.scope], ['backup', '127.0.0.1', 'all']);
 
   const remote = ['export', '-', `https://localhost:${node.port}/`, '--token', both.token];
   assert.match((await run(remote)).stderr, /certificate/);
