@@ -233,7 +233,7 @@ scenario('an export needs admin and subscribe on *, works over TLS, and is not o
   assert.match((await exportWith(admin.token)).stderr, /^export: 403 .*"subscribe" does not contain "\*"/);
   assert.match((await exportWith(reader.token)).stderr, /^export: 403 .*"admin" does not contain "\*"/);
   assert.equal((await exportWith(both.token)).code, 0);
-  const audit = JSON.parse((await node.logged(/^.*"audit-export".*\n/m))[0]);
+  const audit = JSON.parse((await node.logged(/^.*"audit-export".*\n/m))[0]).fields;
   assert.deepEqual([audit.identity, audit.address, audit.scope], ['backup', '127.0.0.1', 'all']);
 
   const remote = ['export', '-', `https://localhost:${node.port}/`, '--token', both.token];

@@ -1,6 +1,6 @@
 // Exports: one that succeeds has no hole without a gap record, and no deleted text. During a fault it may fail.
 import { Program } from '../../process.mjs';
-import { stretched } from '../../wait.mjs';
+import { within } from '../../wait.mjs';
 import { isReleased, mayBeLost } from '../excuses.mjs';
 import { now } from '../world.mjs';
 /** @import { Timeline, World } from '../world.mjs' */
@@ -29,9 +29,8 @@ async function exportOnce(world, history, number) {
   const node = nodes[number % nodes.length];
   const attempt = { node: node.name, began: now(), afterRecovery: !world.running };
   const program = new Program(['export', '-', node.url, ...flags]);
-  const timer = setTimeout(() => program.signal('SIGKILL'), stretched(10_000));
+  await within('the export ends', program.exited, 10_000).catch(() => program.signal('SIGKILL'));
   const { code } = await program.exited;
-  clearTimeout(timer);
   if (program.findings) throw new Error(program.findings);
   const lines = code === 0 ? (program.stdout.match(relevantLine) ?? []) : [];
   const records = lines.map((line) => JSON.parse(line).data ?? 'gap');
