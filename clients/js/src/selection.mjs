@@ -35,8 +35,9 @@ export class ChannelSelection {
    * @param {StreamEvent} event
    * @returns {string | undefined}
    */
-  channelOf({ type, data, channels }) {
-    if (type !== 'gap') return channels ? channels.find((name) => this.includes(name)) : '';
+  channelOf({ type, data, channels, identity }) {
+    // A gap that an import has stored is an event of its channel, and does not name the subscription's pattern.
+    if (type !== 'gap' || identity) return channels ? channels.find((name) => this.includes(name)) : '';
     const { channel } = JSON.parse(data);
     return this.names.includes(channel) || this.patterns.includes(channel) ? channel : undefined;
   }

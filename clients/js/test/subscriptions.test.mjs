@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import test, { describe } from 'node:test';
 import { call, publish, publishAll } from '../../../tests/harness/http.mjs';
+import { exportText, saved } from '../../../tests/harness/import.mjs';
 import { freePort } from '../../../tests/harness/node.mjs';
 import { Proxy } from '../../../tests/harness/proxy.mjs';
 import { scenario } from '../../../tests/harness/stage.mjs';
@@ -32,6 +33,17 @@ describe('subscribe', { concurrency: 6 }, () => {
       await publish(node, path, { data: i });
     await Promise.all([[0, 3], [1, 3], [0, 1, 2, 3], [3]].map((wanted, i) => all[i].gets(wanted)));
     assert.deepEqual(all[2].channels, ['a', 'b/1/x', 'b/x', undefined]);
+  });
+
+  scenario('a gap in an imported history reaches patterns, and names its channel', async (stage) => {
+    const event = (data) => ({ type: 'event', channels: ['news/1'], data });
+    const file = saved(stage, exportText([event('1'), { type: 'gap', channels: [] }, event('3')]));
+    const node = await stage.node(quick, { args: ['--import', file] });
+    const news = watch(stage, node, { match: 'news/*' }, { load: () => ({ lastEventId: 'earliest' }) });
+    news.addEventListener('gap', ({ channel }) => news.channels.push(channel));
+    await until('a second event', () => news.got.length >= 2, 15000);
+    assert.deepEqual(news.got.slice(0, 2), [1, 'gap']);
+    assert.deepEqual(news.channels.slice(0, 2), ['news/1', 'news/1']);
   });
 
   scenario('a later subscription starts with new events, and the list shrinks when it closes', async (stage) => {

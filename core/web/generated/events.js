@@ -300,8 +300,8 @@ var ChannelSelection = class {
   includes(name) {
     return this.names.includes(name) || this.patterns.some((pattern) => matches(pattern, name));
   }
-  channelOf({ type, data, channels }) {
-    if (type !== "gap") return channels ? channels.find((name) => this.includes(name)) : "";
+  channelOf({ type, data, channels, identity }) {
+    if (type !== "gap" || identity) return channels ? channels.find((name) => this.includes(name)) : "";
     const { channel } = JSON.parse(data);
     return this.names.includes(channel) || this.patterns.includes(channel) ? channel : void 0;
   }
