@@ -3,6 +3,8 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <fcntl.h>
+#include <poll.h>
 #include <string_view>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -17,10 +19,11 @@ namespace {
 using Stream = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
 constexpr std::size_t kReadBytes = std::size_t{256} << 10U;
+constexpr int kPipeWaitMs = 100;
 
 Error systemError(const std::string& what) { return {Code::System, what + ": " + std::strerror(errno)}; }
 
-Result<Stream> copyToTemporaryFile(std::FILE* pipe) {
+Result<Stream> copyToTemporaryFile(int pipe, const ExportFile::PipeProgress& progress) {
   const char* variable = std::getenv("TMPDIR");
   const std::string folder = variable != nullptr && *variable != '\0' ? variable : "/tmp";
   const auto failed = [&folder] {
@@ -31,22 +34,30 @@ Result<Stream> copyToTemporaryFile(std::FILE* pipe) {
   if (!copy) return failed();
   ::unlink(path.c_str());
   std::string buffer(kReadBytes, '\0');
-  while (std::feof(pipe) == 0) {
-    const auto size = std::fread(buffer.data(), 1, buffer.size(), pipe);
-    if (std::ferror(pipe) != 0) return systemError("cannot read the input");
+  for (std::uint64_t copied = 0;;) {
+    if (auto reported = progress(copied); !reported) return reported.error();
+    // Signals are blocked, so a read that waits could not be interrupted.
+    if (pollfd input{pipe, POLLIN, 0}; ::poll(&input, 1, kPipeWaitMs) <= 0) continue;
+    const auto received = ::read(pipe, buffer.data(), buffer.size());
+    if (received == 0) break;
+    if (received < 0 && errno != EAGAIN && errno != EINTR) return systemError("cannot read the input");
+    const auto size = received < 0 ? 0 : static_cast<std::size_t>(received);
     if (std::fwrite(buffer.data(), 1, size, copy.get()) != size) return failed();
+    copied += size;
   }
   if (std::fflush(copy.get()) != 0) return failed();
   return copy;
 }
 
-Result<Stream> openSeekable(const std::string& path) {
-  Stream stream(path == "-" ? ::fdopen(::dup(STDIN_FILENO), "rb") : std::fopen(path.c_str(), "rbe"), std::fclose);
+Result<Stream> openSeekable(const std::string& path, const ExportFile::PipeProgress& progress) {
+  // Without O_NONBLOCK, opening a named pipe would wait for its writer.
+  const int file = path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  Stream stream(file < 0 ? nullptr : ::fdopen(file, "rb"), std::fclose);
   struct stat status{};
-  if (!stream || ::fstat(::fileno(stream.get()), &status) != 0) return invalid(systemError("cannot be read").text);
+  if (!stream || ::fstat(file, &status) != 0) return invalid(systemError("cannot be read").text);
   if (S_ISDIR(status.st_mode)) return invalid("expected a file written by sse-cluster export, got a directory");
   if (S_ISREG(status.st_mode)) return stream;
-  return copyToTemporaryFile(stream.get());
+  return copyToTemporaryFile(file, progress);
 }
 
 /// Calls `visit` with each line from the start of `stream`. Only the last line may lack its line feed.
@@ -74,9 +85,9 @@ Result<void> forEachLine(std::FILE* stream, const std::function<Result<void>(std
 ExportFile::ExportFile(std::string name, Stream stream)
     : name_(std::move(name)), stream_(std::move(stream)), inventory_(base::unixMilliseconds()) {}
 
-Result<ExportFile> ExportFile::verify(const std::string& path, const Visitor& on_record) {
+Result<ExportFile> ExportFile::verify(const std::string& path, const Visitor& on_record, const PipeProgress& on_pipe) {
   const auto name = path == "-" ? "standard input" : path;
-  auto stream = openSeekable(path);
+  auto stream = openSeekable(path, on_pipe);
   if (!stream) return Error{stream.error().code, name + ": " + stream.error().text};
   ExportFile file(name, std::move(*stream));
   const auto verified = file.read([&](Record& record) {

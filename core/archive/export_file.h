@@ -27,10 +27,12 @@ class ExportFile {
   };
   /// Receives each record. An error stops the reading.
   using Visitor = std::function<Result<void>(Record& record)>;
+  /// Called regularly with the number of bytes that have come from a pipe. An error stops the reading.
+  using PipeProgress = std::function<Result<void>(std::uint64_t bytes)>;
 
   /// Opens and verifies the file; `-` is the standard input. A pipe is copied to an unnamed file in TMPDIR. Returns
   /// Code::InvalidArgument if the file is missing, truncated or damaged. `on_record` is called for each record.
-  static Result<ExportFile> verify(const std::string& path, const Visitor& on_record);
+  static Result<ExportFile> verify(const std::string& path, const Visitor& on_record, const PipeProgress& on_pipe);
 
   /// Reads the records again. Fails at the end if the file has changed since it was verified.
   Result<void> read(const Visitor& visit);

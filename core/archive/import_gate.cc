@@ -17,7 +17,9 @@ void ImportGate::watch(Bus& bus) {
   subscriptions_.push_back(bus.subscribe<LogChanged>([this](const LogChanged& message) {
     // The transport now delivers the newest events again, including any marker that is still stored.
     if (message.state == LogChanged::State::Current && !has_marker_) open();
-    if (message.state == LogChanged::State::Entered) has_marker_ = false;
+    if (message.state != LogChanged::State::Entered) return;
+    has_marker_ = false;
+    completion_ = {};
   }));
 }
 
@@ -36,28 +38,37 @@ void ImportGate::onEvents(const PeerEvents& message) {
   for (const auto& event : message.batch.events) {
     if (event.channel != kImportChannel) continue;
     if (event.kind == EventKind::DeleteChannel) {
+      completion_ = event.id;
       open();
-    } else {
-      close();
+      continue;
     }
+    // With the relay, a peer that lags can pass on a marker after the importing node has sent the completion.
+    const bool is_stale = event.id.origin == completion_.origin && event.id.number < completion_.number;
+    if (!is_stale) close();
   }
 }
 
-/// An event log evicts old markers but keeps current values. Without a newer marker, a node that restarts after the
-/// log's retention time would serve the values of half an import.
 void ImportGate::close() {
-  is_closed_ = has_marker_ = true;
-  if (!appender_.shared().hasLog()) return;
-  renewal_ = appender_.loop().after(kRenewalInterval, [this] {
-    appender_.append({{importMarker()}}, publish::Source::Import, [](std::size_t, const channel::Submission&) {});
-    close();
-  });
+  has_marker_ = true;
+  if (appender_.shared().hasLog()) renewal_ = appender_.loop().after(kRenewalInterval, [this] { renew(); });
+  if (!std::exchange(is_closed_, true)) changed_(true);
 }
 
 void ImportGate::open() {
   renewal_.cancel();
   has_marker_ = false;
-  if (std::exchange(is_closed_, false)) opened_();
+  if (std::exchange(is_closed_, false)) changed_(false);
+}
+
+/// An event log evicts old markers but keeps current values. Without a newer marker, a node that restarts after the
+/// log's retention time would serve the values of half an import.
+void ImportGate::renew() {
+  renewal_ = appender_.loop().after(kRenewalInterval, [this] { renew(); });
+  // This node may have been disconnected while the import completed, and a marker would then block every node.
+  appender_.catchUp([this](bool is_current) {
+    if (!is_current || !has_marker_ || subscriptions_.empty()) return;
+    appender_.append({{importMarker()}}, publish::Source::Import, [](std::size_t, const channel::Submission&) {});
+  });
 }
 
 }  // namespace sse::archive

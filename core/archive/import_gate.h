@@ -29,9 +29,9 @@ class ImportGate {
   /// Shorter than any useful retention, and longer than any pause of a running import.
   static constexpr Duration kRenewalInterval{300'000};
 
-  /// Calls `opened` when an import that was incomplete has completed, or the storage has been replaced.
-  ImportGate(publish::Appender& appender, std::function<void()> opened)
-      : appender_(appender), opened_(std::move(opened)) {}
+  /// Calls `changed` when it finds an incomplete import, and when that has completed or its storage has been replaced.
+  ImportGate(publish::Appender& appender, std::function<void(bool is_closed)> changed)
+      : appender_(appender), changed_(std::move(changed)) {}
 
   /// Call it before the transport starts.
   void watch(Bus& bus);
@@ -44,11 +44,13 @@ class ImportGate {
   void onEvents(const PeerEvents& message);
   void close();
   void open();
+  void renew();
 
   publish::Appender& appender_;
-  const std::function<void()> opened_;
+  const std::function<void(bool is_closed)> changed_;
   bool is_closed_ = false;
   bool has_marker_ = false;  ///< a marker has arrived since the node entered the current event log
+  Identity completion_;      ///< of the last import that completed
   Registration renewal_;
   std::vector<Registration> subscriptions_;
 };

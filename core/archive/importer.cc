@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "archive/import_gate.h"
+#include "base/clock.h"
 #include "base/joined.h"
 #include "base/json_text.h"
 
@@ -46,6 +47,16 @@ Error appendError(const channel::Submission& outcome) {
   return {error.code, text + ": " + error.text};
 }
 
+/// A mark in an event log is also reported as rejected if the node has already forgotten its run, because the run is
+/// older than `grow.remember` or one of too many. No publisher meets that case, but an import writes whole runs at
+/// once.
+bool isWritten(const publish::Shared& node, const channel::Submission& outcome) {
+  if (outcome.accepted()) return true;
+  const bool is_stored_mark =
+      node.hasLog() && outcome.identity.number != 0 && outcome.entry->step() != channel::Step::None;
+  return is_stored_mark && outcome.isLeftOut() && !node.journal.runs().state(outcome.entry->channel()).run.begun();
+}
+
 /// Calls `done` when every entry has its outcome, with the first error. [control]
 void appendAll(publish::Appender& appender, publish::Submissions batch, std::function<void(Result<void>)> done) {
   struct Tally {
@@ -53,11 +64,12 @@ void appendAll(publish::Appender& appender, publish::Submissions batch, std::fun
     Result<void> result;
   };
   const auto tally = std::make_shared<Tally>(Tally{batch.size(), {}});
-  appender.append(std::move(batch), publish::Source::Import,
-                  [tally, done = std::move(done)](std::size_t /*index*/, const channel::Submission& outcome) {
-                    if (tally->result && !outcome.accepted()) tally->result = appendError(outcome);
-                    if (--tally->left == 0) done(tally->result);
-                  });
+  auto count = [&node = appender.shared(), tally, done = std::move(done)](std::size_t /*index*/,
+                                                                          const channel::Submission& outcome) {
+    if (tally->result && !isWritten(node, outcome)) tally->result = appendError(outcome);
+    if (--tally->left == 0) done(tally->result);
+  };
+  appender.append(std::move(batch), publish::Source::Import, std::move(count));
 }
 
 }  // namespace
@@ -161,7 +173,9 @@ Result<Importer::Report> Importer::write() {
 Result<void> Importer::writeRecords() {
   const auto* values = journal().values();
   const auto has_value = [values](std::string_view channel) { return values != nullptr && values->covers(channel); };
-  EntryConverter converter(file_.inventory(), {settings_.keeps_ids, file_.needs().has_gaps, has_value});
+  const auto created_ms = file_.header().created_ms;
+  const auto age_ms = created_ms == 0 ? 0 : std::max<std::int64_t>(base::unixMilliseconds() - created_ms, 0);
+  EntryConverter converter(file_.inventory(), {settings_.keeps_ids, file_.needs().has_gaps, has_value, age_ms});
   EntryConverter::Entries entries;
   auto outcome = file_.read([&](Record& record) {
     converter.add(std::move(record), entries);

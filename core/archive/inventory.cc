@@ -69,4 +69,9 @@ bool Inventory::isCancelled(std::uint64_t number, const std::string& channel) co
   return found != channels_.end() && (found->second.is_open || number <= found->second.cancelled_upto);
 }
 
+bool Inventory::hasFinishedRun(const std::string& channel) const {
+  const auto found = channels_.find(channel);
+  return found != channels_.end() && found->second.end != 0;
+}
+
 }  // namespace sse::archive

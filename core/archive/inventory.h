@@ -38,6 +38,8 @@ class Inventory {
   [[nodiscard]] std::vector<std::string> openRuns() const;
   /// Returns true if the history record with this number is cancelled for `channel`. Requires all records to be added.
   [[nodiscard]] bool isCancelled(std::uint64_t number, const std::string& channel) const;
+  /// Returns true if the channel's history ends with a run that is imported. Requires all records to be added.
+  [[nodiscard]] bool hasFinishedRun(const std::string& channel) const;
 
  private:
   struct Channel {

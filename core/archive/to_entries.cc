@@ -75,6 +75,7 @@ bool EntryConverter::suitsValueGroups(const Record& record) const {
 
 void EntryConverter::addEvent(const Record& record, Entries& out) {
   const auto& entry = out.emplace_back(entryOfEvent(record));
+  if (!record.id.empty()) ++kept_ids_;
   if (settings_.has_gaps) {
     if (record.channels.empty()) written_since_gap_.emplace();
     written_since_gap_.insert(record.channels.begin(), record.channels.end());
@@ -94,8 +95,10 @@ void EntryConverter::addValue(const Record& record, Entries& out) {
 }
 
 void EntryConverter::addGap(const std::string& channel, Entries& out) {
-  // Without earlier events, the lost ones are like any that were evicted.
-  if (!written_since_gap_.contains(channel)) return;
+  // Without earlier events, the lost ones are like any that were evicted. But a client of several channels can resume
+  // from the ID of an earlier event in another channel.
+  const bool follows_id = kept_ids_ > 0 && std::exchange(kept_ids_at_gap_[channel], kept_ids_) != kept_ids_;
+  if (!written_since_gap_.contains(channel) && (!follows_id || inventory_.hasFinishedRun(channel))) return;
   std::string data = R"({"channel":)";
   base::appendJsonString(data, channel);
   data += R"(,"last_event_id":"","reason":"peer-hole","oldest_id":null})";
@@ -126,6 +129,7 @@ void EntryConverter::addStepOfRun(const Record& record, Entries& out) {
   mark.from = mark.to;
   if (record.type == Record::Type::RunEnd) {
     makeEnd(mark, record);
+    if (mark.ttl_ms == 0 && mark.ended_ms != 0) mark.ended_ms += settings_.file_age_ms;
     out.push_back(channel::entryOf(name, mark, {}, record.data));
     open_runs_.erase(name);
     written_since_gap_.erase(name);

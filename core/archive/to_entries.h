@@ -30,6 +30,7 @@ class EntryConverter {
     bool has_gaps = true;    ///< false saves the memory that converting gaps needs
     /// Returns true if the channel is in a group with `latest`.
     std::function<bool(std::string_view channel)> has_value;
+    std::int64_t file_age_ms = 0;  ///< the time since the export, which does not count against a run without a `ttl`
   };
   using Entries = std::vector<channel::EntryRef>;
 
@@ -58,10 +59,12 @@ class EntryConverter {
   std::uint64_t number_ = 0;
   std::uint64_t last_run_ = 0;
   std::uint64_t incompatible_events_ = 0;
+  std::uint64_t kept_ids_ = 0;
   std::unordered_map<std::string, channel::WriterMark> open_runs_;  ///< the newest mark of each
   /// A hash of each value that the history has set, until the file's value for that channel has been read.
   std::unordered_map<std::string, std::size_t> value_hashes_;
-  std::unordered_set<std::string> written_since_gap_;  ///< the empty name stands for broadcasts
+  std::unordered_set<std::string> written_since_gap_;               ///< the empty name stands for broadcasts
+  std::unordered_map<std::string, std::uint64_t> kept_ids_at_gap_;  ///< `kept_ids_` at each channel's last gap
 };
 
 }  // namespace sse::archive

@@ -22,10 +22,14 @@ bool isStopRequested() {
 Result<archive::ExportFile> Import::verify(const std::string& path) {
   std::uint64_t records = 0;
   const std::function<std::string()> describe = [&records] { return "verified " + client::counted(records, "record"); };
-  auto file = archive::ExportFile::verify(path, [&](const archive::Record&) {
+  const auto on_record = [&](const archive::Record&) {
     ++records;
     return onProgress(describe);
-  });
+  };
+  const auto on_pipe = [this](std::uint64_t bytes) {
+    return onProgress([bytes] { return "received " + client::counted(bytes, "byte"); });
+  };
+  auto file = archive::ExportFile::verify(path, on_record, on_pipe);
   if (!file) return Error{file.error().code, "import: " + file.error().text + "; nothing was written"};
   return file;
 }

@@ -538,6 +538,11 @@ void Node::becomeReady() {
   checkHealth();
 }
 
+void Node::onImportGate(bool is_closed) {
+  api_.shared().has_incomplete_import = is_closed;
+  if (!is_closed) becomeReady();
+}
+
 void Node::drain(std::function<void()> gone) {
   control_.loop().post([this, gone = std::move(gone)]() mutable { drain_.begin(std::move(gone)); });
 }

@@ -116,6 +116,7 @@ class Node {
   void checkHealth();
   void notePeers();
   void becomeReady();
+  void onImportGate(bool is_closed);
   void apply(const config::Values& values, const std::shared_ptr<const net::TlsContext>& tls);
 
   /// How this node learns who is present at its peers. At most one of the two exists.
@@ -146,7 +147,7 @@ class Node {
   HttpPorts ports_;
   api::Node api_shared_;  ///< filled by `api_`; the replica reads the node's state from it
   replica::Replica replica_;
-  Imports imports_{{replica_.appender(), [this] { becomeReady(); }}, parts_.imports};
+  Imports imports_{{replica_.appender(), [this](bool is_closed) { onImportGate(is_closed); }}, parts_.imports};
   cluster::Cluster cluster_;
   presence::Presence presence_;
   NodeApi api_;

@@ -7,8 +7,8 @@ import { freePort } from './node.mjs';
 import { run } from './process.mjs';
 
 /** The text of an export file, as docs/formats.md describes it. */
-export function exportText(records, valueGroups = []) {
-  const header = { type: 'header', format: 'sse-cluster-export', version: 1, value_groups: valueGroups };
+export function exportText(records, valueGroups = [], more = {}) {
+  const header = { type: 'header', format: 'sse-cluster-export', version: 1, value_groups: valueGroups, ...more };
   const lines = [header, ...records].map((record) => `${JSON.stringify(record)}\n`).join('');
   const sha256 = createHash('sha256').update(lines).digest('hex');
   return `${lines}${JSON.stringify({ type: 'trailer', records: records.length, sha256 })}\n`;

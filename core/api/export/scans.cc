@@ -4,7 +4,6 @@
 
 #include "api/export/channel_scan.h"
 #include "api/export/export_scan.h"
-#include "archive/import_gate.h"
 #include "base/tag.h"
 #include "sse/messages.h"
 #include "sse/units.h"
@@ -46,8 +45,7 @@ Result<std::uint64_t> Scans::start(const Query& query) {
   if (node.state.load() == publish::NodeState::Starting || is_syncing_) {
     return Error{Code::Unavailable, "node: it is still loading the history; retry later"};
   }
-  if (const auto markers = node.journal->listing().find(archive::kImportChannel);
-      markers && markers->extent.events > 0) {
+  if (node.has_incomplete_import.load()) {
     return Error{Code::Conflict, "import: an import is running or was interrupted, so the data is incomplete"};
   }
   if (!node.can_read_log.load()) {

@@ -37,11 +37,16 @@ HistorySnapshot::HistorySnapshot(const channel::Journal& journal) {
   const auto head = journal.head();
   const auto restart = [this] {
     items_.clear();
+    evictions_.clear();
     durable_streams_ = 0;
   };
   journal.listing().each(restart, [&](const channel::StoredLog& log) { addChannel(log, head); });
   addBroadcasts(journal, head);
-  std::ranges::sort(items_, {}, [](const Item& item) { return item.entry->position(); });
+  addGapsForEvictions();
+  // A gap has the position of an evicted event, which another of its channels may still have.
+  std::ranges::sort(items_, {}, [](const Item& item) {
+    return std::pair(item.entry->position(), item.entry->kind() != EventKind::Hole);
+  });
   total_ = items_.size();
 }
 
@@ -51,6 +56,9 @@ void HistorySnapshot::addChannel(const channel::StoredLog& log, std::uint64_t he
   if (log.run() != nullptr && log.run()->edited) {
     ++durable_streams_;
     return;
+  }
+  if (log.fullFloor() != 0 && log.deletion() == 0 && log.run() == nullptr) {
+    evictions_.push_back({log.name(), log.fullFloor()});
   }
   for (std::uint32_t i = 0, end = log.after(head); i < end; ++i) {
     channel::Entry& entry = *log.at(i);
@@ -72,6 +80,20 @@ void HistorySnapshot::addBroadcasts(const channel::Journal& journal, std::uint64
   }
   for (auto& entry : entries) {
     if (entry->position() <= head) items_.push_back({std::move(entry), {}});
+  }
+}
+
+/// Each channel evicts its events separately. After an import with `--keep-ids`, a client that resumes from an older
+/// event of another channel must still receive a gap. It could not resume there from an ID that a node assigned.
+void HistorySnapshot::addGapsForEvictions() {
+  std::uint64_t first_with_id = UINT64_MAX;
+  for (const auto& item : items_) {
+    if (!item.entry->publisherId().empty()) first_with_id = std::min(first_with_id, item.entry->position());
+  }
+  for (const auto& [name, position] : std::exchange(evictions_, {})) {
+    if (position <= first_with_id) continue;
+    const auto gap = channel::Entry::make(Loss{.channel = name, .upto = {}});
+    items_.push_back({channel::Entry::make(gap->view(), position), {}});
   }
 }
 

@@ -35,10 +35,18 @@ class HistorySnapshot {
     std::string_view channel;  ///< points into `entry`
   };
 
+  /// The newest event that a channel has evicted.
+  struct Eviction {
+    std::string channel;
+    std::uint64_t position;
+  };
+
   void addChannel(const channel::StoredLog& log, std::uint64_t head);
   void addBroadcasts(const channel::Journal& journal, std::uint64_t head);
+  void addGapsForEvictions();
 
-  std::deque<Item> items_;  ///< by position
+  std::deque<Item> items_;           ///< by position
+  std::vector<Eviction> evictions_;  ///< empty after the constructor
   std::size_t total_ = 0;
   std::size_t durable_streams_ = 0;
 };

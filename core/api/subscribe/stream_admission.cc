@@ -45,6 +45,7 @@ bool StreamAdmission::isOpen(const Request& request) const {
   const char* why = state == publish::NodeState::Starting  ? "node: starting"
                     : state >= publish::NodeState::Closing ? "node: draining"
                     : !parts_.can_read_log          ? "node: the event log has a newer format; retry at another node"
+                    : parts_.has_incomplete_import  ? "import: an import is running or was interrupted"
                     : request.connection.overload() ? "connections: a limit is reached"
                                                     : nullptr;
   if (why != nullptr) refuse(request, why);

@@ -24,6 +24,7 @@ class StreamAdmission {
   struct Parts {
     const std::atomic<publish::NodeState>& state;
     const std::atomic<bool>& can_read_log;
+    const std::atomic<bool>& has_incomplete_import;
     stream::ClientRegistry& clients;
     const std::vector<LoopHandle>& loops;  ///< complete before the first request
     const stream::Streamer& streamer;

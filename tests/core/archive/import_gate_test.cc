@@ -3,6 +3,7 @@
 #include <atomic>
 #include <doctest/doctest.h>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/channel/book.h"
@@ -13,15 +14,16 @@
 namespace sse::archive {
 namespace {
 
-/// Counts the events that are appended, and never responds.
+/// Counts the events that are appended. It responds only to `catchUp`, when the test calls `caught_up`.
 struct CountingLog final : publish::EventLog {
   void append(std::vector<Append> appends) override { appended += appends.size(); }
   void beforeLast(std::vector<std::string>, std::size_t, std::function<void(std::uint64_t)>) override {}
   void reaches(std::uint64_t, std::function<void(bool)>) override {}
   void recover(std::vector<std::string>, std::function<void(bool)>) override {}
-  void catchUp(std::function<void(bool)>) override {}
+  void catchUp(std::function<void(bool)> done) override { caught_up = std::move(done); }
 
   std::size_t appended = 0;
+  std::function<void(bool)> caught_up;
 };
 
 struct GatedNode {
@@ -29,12 +31,22 @@ struct GatedNode {
     shared.log = &log;
     gate.watch(bus);
   }
-  void receive(const channel::EntryRef& entry) {
-    bus.publish(PeerEvents{.peer = "log", .batch = {{entry->view()}, nullptr}, .hole = {}});
+  void receive(const channel::EntryRef& entry, std::uint64_t number = 0) {
+    auto event = entry->view();
+    event.id.number = number;
+    bus.publish(PeerEvents{.peer = "log", .batch = {{event}, nullptr}, .hole = {}});
     loop.run();
   }
   void receive(LogChanged::State state) {
     bus.publish(LogChanged{.state = state});
+    loop.run();
+  }
+  void wait(Duration time) {
+    loop.advance(time);
+    loop.run();
+  }
+  void finishCatchUp(bool is_current) {
+    if (const auto done = std::exchange(log.caught_up, nullptr)) done(is_current);
     loop.run();
   }
   [[nodiscard]] bool isBlocked() const { return !gate.problem().empty(); }
@@ -49,7 +61,7 @@ struct GatedNode {
   publish::Shared shared{book.journal, counters, state};
   publish::Appender appender{shared, loop};
   int openings = 0;
-  ImportGate gate{appender, [this] { ++openings; }};
+  ImportGate gate{appender, [this](bool is_closed) { openings += is_closed ? 0 : 1; }};
 };
 
 TEST_CASE("a node is blocked from an import's first marker until its completion") {
@@ -79,8 +91,8 @@ TEST_CASE("a new event log unblocks a node only if it turns out to have no marke
 TEST_CASE("a blocked node renews the marker, but only while no import is writing one") {
   GatedNode node;
   const auto wait = [&node](Duration time) {
-    node.loop.advance(time);
-    node.loop.run();
+    node.wait(time);
+    node.finishCatchUp(true);
   };
   for (int batch = 0; batch < 3; ++batch) {
     node.receive(importMarker());
@@ -93,6 +105,27 @@ TEST_CASE("a blocked node renews the marker, but only while no import is writing
   node.receive(importCompletion());
   wait(ImportGate::kRenewalInterval);
   CHECK(node.log.appended == 2);
+}
+
+TEST_CASE("a node that lags does not renew the marker of an import that has completed") {
+  GatedNode node;
+  node.receive(importMarker());
+  node.wait(ImportGate::kRenewalInterval);
+  node.finishCatchUp(false);
+  node.wait(ImportGate::kRenewalInterval);
+  node.receive(importCompletion());
+  node.finishCatchUp(true);
+  CHECK(node.log.appended == 0);
+}
+
+TEST_CASE("a marker that a second peer passes on after the completion does not block a node") {
+  GatedNode node;
+  node.receive(importMarker(), 1);
+  node.receive(importCompletion(), 9);
+  node.receive(importMarker(), 5);
+  CHECK_FALSE(node.isBlocked());
+  node.receive(importMarker(), 10);
+  CHECK(node.isBlocked());
 }
 
 }  // namespace

@@ -96,6 +96,13 @@ TEST_CASE("a gap is kept in each channel that has events before it") {
   CHECK(imported(file) == Records{eventIn("a", "1"), gapIn("a"), eventIn("a", "3"), eventIn("b", "4")});
 }
 
+TEST_CASE("a gap is also kept if a client can reach it from a kept ID in another channel") {
+  const Record with_id{.channels = {"a"}, .id = "7", .data = "1"};
+  const Records file{gapIn("c"), with_id, gapIn("b"), gapIn("b"), gapIn("r"), startIn("r"), endIn("r")};
+  CHECK(imported(file, true) == Records{with_id, gapIn("b"), startIn("r"), endIn("r")});
+  CHECK(imported(file) == Records{eventIn("a", "1"), startIn("r"), endIn("r")});
+}
+
 TEST_CASE("the values of the file take precedence over its history") {
   const Records file{eventIn("s/same", "1"), eventIn("s/newer", "1"), eventIn("s/gone", "1"),
                      valueIn("s/same", "1"), valueIn("s/newer", "2"), valueIn("s/old", "0")};

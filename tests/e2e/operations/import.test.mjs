@@ -4,15 +4,15 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { folder } from '../../harness/disk.mjs';
-import { storages } from '../../harness/exports.mjs';
+import { exported, recordsOf, storages } from '../../harness/exports.mjs';
 import { call } from '../../harness/http.mjs';
 import { exportText, importInto, prepared, saved } from '../../harness/import.mjs';
 import { freePort, merge } from '../../harness/node.mjs';
 import { Program } from '../../harness/process.mjs';
 import { put, readAll, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { latest, post, valuesOf } from '../../harness/values.mjs';
-import { until } from '../../harness/wait.mjs';
+import { batch, latest, post, valuesOf } from '../../harness/values.mjs';
+import { until, within } from '../../harness/wait.mjs';
 
 const limit = { seconds: 180 };
 const event = (channel, data, more) => ({ type: 'event', channels: [channel], data, ...more });
@@ -247,4 +247,66 @@ scenario('a file can come through a pipe, and keep its event IDs', async (stage)
   assert.deepEqual(readdirSync(temporary), []);
   const news = await historyOf(stage, await node.start(), 'news', 1);
   assert.equal(news.events[0].id, 'order-7');
+}, limit);
+
+scenario('a node that was already running does not serve an import that was killed', async (stage) => {
+  const node = await prepared(stage, { ...(await storages.redis(stage)), ...latest });
+  await node.start();
+  await importUntilKilled(stage, node, saved(stage, exportText(recordsOf(large), ['s/*'])));
+  await until('the node reports the import', async () => (await node.probe('/readyz')) === 503);
+  for (const path of ['/values?match=s/*', '/events?channel=c/1&last_event_id=earliest']) {
+    const { status, body } = await call(node, 'GET', path);
+    assert.equal(status, 503, path);
+    assert.match(body, /import is running or was interrupted/);
+  }
+  assert.equal((await call(node, 'GET', '/export')).status, 409);
+}, limit);
+
+scenario('an import that waits for its pipe can be interrupted', async (stage) => {
+  const node = await prepared(stage, await storages.disk(stage));
+  const program = new Program(['import', '-', '-c', node.file]);
+  stage.defer(() => program.signal('SIGKILL'));
+  // This is more than a pipe holds, so the command is reading when the write completes.
+  await new Promise((resolve) => program.child.stdin.write(large.slice(0, 2_000_000), resolve));
+  program.signal('SIGINT');
+  assert.equal((await within('the import ends', program.exited, 30_000)).code, 1);
+  assert.match(program.stderr, /interrupted; nothing was written/);
+}, limit);
+
+scenario('an import can write more runs than a node remembers', async (stage) => {
+  const node = await prepared(stage, { ...(await storages.disk(stage)), grow: { max_ended: 5 } });
+  const runs = many(100, (i) => runOf(`r${i}`, [String(i)], { reason: 'done' }));
+  const { code, output } = await importInto(node, saved(stage, exportText(runs.flat())));
+  assert.equal(code, 0, output);
+  await node.start();
+  assert.deepEqual(shown(await readAll(stage, node, '/subscribe/r0')), ['0', '[done]']);
+}, limit);
+
+scenario('the age of a backup counts against a run only if the run has a ttl', async (stage) => {
+  const hour = 3_600_000;
+  const created = Date.now() - 20 * hour;
+  const end = { reason: 'done', ended_ms: created - 10 * hour };
+  const [start, ...rest] = runOf('with-ttl', ['1'], { reason: 'done', ended_ms: created });
+  const records = [...runOf('plain', ['1'], end), { ...start, ttl_ms: 24 * hour }, ...rest];
+  const node = await prepared(stage, await storages.disk(stage));
+  const { code, output } = await importInto(node, saved(stage, exportText(records, [], { created_ms: created })));
+  assert.equal(code, 0, output);
+  const ends = (await exported(await node.start())).records.filter(({ type }) => type === 'run-end');
+  assert.deepEqual(ends.map(({ ended_ms }) => Math.round((Date.now() - ended_ms) / hour)), [10, 20]);
+  assert.deepEqual(shown(await readAll(stage, node, '/subscribe/plain')), ['1', '[done]']);
+}, limit);
+
+scenario('a client that resumes from a kept ID receives a gap for what the relay had evicted', async (stage) => {
+  const source = await stage.node({ history: { max_events: 2 } });
+  const busy = many(5, (i) => ({ channel: 'busy', data: i }));
+  assert.equal((await batch(source, [{ channel: 'quiet', id: 'order-7', data: 0 }, ...busy])).status, 200);
+  const target = await prepared(stage, await storages.disk(stage));
+  const { code, output } = await importInto(target, saved(stage, (await exported(source)).text), ['--keep-ids']);
+  assert.equal(code, 0, output);
+  const path = '/subscribe?channel=quiet&channel=busy&last_event_id=order-7';
+  for (const node of [source, await target.start()]) {
+    const reader = await stage.subscribe(node, path, { raw: true });
+    await until('the last event', () => reader.datas.includes('4'));
+    assert.deepEqual(shown(reader), ['gap', '3', '4']);
+  }
 }, limit);
