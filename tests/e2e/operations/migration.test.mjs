@@ -68,7 +68,8 @@ async function publishEverything(stage, node, round) {
       { channels: ['erased', 'news/0'], text: `shared ${round}` },
     ]),
   );
-  await accepted(call(node, 'POST', '/channel/public/client/backend', { body: `for one client ${round}`, headers: text }));
+  const direct = { body: `for one client ${round}`, headers: text };
+  await accepted(call(node, 'POST', '/channel/public/client/backend', direct));
   await accepted(call(node, 'POST', '/channel', { body: `to all ${round}`, headers: text }));
   await accepted(call(node, 'DELETE', '/channel/erased'));
   await accepted(put(node, `/publish/done-${round}`, '{"delta":"Hel"}\n{"delta":"lo"}\n', ndjson));
