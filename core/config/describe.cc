@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/joined.h"
+#include "config/environment.h"
 #include "config/value.h"
 
 namespace sse::config {
@@ -50,7 +51,7 @@ std::string markdownRow(const Row& row) {
   auto names = code(row.key);
   for (const auto& alias : row.aliases) names += ", " + code(alias);
   const auto fallback = row.default_text ? code(*row.default_text) : "none";
-  return "| " + names + " | " + std::string(typeName(row.type)) + " | " + code(base::joined(row.variables, "`, `")) +
+  return "| " + names + " | " + std::string(typeName(row.type)) + " | " + code(base::joined(variablesOf(row), "`, `")) +
          " | " + escapedCell(fallback) + " | " + escapedCell(help) + " |\n";
 }
 
@@ -80,7 +81,7 @@ std::string describeText(const Registry& registry) {
       if (row.owner != owner) continue;
       auto traits = notes(row);
       traits.insert(traits.begin(), row.default_text ? "default " + *row.default_text : "no default");
-      text += "  --" + row.key + " <" + std::string(typeName(row.type)) + ">  " + row.variables.front() + "\n";
+      text += "  --" + row.key + " <" + std::string(typeName(row.type)) + ">  " + variablesOf(row).front() + "\n";
       text += "      " + row.help + " (" + base::joined(traits, "; ") + ")\n";
       const auto others = otherNames(row);
       if (!others.empty()) text += "      also " + base::joined(others) + "\n";
@@ -96,7 +97,7 @@ std::string describeJson(const Registry& registry) {
     all.push_back(ordered_json{{"key", row.key},
                                {"type", typeName(row.type)},
                                {"default", defaultAsWritten(row)},
-                               {"env", row.variables.front()},
+                               {"env", variablesOf(row).front()},
                                {"aliases", otherNames(row)},
                                {"help", row.help},
                                {"secret", row.secret},
@@ -114,7 +115,7 @@ std::string describeMarkdown(const Registry& registry) {
       "You can set an option in three ways. From highest to lowest precedence, they are:\n\n"
       "1. A command-line flag: `--http.port 8080`.\n"
       "2. An environment variable: `HTTP_PORT=8080`. The prefixed form, `SSE_CLUSTER_HTTP_PORT=8080`, takes\n"
-      "   precedence over the unprefixed form.\n"
+      "   precedence over the unprefixed form. Options that are listed with the prefix require it.\n"
       "3. A configuration file: `{\"http\": {\"port\": 8080}}`.\n\n"
       "Values use these formats:\n\n"
       "- **Durations** use the units `ms`, `s`, `m`, `h` or `d`, as in `15s`.\n"

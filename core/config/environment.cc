@@ -27,6 +27,17 @@ std::string asKey(std::string_view name) {
 
 }  // namespace
 
+bool needsPrefix(const Row& row) {
+  return row.key == "filter" || row.key.starts_with("kafka.") || row.key.starts_with("schema.");
+}
+
+std::vector<std::string> variablesOf(const Row& row) {
+  auto names = row.variables;
+  if (!needsPrefix(row)) return names;
+  for (auto& name : names) name.insert(0, kOwnPrefix);
+  return names;
+}
+
 bool isServiceAddress(std::string_view variable, std::string_view text) {
   if (!variable.ends_with(kPort)) return false;
   return text.starts_with("tcp://") || text.starts_with("udp://") || text.starts_with("sctp://");

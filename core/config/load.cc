@@ -90,6 +90,11 @@ class Loader {
       const std::string text = set == nullptr ? "" : set;
       if (text.empty() || (!first.empty() && text == first_text)) continue;
       const auto where = "environment " + variable;
+      if (prefix.empty() && needsPrefix(row)) {
+        loaded_.warnings.push_back(where + ": ignored, because other software uses that name; to set " + row.key +
+                                   ", use " + variablesOf(row).front());
+        continue;
+      }
       auto value = valueFromText(row, text);
       if (!value && isServiceAddress(variable, text)) {
         if (prefix.empty()) loaded_.warnings.push_back(where + ": " + serviceAddressAdvice(variable));

@@ -2,6 +2,7 @@
 
 #include "base/joined.h"
 #include "config/cli.h"
+#include "config/environment.h"
 #include "config/value.h"
 
 namespace sse::config {
@@ -71,7 +72,7 @@ std::string option(const Row& row) {
   if (row.secret) meaning += "; secret";
   if (row.reload) meaning += "; reloads";
   meaning += ".\n" + (row.default_text ? "Default: " + bold(*row.default_text) : "No default") + ".";
-  meaning += "\nVariable: " + allBold(row.variables) + ".";
+  meaning += "\nVariable: " + allBold(variablesOf(row)) + ".";
   if (!row.aliases.empty()) meaning += "\nAlso: " + allBold(row.aliases) + ".";
   for (const auto& member : membersOf(row)) {
     meaning += "\n.br\n" + bold(member.key) + ": " + plain(member.help);

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "config/environment.h"
 #include "sse/header.h"
 
 namespace sse::setup {
@@ -87,8 +88,8 @@ void adviseOnValue(const config::Values& values, const config::Row& row, const s
     const auto source = " (" + std::string(values.source(row.key)) + "); ";
     advice.push_back({id, row.key, row.key + ": " + problem + source + remedy});
   };
-  const auto places =
-      "in the environment variable " + row.variables.front() + ", or in a file named by " + row.key + "_file";
+  const auto places = "in the environment variable " + config::variablesOf(row).front() + ", or in a file named by " +
+                      row.key + "_file";
   if (hasVariable(secret)) {
     add("secret-variable", "refers to a variable, but the node does not expand variables and uses the text as it is",
         "put the secret itself " + places);

@@ -130,7 +130,8 @@ function variables() {
 }
 
 const isVariable = (name) => /^[A-Z_]+$/.test(name);
-const namesOf = ({ env, aliases }) => [env, ...aliases.filter(isVariable)];
+/** The templates compare variables without their prefix. */
+const namesOf = ({ env, aliases }) => [env.replace(/^SSE_CLUSTER_/, ''), ...aliases.filter(isVariable)];
 const json = (value) => `${JSON.stringify(value, null, 2)}\n`;
 
 function made() {

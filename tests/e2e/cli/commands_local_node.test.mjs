@@ -193,3 +193,15 @@ scenario('variables with the name of the program win, and those that mean nothin
   assert.equal(code, 0, stderr);
   assert.match(stderr, /HTTP_PORT: .*Kubernetes.* named http/);
 });
+
+scenario("other software's variables for Kafka, schemas and filters do not configure the node", async (stage) => {
+  const { file } = stage.prepare({});
+  const env = { FILTER: 'status=open', KAFKA_SASL: 'true', KAFKA_PASSWORD_FILE: '/none', SCHEMA_FILE: 'a.graphql' };
+  const shared = await run(['check', file], { env });
+  assert.equal(shared.code, 0, shared.stderr);
+  for (const [name, value] of Object.entries(env)) {
+    assert.match(shared.stderr, RegExp(`environment ${name}: ignored.*use SSE_CLUSTER_${name}`));
+    if (name === 'SCHEMA_FILE') continue; // Only the filter reads its file.
+    assert.equal((await run(['check', file], { env: { [`SSE_CLUSTER_${name}`]: value } })).code, 78, name);
+  }
+});
