@@ -10,13 +10,14 @@ const rows = file('files/variables.txt')
   .split('\n')
   .map((line) => line.match(/^(\S+) (\S+) (\S+) (\S+) (.*)$/).slice(1));
 const wrongOf = { boolean: 'yep', choice: 'debgu', integer: '1.5', size: '1.5MiB', duration: '20' };
+const variableOf = (name) => (name.startsWith('KAFKA_') ? `SSE_CLUSTER_${name}` : name);
 
 test('a plain value that the node refuses is refused, and what the node takes is taken', async () => {
   const wrong = rows.map(([name, , kind]) => ({ name, value: wrongOf[kind] }));
   const said = refusal({ extraEnv: wrong });
   for (const [index, { name, value }] of wrong.entries()) {
     assert.ok(said.includes(`extraEnv: ${name}: expected ${rows[index][4]}, got "${value}"`), name);
-    const { code, output } = await run(['check'], { env: { [name]: value } });
+    const { code, output } = await run(['check'], { env: { [variableOf(name)]: value } });
     assert.equal(code, 78, `${name}=${value}: ${output}`);
   }
 });
@@ -37,7 +38,7 @@ function* bounds([name, , kind, detail]) {
 test('bounds of variables are those of the node', async () => {
   for (const row of rows) {
     for (const [name, value, good] of bounds(row)) {
-      const { code, output } = await run(['check'], { env: { [name]: value } });
+      const { code, output } = await run(['check'], { env: { [variableOf(name)]: value } });
       if (good) assert.doesNotMatch(output, /expected a|expected true/, `${name}=${value}`);
       else assert.equal(code, 78, `${name}=${value}`);
     }
