@@ -1,3 +1,3 @@
 sse_room(api
-  ROOMS archive web access archive publish presence server net http stream resume channel match cluster observe config base
+  ROOMS web access archive publish presence server net http stream resume channel match cluster observe config base
   LIBRARIES nlohmann_json::nlohmann_json)
