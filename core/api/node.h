@@ -158,8 +158,6 @@ struct Node {
   std::atomic<publish::NodeState> state{publish::NodeState::Starting};
   std::atomic<bool> can_read_log{true};   ///< see LogCompatibilityChanged
   std::atomic<bool> accepts_edits{true};  ///< false with a peer and no shared log: Edits need one order
-  /// See archive::ImportGate. An import can also begin after the node has become ready.
-  std::atomic<bool> has_incomplete_import{false};
 
   base::Places pages{64};        ///< for pages that are being made
   base::Places admin_pages{16};  ///< the same of admin.port, which other clients must not shut out

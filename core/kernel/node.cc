@@ -539,7 +539,7 @@ void Node::becomeReady() {
 }
 
 void Node::onImportGate(bool is_closed) {
-  api_.shared().has_incomplete_import = is_closed;
+  replica_.publishing().has_incomplete_import = is_closed;
   if (!is_closed) becomeReady();
 }
 

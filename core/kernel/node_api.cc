@@ -82,6 +82,8 @@ void NodeApi::setPublishLimits(const config::Values& values) {
 }
 
 void NodeApi::upgrade(std::string protocol, std::string address, std::string received, net::Connected socket) {
+  // A new peer would copy the values of half an import, but not its markers if those have expired.
+  if (parts_.publishing.has_incomplete_import) return;
   const auto connection = std::make_shared<Upgraded>();
   connection->protocol = std::move(protocol);
   connection->remote_address = std::move(address);

@@ -25,6 +25,8 @@ Result<void> Appender::check(Source source) const {
   const auto state = shared_.state.load(std::memory_order_acquire);
   if (state == NodeState::Starting) return Error{Code::Unavailable, "node: starting"};
   if (state == NodeState::Leaving) return Error{Code::Unavailable, "node: shutting down; publish to another node"};
+  // The storage of an interrupted import is about to be emptied.
+  if (shared_.has_incomplete_import) return Error{Code::Unavailable, "import: an import is running or was interrupted"};
   return {};
 }
 

@@ -39,13 +39,13 @@ class Appender {
   Appender(Shared& shared, Loop& loop, std::function<void()> appended = {})
       : shared_(shared), loop_(loop), appended_(std::move(appended)), waits_(shared, loop) {}
 
-  /// Returns Code::Unavailable if the node is starting or leaving and therefore rejects events from `source`. `append`
-  /// makes the same check; this function lets a caller fail before doing any work.
+  /// Returns Code::Unavailable if the node rejects events from `source` because it is starting, leaving, or waiting for
+  /// an import. `append` makes the same check; this function lets a caller fail before doing any work.
   [[nodiscard]] Result<void> check(Source source) const;
   /// Returns true if the node's state allows appends from every source.
   [[nodiscard]] bool isServing() const {
     const auto state = shared_.state.load(std::memory_order_acquire);
-    return state != NodeState::Starting && state != NodeState::Leaving;
+    return state != NodeState::Starting && state != NodeState::Leaving && !shared_.has_incomplete_import;
   }
   /// Returns Code::InvalidArgument unless the channel or pattern lies within a channel group with `latest` enabled.
   [[nodiscard]] Result<void> checkLatest(std::string_view name) const;

@@ -55,6 +55,8 @@ struct Shared {
   bool wait_for_peers = false;  ///< the option `publish.wait` is `peers`
   EventLog* log = nullptr;      ///< the transport's event log, or null if it has none
   bool log_is_own = false;      ///< no other node appends to `log`; set together with `log`
+  /// See archive::ImportGate. An import can also begin after the node has become ready.
+  std::atomic<bool> has_incomplete_import{false};
   PeerProgress peers = {};
   InflightLimiter inflight = {};
   Filters filters = {};

@@ -45,7 +45,7 @@ Result<std::uint64_t> Scans::start(const Query& query) {
   if (node.state.load() == publish::NodeState::Starting || is_syncing_) {
     return Error{Code::Unavailable, "node: it is still loading the history; retry later"};
   }
-  if (node.has_incomplete_import.load()) {
+  if (node.publishing->has_incomplete_import.load()) {
     return Error{Code::Conflict, "import: an import is running or was interrupted, so the data is incomplete"};
   }
   if (!node.can_read_log.load()) {

@@ -140,31 +140,39 @@ for (const [name, create] of Object.entries(storages).filter(([name]) => name !=
   }, limit);
 }
 
-async function relayPair(stage, path) {
-  const ports = [await freePort(), await freePort()];
+/** Relay nodes that know each other, and wait only briefly for those that are not running. */
+async function relayNodes(stage, count, options = {}) {
+  const ports = [];
+  while (ports.length < count) ports.push(await freePort());
   const peers = ports.map((port) => `127.0.0.1:${port}`);
-  const shared = { ...latest, hosts: { peers }, cluster: { start_timeout: '1s' } };
-  const config = (i) => ({ ...shared, node: { name: `n${i}` }, http: { port: ports[i] } });
-  return [stage.prepare(config(0), { args: ['--import', path] }), stage.prepare(config(1))];
+  const shared = { ...latest, ...options, hosts: { peers }, cluster: { start_timeout: '1s' } };
+  return ports.map((port, i) => stage.prepare({ ...shared, node: { name: `n${i}` }, http: { port } }));
 }
 
+/** Flags for a node whose peers are running, and which must not give up on them on a busy machine. */
+const waitsForPeers = ['--cluster.start_timeout', '2m'];
+
 scenario('a relay node imports before it serves, and a peer that starts later has everything', async (stage) => {
-  const [first, second] = await relayPair(stage, saved(stage, content));
+  const [first, second] = await relayNodes(stage, 2);
+  first.options.args = ['--import', saved(stage, content)];
   await first.start();
+  second.options.args = waitsForPeers;
   await second.start();
   await until('the peer has the last value', async () => 's/2' in (await valuesOf(second)));
   await first.stop();
   await assertHasContent(stage, second);
 
   // The flag was left in the service's command line.
+  first.options.args.push(...waitsForPeers);
   first.spawn();
   assert.equal((await first.program.exited).code, 78);
   assert.match(first.program.output, /expected an empty cluster/);
 }, limit);
 
 scenario('a relay peer that is already running receives the whole import', async (stage) => {
-  const [first, second] = await relayPair(stage, saved(stage, content));
+  const [first, second] = await relayNodes(stage, 2);
   await second.start();
+  first.options.args = ['--import', saved(stage, content), ...waitsForPeers];
   await first.start();
   await until('the peer has the last value', async () => 's/2' in (await valuesOf(second)));
   await until('the peer is ready', async () => (await second.probe('/readyz')) === 200);
@@ -260,6 +268,28 @@ scenario('a node that was already running does not serve an import that was kill
     assert.match(body, /import is running or was interrupted/);
   }
   assert.equal((await call(node, 'GET', '/export')).status, 409);
+  assert.equal((await post(node, 'c/1', 'would be erased with the import')).status, 503);
+}, limit);
+
+scenario('a relay node does not pass on an interrupted import, even after its markers have expired', async (stage) => {
+  const values = many(2000, (i) => event(`s/${i}`, 'x'.repeat(2000)));
+  const path = saved(stage, exportText(values, ['s/*']));
+  const [first, second, third] = await relayNodes(stage, 3, { latest: { budget: '2MiB' } });
+  second.options.args = ['--history.max_age', '1s'];
+  await second.start();
+  first.options.args = ['--import', path, ...waitsForPeers];
+  first.spawn();
+  // The import begins only when the third node has started, so the second one reads it from the beginning.
+  const isLinked = async () => (await second.status()).cluster.nodes.some(({ link }) => link === 'connected');
+  await until('the peer reads the importing node', isLinked, 30_000);
+  third.spawn();
+  assert.equal((await first.program.exited).code, 1, first.program.output);
+  await third.kill();
+  await until('the peer reports the import', async () => (await second.probe('/readyz')) === 503);
+  await until('its events have expired', async () => (await second.metric('sse_channel_events')) === 0);
+  first.options.args = [];
+  await first.start();
+  assert.deepEqual(await valuesOf(first), {});
 }, limit);
 
 scenario('an import that waits for its pipe can be interrupted', async (stage) => {
