@@ -16,7 +16,7 @@ const samples = {
   'a field in the padding': ['option.h', 'Option', atEndOf('Option', 'bool added = false;'), /type is frozen/],
   'a field that filters read': ['filter.h', 'FilterEvent', atEndOf('FilterEvent', 'bool added;'), /type is frozen/],
   'a field that filters return': ['filter.h', 'FilterResult', atEndOf('FilterResult', 'int added;'), /type is frozen/],
-  'a new type of filtered event': ['filter.h', 'FilterEvent::Type', [/StreamFork,/, '$& Added,'], /opt in/],
+  'a new type of filtered event': ['filter.h', 'FilterEvent::Type', [/RunStart,/, '$& Added,'], /opt in/],
   'a changed alias': ['metrics.h', 'Metrics', [/(using Labels = ).*;/, '$1std::string;'], /their order/],
   'a destructor': ['event.h', 'Floors', atEndOf('Floors', '~Floors() {}'), /type is frozen/],
   'a field in a bus message': ['messages.h', 'Warned', atEndOf('Warned', 'int added = 0;'), /new topic/],

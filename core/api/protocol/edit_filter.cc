@@ -15,12 +15,16 @@ void EditFilter::onAuthorized(Action action, std::string_view channel, const Dec
 
 Result<void> EditFilter::check(std::string_view channel, const Edit& edit) {
   const bool forks = edit.makes && !source_.empty() && source_ != channel;
-  if (edit.erases || (!forks && !edit.data)) return {};
+  if (edit.erases || (!edit.makes && !edit.data)) return {};
   const auto data = edit.data ? std::string_view(*edit.data) : std::string_view();
   auto digest = channel::idempotencyKey(channel, identity_, forks ? source_ : "", data);
+  digest += edit.makes ? '+' : '=';
   if (digest == accepted_) return {};
   if (forks) {
     if (auto accepted = call(FilterEvent::Type::StreamFork, channel, source_); !accepted) return accepted;
+  }
+  if (edit.makes) {
+    if (auto accepted = call(FilterEvent::Type::RunStart, channel, {}); !accepted) return accepted;
   }
   if (edit.data) {
     if (auto accepted = call(FilterEvent::Type::StreamBytes, channel, data); !accepted) return accepted;

@@ -185,7 +185,15 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
   }
   const auto address = access::clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
   terms.most_bytes = server_->settings().body;
-  if (!parts_.appender.shared().filters.empty()) terms.identity = publisher.identity;
+  if (const auto& filters = parts_.appender.shared().filters; !filters.empty()) {
+    // Even a run without events takes over its channel, and its end closes the streams of all subscribers.
+    const auto accepted = filters.check({.type = FilterEvent::Type::RunStart,
+                                         .channels = {&request.channel, 1},
+                                         .identity = publisher.identity,
+                                         .may_rewrite = false});
+    if (!accepted) return parts_.publishes.rejectFiltered(request, accepted.error());
+    terms.identity = publisher.identity;
+  }
   auto rate_name = parts_.publishes.nameOf(request, publisher);
   auto place = enterQuota(request, rate_name);
   if (place == nullptr) return;

@@ -23,6 +23,7 @@ struct FilterEvent {
     StreamBytes,  ///< content that a protocol plugin appends to a stream, such as a Durable Streams append
     Removal,      ///< the removal of a current value; it has no data
     StreamFork,   ///< a new stream inherits the content of another one; `data` is the channel of that source
+    RunStart,     ///< a request that begins or continues a run, or creates a stream; it has no data
   };
 
   Type type = Type::Event;

@@ -33,6 +33,10 @@ Result<void> Rule::admits(const FilterEvent& event) const {
   }
   if (event.type == Type::Removal)
     return allow_removal ? Result<void>() : invalid("only trusted publishers may remove this channel's value");
+  if (event.type == Type::RunStart) {
+    if (allow_runs) return {};
+    return invalid("only trusted publishers may start a run or a stream in this channel; publish events with POST");
+  }
   if (event.type != Type::Event && event.type != Type::RunEvent)
     return invalid("expected complete JSON events, got text or bytes of a stream, which cannot be checked");
   // Subscribers resume from an ID, so one that repeats an earlier ID could make them skip or repeat events.

@@ -23,6 +23,7 @@ struct Rule {
   std::size_t max_bytes = 16UL * 1024;            ///< of the data, as published
   bool allow_id = false;
   bool allow_removal = false;
+  bool allow_runs = false;
   std::optional<Stamp> stamp;
   std::optional<Validator> validator;
 

@@ -76,6 +76,7 @@ Result<void> readRuleField(const std::string& key, const Json& value, Rule& rule
   if (key == "trusted_inputs") return readNames(value, rule.trusted_inputs);
   if (key == "allow_id") return readFlag(value, rule.allow_id);
   if (key == "allow_removal") return readFlag(value, rule.allow_removal);
+  if (key == "allow_runs") return readFlag(value, rule.allow_runs);
   if (key == "max_bytes") {
     if (!value.is_number_unsigned() || value == 0 || value > kLargestMaxBytes)
       return unexpectedValue("a whole number from 1 to " + std::to_string(kLargestMaxBytes), value);
@@ -84,7 +85,7 @@ Result<void> readRuleField(const std::string& key, const Json& value, Rule& rule
   }
   return invalid(
       ": unknown field; expected channels, schema, stamp, events, max_bytes, allow_id, allow_removal, "
-      "trusted_users or trusted_inputs");
+      "allow_runs, trusted_users or trusted_inputs");
 }
 
 /// Detects the common case of a schema that would reject every stamped event.

@@ -67,7 +67,8 @@ FilterResult SchemaFilter::check(const FilterEvent& event) {
     if (const auto admitted = rule.admits(event); !admitted) return FilterResult::reject(admitted.error().text);
     covering.push_back(&rule);
   }
-  if (covering.empty() || event.type == FilterEvent::Type::Removal) return FilterResult::accept();
+  const bool has_data = event.type != FilterEvent::Type::Removal && event.type != FilterEvent::Type::RunStart;
+  if (covering.empty() || !has_data) return FilterResult::accept();
   return stampAndValidate(covering, event);
 }
 

@@ -131,6 +131,15 @@ const filtersRemoval = (remove) => async (stage) => {
   assert.equal((await reader.next()).event, 'sse-cluster-removed');
 };
 
+/** A run or stream without content changes its channel too. */
+const filtersStart = (pathOf) => async () => {
+  const channel = newChannel('forbidden');
+  const seen = { type: 'RunStart', channels: [channel], may_rewrite: false };
+  assertRejected(await send('PUT', pathOf(channel), ''), seen);
+  assert.equal((await send('PUT', pathOf(newChannel('explode')), '')).status, 503);
+  assertAccepted(await send('PUT', pathOf(newChannel()), ''));
+};
+
 const removal = (data) => ({ event: 'sse-cluster-removed', data });
 const postJson = (path, body) => send('POST', path, JSON.stringify(body), json);
 
@@ -201,7 +210,12 @@ const routes = {
     ),
     'a removal': filtersRemoval((channel) => postJson('/publish', { channel, ...removal({ channel }) })),
   },
-  'PUT /publish/{channel}*': { ...runs('true'), ...runs('false'), ...runs('pause') },
+  'PUT /publish/{channel}*': {
+    ...runs('true'),
+    ...runs('false'),
+    ...runs('pause'),
+    'an empty run': filtersStart((channel) => `/publish/${channel}`),
+  },
   'DELETE /publish/{channel}*': { 'a removal': filtersRemoval((channel) => send('DELETE', `/publish/${channel}`)) },
   'HEAD /publish/{channel}*': publishesNothing,
   'POST /subscribe/{channel}*': publishesNothing,
@@ -224,6 +238,7 @@ const protocols = {
       prepare: createStream,
       seen: streamBytes,
     }),
+    'an empty stream': filtersStart((channel) => `/v1/stream/${channel}`),
     'a fork': filtersFork,
   },
 };

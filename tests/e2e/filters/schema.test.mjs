@@ -83,7 +83,7 @@ scenario(
   'each way of publishing is stamped or rejected, and only a trusted backend may name another user',
   async (stage) => {
     const config = { protocol: ['mercure', 'durable'], channels: [{ match: 'chat-value', latest: true }] };
-    const { node } = await guardedNode(stage, [chatRule], config);
+    const { node } = await guardedNode(stage, [{ ...chatRule, allow_runs: true }], config);
     const reader = await stage.subscribe(node, '/subscribe/chat-1');
     for (const [method, path, headers, body, delivered] of ways) {
       const response = await call(node, method, path, { body, headers: { ...headers, ...as('ada') } });
@@ -98,6 +98,26 @@ scenario(
     assert.equal((await call(node, 'PUT', '/publish/chat-run', upload)).status, 200);
     const { events } = (await call(node, 'GET', '/events?channel=chat-run&last_event_id=earliest')).json();
     assert.equal(events[0].data, stamped);
+  },
+  options,
+);
+
+scenario(
+  'a user cannot close a guarded channel with an empty run or stream',
+  async (stage) => {
+    const { node } = await guardedNode(stage, [chatRule], { protocol: ['durable'] });
+    const reader = await stage.subscribe(node, '/subscribe/chat-1');
+    const begin = (/** @type {string} */ path, user = 'bob') =>
+      call(node, 'PUT', path, { body: '', headers: { ...text, ...as(user) } });
+    for (const path of ['/publish/chat-1?ttl=1d', '/publish/chat-1?end=false', '/v1/stream/chat-1']) {
+      const response = await begin(path);
+      assert.equal(response.status, 400, path);
+      assert.match(response.json().detail, /only trusted publishers may start a run/);
+    }
+    assert.equal((await post(node, forged)).status, 200);
+    assert.equal((await reader.next()).data, stamped);
+    assert.equal((await begin('/publish/chat-2', 'backend')).status, 200);
+    assert.equal((await begin('/publish/news')).status, 200);
   },
   options,
 );

@@ -12,8 +12,8 @@ namespace {
 
 using EventType = FilterEvent::Type;
 
-constexpr std::array kEventTypeNames{"Event",       "RunEvent", "RunText",   "RunEnding",
-                                     "StreamBytes", "Removal",  "StreamFork"};
+constexpr std::array kEventTypeNames{"Event",       "RunEvent", "RunText",    "RunEnding",
+                                     "StreamBytes", "Removal",  "StreamFork", "RunStart"};
 
 std::string repeatText(std::string_view text, std::size_t count) {
   std::string result;
@@ -66,6 +66,7 @@ void addEveryType(std::vector<FilterCase>& cases, const FilterCase& base) {
     for (const auto type : {EventType::RunText, EventType::StreamBytes}) add(type, data, false);
   }
   add(EventType::StreamFork, "source", false);
+  add(EventType::RunStart, "", false);
   add(EventType::Removal, "", false);
   cases.back().event = kRemovalEvent;
 }
