@@ -89,11 +89,12 @@ test('the module dependencies in docs/architecture.md are what CMake links', () 
   assert.deepEqual(problems, [], report(problems));
 });
 
-/** For each mutex in a file, the outermost class around it. */
+/** For each mutex in a file, the outermost class around it, or the class of the method that declares it. */
 function classesWithMutex(path) {
   const text = stripped(read(path));
+  const owners = /^(?:(?:class|struct) |void (?=\w+::))(\w+)[^;\n]*\{/gm;
   return [...text.matchAll(/\b(?:std::(?:shared_|recursive_)?mutex|base::Mutex)\s+\w+;/g)].map(
-    ({ index }) => [...text.slice(0, index).matchAll(/^(?:class|struct) (\w+)[^;\n]*\{/gm)].at(-1)?.[1],
+    ({ index }) => [...text.slice(0, index).matchAll(owners)].at(-1)?.[1],
   );
 }
 
