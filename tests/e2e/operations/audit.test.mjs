@@ -1,7 +1,7 @@
 // The audit log: who deleted, disconnected or looked up what, and from where.
 import assert from 'node:assert/strict';
 import { expect } from '../../harness/durable.mjs';
-import { call } from '../../harness/http.mjs';
+import { call, text } from '../../harness/http.mjs';
 import * as http2 from '../../harness/http2.mjs';
 import { secret, signed } from '../../harness/mercure.mjs';
 import { freePort } from '../../harness/node.mjs';
@@ -58,6 +58,26 @@ scenario('each administrative action is logged once, with the identity and addre
     { id: 'audit-look-up-user', identity: '', address: '127.0.0.1', user: 'bob' },
   ]);
   assert.ok(!node.log.includes(token) && !node.log.includes(user));
+});
+
+scenario('an export is logged once, however many pages it has, and so is a search for channels', async (stage) => {
+  const node = await stage.node({ ...guarded, history: { max_bytes: '16MiB' } });
+  const headers = bearer(operator('ops'));
+  for (let i = 0; i < 60; i++) {
+    const request = { body: 'x'.repeat(50_000), headers: { ...headers, ...text } };
+    assert.equal((await call(node, 'POST', `/publish/user/${i}`, request)).status, 200);
+  }
+  assert.equal((await call(node, 'GET', '/export', { headers: bearer(signed({ sub: 'anna' })) })).status, 403);
+  assert.equal((await call(node, 'HEAD', '/export', { headers })).status, 200);
+  const cursor = (await call(node, 'GET', '/export', { headers })).headers['export-cursor'];
+  assert.equal((await call(node, 'GET', `/export?cursor=${cursor}`, { headers })).status, 200);
+  assert.equal((await call(node, 'GET', '/export/channels?match=user/*', { headers })).status, 200);
+
+  const record = { id: 'audit-export', identity: 'ops', address: '127.0.0.1' };
+  assert.deepEqual(await auditRecords(node, 2), [
+    { ...record, scope: 'all' },
+    { ...record, scope: 'names of user/*' },
+  ]);
 });
 
 scenario('callers cannot forge fields or their address, in either log format', async (stage) => {
