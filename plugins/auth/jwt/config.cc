@@ -194,14 +194,16 @@ constexpr std::array<SecretOption, 5> kSecretOptions{{{"jwt.publisher_secret", {
                                                       {"jwt.previous_subscriber_secret", {.publish = false}, true}}};
 
 /// Returns one issuer for each distinct secret in kSecretOptions. A token belongs to the first issuer that verifies it,
-/// so a secret that several options share must have the purposes of all of them.
+/// so a secret that several of these options share must have the purposes of all of them. These issuers precede the one
+/// of `jwt.secret`, so a publisher or subscriber secret keeps its restriction even if `jwt.secret` has the same value.
 std::vector<Issuer> issuersOfSecrets(const Settings& settings, const Issuer& defaults) {
   std::vector<Issuer> issuers;
   for (const auto& [key, purposes, previous] : kSecretOptions) {
     const auto secret = settings.string(key);
-    if (secret.empty() || secret == settings.string("jwt.secret")) continue;
+    if (secret.empty()) continue;
     auto issuer = std::ranges::find(issuers, secret, &Issuer::secret);
     if (issuer == issuers.end()) {
+      if (previous && secret == settings.string("jwt.secret")) continue;
       issuer = issuers.insert(issuer, defaults);
       issuer->secret = secret;
       issuer->secret_option = key;

@@ -64,6 +64,17 @@ TEST_CASE("a secret that served both purposes stays valid for both while only on
   CHECK(world.count(kPreviousUses) == 1);
 }
 
+TEST_CASE("a subscriber secret stays valid only for subscribing if jwt.secret has the same value") {
+  World world;
+  const auto subscriber = signerWithSecret('s');
+  world.start({{"jwt.secret", subscriber.secret()},
+               {"jwt.subscriber_secret", subscriber.secret()},
+               {"jwt.publisher_secret", signerWithSecret('p').secret()}});
+  CHECK(world.verdict(tokenForEverything(subscriber), Action::Subscribe) == Verdict::Allow);
+  CHECK(world.verdict(tokenForEverything(subscriber), Action::Publish) == Verdict::Unauthorized);
+  CHECK(world.verdict(tokenForEverything(subscriber), Action::Admin) == Verdict::Unauthorized);
+}
+
 TEST_CASE("an issuer in jwt.issuers has its own previous secret") {
   World world;
   const auto before = signerWithSecret('o');
