@@ -45,7 +45,7 @@ Result<void> checkCreds(const std::string& text) {
 
 /// A text that differs if any credential differs.
 std::string identityOf(const Access& access) {
-  std::string identity;
+  std::string identity = access.tls ? "tls" : "plain";
   for (const auto* part :
        {&access.user, &access.password, &access.token, &access.credentials, &access.ca, &access.client_certificate}) {
     identity.append(*part).push_back('\0');
@@ -64,6 +64,7 @@ Result<std::unique_ptr<Login>> Login::create(Host& host, const Settings& setting
   }
   if (access.servers.empty()) return invalid("nats.servers: expected at least one server, got none");
   access.name = "sse-cluster " + host.node().name;
+  access.tls = hasTlsServer(settings);
   auto login = std::make_unique<Login>(host, std::move(access));
   if (const auto configured = login->configure(settings); !configured) return configured.error();
   return login;
@@ -79,8 +80,9 @@ Result<void> Login::configure(const Settings& settings) {
   const auto creds = settings.string("nats.credentials");
   const bool is_valid = secrets_ ? checkCreds(creds).ok() : creds.find(kSeedMarker) != std::string::npos;
   if (!creds.empty() && !is_valid) return invalid(std::string("nats.credentials: ") + kNotCreds);
-  // A reload never turns TLS off.
-  if (tls_ || hasTlsServer(settings) || settings.has("nats.ca_file") || settings.has("nats.client_certificate")) {
+  // New servers need a restart, so their scheme does not turn TLS on for the present ones. It does keep TLS on.
+  const bool has_files = settings.has("nats.ca_file") || settings.has("nats.client_certificate");
+  if (access_.tls || has_files || (tls_ && hasTlsServer(settings))) {
     auto files = credentials::TlsFiles::load(host_, {.options = "nats",
                                                      .ca_file = settings.string("nats.ca_file"),
                                                      .client_certificate = settings.string("nats.client_certificate"),
@@ -90,6 +92,8 @@ Result<void> Login::configure(const Settings& settings) {
     if (settings.has("nats.ca_file") && (*files)->contents().ca.empty())
       return invalid("nats.ca_file: expected a regular file of at most 16MiB");
     tls_ = std::move(*files);
+  } else {
+    tls_.reset();
   }
   access_.user = settings.string("nats.user");
   secrets_ = std::make_unique<Secrets>(host_, settings);
@@ -123,6 +127,13 @@ Access Login::forNewConnection() {
   return access;
 }
 
+/// Operators wait for this message, and a reconnect for another reason can use new credentials before any test has.
+void Login::onConnected() {
+  const auto before = std::exchange(accepted_, in_use_);
+  if (!before.empty() && before != in_use_)
+    host_.log().write(Level::Info, "credential-accepted", "NATS has accepted the new credentials");
+}
+
 /// The servers are tried in turn, so that one that has lost contact with the others is not tried again too soon.
 void Login::avoid(const std::string& server) {
   if (std::ranges::count(access_.avoided, server) > 0) access_.avoided.clear();
@@ -138,7 +149,8 @@ Result<void> Login::reload(const Settings& settings) {
 
 void Login::test() {
   auto access = reread();
-  if (identityOf(access) == in_use_) return cancelTest();
+  auto identity = identityOf(access);
+  if (identity == in_use_) return cancelTest();
   testing_ = std::make_shared<bool>(true);
   const auto outcome =
       std::make_shared<Result<void>>(Error{Code::Unavailable, "too many calls are waiting for a worker thread"});
@@ -147,13 +159,14 @@ void Login::test() {
         const auto connection = Connection::open(access);
         *outcome = connection ? Result<void>() : connection.error();
       },
-      [this, outcome, testing = std::weak_ptr(testing_)] {
-        if (!testing.expired()) onTested(*outcome);
+      [this, outcome, identity = std::move(identity), testing = std::weak_ptr(testing_)] {
+        if (!testing.expired()) onTested(identity, *outcome);
       });
 }
 
-void Login::onTested(const Result<void>& outcome) {
+void Login::onTested(const std::string& identity, const Result<void>& outcome) {
   if (outcome) {
+    accepted_ = identity;
     needs_reconnect_ = true;
     return host_.log().write(Level::Info, "credential-accepted", "NATS has accepted the new credentials; reconnecting");
   }

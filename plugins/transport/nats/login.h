@@ -32,6 +32,8 @@ class Login {
 
   /// Rereads the credential files, and returns what the plugin's next connection must use. [control] [started]
   Access forNewConnection();
+  /// Call it when that connection is open. [control] [started]
+  void onConnected();
   /// Prefers other servers to the one with this ID for the next connections. [control]
   void avoid(const std::string& server);
   [[nodiscard]] const std::vector<std::string>& servers() const { return access_.servers; }
@@ -52,14 +54,15 @@ class Login {
   Result<void> configure(const Settings& settings);
   Access reread();
   void test();
-  void onTested(const Result<void>& outcome);
+  void onTested(const std::string& identity, const Result<void>& outcome);
   void cancelTest();
 
   Host& host_;
-  Access access_;                               ///< without the secrets and TLS
+  Access access_;                               ///< without the secrets and files; `tls` is for a tls:// server
   std::unique_ptr<credentials::TlsFiles> tls_;  ///< null for plain TCP
   std::unique_ptr<Secrets> secrets_;
-  std::string in_use_;  ///< identifies the credentials of the plugin's connection
+  std::string in_use_;    ///< identifies the credentials of the plugin's connection
+  std::string accepted_;  ///< identifies the credentials that a server accepted last
   bool needs_reconnect_ = false;
   bool has_warned_ = false;        ///< that the new credentials do not work
   std::shared_ptr<bool> testing_;  ///< exists from the first test of new credentials until they are in use

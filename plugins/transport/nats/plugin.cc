@@ -246,6 +246,7 @@ void Nats::connect() {
 
 void Nats::opened(std::shared_ptr<Connection> connection) {
   connection_ = std::move(connection);
+  login_->onConnected();
   health_.begin(host_->loop().now());
   connection_->start(host_->loop(), {[this](Connection::Arrived arrived) { this->arrived(std::move(arrived)); },
                                      [this](const std::string& reason) { fail(reason); }});

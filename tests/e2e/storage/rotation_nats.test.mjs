@@ -52,6 +52,27 @@ scenario(
   options,
 );
 
+scenario(
+  'a reload that asks for TLS too early does not prevent the node from reconnecting to a server without it',
+  async (stage) => {
+    const server = await NatsServer.start(stage);
+    const [node] = await natsNodes(stage, server, 1);
+    const load = await Load.start(stage, [node]);
+    const restartServer = () => server.kill().then(() => server.start());
+
+    const { file } = new Authority(stage);
+    await causes([node], 'credential-rejected', () => reload(node, (config) => (config.nats.ca_file = file)));
+    await reload(node, (config) => delete config.nats.ca_file);
+    await disconnect(node, load, restartServer);
+
+    await reload(node, (config) => (config.nats.servers = [`tls://localhost:${server.port}`]));
+    await disconnect(node, load, restartServer);
+    await load.assertNothingFailed();
+    assert.equal(await node.metric('sse_node_restart_required'), 1);
+  },
+  options,
+);
+
 for (const [name, login, settingsFor] of [
   ['password', { user: 'sse' }, (secret) => `authorization { user: sse, password: ${secret} }\n`],
   ['token', {}, (secret) => `authorization { token: ${secret} }\n`],
@@ -65,6 +86,7 @@ for (const [name, login, settingsFor] of [
       const load = await Load.start(stage, [node]);
       file.write('second');
       await disconnect(node, load, () => reloadServer(server, settingsFor('second')));
+      await node.logged(/credential-accepted/);
       await load.assertNothingFailed();
     },
     options,
