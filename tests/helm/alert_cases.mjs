@@ -224,6 +224,7 @@ export const cases = {
   ],
   SseClusterJwtKeysUnavailable: above('sse_jwt_failing', 1, 0),
   SseClusterJwtNoKeys: above('sse_jwt_keys', 0, 1),
+  SseClusterJwtDenyFileUnreadable: above('sse_jwt_deny_failing', 1, 0),
   SseClusterRequestsUndecided: [
     ...faster('sse_api_undecided_total', 7, 5),
     [{ 'sse_api_undecided_total a': grows(90), 'sse_jwt_undecided_total a': grows(80) }, 30],

@@ -502,6 +502,14 @@ groups:
           summary: "{{ $labels.instance }} has no JWT verification keys"
           description: The node cannot verify tokens, so it rejects all of them. jwt-keys-unavailable in the log gives the reason.
           runbook: docs/log-lines.md#tokens-and-the-webhook
+      - alert: SseClusterJwtDenyFileUnreadable
+        expr: sse_jwt_deny_failing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read its list of banned users"
+          description: The node keeps its previous list, so new bans have no effect, and it would fail to restart. jwt-deny-unreadable in the log or in /status gives the reason. Correct jwt.deny_file.
+          runbook: docs/access.md#ban-a-user
       - alert: SseClusterRequestsUndecided
         expr: rate(sse_api_undecided_total[5m]) - (rate(sse_jwt_undecided_total[5m]) or 0 * rate(sse_api_undecided_total[5m])) > 0.1
         for: 5m
