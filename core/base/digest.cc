@@ -1,17 +1,22 @@
 #include "base/digest.h"
 
+#include <memory>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
-#include <openssl/sha.h>
 
 #include "base/check.h"
 
 namespace sse::base {
 
 std::array<char, 32> sha256(std::string_view text) {
+  // OpenSSL's one-shot functions look the algorithm up each time, which costs more than hashing a short text.
+  thread_local const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context(::EVP_MD_CTX_new(), ::EVP_MD_CTX_free);
+  SSE_CHECK(context != nullptr);
+  const auto* algorithm = ::EVP_MD_CTX_get0_md(context.get()) == nullptr ? ::EVP_sha256() : nullptr;
   std::array<char, 32> digest{};
-  ::SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-           reinterpret_cast<unsigned char*>(digest.data()));
+  SSE_CHECK(::EVP_DigestInit_ex2(context.get(), algorithm, nullptr) == 1);
+  SSE_CHECK(::EVP_DigestUpdate(context.get(), text.data(), text.size()) == 1);
+  SSE_CHECK(::EVP_DigestFinal_ex(context.get(), reinterpret_cast<unsigned char*>(digest.data()), nullptr) == 1);
   return digest;
 }
 

@@ -1,8 +1,10 @@
 #include "channel/idempotency.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/digest.h"
+#include "base/prefetch.h"
 #include "base/tag.h"
 
 namespace sse::channel {
@@ -11,40 +13,74 @@ namespace {
 /// A peer may send fewer bytes than a key has.
 std::string_view contentOf(std::string_view key) { return key.substr(std::min(key.size(), IdempotencyIndex::kScope)); }
 
+std::string_view keyScopeOf(std::string_view key) { return key.substr(0, IdempotencyIndex::kScope); }
+
 }  // namespace
 
+std::size_t IdempotencyIndex::slotOf(std::string_view key, std::uint64_t hash) const {
+  const std::size_t mask = slots_.size() - 1;
+  for (std::size_t i = hash & mask;; i = (i + 1) & mask) {
+    const Slot& slot = slots_[i];
+    if (slot.record == nullptr || (slot.hash == hash && keyScopeOf(slot.record->key()) == keyScopeOf(key))) return i;
+  }
+}
+
 std::optional<IdempotencyIndex::Known> IdempotencyIndex::find(std::string_view key, std::int64_t now_us) const {
-  const auto found = records_.find(std::string(key.substr(0, kScope)));
-  if (found == records_.end()) return std::nullopt;
-  const bool same_content = found->second.content == contentOf(key);
+  const Record* record = slots_[slotOf(key, base::hashName(keyScopeOf(key)))].record;
+  if (record == nullptr) return std::nullopt;
+  const bool same_content = contentOf(record->key()) == contentOf(key);
   const bool lasts = same_content && key.starts_with(kInputKey);
-  if (found->second.until <= now_us && !lasts) return std::nullopt;
-  return Known{found->second.identity, same_content};
+  if (record->until <= now_us && !lasts) return std::nullopt;
+  return Known{record->identity, same_content};
 }
 
 void IdempotencyIndex::remember(std::string_view key, const Identity& identity, std::int64_t now_us) {
   const bool of_input = key.starts_with(kInputKey);
   auto& order = of_input ? of_inputs_ : of_publishers_;
   expire(order, of_input ? kLastingInputKeys : 0, now_us);
-  std::string scope(key.substr(0, kScope));
-  const std::int64_t until = now_us + kLifeUs;
-  records_[scope] = {identity, std::string(contentOf(key)), until};
-  order.emplace_back(until, std::move(scope));
+  if (2 * (of_inputs_.size() + of_publishers_.size()) >= slots_.size()) grow();
+  Record record{identity, now_us + kLifeUs, base::hashName(keyScopeOf(key)), {}, 0};
+  record.size = static_cast<std::uint8_t>(key.copy(record.bytes.data(), kSize));
+  order.push_back(record);
+  slots_[slotOf(key, record.hash)] = {record.hash, &order.back()};
+}
+
+void IdempotencyIndex::prefetch(std::string_view key) const {
+  base::prefetch(&slots_[base::hashName(keyScopeOf(key)) & (slots_.size() - 1)]);
+}
+
+void IdempotencyIndex::grow() {
+  const auto old = std::exchange(slots_, std::vector<Slot>(2 * slots_.size()));
+  for (const Slot& slot : old) {
+    if (slot.record != nullptr) slots_[slotOf(slot.record->key(), slot.hash)] = slot;
+  }
 }
 
 void IdempotencyIndex::expire(Order& order, std::size_t lasting, std::int64_t now_us) {
-  while (order.size() > lasting && (order.front().first <= now_us || order.size() >= kMaxKeys)) {
-    const auto& [until, scope] = order.front();
-    if (const auto found = records_.find(scope); found != records_.end() && found->second.until == until) {
-      records_.erase(found);
-    }
+  constexpr std::size_t kAhead = 8;
+  while (order.size() > lasting && (order.front().until <= now_us || order.size() >= kMaxKeys)) {
+    if (order.size() > kAhead) base::prefetch(&slots_[order[kAhead].hash & (slots_.size() - 1)]);
+    erase(order.front());
     order.pop_front();
   }
 }
 
+void IdempotencyIndex::erase(const Record& record) {
+  std::size_t hole = slotOf(record.key(), record.hash);
+  if (slots_[hole].record != &record) return;  // the key has a newer record
+  // A search stops at a free slot, so every slot whose search passes the hole moves into it.
+  const std::size_t mask = slots_.size() - 1;
+  for (std::size_t i = (hole + 1) & mask; slots_[i].record != nullptr; i = (i + 1) & mask) {
+    if (((i - slots_[i].hash) & mask) >= ((i - hole) & mask)) slots_[std::exchange(hole, i)] = slots_[i];
+  }
+  slots_[hole] = {};
+}
+
 std::string idempotencyKey(std::string_view channel, std::string_view publisher, std::string_view key,
                            std::string_view content) {
+  constexpr std::size_t kLengths = 24;
   std::string scope;
+  scope.reserve(channel.size() + publisher.size() + key.size() + kLengths);
   for (const auto part : {channel, publisher, key}) {
     scope += std::to_string(part.size());
     scope += ':';
@@ -52,14 +88,16 @@ std::string idempotencyKey(std::string_view channel, std::string_view publisher,
   }
   // Who could find another publisher's key would have events of that one taken for repeats. A content that is taken for
   // another harms its own publisher alone.
-  std::string out(base::sha256(scope).data(), IdempotencyIndex::kScope);
+  const auto digest = base::sha256(scope);
   const std::uint64_t hash = base::stableHash(content, 1);
-  out.append(reinterpret_cast<const char*>(&hash), sizeof hash);
-  return out;
+  scope.assign(digest.data(), IdempotencyIndex::kScope).append(reinterpret_cast<const char*>(&hash), sizeof hash);
+  return scope;
 }
 
 std::string inputKey(std::string_view owner, std::string_view key, std::string_view content) {
-  return idempotencyKey({}, owner, key, content).replace(0, kInputKey.size(), kInputKey);
+  auto bytes = idempotencyKey({}, owner, key, content);
+  kInputKey.copy(bytes.data(), kInputKey.size());
+  return bytes;
 }
 
 }  // namespace sse::channel

@@ -1,11 +1,12 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
+#include <vector>
 
 #include "sse/event.h"
 
@@ -24,6 +25,10 @@ class IdempotencyIndex {
   static constexpr std::size_t kMaxKeys = 200'000;
   static constexpr std::size_t kLastingInputKeys = 20'000;
 
+  IdempotencyIndex() = default;
+  IdempotencyIndex(const IdempotencyIndex&) = delete;
+  IdempotencyIndex& operator=(const IdempotencyIndex&) = delete;
+
   struct Known {
     Identity identity;
     bool same_content = false;
@@ -31,17 +36,33 @@ class IdempotencyIndex {
   /// What became of an earlier publish with the same key.
   [[nodiscard]] std::optional<Known> find(std::string_view key, std::int64_t now_us) const;
   void remember(std::string_view key, const Identity& identity, std::int64_t now_us);
+  /// Loads what `find` needs for this key into the CPU's cache.
+  void prefetch(std::string_view key) const;
 
  private:
   struct Record {
     Identity identity;
-    std::string content;
-    std::int64_t until = 0;
+    std::int64_t until;
+    std::uint64_t hash;  ///< of the key's first kScope bytes
+    std::array<char, kSize> bytes;
+    std::uint8_t size;
+    [[nodiscard]] std::string_view key() const { return {bytes.data(), size}; }
   };
-  using Order = std::deque<std::pair<std::int64_t, std::string>>;
-  void expire(Order& order, std::size_t lasting, std::int64_t now_us);
+  struct Slot {
+    std::uint64_t hash = 0;
+    const Record* record = nullptr;  ///< null: the slot is free
+  };
+  using Order = std::deque<Record>;
 
-  std::unordered_map<std::string, Record> records_;
+  /// Returns the index of the slot that has this key, or else of the free slot where it belongs.
+  [[nodiscard]] std::size_t slotOf(std::string_view key, std::uint64_t hash) const;
+  void grow();
+  void expire(Order& order, std::size_t lasting, std::int64_t now_us);
+  void erase(const Record& record);
+
+  /// A hash table of the newest record of each key, with linear probing. Its size is a power of two, and at most half
+  /// of it is used. Every publish with a key adds one record and removes another, which must not need allocations.
+  std::vector<Slot> slots_ = std::vector<Slot>(16);
   Order of_publishers_;
   Order of_inputs_;
 };

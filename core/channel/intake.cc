@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "channel/input_barrier.h"
+
 namespace sse::channel {
 namespace {
 
@@ -66,10 +68,18 @@ void Intake::publish(Submission& submission, std::int64_t now_us) {
   if (keeps_values) values_.add(submission.entry, now_us);
 }
 
+void Intake::prefetchKey(const Entry& entry) const {
+  if (!entry.idempotency().empty()) idempotency_.prefetch(entry.idempotency());
+}
+
 void Intake::review(std::span<Submission> submissions) {
   ValueIntake::Pending pending;
+  InputBarrier barrier;
   for (auto& submission : submissions) {
-    if (values_.isOn() && !isDecided(submission)) submission.problem = values_.refusalOf(*submission.entry, pending);
+    if (values_.isOn() && !isDecided(submission) && !barrier.rejects(submission)) {
+      submission.problem = values_.refusalOf(*submission.entry, pending);
+      if (submission.problem && submission.problem->code == Code::Unavailable) barrier.noteRejected(submission);
+    }
     if (marks.anyCame()) reviewOne(submission);
   }
 }

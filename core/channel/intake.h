@@ -34,6 +34,8 @@ class Intake {
 
   /// Adds an event that was published on this node. Sets `outcome` and `identity` of the submission.
   void publish(Submission& submission, std::int64_t now_us);
+  /// Prepares the CPU's cache for a `publish` of this entry that follows soon.
+  void prefetchKey(const Entry& entry) const;
   /// With a log: refuses what ValueIntake does, and submissions whose channel has ended. One that the log has already
   /// is refused if it stands behind the End, or if its mark was left out.
   void review(std::span<Submission> submissions);

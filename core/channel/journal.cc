@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "channel/change_lock.h"
+#include "channel/input_barrier.h"
 #include "channel/intake.h"
 #include "channel/lookahead.h"
 #include "channel/merge.h"
@@ -220,7 +221,16 @@ void Journal::append(std::span<Submission> submissions, std::int64_t now_us) {
   std::uint64_t head = 0;
   {
     const ChangeLock change(parts_, callbacks_.wake);
-    const auto add = [now_us, intake = &parts_.intake](Submission& each) { intake->publish(each, now_us); };
+    InputBarrier barrier;
+    const auto add = [&, intake = &parts_.intake](Submission& each) {
+      constexpr std::size_t kAhead = 4;
+      const auto ahead = static_cast<std::size_t>(&each - submissions.data()) + kAhead;
+      if (ahead < submissions.size()) intake->prefetchKey(*submissions[ahead].entry);
+      if (barrier.rejects(each)) return;
+      intake->publish(each, now_us);
+      if (each.outcome != Submission::Outcome::Refused) return;
+      if (!each.problem || each.problem->code == Code::Unavailable) barrier.noteRejected(each);
+    };
     addEach(submissions, parts_.retention.lookahead, add);
     head = parts_.store.head();
   }

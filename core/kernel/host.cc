@@ -36,8 +36,8 @@ void PluginHost::offload(std::function<void()> work, std::function<void()> done)
 
 void PluginHost::publish(const Publication& event, std::string_view key, Published done) {
   if (!parts_.publish) return Host::publish(event, key, std::move(done));
-  parts_.publish(event, key, [done = std::move(done), failed = parts_.failed](const Result<std::string>& id) {
-    runGuarded(failed, [&] { done(id); });
+  parts_.publish(event, key, [done = std::move(done), failed = failed_](const Result<std::string>& id) {
+    runGuarded(*failed, [&] { done(id); });
   });
 }
 

@@ -103,6 +103,8 @@ class PluginHost final : public Host {
  private:
   Parts parts_;
   GuardedLoop loop_;
+  /// A copy of `parts_.failed` that callbacks can share without an allocation.
+  const std::shared_ptr<const OnThrow> failed_ = std::make_shared<const OnThrow>(parts_.failed);
 };
 
 }  // namespace sse::kernel

@@ -1,6 +1,8 @@
 #include "channel/idempotency.h"
 
 #include <doctest/doctest.h>
+#include <map>
+#include <random>
 
 #include "core/channel/book.h"
 
@@ -100,6 +102,26 @@ TEST_CASE("keys of inputs push out each other, and none of a publisher") {
   CHECK(index.find(mine, 1));
   CHECK_FALSE(index.find(key(0), 1));
   CHECK(index.find(key(1), 1));
+}
+
+TEST_CASE("the index agrees with a map while keys are added, replaced and expire") {
+  IdempotencyIndex index;
+  std::map<std::string, std::pair<std::uint64_t, std::int64_t>> model;
+  std::mt19937 random(1);
+  const auto any_key = [&random] { return std::to_string(random() % 3000); };
+  std::int64_t now = 0;
+  int mismatches = 0;
+  for (std::uint64_t number = 1; number <= 50'000; ++number) {
+    now += static_cast<std::int64_t>(random() % 3) * IdempotencyIndex::kLifeUs / 2000;
+    const auto added = any_key();
+    index.remember(added, {test::kHere, number}, now);
+    model[added] = {number, now + IdempotencyIndex::kLifeUs};
+    const auto wanted = any_key();
+    const auto [expected, until] = model[wanted];
+    const auto known = index.find(wanted, now);
+    if ((known ? known->identity.number : 0) != (until > now ? expected : 0)) ++mismatches;
+  }
+  CHECK(mismatches == 0);
 }
 
 TEST_CASE("no publisher can find the key of another one") {
