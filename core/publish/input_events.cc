@@ -1,5 +1,6 @@
 #include "publish/input_events.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -48,27 +49,29 @@ void InputEvents::publish(std::string_view owner, const Publication& event, std:
   Loop& control = parts_.appender.loop();
   auto entry = entryOf(owner, event, key);
   if (!entry) return control.post([done = std::move(done), why = entry.error()] { done(why); });
-  if (submissions_.empty()) control.post([this] { flush(); });
-  submissions_.push_back({std::move(entry).value()});
-  // During a pause of the process, another node can take over the input and publish newer values. Events that are not
-  // values expire too, so that they overtake none.
-  if (parts_.appender.shared().journal.values() != nullptr) {
-    submissions_.back().expiry.stale_at = control.now() + kStaleAfter;
+  if (submissions_.empty()) {
+    control.post([this] { flush(); });
+    stale_at_ = control.now() + kStaleAfter;
   }
+  if (keepsValues()) {
+    // Time spent on many events, for example in a slow filter, is not a pause. Their retry would take just as long.
+    if (const auto now = Clock::now(); now <= stale_at_) stale_at_ = std::max(stale_at_, now + kStaleAfter);
+  }
+  submissions_.push_back({std::move(entry).value()});
   answers_.push_back(std::move(done));
 }
 
 void InputEvents::flush() {
   Loop& control = parts_.appender.loop();
-  if (!parts_.appender.shared().hasLog() || (!failed_ && control.now() < current_until_)) return append();
-  if (!failed_) patience_ = control.after(kAfterPause, [this] { append(); });
+  if (!parts_.appender.shared().hasLog() || (!failed_ && control.now() < current_until_)) return append(false);
+  if (!failed_) patience_ = control.after(kAfterPause, [this] { append(false); });
   parts_.appender.catchUp([this](bool current) {
     failed_ = !current;
-    current ? append() : refuse();
+    current ? append(true) : refuse();
   });
 }
 
-void InputEvents::append() {
+void InputEvents::append(bool has_caught_up) {
   patience_.cancel();
   const auto& history = parts_.appender.shared().journal.history();
   const bool has_log = parts_.appender.shared().hasLog();
@@ -86,13 +89,16 @@ void InputEvents::append() {
       all_answers[i](channel::identityText(*known));
       continue;
     }
+    if (keepsValues()) all[i].expiry.stale_at = stale_at_;
     fresh.push_back(std::move(all[i]));
     answers.push_back(std::move(all_answers[i]));
   }
-  auto answer = [this, answers = std::move(answers)](std::size_t index, const channel::Submission& outcome) {
+  auto answer = [this, has_caught_up, answers = std::move(answers)](std::size_t index,
+                                                                    const channel::Submission& outcome) {
     if (outcome.accepted()) return answers[index](channel::identityText(outcome.identity));
     const auto refusal = refusalOf(outcome);
-    failed_ = failed_ || refusal.code == Code::Unavailable;
+    // If catching up took so long that the event expired, doing it again would make the retry expire too.
+    if (refusal.code == Code::Unavailable && !(has_caught_up && outcome.hasExpired())) failed_ = true;
     answers[index](refusal);
   };
   if (!fresh.empty()) parts_.appender.append(std::move(fresh), Source::Input, std::move(answer));

@@ -35,8 +35,9 @@ class InputEvents {
   [[nodiscard]] Result<void> check(const Publication& event) const;
   [[nodiscard]] Result<channel::EntryRef> entryOf(std::string_view owner, const Publication& event,
                                                   std::string_view key);
+  [[nodiscard]] bool keepsValues() const { return parts_.appender.shared().journal.values() != nullptr; }
   void flush();
-  void append();
+  void append(bool has_caught_up);
   void refuse();
 
   const Parts parts_;
@@ -46,6 +47,9 @@ class InputEvents {
   /// Set from a filter's exception to the end of the loop iteration. The input retries that event, so the events after
   /// it must fail too, or they would overtake it.
   std::optional<Error> filter_failure_;
+  /// When all of `submissions_` expire, if the node keeps current values. During a pause of the process, another node
+  /// can take over the input and publish newer values. Events that are not values expire too, so they overtake none.
+  Clock::time_point stale_at_;
   Registration patience_;
   Clock::time_point current_until_;  ///< until then, the log remembers the keys of all events that the journal lacks
 };

@@ -6,7 +6,9 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
+#include <vector>
 
 #include "core/channel/book.h"
 #include "sse/conformance/fake_metrics.h"
@@ -26,24 +28,64 @@ struct LoopSince final : Loop {
   std::deque<std::function<void()>> posted;
 };
 
-/// Returns the number of events in the journal after an input has published one value.
-std::uint64_t appendedAfterPause(Duration pause, bool keeps_values) {
-  channel::Limits limits;
-  limits.groups = match::PatternList({"*"});
-  limits.policies = {{.events = 1, .latest = keeps_values}};
-  test::Book book(limits);
-  LoopSince loop(Clock::now() - pause);
+/// An event log that stores nothing, and rejects expired events as the real one does.
+struct CountingLog final : EventLog {
+  void append(std::vector<Append> appends) override {
+    for (auto& [submissions, done] : appends) {
+      for (auto& each : submissions) {
+        if (!each.problem) each.problem = each.expiry.check();
+        if (!each.problem) each.outcome = channel::Submission::Outcome::Appended;
+      }
+      done(std::move(submissions));
+    }
+  }
+  void beforeLast(std::vector<std::string>, std::size_t, std::function<void(std::uint64_t)>) override {}
+  void reaches(std::uint64_t, std::function<void(bool)>) override {}
+  void recover(std::vector<std::string>, std::function<void(bool)>) override {}
+  void catchUp(std::function<void(bool)> done) override {
+    ++catch_ups;
+    done(true);
+  }
+
+  int catch_ups = 0;
+};
+
+/// A node whose loop iteration began `pause` ago.
+struct InputNode {
+  explicit InputNode(Duration pause, bool keeps_values = true)
+      : book(limitsOf(keeps_values)), loop(Clock::now() - pause) {}
+
+  static channel::Limits limitsOf(bool keeps_values) {
+    channel::Limits limits;
+    limits.groups = match::PatternList({"*"});
+    limits.policies = {{.events = 1, .latest = keeps_values}};
+    return limits;
+  }
+  void publish(std::string_view key) {
+    inputs.publish("input/test", {.channels = {"price"}, .data = "1"}, key, [](const Result<std::string>& id) {
+      if (!id) CHECK(id.error().code == Code::Unavailable);
+    });
+  }
+  /// Runs the loop, and returns the number of events in the journal.
+  std::uint64_t run() {
+    for (; !loop.posted.empty(); loop.posted.pop_front()) loop.posted.front()();
+    return book.journal.head();
+  }
+
+  test::Book book;
+  LoopSince loop;
   conformance::FakeMetrics metrics;
   Counters counters{metrics};
   const std::atomic<NodeState> state{NodeState::Ready};
   Shared shared{book.journal, counters, state};
   Appender appender{shared, loop};
-  InputEvents inputs({appender, {}, 100});
-  inputs.publish("input/test", {.channels = {"price"}, .data = "1"}, "key", [](const Result<std::string>& id) {
-    if (!id) CHECK(id.error().code == Code::Unavailable);
-  });
-  for (; !loop.posted.empty(); loop.posted.pop_front()) loop.posted.front()();
-  return book.journal.head();
+  InputEvents inputs{{appender, {}, 100}};
+};
+
+std::uint64_t appendedAfterPause(Duration pause, bool keeps_values) {
+  InputNode node(pause, keeps_values);
+  node.publish("key");
+  return node.run();
 }
 
 TEST_CASE("an input's value is rejected if the process was suspended between the publish and the append") {
@@ -51,6 +93,31 @@ TEST_CASE("an input's value is rejected if the process was suspended between the
   CHECK(appendedAfterPause(std::chrono::seconds(10), false) == 1);
   // An iteration that begins in the future has not paused, however slow the machine is.
   CHECK(appendedAfterPause(-std::chrono::minutes(10), true) == 1);
+}
+
+TEST_CASE("a batch that takes over three seconds without a pause, as with a slow filter, is appended") {
+  const auto is_appended = [] {
+    InputNode node(Duration(2'900));
+    node.publish("first");
+    std::this_thread::sleep_for(Duration(110));
+    node.publish("second");
+    return node.run() == 2;
+  };
+  // A busy machine can cause a real pause.
+  bool has_succeeded = false;
+  for (int attempt = 0; attempt < 30 && !has_succeeded; ++attempt) has_succeeded = is_appended();
+  CHECK(has_succeeded);
+}
+
+TEST_CASE("an event that expired while the journal caught up is retried without catching up again") {
+  CountingLog log;
+  InputNode node(std::chrono::seconds(10));
+  node.shared.log = &log;
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    node.publish("key");
+    node.run();
+    CHECK(log.catch_ups == 1);
+  }
 }
 
 }  // namespace
