@@ -49,7 +49,8 @@ void Appender::close(const std::string& problem) {
 
 void Appender::send() {
   if (session_ && batches_ && calls_ == 0 && !pause_.active()) return sendBatch();
-  while (session_ && !batches_ && calls_ < kMaxCalls) {
+  if (calls_ == 0) has_input_in_flight_ = false;
+  while (session_ && !batches_ && calls_ < kMaxCalls && !has_input_in_flight_) {
     if (!sendEntries()) return;
   }
 }
@@ -77,6 +78,7 @@ bool Appender::sendEntries() {
     }
     words[count] = keep(std::to_string(words.size() - count - 3));
     bytes += event.body.size() + event.idempotency.size();
+    has_input_in_flight_ = has_input_in_flight_ || event.isOfInput();
     tickets.push_back(ticket);
     if (tickets.size() >= kMaxCallEvents || bytes >= kMaxCallBytes) break;
   }

@@ -73,6 +73,8 @@ class Appender {
   std::size_t offers_ = 0;  ///< since the last batch was sent
   Registration pause_;      ///< active while the next batch must wait
   Registration expiry_;
+  /// No further call is sent meanwhile. Redis could reject the first one and accept it, which would reorder the input.
+  bool has_input_in_flight_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
