@@ -121,7 +121,7 @@ export class Broker {
     const jars = execFileSync(join(root, 'scripts/tools/find-kafka'), { encoding: 'utf8' }).trim();
     const broker = Object.assign(new Broker(), { address: `127.0.0.1:${port}`, securePort, jars });
     broker.file = join(directory, 'server.properties');
-    const login = 'org.apache.kafka.common.security.plain.PlainLoginModule';
+    const security = 'org.apache.kafka.common.security';
     const properties = `${readFileSync(join(root, 'scripts/tools/kafka/server.properties'))}
       log.dirs=${directory}/data
       listeners=PLAINTEXT://${broker.address},SASL_SSL://127.0.0.1:${securePort},CONTROLLER://127.0.0.1:${controller}
@@ -132,8 +132,10 @@ export class Broker {
       log.initial.task.delay.ms=0
       log.retention.check.interval.ms=500
       log.cleaner.backoff.ms=500
-      sasl.enabled.mechanisms=PLAIN
-      listener.name.sasl_ssl.plain.sasl.jaas.config=${login} required user_${user}="${password}";
+      sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256
+      listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=${security}.scram.ScramLoginModule required;
+      listener.name.sasl_ssl.plain.sasl.jaas.config=${security}.plain.PlainLoginModule required \
+        user_${user}="${password}";
       listener.name.sasl_ssl.ssl.client.auth=required
       ssl.keystore.type=PEM
       ssl.keystore.location=${keystore}
@@ -141,6 +143,7 @@ export class Broker {
       ssl.truststore.location=${ca}`;
     writeFileSync(broker.file, properties);
     const format = ['kafka.tools.StorageTool', 'format', '--cluster-id', 'sse-cluster-tests-0001', '-c', broker.file];
+    format.push('--add-scram', `SCRAM-SHA-256=[name=${user},password=${password}]`);
     const formatted = await run(broker.#java(format), { program: 'java', deadline: 120_000 });
     assert.equal(formatted.code, 0, formatted.output);
     stage.defer(() => broker.kill());

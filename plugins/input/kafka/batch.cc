@@ -9,15 +9,23 @@
 
 namespace sse::kafka {
 
-void Batch::add(Record record) {
+void Batch::add(const Record& record) {
+  if (size_ == entries_.size()) entries_.emplace_back();
+  Entry& entry = entries_[size_++];
+  entry.record = record;
+  entry.id.clear();
+  entry.is_done = false;
   // The timestamp distinguishes the records of a topic that was recreated, whose offsets start again at 0.
-  auto key = record.partition->name + '/' + std::to_string(record.offset) + '/' + std::to_string(record.timestamp_ms);
-  entries_.push_back({std::move(record), std::move(key)});
+  entry.key = record.partition->name;
+  for (const auto number : {record.offset, record.timestamp_ms}) {
+    entry.key += '/';
+    entry.key += std::to_string(number);
+  }
 }
 
 void Batch::publish() {
   was_unavailable_ = false;
-  for (Entry& entry : entries_) {
+  for (Entry& entry : entries()) {
     if (entry.is_done) continue;
     ++pending_;
     auto done = [this, &entry, alive = std::weak_ptr(alive_)](const Result<std::string>& id) {
@@ -44,7 +52,7 @@ void Batch::complete(Entry& entry, const Result<std::string>& id) {
 
 void Batch::finish() {
   if (!was_unavailable_) repairValues();
-  if (std::ranges::all_of(entries_, &Entry::is_done)) clear();
+  if (std::ranges::all_of(entries(), &Entry::is_done)) clear();
   on_idle_();
 }
 
@@ -52,7 +60,7 @@ void Batch::repairValues() {
   if (values_ == nullptr) return;
   // For each channel: its last record, and the event that this has to follow.
   std::unordered_map<std::string_view, std::pair<Entry*, std::string>> overtaken;
-  for (Entry& entry : entries_) {
+  for (Entry& entry : entries()) {
     if (entry.id.empty()) continue;
     const auto& channel = entry.record.event.channels.front();
     auto& newest_id = entry.record.partition->newest_id;
@@ -82,14 +90,20 @@ bool Batch::mayPrecede(const std::string& id, const std::string& other) const {
 }
 
 void Batch::clear() {
-  entries_.clear();
+  constexpr std::size_t kKeptBytes = 4096;
+  for (Entry& entry : entries()) {
+    const auto& event = entry.record.event;
+    const auto bytes = event.data.capacity() + event.event.capacity() + event.channels.front().capacity();
+    if (bytes > kKeptBytes) std::exchange(entry, Entry());
+  }
+  size_ = 0;
   was_unavailable_ = false;
   is_repairing_ = false;
   monitor_.resumed();
 }
 
 std::int64_t Batch::oldestTimestamp(std::int64_t now_ms) const {
-  for (const auto& entry : entries_) {
+  for (const auto& entry : std::span(entries_).first(size_)) {
     if (entry.record.timestamp_ms >= 0) now_ms = std::min(now_ms, entry.record.timestamp_ms);
   }
   return now_ms;

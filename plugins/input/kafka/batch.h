@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,7 +37,7 @@ class Batch {
       : host_(host), values_(values), monitor_(monitor), on_idle_(std::move(on_idle)) {}
 
   /// Requires that `publish` has not been called since the batch was last empty.
-  void add(Record record);
+  void add(const Record& record);
   /// Publishes the remaining records. The batch is empty at `on_idle`, unless it needs another call.
   void publish();
   /// Drops the records. Requires `!isPublishing()`.
@@ -45,8 +46,8 @@ class Batch {
   [[nodiscard]] bool isPublishing() const { return pending_ > 0; }
   /// True if the node could not accept an event in the last call of `publish`.
   [[nodiscard]] bool wasUnavailable() const { return was_unavailable_; }
-  [[nodiscard]] bool empty() const { return entries_.empty(); }
-  [[nodiscard]] std::size_t size() const { return entries_.size(); }
+  [[nodiscard]] bool empty() const { return size_ == 0; }
+  [[nodiscard]] std::size_t size() const { return size_; }
   /// The lowest timestamp of the records, or `now_ms` if that is lower.
   [[nodiscard]] std::int64_t oldestTimestamp(std::int64_t now_ms) const;
 
@@ -58,6 +59,7 @@ class Batch {
     bool is_done = false;
   };
 
+  [[nodiscard]] std::span<Entry> entries() { return {entries_.data(), size_}; }
   void complete(Entry& entry, const Result<std::string>& id);
   void finish();
   /// Marks the values that an older record has replaced to be published again.
@@ -70,7 +72,8 @@ class Batch {
   Monitor& monitor_;
   const std::function<void()> on_idle_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  std::vector<Entry> entries_;
+  std::vector<Entry> entries_;  ///< the first `size_` are in use; the others keep their buffers for the next batch
+  std::size_t size_ = 0;
   std::size_t pending_ = 0;  ///< calls of Host::publish that have not completed
   bool was_unavailable_ = false;
   bool is_repairing_ = false;

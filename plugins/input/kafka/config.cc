@@ -146,6 +146,7 @@ Result<Config> Config::parse(const Settings& settings, const std::string& passwo
                 .event_header = settings.string("kafka.event_header"),
                 .starts_at_earliest = settings.string("kafka.start") == "earliest",
                 .session_timeout = settings.duration("kafka.session_timeout"),
+                .batch_records = static_cast<std::size_t>(settings.integer("kafka.max_in_flight")),
                 .properties = std::move(properties),
                 .certificates = *certificates};
 }

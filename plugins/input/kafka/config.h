@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,7 @@ struct Config {
   std::string event_header;
   bool starts_at_earliest = true;
   Duration session_timeout{};
+  std::size_t batch_records = 1;
   std::vector<Property> properties;  ///< later ones take precedence
   std::string certificates;          ///< the contents of the TLS files, so that a reload can detect a change
 };

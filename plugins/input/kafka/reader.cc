@@ -12,6 +12,19 @@
 #include "sse/values.h"
 
 namespace sse::kafka {
+namespace {
+
+/// Kafka reports an old client's SCRAM request as invalid credentials, which sends users looking in the wrong place.
+std::string explain(rd_kafka_resp_err_t error, std::string text) {
+  constexpr int kFirstVersionWithCorrectNonce = 0x02060100;
+  const bool is_scram = error == RD_KAFKA_RESP_ERR__AUTHENTICATION && text.find("SCRAM") != std::string::npos;
+  if (!is_scram || rd_kafka_version() >= kFirstVersionWithCorrectNonce) return text;
+  return text +
+         "; Kafka 4 rejects SCRAM from librdkafka before 2.6.1 even with the right password, and this node has " +
+         rd_kafka_version_str() + ", so use kafka.sasl PLAIN with kafka.tls, mutual TLS, or a newer librdkafka";
+}
+
+}  // namespace
 
 Reader::Reader(Host& host, Config config, std::shared_ptr<Consumer> consumer)
     : host_(host),
@@ -100,7 +113,7 @@ void Reader::handle(rd_kafka_event_t* event) {
              error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) {
     monitor_.topicFailed(rd_kafka_event_error_string(event));
   } else if (error != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {  // that would hide the error that names the cause
-    monitor_.failed(rd_kafka_event_error_string(event));
+    monitor_.failed(explain(error, rd_kafka_event_error_string(event)));
   }
 }
 
@@ -184,7 +197,7 @@ void Reader::release() {
 
 bool Reader::read() {
   std::size_t bytes = 0;
-  for (std::size_t count = 0; count < kBatchRecords && bytes < kBatchBytes; ++count) {
+  for (std::size_t count = 0; count < config_.batch_records && bytes < kBatchBytes; ++count) {
     const auto message = consumer_->nextMessage();
     if (!message) return false;
     bytes += message->len;
@@ -222,12 +235,17 @@ void Reader::handle(const rd_kafka_message_t& message) {
 }
 
 void Reader::addRecord(Partition& partition, const rd_kafka_message_t& message) {
-  auto event = eventOf(message, config_);
-  if (!event) return monitor_.rejected(partition, message.offset, event.error().text);
-  const auto* values = host_.journal().values();
-  const bool is_tombstone = message.payload == nullptr;
-  if (is_tombstone && (values == nullptr || !values->covers(event->channels.front()))) return monitor_.skipped();
-  batch_.add({&partition, message.offset, rd_kafka_message_timestamp(&message, nullptr), std::move(*event)});
+  if (const auto converted = convert(message, config_, record_.event); !converted) {
+    return monitor_.rejected(partition, message.offset, converted.error().text);
+  }
+  if (message.payload == nullptr) {
+    const auto* values = host_.journal().values();
+    if (values == nullptr || !values->covers(record_.event.channels.front())) return monitor_.skipped();
+  }
+  record_.partition = &partition;
+  record_.offset = message.offset;
+  record_.timestamp_ms = rd_kafka_message_timestamp(&message, nullptr);
+  batch_.add(record_);
 }
 
 /// A node that is cut off from its peers keeps publishing, but Kafka has the only other copy of those events.
@@ -255,7 +273,7 @@ void Reader::updateMetrics() {
     if (partition.next < 0) continue;
     lag += std::max({consumer_->endOffset(id), partition.end, partition.next}) - partition.next;
   }
-  if ((batch_.wasUnavailable() || std::cmp_greater(lag, kBatchRecords)) && !querying_ends_) queryEnds();
+  if ((batch_.wasUnavailable() || std::cmp_greater(lag, config_.batch_records)) && !querying_ends_) queryEnds();
   const auto now_ms = std::chrono::duration_cast<Duration>(system_clock::now().time_since_epoch()).count();
   monitor_.setProgress(partitions_.size(), lag, (now_ms - batch_.oldestTimestamp(now_ms)) / 1000);
 }

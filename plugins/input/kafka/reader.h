@@ -24,7 +24,6 @@ namespace sse::kafka {
 ///   timeout ago. No other node can own the partitions within that time, even if this process was suspended.
 class Reader {
  public:
-  static constexpr std::size_t kBatchRecords = 1'000;
   static constexpr std::size_t kBatchBytes = std::size_t{4} << 20U;
   static constexpr Duration kTick{250};  ///< between retries, and between updates of the metrics
 
@@ -70,6 +69,7 @@ class Reader {
   Partitions partitions_;
   Monitor monitor_;
   Batch batch_;
+  Record record_{};                  ///< the record being converted; a member so that its buffers are reused
   std::shared_ptr<bool> assigning_;  ///< exists while the offsets of a new assignment are being fetched
   std::shared_ptr<bool> querying_ends_;
   bool is_node_ready_ = false;

@@ -29,22 +29,22 @@ std::string_view headerOf(const rd_kafka_message_t& record, const std::string& n
 
 }  // namespace
 
-Result<Publication> eventOf(const rd_kafka_message_t& record, const Config& config) {
+Result<void> convert(const rd_kafka_message_t& record, const Config& config, Publication& event) {
   auto channel = config.channel.expand([&record](ChannelTemplate::Field field, const std::string& header) {
     if (field == ChannelTemplate::Field::Topic) return std::string_view(rd_kafka_topic_name(record.rkt));
     return field == ChannelTemplate::Field::Key ? bytesOf(record.key, record.key_len) : headerOf(record, header);
   });
   if (!channel) return channel.error();
-  Publication event;
   if (record.payload == nullptr) {
     event.event = kRemovalEvent;
     event.data = nlohmann::json{{"channel", *channel}}.dump();
   } else {
-    if (!config.event_header.empty()) event.event = headerOf(record, config.event_header);
+    event.event = config.event_header.empty() ? std::string_view() : headerOf(record, config.event_header);
     event.data = bytesOf(record.payload, record.len);
   }
-  event.channels.push_back(std::move(*channel));
-  return event;
+  event.channels.resize(1);
+  event.channels.front() = std::move(*channel);
+  return {};
 }
 
 }  // namespace sse::kafka

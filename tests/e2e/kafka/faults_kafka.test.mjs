@@ -1,5 +1,7 @@
 // input/kafka with librdkafka's mock cluster: kills, rebalances, pauses, broker outages and full storage.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { describe } from 'node:test';
 import { range } from '../../harness/disk.mjs';
 import { mockTopic, recordCount } from '../../harness/kafka.mjs';
@@ -33,7 +35,7 @@ async function onRedis(stage, count, config) {
   const server = await redisServer(stage, []);
   const nodes = await redisNodes(stage, count, { ...config, redis: { servers: [server.address] } });
   const limit = (bytes) => server.cli('config', 'set', 'maxmemory', bytes);
-  return { nodes, fill: () => limit('1'), free: () => limit('0') };
+  return { nodes, server, fill: () => limit('1'), free: () => limit('0') };
 }
 
 describe('input/kafka', { concurrency: 6 }, () => {
@@ -116,6 +118,46 @@ describe('input/kafka', { concurrency: 6 }, () => {
     await stopsWarning(node, /kafka-paused/);
     await until('the lag is gone', async () => (await node.metric('sse_kafka_lag_records')) === 0);
     assert.doesNotMatch(node.log, /maximum poll interval/i);
+  }, slow);
+
+  scenario('no record overtakes one that waits for a free channel', async (stage) => {
+    const topic = await mockTopic(stage);
+    const node = await stage.node(topic.config({ limits: { channels: 2 } }));
+    const [open, other] = [await stage.subscribe(node, '/subscribe/s/a'), await stage.subscribe(node, '/subscribe/b')];
+    await topic.produce([{ key: 'a', value: '1' }, { key: 'new', value: '2' }, { key: 'a', value: '3' }]);
+    await warns(node, /kafka-paused/, /limits\.channels/);
+    assert.equal(await recordCount(node, 'published'), 1);
+    other.close();
+    await topic.commits(3);
+    assert.deepEqual(await open.take(2), ['1', '3']);
+  }, slow);
+
+  scenario('with kafka.max_in_flight 1, each record is stored on its own', async (stage) => {
+    const topic = await mockTopic(stage);
+    await topic.produceNumbers(300);
+    const { nodes: [node], server } = await onRedis(stage, 1, topic.config({ kafka: { max_in_flight: 1 } }));
+    await topic.commits();
+    await topic.assertNumbers(stage, node);
+    assert.ok(Number((await server.cli('info', 'commandstats')).match(/cmdstat_evalsha:calls=(\d+)/)[1]) >= 300);
+  }, slow);
+
+  scenario('a partition keeps its order while Redis alternates between full and not full', async (stage) => {
+    const topic = await mockTopic(stage);
+    const { nodes: [node], server, free } = await onRedis(stage, 1, topic.config());
+    await topic.assignedTo([node]);
+    const control = connect(server.port, '127.0.0.1');
+    stage.defer(() => control.destroy());
+    let toggles = 0;
+    const toggle = () => control.write(`config set maxmemory ${(toggles += 1) % 3 === 0 ? 1 : 0}\r\n`);
+    control.on('connect', toggle).on('data', toggle);
+    await topic.produceNumbers(5000);
+    const attempts = async () => (await node.metric('sse_log_failed_total')) + (await recordCount(node, 'published'));
+    await until('the node has sent several batches', async () => (await attempts()) >= 5000, 60_000);
+    control.off('data', toggle).end();
+    await once(control, 'close');
+    await free();
+    await topic.commits();
+    await topic.assertNumbers(stage, node);
   }, slow);
 
   scenario('the node serves clients during a broker outage, continues after it, and can stop in one', async (stage) => {

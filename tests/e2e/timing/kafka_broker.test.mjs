@@ -141,3 +141,15 @@ scenario('SASL over mutual TLS: changed credential files are applied, and no pas
   assert.match(node.log, /kafka-client/);
   assert.doesNotMatch(node.log + JSON.stringify(await node.status()), /(right|wrong)-password/);
 }, slow);
+
+scenario('SCRAM works, or the warning says that librdkafka is too old for Kafka 4', async (stage) => {
+  const topic = await kafka.topic();
+  await topic.produceNumbers(1);
+  const { certificate, key } = authority.issue('DNS:node');
+  const tls = { tls: true, ca_file: authority.file, client_certificate: certificate, client_key: key };
+  const sasl = { sasl: 'SCRAM-SHA-256', user: 'nodes', password: 'right-password' };
+  const options = { brokers: [`localhost:${broker.securePort}`], properties: ['broker.address.family=v4'] };
+  const node = await stage.node(topic.config({ kafka: { ...options, ...tls, ...sasl } }));
+  const explains = async () => /Kafka 4 rejects SCRAM.*use kafka\.sasl PLAIN/.test(JSON.stringify(await node.status()));
+  await until('it connects or explains', async () => (await recordCount(node, 'published')) > 0 || explains(), 60_000);
+}, slow);
