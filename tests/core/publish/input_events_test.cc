@@ -6,7 +6,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -32,6 +31,7 @@ struct LoopSince final : Loop {
 struct CountingLog final : EventLog {
   void append(std::vector<Append> appends) override {
     for (auto& [submissions, done] : appends) {
+      first_stale_at = submissions.front().expiry.stale_at;
       for (auto& each : submissions) {
         if (!each.problem) each.problem = each.expiry.check();
         if (!each.problem) each.outcome = channel::Submission::Outcome::Appended;
@@ -48,6 +48,7 @@ struct CountingLog final : EventLog {
   }
 
   int catch_ups = 0;
+  Clock::time_point first_stale_at;  ///< of the last batch
 };
 
 /// A node whose loop iteration began `pause` ago.
@@ -95,18 +96,18 @@ TEST_CASE("an input's value is rejected if the process was suspended between the
   CHECK(appendedAfterPause(-std::chrono::minutes(10), true) == 1);
 }
 
-TEST_CASE("a batch that takes over three seconds without a pause, as with a slow filter, is appended") {
-  const auto is_appended = [] {
-    InputNode node(Duration(2'900));
+TEST_CASE("time that a batch spends without a pause, as in a slow filter, does not count toward its expiry") {
+  const auto is_postponed = [] {
+    CountingLog log;
+    InputNode node(Duration(100));
+    node.shared.log = &log;
     node.publish("first");
-    std::this_thread::sleep_for(Duration(110));
+    const auto last_step = Clock::now();
     node.publish("second");
-    return node.run() == 2;
+    node.run();
+    return log.first_stale_at >= last_step + std::chrono::seconds(3);
   };
-  // A busy machine can cause a real pause.
-  bool has_succeeded = false;
-  for (int attempt = 0; attempt < 30 && !has_succeeded; ++attempt) has_succeeded = is_appended();
-  CHECK(has_succeeded);
+  CHECK((is_postponed() || is_postponed()));  // a busy machine can cause a real pause
 }
 
 TEST_CASE("an event that expired while the journal caught up is retried without catching up again") {
