@@ -57,16 +57,16 @@ class LineInput final : public sse::Input {
     auto result = std::make_shared<sse::Result<Lines>>(sse::Error{sse::Code::Unavailable, "the worker queue is full"});
     host_->offload([path = path_, confirmed = confirmed_, result] { *result = readLines(path, confirmed); },
                    [this, alive = std::weak_ptr(alive_), result] {
-                     if (!alive.expired()) onRead(std::move(*result));
+                     if (!alive.expired()) onRead(*result);
                    });
   }
 
-  void onRead(sse::Result<Lines> lines) {
+  void onRead(const sse::Result<Lines>& lines) {
     const auto problem = lines ? std::string() : lines.error().text;
     if (std::exchange(problem_, problem) != problem && !lines) {
       host_->log().write(sse::Level::Warning, "tail-failed", problem);
     }
-    if (lines) pending_ = *std::move(lines);
+    if (lines) pending_ = *lines;
     if (pending_.texts.empty()) {
       timer_ = host_->loop().after(kPollInterval, [this] { read(); });
     } else {

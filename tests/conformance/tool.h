@@ -26,6 +26,7 @@ struct Verdict {
 
 inline Verdict runTool(const std::string& arguments) {
   Verdict verdict;
+  // NOLINTNEXTLINE(bugprone-command-processor): the tests write their arguments for a shell
   FILE* const output = ::popen((kTool + " " + arguments + " 2>&1").c_str(), "r");
   REQUIRE(output != nullptr);
   std::array<char, 4096> bytes;

@@ -152,7 +152,7 @@ void PageWiper::wipeOverflowTail(const std::string& page, std::size_t type, std:
 
 std::string PageWiper::read(std::uint32_t number, std::size_t bytes) const {
   std::string page(bytes, '\0');
-  const auto offset = static_cast<sqlite3_int64>((number - 1) * std::uint64_t{page_size_});
+  const auto offset = static_cast<sqlite3_int64>(number - 1) * static_cast<sqlite3_int64>(page_size_);
   const int status = file_->pMethods->xRead(file_, page.data(), static_cast<int>(bytes), offset);
   // Free pages at the end of the database need not exist in the file.
   if (status != SQLITE_IOERR_SHORT_READ) requireOk(status);
@@ -162,7 +162,7 @@ std::string PageWiper::read(std::uint32_t number, std::size_t bytes) const {
 void PageWiper::writeIfChanged(std::uint32_t number, const std::string& page, bool changed) {
   if (!changed) return;
   ++written_;
-  const auto offset = static_cast<sqlite3_int64>((number - 1) * std::uint64_t{page_size_});
+  const auto offset = static_cast<sqlite3_int64>(number - 1) * static_cast<sqlite3_int64>(page_size_);
   requireOk(file_->pMethods->xWrite(file_, page.data(), static_cast<int>(page.size()), offset));
 }
 

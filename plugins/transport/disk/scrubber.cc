@@ -45,7 +45,7 @@ bool Scrubber::noteWrittenPages(int frames) {
   if (wal == nullptr || wal->pMethods == nullptr || !read(kSaltOffset)) return false;
   auto& pass = *pass_;
   if (std::exchange(pass.wal_salt, bytes) != bytes) pass.wal_frames = 0;
-  const auto frame_bytes = static_cast<sqlite3_int64>(kFrameHeaderBytes + pass.page_size);
+  const auto frame_bytes = static_cast<sqlite3_int64>(kFrameHeaderBytes) + static_cast<sqlite3_int64>(pass.page_size);
   for (; pass.wal_frames < frames; ++pass.wal_frames) {
     if (!read(kWalHeaderBytes + pass.wal_frames * frame_bytes)) return false;
     pass.written.insert(bigEndianAt(bytes, 0, 4));

@@ -24,6 +24,7 @@ constexpr std::string_view kSecret = "SECRET";
 
 /// Searches in another process: closing a descriptor of the database here would release SQLite's locks.
 bool filesContain(const Folder& folder, std::string_view word) {
+  // NOLINTNEXTLINE(bugprone-command-processor): the test chooses the word and the folder
   return std::system(("grep -rqF " + std::string(word) + " " + folder.path).c_str()) == 0;
 }
 
