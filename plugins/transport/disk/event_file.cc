@@ -222,7 +222,10 @@ void EventFile::insert(const EventView& event, std::uint64_t number, std::int64_
                OptionalText{event.publisher_id}, Blob{event.idempotency}, BorrowedText{event.body})
       .finish();
   forEachName(list, [&](std::string_view name) { StatementRun(tables_->insert_also, name, number).finish(); });
-  if (event.kind == EventKind::DeleteChannel) tables_->eraser.deleteChannel(event.channel, number);
+  if (event.kind == EventKind::DeleteChannel) {
+    tables_->eraser.deleteChannel(event.channel, number);
+    tables_->scrubs.markPending();
+  }
   tables_->keys.add(event, number);
 }
 

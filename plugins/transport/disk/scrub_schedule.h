@@ -18,7 +18,9 @@ class ScrubSchedule {
   /// Begins or continues a pass if one is due. The log has no events up to `lost`. Returns true if it should be called
   /// again soon.
   bool step(std::uint64_t lost);
-  /// Whether, at the last step, the files may still have contained events of a deleted channel.
+  /// Call this when a channel is deleted, because the next step may be far off if the disk fails.
+  void markPending() { pending_ = true; }
+  /// Whether the files may still contain events of a deleted channel. Does not block.
   [[nodiscard]] bool isPending() const { return pending_; }
 
  private:

@@ -22,7 +22,6 @@ bool hasMoved(const SQLite::Database& database) {
 }  // namespace
 
 void ValueFile::close() {
-  needs_scrub_ = false;
   scrubber_.reset();
   database_.reset();
 }
@@ -45,12 +44,15 @@ template <typename Work>
 auto ValueFile::attempt(Work work) -> Result<decltype(work())> {
   const std::scoped_lock lock(mutex_);
   auto outcome = guarded(path_, [&] {
-    if (!database_ || hasMoved(*database_)) open();
+    const bool is_replaced = database_ && hasMoved(*database_);
+    if (is_replaced) needs_scrub_ = false;
+    if (!database_ || is_replaced) open();
     return work();
   });
   if (outcome) return outcome;
   close();
   const bool is_damaged = outcome.error().code == Code::Conflict;
+  if (is_damaged) needs_scrub_ = false;
   return Error{Code::System, outcome.error().text + (is_damaged ? "; restore it from a backup, or delete it" : "")};
 }
 

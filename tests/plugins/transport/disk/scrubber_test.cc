@@ -215,3 +215,34 @@ TEST_CASE("a value that was removed just before the node stopped leaves the file
   while (file.needsScrub()) REQUIRE(file.scrub().ok());
   CHECK(!filesContain(folder, kSecret));
 }
+
+TEST_CASE("a removed value still leaves the files after an error has closed the database") {
+  const Folder folder;
+  ValueFile file(folder.path + "/values.db");
+  REQUIRE(file.answer(CopyOffered{0, "", {{"a", std::string(kSecret)}}, "saved"})->outcome.ok());
+  REQUIRE(file.answer(CopyOffered{0, "saved", {{"a", ""}}, "saved"})->outcome.ok());
+  {
+    SQLite::Database other(folder.path + "/values.db", SQLite::OPEN_READWRITE);
+    const SQLite::Transaction lock(other, SQLite::TransactionBehavior::IMMEDIATE);
+    REQUIRE(!file.answer(CopyOffered{0, "saved", {}, "saved"}).ok());
+  }
+  CHECK(file.needsScrub());
+  while (file.needsScrub()) REQUIRE(file.scrub().ok());
+  CHECK(!filesContain(folder, kSecret));
+}
+
+TEST_CASE("an erasure is reported as pending even if maintenance fails before it begins") {
+  const Folder folder;
+  const auto file = folder.open();
+  add(*file, event("a", kSecret));
+  finishErasing(*file);
+  add(*file, deletionOf("a"));
+  {
+    SQLite::Database other(folder.path + "/events.db", SQLite::OPEN_READWRITE);
+    const SQLite::Transaction lock(other, SQLite::TransactionBehavior::IMMEDIATE);
+    REQUIRE(!file->runMaintenance().ok());
+  }
+  CHECK(file->takeStatus().erasing);
+  finishErasing(*file);
+  CHECK(!filesContain(folder, kSecret));
+}
