@@ -163,10 +163,11 @@ struct Node {
   base::Places admin_pages{16};  ///< the same of admin.port, which other clients must not shut out
   /// Runs `work` on a worker for pages, which has room for as many calls as there are places.
   std::function<void(std::function<void()> work)> offload;
-  /// The page of metrics, on a worker.
-  std::function<std::string()> render_metrics;
-  /// The parts of the status that other rooms know (cluster, plugins), as JSON text; on a worker.
-  std::function<std::string()> status_parts;
+  /// Text that other modules produce for pages, on a worker.
+  struct {
+    std::function<std::string()> metrics;
+    std::function<std::string()> status_parts;  ///< about the cluster and the plugins, as JSON
+  } render;
   /// Why the node is not ready; empty: it is. [any]
   std::function<std::string()> not_ready_reason;
   /// The reason that /readyz gives; empty: the node is ready. `not_ready_reason` is asked for what the cluster and the

@@ -100,6 +100,10 @@ Result<void> deleteMatching(AdminClient& node, const std::string& pattern, bool 
     streams += is_durable ? 1 : 0;
     if (confirmed) progress.report("delete: deleted " + std::to_string(done) + " of " + total);
   }
+  // Only a deletion makes `disk` overwrite the text of expired events. The pattern is a name that matches itself.
+  if (confirmed && found->empty()) {
+    if (auto deleted = deleteChannel(node, pattern, false); !deleted) return deleted;
+  }
   errors << "delete: " << (confirmed ? "deleted " : "would delete ") << total
          << (streams > 0 ? ", including " + counted(streams, "Durable Stream") : "")
          << (confirmed || found->empty() ? "" : "; this was a dry run, so add --yes to delete them") << '\n'

@@ -35,8 +35,8 @@ void NodeApi::fill() {
   const setup::ChannelGroups groups(values);
   shared_.publish_rates.of_channel.set(groups.patterns(), groups.rates());
   shared_.offload = parts_.offload;
-  shared_.render_metrics = [this] { return parts_.metrics.render(); };
-  shared_.status_parts = parts_.status;
+  shared_.render.metrics = [this] { return parts_.metrics.render(); };
+  shared_.render.status_parts = parts_.status;
   shared_.not_ready_reason = parts_.not_ready;
   shared_.upgrades.claims = [this](std::string_view protocol) { return isUpgrade(protocol); };
   shared_.upgrades.take = [this](std::string protocol, std::string address, std::string received,

@@ -133,8 +133,8 @@ TEST_CASE("each route lets in who has its right, and nobody else") {
       world.node.peers.lookups = &lookups.emplace(api::Lookups::Parts{world.node, world.bus, world.loop, alone});
       world.auth.decider = decideByToken;
       world.node.offload = [](const auto& work) { work(); };
-      world.node.render_metrics = [] { return std::string(); };
-      world.node.status_parts = [] { return std::string("{}"); };
+      world.node.render.metrics = [] { return std::string(); };
+      world.node.render.status_parts = [] { return std::string("{}"); };
     });
     for (const auto& token : tokens) {
       const int status = statusOf(world, row, token);

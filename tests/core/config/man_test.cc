@@ -16,7 +16,11 @@ bool says(const std::string& text) { return page().find(text) != std::string::np
 
 TEST_CASE("the manual page has every command and every option") {
   CHECK(says(".TH SSE\\-CLUSTER 1 2026-01-02 \"sse\\-cluster 1.2\\-3\""));
-  for (const auto& command : commands()) CHECK(says("\\fBsse\\-cluster " + std::string(command.name) + "\\fR"));
+  for (const auto& command : commands()) {
+    std::string name = command.name;
+    if (const auto dash = name.find('-'); dash != std::string::npos) name.insert(dash, "\\");
+    CHECK(says("\\fBsse\\-cluster " + name + "\\fR"));
+  }
   CHECK(says(".TP\n\\fB\\-\\-http.port\\fR \\fIinteger\\fR\nport for HTTP; a whole number from 0 to 65535.\n"));
   CHECK(says("Default: \\fB8080\\fR.\nVariable: \\fBHTTP_PORT\\fR, \\fBHTTP_SERVER_PORT\\fR.\n"));
   CHECK(says("\\fB\\-\\-gossip.secret_key_file\\fR"));

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { diskNode, folder, noSmallDisk, smallDisk, sql } from '../../harness/disk.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 import { NatsServer, missing as noNats, natsNodes } from '../../harness/nats.mjs';
+import { run } from '../../harness/process.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { put } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -121,6 +122,27 @@ scenario(
     const expiring = await diskNode(stage, { ...latest, disk: { path, max_age: '1s' } });
     await publishLines(expiring, [{ channel: 'bob/inbox', text: 'newest' }]);
     await until('no file contains the name', () => found(path, ['ada-lovelace']).length === 0, timeoutMs);
+  },
+  options,
+);
+
+scenario(
+  'disk: delete --match overwrites the text of events that have all expired',
+  async (stage) => {
+    const path = folder(stage);
+    const node = await diskNode(stage, { disk: { path } });
+    await publishLines(node, [
+      { channel: 'ada-lovelace/inbox', text: 'secret-large '.repeat(2000) },
+      { channel: 'bob/inbox', text: 'newest' },
+    ]);
+    await node.stop();
+    const expiring = await diskNode(stage, { disk: { path, max_age: '1s' }, history: { max_age: '1s' } });
+    const command = ['delete', '--match', 'ada-lovelace/*', '-c', expiring.file];
+    await until('the events have expired', async () => (await run(command)).stdout === '', timeoutMs);
+    const { code, stderr } = await run([...command, '--yes']);
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /deleted 0 channels/);
+    await until('no file contains the text', () => found(path).length === 0, timeoutMs);
   },
   options,
 );
