@@ -139,7 +139,7 @@ const properties = (config) => ({
     behavior: object({ scaleUp: foreign, scaleDown: foreign }),
   }),
   podDisruptionBudget: section({ enabled: boolean, maxUnavailable: numberOrPercent, minAvailable: numberOrPercent }),
-  maintenance: boolean,
+  maintenance: orNull(boolean), // an upgrade from 0.2.0 with --reuse-values lacks it
   minReadySeconds: whole(0),
   terminationGracePeriodSeconds: orNull(whole(1)),
   preStopSleepSeconds: whole(0),
