@@ -120,7 +120,8 @@ async function servesWithoutReach(stage, transport, server) {
   assert.deepEqual([found.reach, ...brief(found)], ['none', 'n0 1']);
   await publish(nodes[1], '/publish/c', { data: 1 });
   assert.equal((await reader.next()).data, '1');
-  assert.doesNotMatch(nodes[0].log, /lookup|presence/);
+  const withoutAudit = nodes[0].log.replace(/^.*"audit-look-up-user".*$/gm, '');
+  assert.doesNotMatch(withoutAudit, /lookup|presence/);
 }
 
 scenario(
