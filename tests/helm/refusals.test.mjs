@@ -366,7 +366,7 @@ function* emptied() {
 }
 
 test('a key with nothing behind it is named, where that is no value', () => {
-  // A section that released charts lack has its defaults then.
+  // A value that released charts lack has its default then.
   const optional = [
     'targetCPUUtilizationPercentage',
     'maxUnavailable',
@@ -374,6 +374,7 @@ test('a key with nothing behind it is named, where that is no value', () => {
     'persistence',
     'engine',
     'maxMemory',
+    'maintenance',
   ];
   for (const [key, values] of emptied()) {
     if (optional.includes(key)) continue;
