@@ -35,7 +35,7 @@ RUN find /program -type f \( -name '*.so' -o -path '*/bin/*' \) -exec objdump -p
 
 FROM ${BASE}
 ARG BASE
-ARG VERSION=0.2.0
+ARG VERSION=0.3.0
 ARG REVISION
 LABEL org.opencontainers.image.title="sse-cluster" \
       org.opencontainers.image.description="A clustered Server-Sent Events broker" \

@@ -691,5 +691,5 @@ constexpr sse::Option kOptions[] = {
 
 }  // namespace
 
-SSE_DEFINE_PLUGIN(sse::nats::Nats, sse::Kind::Transport, "nats", "0.2.0",
+SSE_DEFINE_PLUGIN(sse::nats::Nats, sse::Kind::Transport, "nats", "0.3.0",
                   "stores the events of all nodes in a NATS JetStream stream", kOptions);
