@@ -80,3 +80,11 @@ elseif(SSE_SANITIZE STREQUAL "thread")
 elseif(SSE_SANITIZE)
   message(FATAL_ERROR "SSE_SANITIZE: expected address or thread, got ${SSE_SANITIZE}")
 endif()
+
+# Tests kill many nodes, so the counters cannot be written at exit. All processes of a program (%m) map one file
+# instead (%c), and increment its counters atomically.
+if(SSE_COVERAGE)
+  add_compile_options(-fprofile-instr-generate=${CMAKE_BINARY_DIR}/profiles/%m%c.profraw -fcoverage-mapping
+    -fprofile-update=atomic "SHELL:-mllvm -runtime-counter-relocation")
+  add_link_options(-fprofile-instr-generate)
+endif()

@@ -21,6 +21,7 @@ packages_of() {
     packages) echo node e2e pack packages image ;;
     arm64) echo node e2e arm64 ;;
     asan | tsan) echo clang node e2e ;;
+    coverage) echo clang coverage node e2e ;;
     fuzz | clang) echo clang ;;
     bench) echo bench ;;
   esac
@@ -237,6 +238,12 @@ suite_tsan() {
   build_node tsan && node_packages || return 1
   unit_of tsan
   e2e_of tsan 6 5 '/(browsers|example_)'
+}
+suite_coverage() {
+  build_node coverage && node_packages && rm -rf build/coverage/profiles || return 1
+  unit_of coverage
+  e2e_of coverage $((jobs + 8)) 2 /example_
+  step node scripts/coverage.mjs build/coverage >&3
 }
 suite_clang() { build clang && add_result passed clang 1; }
 suite_tidy() { node_packages && suite_clang && run_file tidy/all node scripts/tidy.mjs build/clang; }
