@@ -37,11 +37,13 @@ FROM ${BASE}
 ARG BASE
 ARG VERSION=0.3.0
 ARG REVISION
+# The licenses are ours, those of the libraries that are compiled into the program, and those of Debian's packages. The
+# notices are the files named `copyright` in /usr/local/share/doc and /usr/share/doc.
 LABEL org.opencontainers.image.title="sse-cluster" \
       org.opencontainers.image.description="A clustered Server-Sent Events broker" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}" \
-      org.opencontainers.image.licenses="MIT" \
+      org.opencontainers.image.licenses="MIT AND BSD-2-Clause AND BSL-1.0 AND LicenseRef-Debian-packages" \
       org.opencontainers.image.base.name="${BASE}"
 COPY --from=build /run.list /tmp/run.list
 RUN apt-get update -qq && \

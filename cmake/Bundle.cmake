@@ -11,10 +11,28 @@ function(output_of variable)
   set(${variable} "${output}" PARENT_SCOPE)
 endfunction()
 
-# add_component(<name> <version> <package URL>): a row of the list.
-function(add_component name version url)
+# license_of(<variable> <Debian source package>): its SPDX expression in packaging/licenses.txt. Other Debian releases
+# bring in libraries that the table lacks. For those, the expression refers to the copyright file.
+function(license_of variable source)
+  file(STRINGS ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/../packaging/licenses.txt rows REGEX "^[^#]")
+  foreach(row ${rows})
+    string(REGEX MATCH "^([^ ]+) (.+)$" ignored "${row}")
+    set(expression "${CMAKE_MATCH_2}")
+    if(source MATCHES "^${CMAKE_MATCH_1}$")
+      set(${variable} "${expression}" PARENT_SCOPE)
+      return()
+    endif()
+  endforeach()
+  message(WARNING "packaging/licenses.txt: expected a row for ${source}, found none; add one before you publish")
+  string(REPLACE "+" "-" source ${source})
+  set(${variable} LicenseRef-unlisted-${source} PARENT_SCOPE)
+endfunction()
+
+# add_component(<name> <version> <SPDX expression> <package URL>): a row of the list.
+function(add_component name version license url)
   string(REPLACE "+" "%2B" url ${url})
   string(CONFIGURE [[{"type": "library", "name": "@name@", "version": "@version@", "purl": "@url@",
+     "licenses": [{"expression": "@license@"}],
      "externalReferences": [{"type": "license", "url": "licences/@name@"}]}]] row @ONLY)
   set_property(GLOBAL APPEND PROPERTY components "${row}")
 endfunction()
@@ -45,7 +63,8 @@ function(add_debian_component folder name version processor source)
   file(COPY_FILE ${folder}/copyright ${documents}/licences/${name})
   cmake_host_system_information(RESULT system QUERY DISTRIB_ID)
   cmake_host_system_information(RESULT release QUERY DISTRIB_VERSION_ID)
-  add_component(${name} ${version}
+  license_of(license ${source})
+  add_component(${name} ${version} "${license}"
     "pkg:deb/${system}/${name}@${version}?arch=${processor}&distro=${system}-${release}&upstream=${source}")
 endfunction()
 
@@ -61,7 +80,8 @@ function(add_conda_packages)
     file(WRITE ${documents}/licences/${name}
       "A part of GCC ${version}, Copyright Free Software Foundation, Inc.\n${license}\n"
       "The GPL is in common-licenses/GPL-3.\n\n${exception}")
-    add_component(${name} ${version} "pkg:conda/${name}@${version}?build=${build}&channel=conda-forge&subdir=${subdir}")
+    add_component(${name} ${version} "${license}"
+      "pkg:conda/${name}@${version}?build=${build}&channel=conda-forge&subdir=${subdir}")
   endforeach()
 endfunction()
 

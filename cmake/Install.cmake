@@ -26,6 +26,12 @@ install(FILES
 
 install(DIRECTORY config/ DESTINATION ${CMAKE_INSTALL_DATADIR}/sse-cluster/config COMPONENT runtime
   FILES_MATCHING PATTERN "*.json")
+# The licenses of these libraries require their notices, and no shared library brings them: nlohmann_json consists only
+# of headers, and Debian has SQLiteCpp only as an archive. The filter `schema` installs the notice of valijson.
+install(FILES /usr/share/doc/nlohmann-json3-dev/copyright
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/sse-cluster/nlohmann-json3 COMPONENT runtime OPTIONAL)
+install(FILES /usr/share/doc/libsqlitecpp-dev/copyright
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/sse-cluster/sqlitecpp COMPONENT runtime OPTIONAL)
 # The image is built without the chart.
 install(FILES helm/sse-cluster/files/alerts.yaml helm/sse-cluster/files/dashboard.json
   DESTINATION ${CMAKE_INSTALL_DATADIR}/sse-cluster/watch COMPONENT runtime OPTIONAL)

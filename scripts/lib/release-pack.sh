@@ -61,12 +61,29 @@ copy_sources() {
   cp LICENSE packaging/README.md "$work/package/"
 }
 
+# license_of PROGRAM...: the SPDX expression that covers these programs and their libraries.
+license_of() {
+  node scripts/lib/license-expression.mjs "${@/%//share/doc/sse-cluster/sbom.cdx.json}"
+}
+
+# declare_wheel_licenses PROGRAM: sets License-Expression and License-File (PEP 639) for the wheel in $work/package.
+declare_wheel_licenses() {
+  local license
+  license=$(license_of "$1")
+  cp -rL "$1/share/doc/sse-cluster/licences" "$work/package/bundled"
+  sed -i -e "s|^license = .*|license = \"$license\"|" \
+    -e 's|^license-files = .*|license-files = ["LICENSE", "bundled/*", "bundled/*/*"]|' "$work/package/pyproject.toml"
+}
+
 # pack_wheel [PROGRAM]: without one, the wheel that pip takes on all other systems.
 pack_wheel() {
   local module=$work/package/src/sse_cluster_server glibc
   copy_sources python
   cp "$work/no-build.txt" "$module/"
-  [ $# -eq 0 ] || cp -rL "$1" "$module/program"
+  if [ $# -gt 0 ]; then
+    cp -rL "$1" "$module/program"
+    declare_wheel_licenses "$1"
+  fi
   (cd "$work/package" && hatchling build --target wheel)
   if [ $# -gt 0 ]; then
     glibc=$(glibc_of "$1")
@@ -76,7 +93,10 @@ pack_wheel() {
 }
 
 pack_for_npm() {
+  local license
+  license=$(license_of "$programs"/*)
   copy_sources npm
+  (cd "$work/package" && npm pkg set license="$license")
   cp -rL "$work/no-build.txt" "$programs" "$work/package/"
   npm_pack "$work/package"
 }
