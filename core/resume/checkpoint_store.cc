@@ -4,18 +4,18 @@
 
 namespace sse::resume {
 
-void CheckpointLog::add(Checkpoint checkpoint, Clock::time_point now) {
-  const auto at =
-      std::lower_bound(entries_.begin(), entries_.end(), checkpoint.position,
-                       [](const Entry& entry, std::uint64_t position) { return entry.checkpoint.position < position; });
+void CheckpointLog::add(const Checkpoint& checkpoint, Clock::time_point now) {
+  const auto at = std::lower_bound(
+      entries_.begin(), entries_.end(), checkpoint.position,
+      [](const Entry& entry, std::uint64_t position) { return entry.checkpoint.position() < position; });
   newest_ = std::max(newest_, now);
   numbers_ += checkpoint.highest.size();
-  if (at != entries_.end() && at->checkpoint.position == checkpoint.position) {
-    numbers_ -= at->checkpoint.highest.size();
-    *at = {std::move(checkpoint), now};
+  if (at != entries_.end() && at->checkpoint.position() == checkpoint.position) {
+    numbers_ -= at->checkpoint.numbers();
+    *at = {compactor_.compact(checkpoint), now};
     return;
   }
-  entries_.insert(at, Entry{std::move(checkpoint), now});
+  entries_.insert(at, Entry{compactor_.compact(checkpoint), now});
   while (entries_.size() > kMost || (numbers_ > kMostNumbers && entries_.size() > 3)) thin();
 }
 
@@ -24,7 +24,7 @@ void CheckpointLog::thin() {
   numbers_ = 0;
   for (std::size_t i = 0; i < entries_.size(); ++i) {
     if (i < entries_.size() / 2 && i % 2 == 1) continue;
-    numbers_ += entries_[i].checkpoint.highest.size();
+    numbers_ += entries_[i].checkpoint.numbers();
     kept.push_back(std::move(entries_[i]));
   }
   entries_ = std::move(kept);
@@ -32,31 +32,34 @@ void CheckpointLog::thin() {
 
 void CheckpointLog::expire(Clock::time_point now, Duration max_age) {
   while (entries_.size() > 1 && now - entries_[1].added > max_age) {
-    numbers_ -= entries_.front().checkpoint.highest.size();
+    numbers_ -= entries_.front().checkpoint.numbers();
     entries_.pop_front();
   }
 }
 
-const Checkpoint* CheckpointLog::find(std::uint64_t position) const {
+std::optional<Checkpoint> CheckpointLog::find(std::uint64_t position) const {
   const auto behind =
       std::upper_bound(entries_.begin(), entries_.end(), position,
-                       [](std::uint64_t value, const Entry& entry) { return value < entry.checkpoint.position; });
-  return behind == entries_.begin() ? nullptr : &std::prev(behind)->checkpoint;
+                       [](std::uint64_t value, const Entry& entry) { return value < entry.checkpoint.position(); });
+  if (behind == entries_.begin()) return std::nullopt;
+  return std::prev(behind)->checkpoint.expand();
 }
 
-const Checkpoint* CheckpointLog::findFrom(std::uint64_t position) const {
+std::optional<Checkpoint> CheckpointLog::findFrom(std::uint64_t position) const {
   const auto found =
-      std::ranges::lower_bound(entries_, position, {}, [](const Entry& entry) { return entry.checkpoint.position; });
-  return found == entries_.end() ? nullptr : &found->checkpoint;
+      std::ranges::lower_bound(entries_, position, {}, [](const Entry& entry) { return entry.checkpoint.position(); });
+  if (found == entries_.end()) return std::nullopt;
+  return found->checkpoint.expand();
 }
 
-const Checkpoint* CheckpointLog::covered(const Seen& seen) const {
+std::optional<Checkpoint> CheckpointLog::covered(const Seen& seen) const {
   const auto behind = std::partition_point(entries_.begin(), entries_.end(),
-                                           [&](const Entry& entry) { return seen.covers(entry.checkpoint); });
-  return behind == entries_.begin() ? nullptr : &std::prev(behind)->checkpoint;
+                                           [&](const Entry& entry) { return seen.covers(entry.checkpoint.expand()); });
+  if (behind == entries_.begin()) return std::nullopt;
+  return std::prev(behind)->checkpoint.expand();
 }
 
-void CheckpointStore::keep(Checkpoint checkpoint, Clock::time_point now) {
+void CheckpointStore::keep(const Checkpoint& checkpoint, Clock::time_point now) {
   if (checkpoint.node == own_) return;
   const std::lock_guard lock(mutex_);
   if (others_.size() >= kMostNodes && !others_.contains(checkpoint.node)) {
@@ -64,12 +67,12 @@ void CheckpointStore::keep(Checkpoint checkpoint, Clock::time_point now) {
                                    [](const auto& a, const auto& b) { return a.second.newest() < b.second.newest(); }));
   }
   auto& log = others_[checkpoint.node];
-  log.add(std::move(checkpoint), now);
+  log.add(checkpoint, now);
 }
 
-void CheckpointStore::recordOwn(Checkpoint checkpoint, Clock::time_point now) {
+void CheckpointStore::recordOwn(const Checkpoint& checkpoint, Clock::time_point now) {
   const std::lock_guard lock(mutex_);
-  local_.add(std::move(checkpoint), now);
+  local_.add(checkpoint, now);
 }
 
 std::optional<Checkpoint> CheckpointStore::find(const Tag& node, std::uint64_t position) const {
@@ -80,15 +83,13 @@ std::optional<Checkpoint> CheckpointStore::find(const Tag& node, std::uint64_t p
     if (found == others_.end()) return std::nullopt;
     log = &found->second;
   }
-  const auto* checkpoint = log->find(position);
-  return checkpoint == nullptr ? std::nullopt : std::optional(*checkpoint);
+  return log->find(position);
 }
 
 std::optional<Checkpoint> CheckpointStore::findFrom(const Tag& node, std::uint64_t position) const {
   const std::lock_guard lock(mutex_);
   const auto log = others_.find(node);
-  const Checkpoint* found = log == others_.end() ? nullptr : log->second.findFrom(position);
-  return found == nullptr ? std::nullopt : std::optional(*found);
+  return log == others_.end() ? std::nullopt : log->second.findFrom(position);
 }
 
 void CheckpointStore::each(const std::function<void(const Checkpoint&)>& look) const {
@@ -100,8 +101,8 @@ void CheckpointStore::each(const std::function<void(const Checkpoint&)>& look) c
 std::uint64_t CheckpointStore::covered(const Seen& seen, const Checkpoint& now) const {
   if (seen.covers(now)) return now.position;
   const std::lock_guard lock(mutex_);
-  const auto* checkpoint = local_.covered(seen);
-  return checkpoint == nullptr ? 0 : checkpoint->position;
+  const auto checkpoint = local_.covered(seen);
+  return checkpoint ? checkpoint->position : 0;
 }
 
 bool CheckpointStore::isRecent(const Tag& node) const {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "resume/compact_checkpoint.h"
 #include "resume/seen.h"
 #include "sse/event.h"
 #include "sse/loop.h"
@@ -21,37 +22,38 @@ namespace sse::resume {
 class CheckpointLog {
  public:
   static constexpr std::size_t kMost = 4096;
-  static constexpr std::size_t kMostNumbers = 262'144;  ///< 4 MiB
+  static constexpr std::size_t kMostNumbers = 262'144;  ///< at most 4 MiB; checkpoints share most of them
 
   /// Keeps one, in any order of positions. One for the same position takes the place of the old one.
-  void add(Checkpoint checkpoint, Clock::time_point now);
+  void add(const Checkpoint& checkpoint, Clock::time_point now);
 
   /// Forgets what is older than `max_age`, except the newest of it.
   void expire(Clock::time_point now, Duration max_age);
 
-  /// The newest at or before `position`, or null.
-  [[nodiscard]] const Checkpoint* find(std::uint64_t position) const;
+  /// The newest at or before `position`.
+  [[nodiscard]] std::optional<Checkpoint> find(std::uint64_t position) const;
 
-  /// The oldest at or behind `position`, or null.
-  [[nodiscard]] const Checkpoint* findFrom(std::uint64_t position) const;
+  /// The oldest at or behind `position`.
+  [[nodiscard]] std::optional<Checkpoint> findFrom(std::uint64_t position) const;
 
   /// The newest of which `seen` has everything. A journal only grows, so this is one search.
-  [[nodiscard]] const Checkpoint* covered(const Seen& seen) const;
+  [[nodiscard]] std::optional<Checkpoint> covered(const Seen& seen) const;
 
   [[nodiscard]] std::size_t size() const { return entries_.size(); }
   /// When the newest was added.
   [[nodiscard]] Clock::time_point newest() const { return newest_; }
   void each(const std::function<void(const Checkpoint&)>& look) const {
-    for (const auto& entry : entries_) look(entry.checkpoint);
+    for (const auto& entry : entries_) look(entry.checkpoint.expand());
   }
 
  private:
   struct Entry {
-    Checkpoint checkpoint;
+    CompactCheckpoint checkpoint;
     Clock::time_point added;
   };
   void thin();
 
+  CheckpointCompactor compactor_;
   std::deque<Entry> entries_;  // by position, each once
   std::size_t numbers_ = 0;    // of all entries
   Clock::time_point newest_;
@@ -68,10 +70,10 @@ class CheckpointStore {
   CheckpointStore(Tag own, Duration max_age) : own_(own), max_age_(max_age) {}
 
   /// Keeps a checkpoint of another node. One of this node is ignored, as it knows itself better. [any]
-  void keep(Checkpoint checkpoint, Clock::time_point now);
+  void keep(const Checkpoint& checkpoint, Clock::time_point now);
 
   /// Keeps one of this node. [any]
-  void recordOwn(Checkpoint checkpoint, Clock::time_point now);
+  void recordOwn(const Checkpoint& checkpoint, Clock::time_point now);
 
   /// The newest of `node`, which may be this one, at or before `position`. [any]
   [[nodiscard]] std::optional<Checkpoint> find(const Tag& node, std::uint64_t position) const;

@@ -86,9 +86,9 @@ void OtherNodes::record() {
   recorder_ = parts_.control.after(Duration(250), [this] { record(); });
   parts_.store.expire(parts_.control.now());
   if (recorded_ == parts_.journal.head()) return;
-  auto now = parts_.journal.checkpoint();
+  const auto now = parts_.journal.checkpoint();
   recorded_ = now.position;
-  parts_.store.recordOwn(std::move(now), parts_.control.now());
+  parts_.store.recordOwn(now, parts_.control.now());
 }
 
 std::optional<Checkpoint> OtherNodes::find(const Tag& node, std::uint64_t position) const {

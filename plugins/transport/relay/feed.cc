@@ -18,10 +18,8 @@ void raiseIn(std::vector<Identity>& ids, const Identity& id) {
 
 }  // namespace
 
-void Feed::encodeSome(std::string& frames, std::deque<Checkpoint>& checkpoints) const {
-  for (; !checkpoints.empty() && frames.size() < kBatchBytes; checkpoints.pop_front()) {
-    encode(frames, CheckpointFrame{std::move(checkpoints.front())}, runs_);
-  }
+void Feed::encodeSome(std::string& frames, CheckpointQueue& checkpoints) const {
+  while (!checkpoints.empty() && frames.size() < kBatchBytes) encode(frames, CheckpointFrame{checkpoints.pop()}, runs_);
 }
 
 bool VectorFeed::want(const Frame& frame, Hello& theirs) {
@@ -30,7 +28,7 @@ bool VectorFeed::want(const Frame& frame, Hello& theirs) {
   runs_ = theirs.runs;
   const Tag own = journal_.tag();
   // In this order: an own event that comes between the two is beyond `now`, and among `versions`.
-  auto now = journal_.checkpoint();
+  const auto now = journal_.checkpoint();
   const auto versions = journal_.versions();
   const auto own_head = highestOf(versions, own);
 
@@ -48,7 +46,7 @@ bool VectorFeed::want(const Frame& frame, Hello& theirs) {
     return id.origin == own || (want->scope == Scope::All && highestOf(peer_.have, id.origin) != UINT64_MAX);
   });
   target_ = std::max(now.position, own_head);
-  checkpoints_.push_back(std::move(now));
+  checkpoints_.push(now);
   at_target_ = false;
   answering_ = true;
   return true;
@@ -68,7 +66,7 @@ void VectorFeed::chooseCheckpoints() {
     auto& handed = handed_[each.node];
     if (each.position < handed) return;
     handed = each.position + 1;
-    checkpoints_.push_back(each);
+    checkpoints_.push(each);
   });
 }
 

@@ -2,13 +2,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "sse/journal.h"
+#include "transport/relay/checkpoint_queue.h"
 #include "transport/relay/counters.h"
 #include "transport/relay/wire.h"
 
@@ -51,7 +51,7 @@ class Feed {
 
  protected:
   /// Encodes the first of `checkpoints`, about one batch of them, and removes those.
-  void encodeSome(std::string& frames, std::deque<Checkpoint>& checkpoints) const;
+  void encodeSome(std::string& frames, CheckpointQueue& checkpoints) const;
 
   std::uint64_t cursor_ = 0;
   bool answering_ = false;
@@ -87,7 +87,7 @@ class VectorFeed final : public Feed {
   std::uint64_t target_ = 0;  ///< the answer ends at this position
   bool at_target_ = false;    ///< and the losses up to there are told
   Caught caught_;
-  std::deque<Checkpoint> checkpoints_;   ///< still to be sent
+  CheckpointQueue checkpoints_;          ///< still to be sent
   std::map<Tag, std::uint64_t> handed_;  ///< for each node, the first position of which no checkpoint was sent
   std::uint64_t own_lost_ = 0;           ///< the highest own number told as lost, until Caught names it
 };

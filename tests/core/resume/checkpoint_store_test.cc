@@ -84,7 +84,7 @@ TEST_CASE("a full log gets coarser and keeps its reach") {
   CHECK(log.size() <= CheckpointLog::kMost);
   CHECK(log.find(1)->position == 1);
   CHECK(log.find(3 * CheckpointLog::kMost)->position == 3 * CheckpointLog::kMost);
-  for (std::uint64_t i = 1; i <= 3 * CheckpointLog::kMost; i += 97) CHECK(log.find(i) != nullptr);
+  for (std::uint64_t i = 1; i <= 3 * CheckpointLog::kMost; i += 97) CHECK(log.find(i));
 }
 
 TEST_CASE("the number of nodes is bounded and the longest silent one goes first") {

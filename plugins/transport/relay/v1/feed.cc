@@ -29,7 +29,7 @@ bool Feed::want(const relay::Frame& frame, Hello& theirs) {
   cursor_ = want->after;
   reached_ = journal_.versions();
   wanted_at_ = journal_.checkpoint();
-  if (scope_ == Scope::All) journal_.eachCheckpoint([this](const Checkpoint& each) { checkpoints_.push_back(each); });
+  if (scope_ == Scope::All) journal_.eachCheckpoint([this](const Checkpoint& each) { checkpoints_.push(each); });
   return true;
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <span>
 #include <string>
@@ -36,9 +35,9 @@ class Feed final : public relay::Feed {
   bool labels_ = false;  ///< as Hello::Released::labels
   Scope scope_ = Scope::Own;
   Checkpoint wanted_at_;
-  std::vector<Identity> reached_;       ///< the version vector of that moment
-  std::optional<Floors> floors_;        ///< as far as they are still to be sent
-  std::deque<Checkpoint> checkpoints_;  ///< likewise
+  std::vector<Identity> reached_;  ///< the version vector of that moment
+  std::optional<Floors> floors_;   ///< as far as they are still to be sent
+  CheckpointQueue checkpoints_;    ///< likewise
 };
 
 }  // namespace sse::relay::released

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "sse/event.h"
+
+namespace sse::resume {
+
+/// A checkpoint that shares the unchanging part of its version vector with other checkpoints of the same node.
+///
+/// A vector lists the node's own epoch first, and then the others, the most recently raised one last. Every restart in
+/// the cluster therefore leaves one more number near the beginning that never changes again. Only the saving depends on
+/// that order: any vector is restored exactly. An immutable value, created by a CheckpointCompactor. [any]
+class CompactCheckpoint {
+ public:
+  [[nodiscard]] std::uint64_t position() const { return rest_.position; }
+  /// The length of the whole version vector.
+  [[nodiscard]] std::size_t numbers() const { return rest_.highest.size() + shared_; }
+  /// The original checkpoint.
+  [[nodiscard]] Checkpoint expand() const;
+
+ private:
+  friend class CheckpointCompactor;
+  CompactCheckpoint() = default;
+
+  Checkpoint rest_;  ///< lacks `shared_` numbers after its first one
+  std::shared_ptr<const std::vector<Identity>> base_;
+  std::size_t shared_ = 0;  ///< the missing numbers are the first ones of `base_`
+};
+
+/// Compacts the successive checkpoints of one node. Owned by that node's CheckpointLog, and used under the same lock.
+class CheckpointCompactor {
+ public:
+  [[nodiscard]] CompactCheckpoint compact(const Checkpoint& checkpoint);
+
+ private:
+  std::shared_ptr<const std::vector<Identity>> base_;
+  std::vector<Identity> previous_;  ///< the previous checkpoint's vector, without its first number
+  std::size_t wasted_ = 0;          ///< the numbers that were stored although a newer base would have had them
+};
+
+}  // namespace sse::resume
