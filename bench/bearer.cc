@@ -23,17 +23,28 @@ std::string base64url(std::string_view bytes) {
   return text;
 }
 
-}  // namespace
-
-std::string bearerToken(std::string_view rights) {
-  const std::string claims =
-      R"({"sub":"bench",)" + std::string(rights) + R"(,"exp":)" + std::to_string(std::time(nullptr) + kHour) + "}";
-  const std::string text = base64url(R"({"alg":"HS256","typ":"JWT"})") + "." + base64url(claims);
+/// `claims` are members of a JSON object, to which `sub` and `exp` are added.
+std::string signedToken(const std::string& type, const std::string& claims) {
+  const std::string payload =
+      R"({"sub":"bench",)" + claims + R"(,"exp":)" + std::to_string(std::time(nullptr) + kHour) + "}";
+  const std::string text = base64url(R"({"alg":"HS256","typ":")" + type + R"("})") + "." + base64url(payload);
   std::array<unsigned char, EVP_MAX_MD_SIZE> mac{};
   unsigned int size = 0;
   HMAC(EVP_sha256(), kJwtSecret.data(), static_cast<int>(kJwtSecret.size()),
        reinterpret_cast<const unsigned char*>(text.data()), text.size(), mac.data(), &size);
   return text + "." + base64url({reinterpret_cast<const char*>(mac.data()), size});
+}
+
+}  // namespace
+
+std::string bearerToken() { return signedToken("JWT", R"("sse":{"publish":["*"],"subscribe":["*"]})"); }
+
+std::string mercureToken() {
+  std::string claims = R"("iss":")" + std::string(kMercureIssuer) + R"(","aud":")" + std::string(kMercureAudience);
+  claims += R"(","client_id":"bench","jti":"bench","iat":)" + std::to_string(std::time(nullptr));
+  claims += R"(,"authorization_details":[{"type":"https://mercure.rocks/authorization-detail",)";
+  claims += R"("actions":["publish"],"topics":[{"match":"*"}]}])";
+  return signedToken("at+jwt", claims);
 }
 
 }  // namespace sse::bench

@@ -7,10 +7,14 @@ namespace sse::bench {
 /// What the tokens of the bench are signed with.
 inline constexpr std::string_view kJwtSecret = "a secret of the bench, of more than 32 bytes";
 
-/// What a token of the bench may do at a node of ours: publish and subscribe everywhere.
-inline constexpr std::string_view kOurRights = R"("sse":{"publish":["*"],"subscribe":["*"]})";
+/// The `iss` and `aud` claims of a Mercure token. They are only identifiers: nothing connects to them.
+inline constexpr std::string_view kMercureIssuer = "https://localhost";
+inline constexpr std::string_view kMercureAudience = "https://localhost/.well-known/mercure";
 
-/// A JWT by HS256 (RFC 7515) for an hour, with a claim as JSON has it that says what its holder may do.
-std::string bearerToken(std::string_view rights = kOurRights);
+/// An HS256 JWT, valid for an hour, that permits publishing and subscribing to all channels of sse-cluster.
+std::string bearerToken();
+
+/// An HS256 access token (RFC 9068), valid for an hour, that permits publishing to all topics of a Mercure 1 hub.
+std::string mercureToken();
 
 }  // namespace sse::bench

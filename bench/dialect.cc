@@ -56,7 +56,7 @@ std::string subscribeRequest(size_t channel, std::string_view last_event_id) {
 std::string subscribeRequest(ServerKind kind, size_t channel) {
   std::string target;
   if (speaksMercure(kind)) {
-    target = "/.well-known/mercure?topic=" + paddedChannel(channel);
+    target = "/.well-known/mercure?match=" + paddedChannel(channel);
   } else if (kind == ServerKind::Centrifugo) {
     target = "/connection/uni_sse?cf_connect=%7B%22subs%22:%7B%22" + paddedChannel(channel) + "%22:%7B%7D%7D%7D";
   } else if (speaksDurable(kind)) {
@@ -119,8 +119,7 @@ void PublishRequests::fillBody(ServerKind kind, size_t size) {
   rest_ = form ? "&data=" + filling + "%23" + digits : "\",\"data\":\"" + filling + kMarker + digits + "\"}";
   digits_from_end_ = kMarkerDigits + (form ? 0 : 2);
   channel_digits_ = kChannelDigits;
-  head_ = form ? "POST /.well-known/mercure HTTP/1.1\r\nAuthorization: Bearer " +
-                     bearerToken(R"("mercure":{"publish":["*"]})") +
+  head_ = form ? "POST /.well-known/mercure HTTP/1.1\r\nAuthorization: Bearer " + mercureToken() +
                      "\r\nContent-Type: application/x-www-form-urlencoded"
                : "POST /api/publish HTTP/1.1\r\nContent-Type: application/json";
   head_ += "\r\nHost: localhost\r\nContent-Length: " + std::to_string(before.size() + kChannelDigits + rest_.size()) +

@@ -13,6 +13,7 @@
 #include "bench/page.h"
 #include "bench/report.h"
 #include "bench/row.h"
+#include "bench/versions.h"
 
 namespace {
 
@@ -20,12 +21,17 @@ using namespace sse::bench;
 
 constexpr unsigned kRunLimitSeconds = 300;
 constexpr unsigned kSlowRunLimitSeconds = 1'800;
+/// How long a row publishes with --published. The rows log-* alternate in longer turns, so they need more time.
+constexpr double kPublishedSeconds = 0.6;
+constexpr double kPublishedLogSeconds = 1.2;
 
 struct Options {
   std::vector<std::string> rows;
   std::vector<ServerKind> servers{std::begin(kServerKinds), std::end(kServerKinds)};
   size_t runs = 3;
   std::optional<size_t> slow_runs;
+  std::optional<double> seconds;
+  bool published = false;
   Sizes sizes;
   Programs programs;
   std::string json;
@@ -35,12 +41,13 @@ struct Options {
 
 constexpr const char* kUsage = R"(usage: sse-bench-load [OPTION VALUE ...]
   --row NAME           run this row; may be repeated (default: all rows)
+  --published          run the rows of all published tables, and fail at once if one of their servers is missing
   --list               list the rows
   --servers LIST       any of floor,nchan,ours,hub,mercure,centrifugo,durable,reference,electric,previous
                        (default: all that are available)
   --runs N             number of alternating runs (3)
   --slow-runs N        number of runs of values, million, tenfold and startup-* (1, or --runs if rows are named)
-  --seconds S          how long a row publishes (2)
+  --seconds S          how long a row publishes (2; with --published 0.6, or 1.2 in the rows log-*)
   --fanout N  --channels N  --idle N  --stuck N  --samples N  --readers N    sizes of the rows
   --log-mib N  --startup-log-mib N     size of the event log in the rows log-* (32) and startup-* (1024)
   --quick              small sizes and one run, to test the benchmark itself
@@ -100,7 +107,7 @@ void apply(Options& options, const std::string& name, const std::string& value) 
   else if (name == "--slow-runs")
     options.slow_runs = count();
   else if (name == "--seconds")
-    options.sizes.seconds = std::clamp(std::atof(value.c_str()), 0.1, 60.0);
+    options.seconds = std::clamp(std::atof(value.c_str()), 0.1, 60.0);
   else if (name == "--fanout")
     options.sizes.fanout = count();
   else if (name == "--channels")
@@ -174,7 +181,12 @@ Options parse(int argc, char** argv) {
     if (name == "--list") listRows();
     if (name == "--quick") {
       options.sizes = Sizes::quick();
+      options.seconds = options.sizes.seconds;
       options.runs = 1;
+      continue;
+    }
+    if (name == "--published") {
+      options.published = true;
       continue;
     }
     if (i + 1 == argc) usage(name + ": value missing");
@@ -184,7 +196,45 @@ Options parse(int argc, char** argv) {
     const auto named = [&](const Row& row) { return row.name == name; };
     if (std::none_of(rows().begin(), rows().end(), named)) usage("--row: no row named " + name);
   }
+  if (options.published && !options.rows.empty()) usage("--published cannot be combined with --row");
   return options;
+}
+
+bool isSelected(const Row& row, const Options& options) {
+  if (options.published) return isPublishedRow(row.name);
+  return options.rows.empty() || std::ranges::find(options.rows, row.name) != options.rows.end();
+}
+
+Sizes sizesOf(const Row& row, const Options& options) {
+  Sizes sizes = options.sizes;
+  if (options.published) sizes.seconds = isLogRow(row.name) ? kPublishedLogSeconds : kPublishedSeconds;
+  sizes.seconds = options.seconds.value_or(sizes.seconds);
+  return sizes;
+}
+
+/// Exits if the published tables would have an empty column.
+void requireAllServers(const Programs& programs, const Versions& versions) {
+  std::string missing;
+  for (const ServerKind kind : kServerKinds) {
+    if (kind != ServerKind::Hub && !programs.has(kind)) missing.append(" ").append(nameOf(kind));
+  }
+  if (versions.redis.empty()) missing += " redis-server";
+  if (versions.nats.empty() || versions.values_nats.empty()) missing += " nats-server";
+  if (missing.empty()) return;
+  std::cerr << "the published tables need all servers, but these are missing:" << missing << "; see bench/README.md\n";
+  std::exit(64);
+}
+
+/// Exits if a server's version is unknown, or if --published lacks a server, so that no long run is wasted.
+Versions checkServers(const Options& options, int server_cpu) {
+  try {
+    Versions versions = versionsOf(options.programs, server_cpu);
+    if (options.published) requireAllServers(options.programs, versions);
+    return versions;
+  } catch (const std::exception& problem) {
+    std::cerr << problem.what() << "\n";
+    std::exit(64);
+  }
 }
 
 void print(const Record& record) {
@@ -220,9 +270,10 @@ RowResults runOnce(const Row& row, const std::vector<ServerKind>& kinds, const O
       std::cerr << " " << nameOf(kind) << " (pid " << servers.back()->process().pid() << ")";
     }
     std::cerr << "\n";
+    const Sizes sizes = sizesOf(row, options);
     const auto* alone = std::get_if<Row::Alone>(&row.run);
-    results = alone != nullptr ? RowResults{(*alone)(*servers.front(), options.sizes)}
-                               : std::get<Row::Together>(row.run)(servers, options.sizes);
+    results = alone != nullptr ? RowResults{(*alone)(*servers.front(), sizes)}
+                               : std::get<Row::Together>(row.run)(servers, sizes);
   } catch (const std::exception& problem) {
     std::cerr << "  failed: " << problem.what() << "\n";
     for (const auto& server : servers) std::cerr << server->output();
@@ -240,15 +291,15 @@ int main(int argc, char** argv) {
   const std::vector<int> cpus = allowedCpus();
   if (cpus.size() < 2) std::cerr << "warning: the client and the server share one CPU, so the results are unreliable\n";
   pinTo(cpus.front());
+  const Versions versions = checkServers(options, cpus.back());
 
   std::ofstream json;
   if (!options.json.empty()) json.open(options.json);
   std::vector<Record> records;
   bool broken = false;
   for (const Row& row : rows()) {
-    const auto& named = options.rows;
-    if (!named.empty() && std::find(named.begin(), named.end(), row.name) == named.end()) continue;
-    const size_t runs = row.slow ? options.slow_runs.value_or(named.empty() ? 1 : options.runs) : options.runs;
+    if (!isSelected(row, options)) continue;
+    const size_t runs = row.slow ? options.slow_runs.value_or(options.rows.empty() ? 1 : options.runs) : options.runs;
     for (size_t run = 0; run < runs; ++run) {
       for (const auto& kinds : groupsOf(row, options)) {
         std::cerr << row.name << ", run " << run + 1 << ":";
@@ -262,9 +313,9 @@ int main(int argc, char** argv) {
       }
     }
   }
-  const std::string table = pageParts(records, options.runs) + "<!-- bench:goals -->\n\n" + goalsTable(records) + "\n" +
-                            logTargetsTable(records);
-  if (!options.chart.empty()) std::ofstream(options.chart) << chartOf(records);
+  const std::string table = pageParts(records, options.runs, versions) + "<!-- bench:goals -->\n\n" +
+                            goalsTable(records) + "\n" + logTargetsTable(records);
+  if (!options.chart.empty()) std::ofstream(options.chart) << chartOf(records, versions);
   if (options.markdown.empty())
     std::cout << table;
   else

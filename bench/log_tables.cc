@@ -71,9 +71,10 @@ std::string table(const std::vector<std::string>& titles, const std::string& bod
 }
 
 /// The result of Electric's server or of plain Redis Streams, and the ratio of the current version to it.
-std::string otherServerCell(const std::vector<Record>& records, const Figure& figure) {
+std::string otherServerCell(const std::vector<Record>& records, const Figure& figure, const Versions& versions) {
   if (const auto electric = medianOf(records, figure, Electric)) {
-    return "Electric: " + show(electric) + " (" + show(ratioOf(records, figure, Ours, Electric)) + ")";
+    return "Electric " + versions.of(Electric) + ": " + show(electric) + " (" +
+           show(ratioOf(records, figure, Ours, Electric)) + ")";
   }
   const auto streams = medianOf(records, {figure.row, "streams_" + figure.metric}, Ours);
   if (!streams) return show({});
@@ -92,7 +93,8 @@ std::vector<std::string> targetCells(const Measurement& measurement, double valu
 
 enum class LastColumns : uint8_t { None, OtherServer, Target };
 
-std::string rowsOf(std::span<const Measurement> measurements, const std::vector<Record>& records, LastColumns last) {
+std::string rowsOf(std::span<const Measurement> measurements, const std::vector<Record>& records, LastColumns last,
+                   const Versions& versions = {}) {
   std::string body;
   for (const Measurement& measurement : measurements) {
     const Figure figure{measurement.row, measurement.metric};
@@ -101,13 +103,23 @@ std::string rowsOf(std::span<const Measurement> measurements, const std::vector<
     const auto ratio = ratioOf(records, figure, Ours, Previous);
     std::vector<std::string> cells{measurement.title, show(medianOf(records, figure, Previous)), show(value),
                                    show(ratio)};
-    if (last == LastColumns::OtherServer) cells.push_back(otherServerCell(records, figure));
+    if (last == LastColumns::OtherServer) cells.push_back(otherServerCell(records, figure, versions));
     if (last == LastColumns::Target) {
       for (std::string& cell : targetCells(measurement, *value, ratio)) cells.push_back(std::move(cell));
     }
     body += tableRow(cells);
   }
   return body;
+}
+
+std::string withVersion(const std::string& title, const std::string& version) {
+  return version.empty() ? title : title + " (" + version + ")";
+}
+
+/// The titles of the columns that `rowsOf` always fills.
+std::vector<std::string> versionTitles(const Versions& versions) {
+  return {"Measurement", withVersion("Previous release", versions.of(Previous)),
+          withVersion("Current", versions.of(Ours)), "Ratio"};
 }
 
 /// A configuration whose throughput is limited by the busiest of the given threads or processes.
@@ -134,13 +146,14 @@ std::optional<double> estimate(const std::vector<Record>& records, const Capacit
 
 bool isLogRow(const std::string& row) { return row.starts_with("log-") || row.starts_with("startup-"); }
 
-std::string logTable(const std::vector<Record>& records) {
-  return table({"Measurement", "Previous release", "Current", "Ratio", "Other server (ratio to it)"},
-               rowsOf(kPublishing, records, LastColumns::OtherServer));
+std::string logTable(const std::vector<Record>& records, const Versions& versions) {
+  auto titles = versionTitles(versions);
+  titles.emplace_back("Other server (ratio to it)");
+  return table(titles, rowsOf(kPublishing, records, LastColumns::OtherServer, versions));
 }
 
-std::string startupTable(const std::vector<Record>& records) {
-  return table({"Measurement", "Previous release", "Current", "Ratio"}, rowsOf(kStartup, records, LastColumns::None));
+std::string startupTable(const std::vector<Record>& records, const Versions& versions) {
+  return table(versionTitles(versions), rowsOf(kStartup, records, LastColumns::None));
 }
 
 std::string logCapacityTable(const std::vector<Record>& records) {

@@ -4,15 +4,16 @@
 #include <vector>
 
 #include "bench/figures.h"
+#include "bench/versions.h"
 
 namespace sse::bench {
 
-/// Whether this row's results belong to the tables here, which are published separately from the others.
+/// Whether this row's results belong to the tables here, which can be updated separately from the others.
 bool isLogRow(const std::string& row);
 
 /// Measured results of the rows `log-*` and `startup-*`, for docs/performance.md.
-std::string logTable(const std::vector<Record>& records);
-std::string startupTable(const std::vector<Record>& records);
+std::string logTable(const std::vector<Record>& records, const Versions& versions);
+std::string startupTable(const std::vector<Record>& records, const Versions& versions);
 
 /// Throughput derived from the measured CPU times, for docs/sizing.md.
 std::string logCapacityTable(const std::vector<Record>& records);

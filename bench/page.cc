@@ -4,6 +4,7 @@
 #include <cmath>
 #include <fstream>
 #include <sstream>
+#include <string_view>
 #include <unistd.h>
 
 #include "bench/log_tables.h"
@@ -18,7 +19,7 @@ using enum ServerKind;
 struct Column {
   ServerKind server;
   const char* title;
-  const char* prefix = "";  // of its metrics, where a row measures another server by itself
+  std::string_view prefix = {};  // of its metrics, where a row measures another server by itself
 };
 
 struct Line {
@@ -32,8 +33,10 @@ struct Table {
   std::vector<Line> lines;
 };
 
+constexpr const char* kNatsPrefix = "nats_";
+
 const std::vector<Column> kBrokers{
-    {Ours, "sse-cluster"}, {Nchan, "Nchan"}, {Mercure, "Mercure"}, {Centrifugo, "Centrifugo with SSE"}};
+    {Ours, "sse-cluster"}, {Nchan, "Nchan"}, {Mercure, "Mercure"}, {Centrifugo, "Centrifugo"}};
 const Line kFanOut{{"fanout-64", "events_per_s"}, "Fan-out to 10,000 subscribers (deliveries/s)"};
 const Line kPublishes{{"publish-32x1", "acknowledged_per_s"}, "Publishing over 32 connections (events/s)"};
 const Line kIdle{{"idle", "bytes_per_subscriber"}, "Memory per idle subscriber, excluding the kernel (bytes)"};
@@ -74,10 +77,15 @@ const std::vector<Table> kTables{
       {{"million", "shared_bytes"}, "Three shared channels"},
       {{"million", "own_bytes"}, "Three private channels"}}},
     {"values",
-     {kBrokers[0], {Ours, "NATS key-value store", "nats_"}},
+     {kBrokers[0], {Ours, "NATS key-value store", kNatsPrefix}},
      {{{"values", "bytes"}, "Memory per value (bytes)"},
       {{"values", "snapshot_cpu_s"}, "CPU time for a snapshot of all values (s)"},
       {{"values", "part_ms"}, "Time to read 1,000 of the values (ms)"}}},
+    {"kafka",
+     {{Ours, "Kafka", "records_"},
+      {Ours, "HTTP batches with idempotency keys", "http_keys_"},
+      {Ours, "HTTP batches without keys", "http_"}},
+     {{{"kafka", "per_s"}, "Events per second"}, {{"kafka", "cpu_us"}, "CPU per event (µs)"}}},
     {"features",
      {kBrokers[0]},
      {{{"http2", "cpu_us_per_event"}, "HTTP/2, 200 streams per connection: CPU per delivery (µs)"},
@@ -96,21 +104,30 @@ std::string partOf(const std::string& name, const std::string& text) {
   return text.empty() ? "" : "<!-- bench:" + name + " -->\n\n" + text + "\n";
 }
 
-std::string textOf(const Table& table, const std::vector<Record>& records) {
+/// The column's title, followed by the version if the column shows another project's server.
+std::string headingOf(const Column& column, const Versions& versions) {
+  std::string version;
+  if (!isSseCluster(column.server)) version = versions.of(column.server);
+  if (column.prefix == kNatsPrefix) version = versions.values_nats;
+  return column.title + (version.empty() ? "" : " " + version);
+}
+
+std::optional<double> cellOf(const std::vector<Record>& records, const Line& line, const Column& column) {
+  return medianOf(records, {line.figure.row, std::string(column.prefix) + line.figure.metric}, column.server);
+}
+
+std::string textOf(const Table& table, const std::vector<Record>& records, const Versions& versions) {
   std::string body;
   for (const auto& line : table.lines) {
-    if (!medianOf(records, line.figure, table.columns.front().server)) continue;
+    if (!cellOf(records, line, table.columns.front())) continue;
     body.append("| ").append(line.title);
-    for (const auto& column : table.columns) {
-      const Figure figure{line.figure.row, column.prefix + line.figure.metric};
-      body.append(" | ").append(show(medianOf(records, figure, column.server)));
-    }
+    for (const auto& column : table.columns) body.append(" | ").append(show(cellOf(records, line, column)));
     body += " |\n";
   }
   std::string head = "| |";
   std::string rule = "| --- |";
   for (const auto& column : table.columns) {
-    head.append(" ").append(column.title).append(" |");
+    head.append(" ").append(headingOf(column, versions)).append(" |");
     rule += " ---: |";
   }
   return body.empty() ? "" : head + "\n" + rule + "\n" + body;
@@ -147,13 +164,13 @@ std::string hardwareText() {
   return "Machine: " + processorName() + ", " + std::to_string(sysconf(_SC_NPROCESSORS_ONLN)) + " CPUs.";
 }
 
-std::string machineText(const std::vector<Record>& records, size_t runs) {
+std::string machineText(const std::vector<Record>& records, size_t runs, const Versions& versions) {
   if (std::ranges::all_of(records, isLogRow, &Record::row)) return {};
   double wrong = 0;
   for (const auto server : {Ours, Hub, Durable}) wrong += wrongOf(records, server).value_or(0);
-  return hardwareText() + " Results are medians of " + std::to_string(runs) +
-         " runs. Events that sse-cluster lost, duplicated or reordered: " + show(wrong) +
-         ".\nIn benchmarks with a persistent transport, the event log is full, with a size limit of " +
+  return hardwareText() + " Results are medians of " + std::to_string(runs) + " runs.\nEvents that sse-cluster " +
+         versions.of(Ours) + " lost, duplicated or reordered: " + show(wrong) +
+         ".\nUnless stated otherwise, the event log of a persistent transport is full, with a size limit of " +
          std::to_string(kSmallLogBytes / kMiB) + " MiB.\n";
 }
 
@@ -163,17 +180,26 @@ std::string withCaption(const std::string& table, const std::string& caption) {
 
 }  // namespace
 
-std::string pageParts(const std::vector<Record>& records, size_t runs) {
-  std::string text = partOf("machine", machineText(records, runs));
-  for (const auto& table : kTables) text += partOf(table.name, textOf(table, records));
-  text += partOf("answers", answersTable(records));
-  const std::string medians = " Results and ratios are medians of " + std::to_string(runs) + " runs.";
-  text += partOf("log-publishing", withCaption(logTable(records), hardwareText() + medians));
-  text += partOf("log-capacity", logCapacityTable(records));
-  return text + partOf("log-startup", withCaption(startupTable(records), hardwareText()));
+bool isPublishedRow(const std::string& row) {
+  const auto shows_row = [&](const Table& table) {
+    return std::ranges::any_of(table.lines, [&](const Line& line) { return line.figure.row == row; });
+  };
+  return row == "answers" || isLogRow(row) || std::ranges::any_of(kTables, shows_row);
 }
 
-std::string chartOf(const std::vector<Record>& records) {
+std::string pageParts(const std::vector<Record>& records, size_t runs, const Versions& versions) {
+  std::string text = partOf("machine", machineText(records, runs, versions));
+  for (const auto& table : kTables) text += partOf(table.name, textOf(table, records, versions));
+  const std::string storage = "Storage servers: Redis " + versions.redis + " and NATS " + versions.nats + ".";
+  text += partOf("answers", withCaption(answersTable(records), storage));
+  const std::string log_setup = hardwareText() + " Storage server: Redis " + versions.redis + ".";
+  const std::string medians = " Results and ratios are medians of " + std::to_string(runs) + " runs.";
+  text += partOf("log-publishing", withCaption(logTable(records, versions), log_setup + medians));
+  text += partOf("log-capacity", logCapacityTable(records));
+  return text + partOf("log-startup", withCaption(startupTable(records, versions), log_setup));
+}
+
+std::string chartOf(const std::vector<Record>& records, const Versions& versions) {
   constexpr int kRow = 24;
   constexpr int kLeft = 170;
   constexpr double kLongest = 390;
@@ -185,14 +211,14 @@ std::string chartOf(const std::vector<Record>& records) {
     double most = 1;
     for (const auto& column : kBrokers)
       most = std::max(most, medianOf(records, line.figure, column.server).value_or(0));
-    for (const auto& [server, title, prefix] : kBrokers) {
-      const auto value = medianOf(records, line.figure, server);
+    for (const auto& column : kBrokers) {
+      const auto value = cellOf(records, line, column);
       if (!value) continue;
       y += kRow;
       const auto width = std::lround(kLongest * *value / most);
-      svg << "<text x='16' y='" << y << "'>" << title << "</text>";
+      svg << "<text x='16' y='" << y << "'>" << headingOf(column, versions) << "</text>";
       svg << "<rect x='" << kLeft << "' y='" << y - 13 << "' width='" << width << "' height='16' fill='"
-          << (server == Ours ? "#1f6feb" : "#9aa4af") << "'/>";
+          << (column.server == Ours ? "#1f6feb" : "#9aa4af") << "'/>";
       svg << "<text x='" << kLeft + width + 6 << "' y='" << y << "'>" << show(value) << "</text>\n";
     }
   }

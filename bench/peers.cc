@@ -25,11 +25,15 @@ std::vector<std::string> mercureCommand(const std::string& program, const std::s
                                         bool stored) {
   const std::string file = folder + "/Caddyfile";
   const std::string transport = stored ? "bolt {\n      path " + folder + "/updates.db\n    }" : "local";
+  const std::string verifier = " {\n        jwt \"" + std::string(kJwtSecret) + "\"\n      }\n";
   std::ofstream(file) << "{\n  admin off\n  auto_https off\n  persist_config off\n  log {\n    level ERROR\n  }\n}\n"
                       << "http://localhost:" << port << " {\n  bind 127.0.0.1\n  respond /readyz 200\n  mercure {\n"
-                      << "    transport " << transport << "\n    anonymous\n    publisher_jwt \"" << kJwtSecret
-                      << "\"\n    subscriber_jwt \"" << kJwtSecret << "\"\n  }\n}\n";
-  return withOneThread({program, "run", "--config", file, "--adapter", "caddyfile"});
+                      << "    transport " << transport << "\n    anonymous\n"
+                      << "    resource_identifier " << kMercureAudience << "\n    issuer " << kMercureIssuer << " {\n"
+                      << "      publisher" << verifier << "      subscriber" << verifier << "    }\n  }\n}\n";
+  // Caddy would otherwise keep its own state in the user's home directory.
+  return withOneThread({"XDG_DATA_HOME=" + folder, "XDG_CONFIG_HOME=" + folder, program, "run", "--config", file,
+                        "--adapter", "caddyfile"});
 }
 
 std::vector<std::string> centrifugoCommand(const std::string& program, const std::string& folder, uint16_t port,

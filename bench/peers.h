@@ -7,7 +7,7 @@ namespace sse::bench {
 
 /// Writes the configuration of a Mercure hub into `folder` and tells how to start it: everybody may subscribe, and
 /// events are kept in memory only or, with `stored`, in a Bolt file. Its program is the hub with Caddy in it, of
-/// version 0.x.
+/// version 1, and runs without the compatibility mode for older clients.
 std::vector<std::string> mercureCommand(const std::string& program, const std::string& folder, uint16_t port,
                                         bool stored);
 

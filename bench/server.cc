@@ -38,6 +38,7 @@ std::string nginxConfig(const std::string& folder, uint16_t port, const std::str
 )";
   text += "    listen 127.0.0.1:" + std::to_string(port) + " backlog=4096;\n";
   text += R"(    location = /readyz { return 200; }
+    location = /version { return 200 "nchan $nchan_version"; }
     location ~ ^/subscribe/(.+)$ {
       nchan_subscriber eventsource;
       nchan_subscriber_first_message newest;
@@ -190,7 +191,10 @@ std::vector<std::string> Server::ourCommand() const {
   if (front_ == Front::Jwt || kind_ == ServerKind::Hub) {
     more = {"--auth", "jwt", "--jwt.secret", std::string(kJwtSecret)};
   }
-  if (kind_ == ServerKind::Hub) more.insert(more.end(), {"--protocol", "mercure", "--mercure.anonymous", "true"});
+  if (kind_ == ServerKind::Hub) {
+    more.insert(more.end(), {"--protocol", "mercure", "--mercure.anonymous", "true", "--mercure.audience",
+                             std::string(kMercureAudience)});
+  }
   if (kind_ == ServerKind::Durable) more = {"--protocol", "durable"};
   if (front_ == Front::Stored || programs_.transport == "disk") {
     command.insert(command.end(), {"--transport", "disk", "--disk.path", folder_});

@@ -21,13 +21,22 @@ RowResults publishOnly(const Servers& servers, const Sizes& sizes, size_t publis
 
 namespace {
 
+/// Publishes for at least `seconds`, and until every channel has had an event. A channel's first event can cost far
+/// more than later ones: Mercure matches a new topic against all subscribers, and then caches the result.
+void warmUpChannels(Crowd& crowd, size_t channels, size_t window, double seconds) {
+  crowd.run(window, seconds);
+  for (size_t channel = 0; channel < channels; ++channel) {
+    while (crowd.nextOf(channel) == 0) crowd.run(window, seconds);
+  }
+}
+
 /// Publishes with a window to channels of one subscriber each and waits for the last delivery.
 RowResult publishAndDeliver(Server& server, size_t channels, size_t publishers, size_t window, double seconds) {
   Poller poller;
   Swarm swarm(poller, server.port());
   swarm.connect(channels, [&](size_t i) { return subscribeRequest(server.kind(), i); });
   Crowd crowd(poller, server, publishers, channels);
-  crowd.run(window, seconds / 4);
+  warmUpChannels(crowd, channels, window, seconds / 4);
   swarm.await(crowd.answered());
 
   RowResult result;
