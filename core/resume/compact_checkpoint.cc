@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <span>
+#include <utility>
 
 namespace sse::resume {
 namespace {
@@ -11,6 +12,16 @@ std::size_t commonPrefixLength(std::span<const Identity> a, std::span<const Iden
 }
 
 }  // namespace
+
+CompactCheckpoint::CompactCheckpoint(const Checkpoint& whole, std::shared_ptr<const std::vector<Identity>> base,
+                                     std::size_t shared)
+    : rest_{whole.node, whole.position, {}, whole.own_number}, base_(std::move(base)), shared_(shared) {
+  if (whole.highest.empty()) return;
+  const auto tail = std::span(whole.highest).subspan(1 + shared);
+  rest_.highest.reserve(1 + tail.size());
+  rest_.highest.push_back(whole.highest.front());
+  rest_.highest.insert(rest_.highest.end(), tail.begin(), tail.end());
+}
 
 Checkpoint CompactCheckpoint::expand() const {
   Checkpoint whole = rest_;
@@ -22,31 +33,20 @@ Checkpoint CompactCheckpoint::expand() const {
 }
 
 CompactCheckpoint CheckpointCompactor::compact(const Checkpoint& checkpoint) {
-  CompactCheckpoint compact;
-  compact.rest_ = {checkpoint.node, checkpoint.position, {}, checkpoint.own_number};
-  if (checkpoint.highest.empty()) return compact;
-
+  if (checkpoint.highest.empty()) return {checkpoint, nullptr, 0};
   const auto others = std::span(checkpoint.highest).subspan(1);
   const auto unchanged = others.first(commonPrefixLength(others, previous_));
   previous_.assign(others.begin(), others.end());
-  compact.shared_ = base_ ? commonPrefixLength(others, *base_) : 0;
-  if (unchanged.size() > compact.shared_) {
-    // A new base is created once the old one has wasted as much as the new one costs. Nodes that publish now and then
-    // keep changing the unchanged part, and would otherwise cause a new base for each checkpoint.
-    wasted_ += unchanged.size() - compact.shared_;
-    if (wasted_ >= unchanged.size()) {
-      base_ = std::make_shared<const std::vector<Identity>>(unchanged.begin(), unchanged.end());
-      compact.shared_ = unchanged.size();
-      wasted_ = 0;
-    }
-  }
-  compact.base_ = base_;
+  const std::size_t shared = base_ ? commonPrefixLength(others, *base_) : 0;
+  if (unchanged.size() <= shared) return {checkpoint, base_, shared};
 
-  const auto tail = others.subspan(compact.shared_);
-  compact.rest_.highest.reserve(1 + tail.size());
-  compact.rest_.highest.push_back(checkpoint.highest.front());
-  compact.rest_.highest.insert(compact.rest_.highest.end(), tail.begin(), tail.end());
-  return compact;
+  // A new base is created once the old one has wasted as much as the new one costs. Nodes that publish now and then
+  // keep changing the unchanged part, and would otherwise cause a new base for each checkpoint.
+  wasted_ += unchanged.size() - shared;
+  if (wasted_ < unchanged.size()) return {checkpoint, base_, shared};
+  wasted_ = 0;
+  base_ = std::make_shared<const std::vector<Identity>>(unchanged.begin(), unchanged.end());
+  return {checkpoint, base_, unchanged.size()};
 }
 
 }  // namespace sse::resume

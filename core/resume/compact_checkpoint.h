@@ -13,9 +13,12 @@ namespace sse::resume {
 ///
 /// A vector lists the node's own epoch first, and then the others, the most recently raised one last. Every restart in
 /// the cluster therefore leaves one more number near the beginning that never changes again. Only the saving depends on
-/// that order: any vector is restored exactly. An immutable value, created by a CheckpointCompactor. [any]
+/// that order: any vector is restored exactly. An immutable value. [any]
 class CompactCheckpoint {
  public:
+  /// Omits the `shared` numbers after the first one of the vector. `base` must begin with those numbers.
+  CompactCheckpoint(const Checkpoint& whole, std::shared_ptr<const std::vector<Identity>> base, std::size_t shared);
+
   [[nodiscard]] std::uint64_t position() const { return rest_.position; }
   /// The length of the whole version vector.
   [[nodiscard]] std::size_t numbers() const { return rest_.highest.size() + shared_; }
@@ -23,12 +26,9 @@ class CompactCheckpoint {
   [[nodiscard]] Checkpoint expand() const;
 
  private:
-  friend class CheckpointCompactor;
-  CompactCheckpoint() = default;
-
-  Checkpoint rest_;  ///< lacks `shared_` numbers after its first one
+  Checkpoint rest_;  ///< without the shared numbers
   std::shared_ptr<const std::vector<Identity>> base_;
-  std::size_t shared_ = 0;  ///< the missing numbers are the first ones of `base_`
+  std::size_t shared_;
 };
 
 /// Compacts the successive checkpoints of one node. Owned by that node's CheckpointLog, and used under the same lock.
