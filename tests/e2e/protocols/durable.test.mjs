@@ -24,6 +24,8 @@ everywhere('a stream is a channel that an EventSource reads to its end', async (
     const early = await stage.subscribe(b, `/subscribe/${name}`);
     await expect(201, a, 'PUT', name, 'one');
     await expect(204, c, 'POST', name, 'two\nlines');
+    // Until `b` knows the stream, it would store the event before it detects the conflict.
+    await until('the stream on b', () => shown(early).includes('one'));
     assert.equal((await call(b, 'POST', `/publish/${name}`, { body: 'x', headers: text })).status, 409);
     for (const query of ['', '?new=true']) assert.equal((await put(c, `/publish/${name}${query}`, 'x')).status, 409);
     await expect(204, a, 'POST', name, last, closed);
