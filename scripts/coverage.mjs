@@ -3,9 +3,9 @@
 //
 // It prints the coverage of each module and the COUNT largest uncovered pieces, and writes BUILD/coverage.lcov.
 import { execFileSync } from 'node:child_process';
-import { readdirSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { coverageByModule, parseLcov, uncoveredPieces } from './lib/coverage.mjs';
+import { coverageByModule, formatLcov, parseLcov, uncoveredPieces } from './lib/coverage.mjs';
 
 const [build, count = '20'] = process.argv.slice(2);
 if (!build || !/^\d+$/.test(count)) {
@@ -18,24 +18,32 @@ const filesIn = (folder) =>
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
 
-function exportLcov() {
-  const merged = join(build, 'coverage.profdata');
-  execFileSync('llvm-profdata-19', ['merge', '--sparse', '-o', merged, ...filesIn(join(build, 'profiles'))]);
+/**
+ * Exports each binary separately. Given several, llvm-cov takes an inline function from the first one that declares
+ * it, and reports it as uncovered if that binary does not call it.
+ */
+function* exportEachBinary() {
+  const profile = join(build, 'coverage.profdata');
+  execFileSync('llvm-profdata-19', ['merge', '--sparse', '-o', profile, ...filesIn(join(build, 'profiles'))]);
   const binaries = ['bin', 'plugins', 'tests']
     .flatMap((folder) => filesIn(join(build, folder)))
     .filter((path) => statSync(path).mode & 0o100 && !path.includes('/CMakeFiles/'));
-  const objects = binaries.flatMap((path) => ['--object', path]);
-  const options = ['--format=lcov', '--skip-functions', '--skip-branches', `--instr-profile=${merged}`];
-  const sources = ['--sources', resolve('core'), resolve('plugins')];
-  return execFileSync('llvm-cov-19', ['export', ...options, ...objects, ...sources], {
-    encoding: 'utf8',
-    maxBuffer: 1 << 30,
-  });
+  const options = ['--format=lcov', '--skip-functions', '--skip-branches', `--instr-profile=${profile}`];
+  for (const binary of binaries) {
+    const output = { encoding: 'utf8', maxBuffer: 1 << 30, stdio: 'pipe' };
+    yield execFileSync('llvm-cov-19', ['export', ...options, binary], output).replaceAll(`SF:${resolve()}/`, 'SF:');
+  }
 }
 
-const lcov = exportLcov().replaceAll(`SF:${resolve()}/`, 'SF:');
-writeFileSync(join(build, 'coverage.lcov'), lcov);
-const files = parseLcov(lcov);
+const files = new Map();
+for (const [path, lines] of parseLcov(exportEachBinary())) {
+  if (!/^(core|plugins)\//.test(path) || path.endsWith('_test.cc')) continue;
+  // For a function that a binary does not call, llvm-cov also lists the comments and empty lines.
+  const source = readFileSync(path, 'utf8').split('\n');
+  const isCode = ({ number }) => !/^\s*(\/\/|$)/.test(source[number - 1]);
+  files.set(path, lines.filter(isCode));
+}
+writeFileSync(join(build, 'coverage.lcov'), formatLcov(files));
 
 for (const [module, { covered, total }] of coverageByModule(files)) {
   const percent = ((100 * covered) / total).toFixed(1);

@@ -1,15 +1,24 @@
 // Summarizes line coverage in the lcov format, for scripts/coverage.mjs.
 
-/** Returns a map from each file's path to its executable lines, as `{ number, covered }` in ascending order. */
-export function parseLcov(text) {
+/** Adds up reports. Returns a map from each file's path to its executable lines, as `{ number, count }` in order. */
+export function parseLcov(reports) {
   const files = new Map();
-  let lines;
-  for (const row of text.split('\n')) {
-    if (row.startsWith('SF:')) files.set(row.slice(3), (lines = []));
-    const [, number, count] = row.match(/^DA:(\d+),(\d+)/) ?? [];
-    if (number) lines.push({ number: Number(number), covered: count !== '0' });
+  for (const report of reports) {
+    let counts;
+    for (const row of report.split('\n')) {
+      if (row.startsWith('SF:')) files.set(row.slice(3), (counts = files.get(row.slice(3)) ?? []));
+      const [, number, count] = row.match(/^DA:(\d+),(\d+)/) ?? [];
+      if (number) counts[number] = (counts[number] ?? 0) + Number(count);
+    }
   }
-  return files;
+  // flatMap skips the holes of an array, which are the lines without code.
+  return new Map([...files].map(([path, counts]) => [path, counts.flatMap((count, number) => ({ number, count }))]));
+}
+
+/** The inverse of `parseLcov`, as one report. */
+export function formatLcov(files) {
+  const rowsOf = (lines) => lines.map(({ number, count }) => `DA:${number},${count}\n`).join('');
+  return [...files].map(([path, lines]) => `SF:${path}\n${rowsOf(lines)}end_of_record\n`).join('');
 }
 
 /** A module is a folder of core/, or a plugin's folder. */
@@ -20,7 +29,7 @@ export function coverageByModule(files) {
   const modules = Map.groupBy([...files.keys()].sort(), moduleOf).set('total', [...files.keys()]);
   return [...modules].map(([module, paths]) => {
     const lines = paths.flatMap((path) => files.get(path));
-    return [module, { covered: lines.filter((line) => line.covered).length, total: lines.length }];
+    return [module, { covered: lines.filter(({ count }) => count > 0).length, total: lines.length }];
   });
 }
 
@@ -29,8 +38,8 @@ export function uncoveredPieces(files) {
   const pieces = [];
   for (const [path, lines] of files) {
     let piece;
-    for (const { number, covered } of lines) {
-      if (covered) {
+    for (const { number, count } of lines) {
+      if (count > 0) {
         piece = undefined;
         continue;
       }

@@ -1,19 +1,22 @@
 // The report of `scripts/test coverage`.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { coverageByModule, parseLcov, uncoveredPieces } from '../../scripts/lib/coverage.mjs';
+import { coverageByModule, formatLcov, parseLcov, uncoveredPieces } from '../../scripts/lib/coverage.mjs';
 
 const record = (path, counts) =>
   [`SF:${path}`, ...Object.entries(counts).map(([line, count]) => `DA:${line},${count}`), 'end_of_record'].join('\n');
 
-const files = parseLcov(
-  [
-    record('plugins/transport/disk/plugin.cc', { 1: 0, 2: 10 }),
-    record('core/api/publish/batch.cc', { 3: 1, 4: 0, 9: 0, 10: 0, 11: 7, 12: 0 }),
-    record('core/api/routes.cc', { 1: 0, 2: 0 }),
-    record('plugins/example/plugin.cc', { 5: 2 }),
-  ].join('\n'),
-);
+const files = parseLcov([
+  record('plugins/transport/disk/plugin.cc', { 1: 0, 2: 10 }),
+  record('core/api/publish/batch.cc', { 3: 1, 4: 0, 9: 0, 10: 0, 11: 7, 12: 0 }),
+  record('core/api/routes.cc', { 1: 0, 2: 0 }),
+  record('plugins/example/plugin.cc', { 5: 2 }),
+]);
+
+test('a line is covered if any binary has run it', () => {
+  const merged = parseLcov([record('core/a.h', { 2: 0, 3: 4, 5: 0 }), record('core/a.h', { 1: 0, 2: 1, 3: 0 })]);
+  assert.equal(formatLcov(merged), `${record('core/a.h', { 1: 0, 2: 1, 3: 4, 5: 0 })}\n`);
+});
 
 test('lines are counted for each module and plugin, and in total', () => {
   assert.deepEqual(coverageByModule(files), [
