@@ -90,6 +90,8 @@ scenario('a response that stalls among small values continues with the same snap
   await setMany(node, 2000, { text: '"'.repeat(100) });
   const { body } = await call(node, 'GET', snapshot);
   const responses = await many(40, () => stalled(stage, node, snapshot));
+  // A busy node sends the headers before it takes the snapshot.
+  await until('the first values', () => responses.every((response) => response.readableLength > 0));
   await setMany(node, 2000, { text: 'newer' });
   for (const response of responses) assert.ok(Buffer.concat(await response.toArray()).toString() === body);
 });
