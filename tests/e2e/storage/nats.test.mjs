@@ -6,6 +6,7 @@ import { Authority } from '../../harness/certificates.mjs';
 import { assertProblem, call, ndjson, publish, publishAll } from '../../harness/http.mjs';
 import { missing, natsNodes, NatsServer, prepareNode, version } from '../../harness/nats.mjs';
 import { natsCredentials } from '../../harness/nats_credentials.mjs';
+import { isAcknowledgement, NatsProxy } from '../../harness/nats_proxy.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { assertSame, finish, published, traffic } from '../../harness/traffic.mjs';
@@ -381,4 +382,64 @@ withServer('a node that stops answers publishes that wait for the server', async
   await until('the publish waits', async () => (await node.metric('sse_log_waiting')) === 1);
   assert.equal((await node.stop()).code, 0);
   assertProblem(await waiting, 503);
+});
+
+/** Changes a frame as if the consumer had delivered one message fewer. The count must have a single digit. */
+const withOneDeliveryFewer = (frame) =>
+  frame.replace(/(?<=\$JS\.ACK\.\S+\.)\d(?=\.\d+\.\d+ )|(?<=Nats-Last-Consumer: )\d/, (count) => count - 1);
+
+withServer('a publish succeeds if its event is deleted before the node can read it', async (stage, server) => {
+  const proxy = await NatsProxy.start(stage, server);
+  const [node] = await natsNodes(stage, server, 1, { nats: { servers: [proxy.address], timeout: '25s' } });
+  const reader = await stage.subscribe(node, '/subscribe/c');
+  const first = await publish(node, '/publish/c', { data: 1 });
+
+  // The server delivers faster than a test can delete, so the proxy removes the event from the consumer's messages.
+  let acknowledge;
+  let isRemoved = false;
+  proxy.onFrame = (frame, forward) => {
+    if (isAcknowledgement(frame) && /"seq": ?2\b/.test(frame)) acknowledge = () => forward(frame);
+    else if (frame.includes('short-lived')) isRemoved = true;
+    else forward(isRemoved ? withOneDeliveryFewer(frame) : frame);
+  };
+  const pending = publish(node, '/publish/c', { data: 'short-lived' });
+  await until('the server has stored the event', () => acknowledge && isRemoved);
+  assert.equal(JSON.parse(await server.request('$JS.API.STREAM.MSG.DELETE.sse', '{"seq":2}')).success, true);
+  await server.request('sse.c.c', '3');
+  assert.deepEqual(await reader.take(2), ['1', '3']);
+  acknowledge();
+
+  const ids = [first, await pending, reader.events[1].id, await publish(node, '/publish/c', { data: 4 })];
+  assert.deepEqual(ids, range(1, 4).map((number) => `${number}-${logOf(first)}`));
+  assert.deepEqual(await reader.take(1), ['4']);
+});
+
+withServer('a publish gets an ID of the new stream if the stream is recreated unnoticed', async (stage, server) => {
+  const proxy = await NatsProxy.start(stage, server);
+  const [node] = await natsNodes(stage, server, 1, { nats: { servers: [proxy.address], timeout: '25s' } });
+  const reader = await stage.subscribe(node, '/subscribe/c');
+  const [old] = await publishAll(node, '/publish/c', range(1, 3));
+  assert.deepEqual(await reader.take(3), numbers(1, 3));
+  const { config } = JSON.parse(await server.request('$JS.API.STREAM.INFO.sse'));
+
+  // The node's connection receives nothing until the new stream acknowledges the publish. An acknowledgement alone does
+  // not wake the node, so a response to an unknown request follows it.
+  let silenced;
+  let isAcknowledged = false;
+  proxy.onFrame = (frame, forward) => {
+    silenced ??= forward;
+    if (isAcknowledged || forward !== silenced) return forward(frame);
+    isAcknowledged = isAcknowledgement(frame) && /"seq": ?1\b/.test(frame);
+    if (isAcknowledged) forward(frame + frame.replace(/\.p\d+ /, '.q0 '));
+  };
+  await server.request('$JS.API.STREAM.DELETE.sse');
+  // The description contains the epoch of the old stream.
+  await server.request('$JS.API.STREAM.CREATE.sse', JSON.stringify({ ...config, description: undefined }));
+
+  const id = await publish(node, '/publish/c', { data: 4 });
+  assert.notEqual(logOf(id), logOf(old));
+  await publish(node, '/publish/c', { data: 5 });
+  assert.equal((await reader.next()).event, 'gap');
+  assert.deepEqual(await reader.take(2), ['4', '5']);
+  assert.equal(reader.events.at(-2).id, id);
 });
