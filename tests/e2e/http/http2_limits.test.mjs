@@ -72,6 +72,28 @@ scenario('malformed heads are bad requests', async (stage) => {
   assert.equal(frames.find(types.goaway), undefined);
 });
 
+for (const [what, field] of [
+  ['name', ['x(y', '1']],
+  ['value', ['x-note', 'a\r\nb']],
+]) {
+  scenario(`a request with a malformed header ${what} gets 400, and the connection keeps working`, async (stage) => {
+    const node = await stage.node();
+    const reader = await stage.subscribe(node, '/subscribe/c');
+    const frames = await Frames.open(stage, node);
+    const send = (id, data, ...fields) =>
+      frames.send(post(id, ...fields, ['content-type', 'text/plain']), frame(types.data, 1, id, Buffer.from(data)));
+    send(1, 'rejected', field);
+    const { status, detail } = JSON.parse((await frames.next(types.data, 1)).payload);
+    assert.deepEqual({ status, detail }, { status: 400, detail: 'headers: a malformed name or value' });
+    const status400 = 0x8c; // the index of ":status: 400" in HPACK's static table
+    assert.ok(frames.find(types.headers, 1).payload.subarray(0, 2).includes(status400));
+    send(3, 'accepted');
+    await frames.next(types.headers, 3);
+    assert.deepEqual(await reader.take(1), ['accepted']);
+    assert.equal(frames.find(types.goaway), undefined);
+  });
+}
+
 scenario('answers that come before the end of their requests are no resets', async (stage) => {
   const node = await stage.node({ http2: { max_resets: 5 }, limits: { body: '1KiB' } });
   const frames = await Frames.open(stage, node);
