@@ -6,6 +6,7 @@ import { describe } from 'node:test';
 import { folder, prepareDisk } from '../../harness/disk.mjs';
 import { mockTopic, recordCount } from '../../harness/kafka.mjs';
 import { run } from '../../harness/process.mjs';
+import { reload } from '../../harness/reload.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { warns } from '../../harness/told.mjs';
 import { have, latest } from '../../harness/values.mjs';
@@ -95,6 +96,23 @@ describe('input/kafka', { concurrency: 6 }, () => {
     await node.start();
     const reader = await stage.subscribe(node, '/subscribe/s/0?last_event_id=earliest');
     assert.deepEqual(await reader.take(1, 60_000), ['4']);
+  }, slow);
+
+  scenario('a reload with new secrets replaces the consumer, and no record is lost or duplicated', async (stage) => {
+    const topic = await mockTopic(stage, 2);
+    const node = await stage.node(topic.config({ kafka: { secret_properties: 'ssl.key.password=old' } }));
+    const joins = () => node.log.match(/"kafka-assigned"/g)?.length ?? 0;
+    await topic.produceNumbers(20);
+    await topic.commits();
+    await until('the first consumer joins the group', () => joins() === 1);
+
+    await reload(node, (config) => (config.kafka.secret_properties = 'ssl.key.password=new'));
+    const hasRejoined = async () => (await topic.produceNumbers(1), joins() === 2);
+    await until('the second consumer joins the group while records arrive', hasRejoined, 60_000);
+    await topic.produceNumbers(20);
+    await topic.commits();
+    await topic.assertNumbers(stage, node);
+    assert.equal(await recordCount(node, 'published'), 2 * topic.count);
   }, slow);
 
   scenario('invalid options are rejected, without showing secrets', async (stage) => {
