@@ -1,5 +1,7 @@
 // `sse-cluster delete --match` finds a user's channels wherever they are stored, and erases only those.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import http from 'node:http';
 import { numbers } from '../../harness/disk.mjs';
 import { contentOf, durable, expect, forkOf } from '../../harness/durable.mjs';
 import { exported, onEachStorage, urlOf } from '../../harness/exports.mjs';
@@ -104,6 +106,28 @@ scenario('it fails while a fork outside the pattern needs the events of a Durabl
   assert.equal(await contentOf(node, 'u/8/fork'), 'text');
   await expect(204, node, 'DELETE', 'u/8/fork');
   await listed(node, 'u/7/*', '--yes');
+  assert.deepEqual(await listed(node, '*'), []);
+});
+
+scenario('if a deletion fails, it reports how many channels it deleted, and can be repeated', async (stage) => {
+  const node = await stage.node();
+  await publishLines(node, numbers(1, 4).map((number) => ({ channel: `u/${number}`, text: 'gone' })));
+  const proxy = http.createServer((request, response) => {
+    const { method, url = '' } = request;
+    if (decodeURIComponent(url) === '/channel?channel=u/3') return void response.writeHead(403).end();
+    const forwarded = http.request(urlOf(node) + url, { method, headers: request.headers }, (reply) =>
+      reply.pipe(response.writeHead(Number(reply.statusCode), reply.headers)),
+    );
+    request.pipe(forwarded);
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  stage.defer(() => void proxy.close());
+  const { port } = /** @type {import('node:net').AddressInfo} */ (proxy.address());
+
+  const { code, stdout, stderr } = await runDelete({ port }, 'u/*', '--yes');
+  assert.deepEqual([code, stdout], [1, 'u/1\nu/2\n']);
+  assert.match(stderr, /^delete: u\/3: 403.*; deleted 2 of 4 channels, so repeat this command for the rest$/m);
+  assert.deepEqual(await listed(node, 'u/*', '--yes'), ['u/3', 'u/4']);
   assert.deepEqual(await listed(node, '*'), []);
 });
 
