@@ -121,6 +121,20 @@ scenario('a name that is too long, or is more than a word on a line', async () =
   assert.equal((await run(['check', '--http.port', '0', '--node.name', 'ü'.repeat(127)])).code, 0);
 });
 
+scenario('the error for an invalid node name says where the name was set', async (stage) => {
+  const file = join(mounted(stage), 'node.json');
+  writeFileSync(file, JSON.stringify({ node: { name: 'web-1\n' } }));
+  const expected = 'expected 1 to 255 bytes of UTF-8 without control characters or leading or trailing spaces';
+  for (const [source, args, env, got] of [
+    [`file ${file}:1`, ['--config', file], {}, 'a control character'],
+    ['NODE_NAME', [], { NODE_NAME: 'web-1 ' }, 'a leading or trailing space'],
+  ]) {
+    const { code, output } = await run(['start', '--http.port', '0', ...args], { env });
+    assert.equal(code, 78, output);
+    assert.ok(output.includes(`${source}: node.name: ${expected}, got ${got}\n`), output);
+  }
+});
+
 scenario('a secret in a file that is missing, a folder, empty, or not to be read', async (stage) => {
   const path = mounted(stage);
   for (const [key, variable] of [
