@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 #include <random>
 
+#include "channel/patterns/view_fill.h"
 #include "core/channel/book.h"
 #include "sse/channel_pattern.h"
 
@@ -114,4 +115,46 @@ TEST_CASE("patterns come and go, and lists of channels do not show them") {
   CHECK(book.journal.listing().totals().channels == 0);
   book.publish("news/eu");
   CHECK(book.positions({book.join(named("news/*"))}, 0).size() == 1);
+}
+
+TEST_CASE("at the limit of idle views, a new pattern evicts the least recently used view in several steps") {
+  constexpr std::size_t kEvents = channel::ViewFill::kSlice + 1;
+  auto limits = test::limits(2 * kEvents);
+  limits.idle_views = 2;
+  Book book(limits);
+  const auto evicted = [&] { return book.journal.listing().totals().lost.views; };
+  for (std::size_t i = 0; i < kEvents; ++i) book.publish("news/eu");
+  book.publish("sport/eu");
+  auto* const in_use = book.join(named("*/eu"));
+  for (const char* pattern : {"news/*", "sport/*"}) {
+    book.journal.leave(book.join(named(pattern)), 0, book.now);
+    book.now += 2'000'000;
+  }
+
+  // Only the view of news/* is too large for one step.
+  CHECK_FALSE(book.journal.prepareView(named("weather/*"), book.now));
+  CHECK(evicted() == 0);
+  CHECK_FALSE(book.journal.prepareView(named("weather/*"), book.now));
+  CHECK(evicted() == 1);
+  book.join(named("weather/*"));
+  CHECK(evicted() == 1);
+
+  // No events are lost, because the evicted view is rebuilt from its channels.
+  CHECK(book.positions({in_use}, 0).size() == kEvents + 1);
+  CHECK(book.positions({book.join(named("news/*"))}, 0).size() == kEvents);
+  CHECK_FALSE(book.answer.lost);
+}
+
+TEST_CASE("an idle view is not evicted within a second of its last use") {
+  channel::Limits limits;
+  limits.idle_views = 1;
+  Book book(limits);
+  book.publish("news/eu");
+  book.journal.leave(book.join(named("news/*")), 0, book.now);
+  book.now += 999'999;
+  book.join(named("sport/*"));
+  CHECK(book.journal.listing().totals().lost.views == 0);
+  book.now += 1;
+  book.join(named("weather/*"));
+  CHECK(book.journal.listing().totals().lost.views == 1);
 }
