@@ -54,22 +54,6 @@ Reply replyOf(Type type, int status, const unsigned char* message, int length) {
   return reply;
 }
 
-struct SearchList {
-  std::vector<std::string> domains;
-  int ndots = 1;
-};
-
-/// The C library tells only the first six domains.
-SearchList searchListOfLibc() {
-  SearchList list;
-  struct __res_state state{};
-  if (res_ninit(&state) != 0) return list;
-  for (int i = 0; i < MAXDNSRCH && state.dnsrch[i] != nullptr; ++i) list.domains.emplace_back(state.dnsrch[i]);
-  list.ndots = static_cast<int>(state.ndots);
-  res_nclose(&state);
-  return list;
-}
-
 /// c-ares 1.18 tells the system's settings. Newer ones tell only what they were given, so the C library is asked.
 SearchList searchListOf(ares_channel channel) {
   ares_options options{};
@@ -82,6 +66,16 @@ SearchList searchListOf(ares_channel channel) {
 }
 
 }  // namespace
+
+SearchList searchListOfLibc() {
+  SearchList list;
+  struct __res_state state{};
+  if (res_ninit(&state) != 0) return list;
+  for (int i = 0; i < MAXDNSRCH && state.dnsrch[i] != nullptr; ++i) list.domains.emplace_back(state.dnsrch[i]);
+  list.ndots = static_cast<int>(state.ndots);
+  res_nclose(&state);
+  return list;
+}
 
 struct Resolver::Question {
   Resolver* resolver;

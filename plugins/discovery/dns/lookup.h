@@ -40,6 +40,15 @@ struct Patience {
   int tries = 4;
 };
 
+/// The system's settings for completing a relative name; see resolv.conf(5).
+struct SearchList {
+  std::vector<std::string> domains;
+  int ndots = 1;
+};
+
+/// Reads the search list from the C library, which reports only the first six domains. [control]
+SearchList searchListOfLibc();
+
 /// Asks DNS servers by c-ares, whose sockets and time limits are put into a loop: UDP with EDNS of 1,232 bytes, TCP
 /// where an answer was cut. Servers and search list of the system are read anew by each resolver, so that their changes
 /// are followed. Owned by a lookup, lives on the control thread; made, used and freed there.

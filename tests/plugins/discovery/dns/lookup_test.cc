@@ -1,6 +1,10 @@
 #include "discovery/dns/lookup.h"
 
+#include <cstdlib>
 #include <doctest/doctest.h>
+#include <string>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "sse/conformance/poll_loop.h"
 #include "support/dns_server.h"
@@ -88,4 +92,28 @@ TEST_CASE("where no server answers the other names are not asked") {
   CHECK(world.look({"sse.a.test", "sse"}).kind == Outcome::Kind::Failed);
   CHECK(world.server.asked("sse.a.test", test::kDnsA) == 2);
   CHECK(world.server.asked("sse", test::kDnsA) == 0);
+}
+
+TEST_CASE("the search list of the C library has the first six configured domains and the ndots option") {
+  constexpr const char* kInChild = "SSE_TEST_SEARCH_LIST";
+  if (std::getenv(kInChild) != nullptr) {
+    const auto list = dns::searchListOfLibc();
+    CHECK(list.domains == std::vector<std::string>{"a.test", "b.test", "c.test", "d.test", "e.test", "f.test"});
+    CHECK(list.ndots == 4);
+    return;
+  }
+  // glibc caches its resolver configuration, including the environment, so this test runs again in a new process.
+  const auto filter = std::string("--test-case=") + doctest::getContextOptions()->currentTest->m_name;
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::setenv(kInChild, "1", 1);
+    ::setenv("LOCALDOMAIN", "a.test b.test c.test d.test e.test f.test g.test", 1);
+    ::setenv("RES_OPTIONS", "ndots:4", 1);
+    ::execl("/proc/self/exe", "test", filter.c_str(), "--no-skipped-summary", nullptr);
+    ::_exit(127);
+  }
+  REQUIRE(child > 0);
+  int status = -1;
+  REQUIRE(::waitpid(child, &status, 0) == child);
+  CHECK(status == 0);
 }
