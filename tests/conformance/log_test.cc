@@ -30,6 +30,15 @@ TEST_CASE("a log that acknowledges an event before it delivers it fails") {
   expectLogDefect("acknowledges-first", "log: two nodes receive the same", finding);
 }
 
+TEST_CASE("a log that does not finish starting fails, and the finding says what is missing") {
+  const std::string check = "log: an event is delivered before";
+  expectLogDefect("never-current", check, "expected a LogChanged with state Current, found none within --timeout;",
+                  "--timeout 1s");
+  expectLogDefect("never-ready", check,
+                  "expected the plugin to be ready, found that it is not (the plugin reports \"still connecting\")",
+                  "--timeout 3s");
+}
+
 TEST_CASE("a log that returns deleted events fails") {
   const std::string check = "log: a deleted channel";
   expectLogDefect("keeps-deleted", check, "expected no deleted events in a read of their channel");
