@@ -308,9 +308,11 @@ void Nats::acknowledged(std::uint64_t ticket, const Message& answer) {
 
 /// The feed has passed this number without the event: either it was deleted at once, or the stream was made anew.
 void Nats::confirm(std::uint64_t ticket, std::uint64_t number) {
-  ask("STREAM.INFO", "", [this, ticket, number](const Message& answer) {
+  ask("STREAM.INFO", "", [this, ticket, number, read = feed_->last().number](const Message& answer) {
     const auto stream = readStream(answer);
     if (!stream || stream->log != feed_->last().origin) return checkStream();
+    // A stream that was restored, or recreated from its saved configuration, still has the old epoch.
+    if (stream->last < read) return reconnect(Duration(0));
     outbox_->stored(ticket, idOf(number), false);
     this->answer();
   });

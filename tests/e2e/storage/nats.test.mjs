@@ -414,7 +414,7 @@ withServer('a publish succeeds if its event is deleted before the node can read 
   assert.deepEqual(await reader.take(1), ['4']);
 });
 
-withServer('a publish gets an ID of the new stream if the stream is recreated unnoticed', async (stage, server) => {
+async function publishAfterUnnoticedRecreation(stage, server, changes) {
   const proxy = await NatsProxy.start(stage, server);
   const [node] = await natsNodes(stage, server, 1, { nats: { servers: [proxy.address], timeout: '25s' } });
   const reader = await stage.subscribe(node, '/subscribe/c');
@@ -433,8 +433,7 @@ withServer('a publish gets an ID of the new stream if the stream is recreated un
     if (isAcknowledged) forward(frame + frame.replace(/\.p\d+ /, '.q0 '));
   };
   await server.request('$JS.API.STREAM.DELETE.sse');
-  // The description contains the epoch of the old stream.
-  await server.request('$JS.API.STREAM.CREATE.sse', JSON.stringify({ ...config, description: undefined }));
+  await server.request('$JS.API.STREAM.CREATE.sse', JSON.stringify({ ...config, ...changes }));
 
   const id = await publish(node, '/publish/c', { data: 4 });
   assert.notEqual(logOf(id), logOf(old));
@@ -442,4 +441,14 @@ withServer('a publish gets an ID of the new stream if the stream is recreated un
   assert.equal((await reader.next()).event, 'gap');
   assert.deepEqual(await reader.take(2), ['4', '5']);
   assert.equal(reader.events.at(-2).id, id);
-});
+}
+
+// The description contains the epoch of the old stream.
+for (const [how, changes] of [
+  ['without', { description: undefined }],
+  ['with', {}],
+]) {
+  withServer(`a publish gets a new ID if the stream is recreated unnoticed, ${how} its description`, (stage, server) =>
+    publishAfterUnnoticedRecreation(stage, server, changes),
+  );
+}
