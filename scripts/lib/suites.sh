@@ -173,6 +173,8 @@ suite_long() {
   node_packages clients/test/runtimes && node_suite test 3 1 clients/test/runtimes/*.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{cluster/gossip,http/framing,streams/client_ids}.test.mjs
   SSE_REDIS_BATCH=1 node_suite test 2 1 tests/e2e/storage/{redis,redis_failover,redis_limits}.test.mjs
+  run_file soak/relay scripts/soak --minutes 0.1 relay
+  run_file soak/redis scripts/soak --minutes 0.1 redis
   SSE_GOSSIP_SECONDS=60 SSE_NATS_SERVER=$(scripts/tools/find-nats) node_suite test 1 1 tests/e2e/timing/*.test.mjs
 }
 
