@@ -24,7 +24,7 @@ TEST_CASE("a compacted checkpoint expands to the original, also after its compac
 }
 
 TEST_CASE("the memory of a node's checkpoints does not grow with the number of restarts in the cluster") {
-  const auto bytesAfter = [](std::size_t restarts, std::size_t running) {
+  const auto bytes_after = [](std::size_t restarts, std::size_t running) {
     const auto series = checkpoint_series::afterRestarts(restarts, running, 2000);
     const auto before = conformance::heapBytes();
     resume::CheckpointLog log;
@@ -33,8 +33,8 @@ TEST_CASE("the memory of a node's checkpoints does not grow with the number of r
     return conformance::heapBytes() - before;
   };
   for (const std::size_t running : {2, 20}) {
-    const auto few = bytesAfter(10, running);
-    const auto many = bytesAfter(100, running);
+    const auto few = bytes_after(10, running);
+    const auto many = bytes_after(100, running);
     if (!sanitizer::kAny) CHECK(many < few * 3 / 2);  // a sanitizer's heap cannot be measured
   }
 }

@@ -23,7 +23,7 @@ TEST_CASE("queued checkpoints come out unchanged and in order, while more are qu
 }
 
 TEST_CASE("the memory of queued checkpoints does not grow with the number of restarts in the cluster") {
-  const auto bytesAfter = [](std::size_t restarts) {
+  const auto bytes_after = [](std::size_t restarts) {
     const auto series = checkpoint_series::afterRestarts(restarts, 3, 2000);
     const auto before = conformance::heapBytes();
     relay::CheckpointQueue queue;
@@ -31,7 +31,7 @@ TEST_CASE("the memory of queued checkpoints does not grow with the number of res
     CHECK(!queue.empty());
     return conformance::heapBytes() - before;
   };
-  const auto few = bytesAfter(10);
-  const auto many = bytesAfter(100);
+  const auto few = bytes_after(10);
+  const auto many = bytes_after(100);
   if (!sanitizer::kAny) CHECK(many < few * 3 / 2);  // a sanitizer's heap cannot be measured
 }
