@@ -15,15 +15,19 @@ set(CPACK_VERBATIM_VARIABLES ON)
 set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
   OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 
-# Puts README, manuals and what they link to into `folder` as they lie here.
+# Installs the manual and the files that it links to into `folder`, at the same relative paths as in the repository.
 function(sse_install_manuals folder)
-  install(FILES README.md SECURITY.md CONTRIBUTING.md DESTINATION ${folder} COMPONENT runtime)
   install(DIRECTORY docs plugins config DESTINATION ${folder} COMPONENT runtime
     FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN "*.svg" PATTERN "*.html" PATTERN "*.mjs" PATTERN "*.jsx" PATTERN "*.py"
     REGEX "/(node_modules|__pycache__|\\.?venv|\\.next|AGENTS\\.md)$" EXCLUDE)
-  install(FILES bench/README.md DESTINATION ${folder}/bench COMPONENT runtime)
-  install(FILES clients/js/README.md DESTINATION ${folder}/clients/js COMPONENT runtime)
-  install(FILES helm/sse-cluster/README.md DESTINATION ${folder}/helm/sse-cluster COMPONENT runtime)
+  set(files README.md SECURITY.md CONTRIBUTING.md bench/README.md helm/sse-cluster/README.md clients/js/README.md
+    clients/js/types/index.d.mts clients/js/types/react.d.mts clients/js/types/ai/index.d.mts
+    clients/js/types/server/index.d.mts clients/python/src/sse_cluster/_base.py
+    clients/python/src/sse_cluster/_client.py clients/python/src/sse_cluster/chat.py plugins/shared/log_index/block.h)
+  foreach(file IN LISTS files)
+    cmake_path(GET file PARENT_PATH parent)
+    install(FILES ${file} DESTINATION ${folder}/${parent} COMPONENT runtime)
+  endforeach()
 endfunction()
 
 if(SSE_STATIC_PLUGINS)
