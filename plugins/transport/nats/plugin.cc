@@ -126,6 +126,7 @@ class Nats final : public Transport {
   void forbidden(std::string_view text);
   void acknowledged(std::uint64_t ticket, const Message& answer);
   void confirm(std::uint64_t ticket, std::uint64_t number);
+  void confirmDeleted(std::uint64_t ticket, std::uint64_t number);
   void recognise(std::uint64_t ticket, std::uint64_t number);
   void fed(const Result<void>& outcome);
   void deliver();
@@ -142,6 +143,8 @@ class Nats final : public Transport {
   void send();
   void answer();
   void tick();
+  [[nodiscard]] bool needsNewConnection() const { return has_skipped_ || (current_ && login_->needsReconnect()); }
+  void reconnectIfIdle();
   void reconnect(Duration pause);
   void fail(const std::string& reason);
   void refused(const std::string& reason);
@@ -170,6 +173,7 @@ class Nats final : public Transport {
   Tag fresh_{};                              ///< of a stream without events, as it was last
   bool started_ = false;                     ///< that was so once
   bool differs_ = false;                     ///< the log has given numbers again that are here
+  bool has_skipped_ = false;                 ///< the consumer has skipped messages, and must be replaced
   std::set<Tag> former_;                     ///< names of the stream that are no longer valid
   Clock::time_point ask_again_at_ = kNever;  ///< what the stream is, if there is no answer by then
   Clock::time_point doubt_until_ = kNever;   ///< by then a former name has to be gone
@@ -277,6 +281,7 @@ void Nats::arrived(Connection::Arrived arrived) {
     health_.hear(host_->loop().now());
     fed(feed_->take(std::move(arrived.feed)));
   }
+  if (has_skipped_ && !arrived.acknowledgements.empty()) reconnectIfIdle();
   send();
   answer();
 }
@@ -306,12 +311,22 @@ void Nats::acknowledged(std::uint64_t ticket, const Message& answer) {
   outbox_->stored(ticket, idOf(said.number), false);
 }
 
-/// The feed has passed this number without the event: either it was deleted at once, or the stream was made anew.
+/// The feed has passed this number without the event: either it was deleted at once, or the stream was replaced. A
+/// stream that was restored, or recreated from its saved configuration, still has the old epoch.
 void Nats::confirm(std::uint64_t ticket, std::uint64_t number) {
+  ask("STREAM.MSG.GET", messageAt(number), [this, ticket, number](const Message& response) {
+    const auto stored = readFound(response);
+    if (!stored) return stored.error().code == Code::NotFound ? confirmDeleted(ticket, number) : checkStream();
+    differs_ = true;
+    reconnect(Duration(0));
+  });
+}
+
+/// The event is no longer in the stream. It has its ID only if that is still the same stream.
+void Nats::confirmDeleted(std::uint64_t ticket, std::uint64_t number) {
   ask("STREAM.INFO", "", [this, ticket, number, read = feed_->last().number](const Message& answer) {
     const auto stream = readStream(answer);
     if (!stream || stream->log != feed_->last().origin) return checkStream();
-    // A stream that was restored, or recreated from its saved configuration, still has the old epoch.
     if (stream->last < read) return reconnect(Duration(0));
     outbox_->stored(ticket, idOf(number), false);
     this->answer();
@@ -398,7 +413,8 @@ void Nats::checkJump(std::uint64_t deletion) {
   const auto request = nextOf(terms_.name + ".>", feed_->last().number + 1);
   ask("STREAM.MSG.GET", request, [this, deletion](const Message& response) {
     const auto next = readFound(response);
-    if (!next || next->number < deletion) return reconnect(Duration(0));
+    has_skipped_ = !next || next->number < deletion;
+    if (has_skipped_) return reconnectIfIdle();
     fed(feed_->confirmJump());
     answer();
   });
@@ -419,7 +435,7 @@ void Nats::becomeCurrent() {
 }
 
 void Nats::send() {
-  if (!current_ || login_->needsReconnect()) return;
+  if (!current_ || needsNewConnection()) return;
   const auto now = host_->loop().now();
   const auto most = connection_->maxPayload() - (values_->isWanted() ? ValueStream::kRowExtra : 0);
   std::vector<Message> messages;
@@ -452,10 +468,7 @@ void Nats::tick() {
     const bool forbidden = forbidden_.at >= health_.heard();
     fail("the NATS server is not responding" + (forbidden ? ": " + forbidden_.text : ""));
   }
-  // With nothing in flight, no publish fails. New ones wait for the next connection.
-  if (current_ && login_->needsReconnect() && outbox_->findSent([](const EventView&) { return true; }) == 0) {
-    reconnect(Duration(0));
-  }
+  if (needsNewConnection()) reconnectIfIdle();
   if (now > ask_again_at_) askStream();
   if (health_.isTimeToAsk(now) || (current_ && outbox_->isOverdue(now))) checkStream();
   if (current_ && now > settle_at_) {
@@ -471,13 +484,20 @@ void Nats::tick() {
   answer();
 }
 
+/// With nothing in flight, no publish fails. New ones wait for the next connection.
+void Nats::reconnectIfIdle() {
+  if (outbox_->findSent([](const EventView&) { return true; }) == 0) return reconnect(Duration(0));
+  // Acknowledgements do not wake this thread, but the response to a request does.
+  ask("STREAM.INFO", "", [](const Message&) {});
+}
+
 /// What was sent on the old connection and is stored comes with the feed of the new one.
 void Nats::reconnect(Duration pause) {
   notices_->use(nullptr);
   values_->use(nullptr);
   if (connection_) connection_->silence();
   connection_.reset();
-  current_ = false;
+  current_ = has_skipped_ = false;
   ask_again_at_ = settle_at_ = kNever;
   health_.begin(host_->loop().now());
   outbox_->loseAll();

@@ -414,7 +414,7 @@ withServer('a publish succeeds if its event is deleted before the node can read 
   assert.deepEqual(await reader.take(1), ['4']);
 });
 
-async function publishAfterUnnoticedRecreation(stage, server, changes) {
+async function publishAfterUnnoticedRecreation(stage, server, { changes = {}, others = [] }) {
   const proxy = await NatsProxy.start(stage, server);
   const [node] = await natsNodes(stage, server, 1, { nats: { servers: [proxy.address], timeout: '25s' } });
   const reader = await stage.subscribe(node, '/subscribe/c');
@@ -422,20 +422,28 @@ async function publishAfterUnnoticedRecreation(stage, server, changes) {
   assert.deepEqual(await reader.take(3), numbers(1, 3));
   const { config } = JSON.parse(await server.request('$JS.API.STREAM.INFO.sse'));
 
-  // The node's connection receives nothing until the new stream acknowledges the publish. An acknowledgement alone does
+  // The node's connection receives nothing until the test forwards the new stream's acknowledgement. That alone does
   // not wake the node, so a response to an unknown request follows it.
   let silenced;
-  let isAcknowledged = false;
+  let acknowledge;
   proxy.onFrame = (frame, forward) => {
     silenced ??= forward;
-    if (isAcknowledged || forward !== silenced) return forward(frame);
-    isAcknowledged = isAcknowledgement(frame) && /"seq": ?1\b/.test(frame);
-    if (isAcknowledged) forward(frame + frame.replace(/\.p\d+ /, '.q0 '));
+    if (forward !== silenced) return forward(frame);
+    if (!isAcknowledgement(frame) || !/"seq": ?1\b/.test(frame)) return;
+    acknowledge = () => {
+      proxy.onFrame = (next, pass) => pass(next);
+      forward(frame + frame.replace(/\.p\d+ /, '.q0 '));
+    };
   };
   await server.request('$JS.API.STREAM.DELETE.sse');
   await server.request('$JS.API.STREAM.CREATE.sse', JSON.stringify({ ...config, ...changes }));
 
-  const id = await publish(node, '/publish/c', { data: 4 });
+  const pending = publish(node, '/publish/c', { data: 4 });
+  await until('the new stream has stored the event', () => acknowledge);
+  for (const data of others) await server.request('sse.c.other', data);
+  acknowledge();
+
+  const id = await pending;
   assert.notEqual(logOf(id), logOf(old));
   await publish(node, '/publish/c', { data: 5 });
   assert.equal((await reader.next()).event, 'gap');
@@ -444,11 +452,32 @@ async function publishAfterUnnoticedRecreation(stage, server, changes) {
 }
 
 // The description contains the epoch of the old stream.
-for (const [how, changes] of [
-  ['without', { description: undefined }],
-  ['with', {}],
+for (const [how, options] of [
+  ['without its description', { changes: { description: undefined } }],
+  ['with its description', {}],
+  ['and has outgrown the old one', { others: numbers(1, 5) }],
 ]) {
-  withServer(`a publish gets a new ID if the stream is recreated unnoticed, ${how} its description`, (stage, server) =>
-    publishAfterUnnoticedRecreation(stage, server, changes),
+  withServer(`a publish gets a new ID if the stream is recreated unnoticed, ${how}`, (stage, server) =>
+    publishAfterUnnoticedRecreation(stage, server, options),
   );
 }
+
+// NATS 2.9 moves a consumer past unread messages when a channel is deleted, so the node has to replace the consumer.
+withServer('deleting channels does not make concurrent requests fail', async (stage, server) => {
+  const nodes = await natsNodes(stage, server, 2);
+  await publish(nodes[0], '/publish/first', { data: 0 });
+  const reader = await stage.subscribe(nodes[0], '/subscribe/kept');
+  const [clients, rounds] = [12, 15];
+  const publishAndDelete = async (client) => {
+    const node = nodes[client % nodes.length];
+    for (let round = 0; round < rounds; round++) {
+      await publish(node, `/publish/deleted-${round % 3}`, { data: 0 });
+      const response = await call(node, 'DELETE', `/channel/deleted-${round % 3}`);
+      assert.ok(response.status < 300, response.text);
+      await publish(node, '/publish/kept', { data: client * rounds + round });
+    }
+  };
+  await Promise.all(range(0, clients - 1).map(publishAndDelete));
+  const received = await reader.take(clients * rounds);
+  assert.deepEqual(received.sort((a, b) => a - b), numbers(0, clients * rounds - 1));
+});
