@@ -13,7 +13,7 @@ import { Workload } from './workload.mjs';
 
 const usage = `usage: scripts/soak [OPTION...] relay|redis
 
-Runs a cluster under constant churn. Fails if an event is lost without a gap, if the load falls short, or if a
+Runs a cluster under constant churn. Fails if an event is lost or a gap is reported, if the load falls short, or if a
 process grows by more than ${allowedGrowth.memory} MiB per quarter in the second half of the test.
 
   --minutes N    duration; a test of less than ${minutesToLevelOff} minutes checks only delivery (default: 60)
@@ -91,6 +91,8 @@ async function soak(cluster, { minutes, names, output }) {
   console.log(`\nVerified: ${counts}. Visits with a gap: ${gaps}. Failures: ${failures.length}.`);
   const idle = names.filter((name) => completed[name] === 0).map((name) => `${name}: no visit was completed`);
   const problems = [...failures.slice(0, 20), ...idle];
+  // The workload stays within every limit, and a subscriber that has received a gap verifies nothing afterwards.
+  if (gaps > 0) problems.push(`expected no gap, but ${gaps} visits received one`);
   if (minutes < minutesToLevelOff) {
     console.log(`Memory was not judged, because that takes at least ${minutesToLevelOff} minutes.`);
     return problems;
