@@ -26,7 +26,8 @@ void Feed::enter(const Tag& log, std::uint64_t after) {
 }
 
 std::uint64_t Feed::restart(std::uint64_t stream_end) {
-  trusted_upto_ = stream_end;
+  // The newest message may be a deletion that the server is still applying.
+  trusted_upto_ = stream_end > 0 ? stream_end - 1 : 0;
   jump_ = 0;
   is_jump_taken_ = false;
   waiting_.clear();
@@ -99,7 +100,7 @@ Result<void> Feed::sort() {
       asked_ = waiting_.back().first.number;
       break;
     }
-    if (place.number > std::max(next, trusted_upto_) && isDeletion(message)) {
+    if (place.number > std::max(next, trusted_upto_)) {
       jump_ = place.number;
       break;
     }

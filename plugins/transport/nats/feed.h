@@ -37,9 +37,10 @@ class Feed {
   [[nodiscard]] bool wantsFirst() const { return wants_first_; }
   Result<void> setFirst(std::uint64_t first);
 
-  /// When any channel is deleted, NATS 2.9 moves a consumer that is behind ahead to the deletion. If numbers are
-  /// missing just before a new deletion, this returns the deletion's number, once. No further events come until the
-  /// caller has checked that those messages no longer exist and has called `confirmJump`.
+  /// When any channel is deleted, NATS 2.9 moves a consumer that is behind ahead to the deletion, which a later one may
+  /// have replaced by the time that it would be sent. So if numbers are missing just before any new message, this
+  /// returns that message's number, once. No further events come until the caller has checked that the missing
+  /// messages no longer exist and has called `confirmJump`.
   [[nodiscard]] std::optional<std::uint64_t> takeJump();
   Result<void> confirmJump();
 
@@ -82,7 +83,7 @@ class Feed {
   std::deque<std::pair<Place, Message>> waiting_;
   bool wants_first_ = false;
   std::uint64_t trusted_upto_ = 0;  ///< deletions up to this number cannot have moved the consumer
-  std::uint64_t jump_ = 0;          ///< the deletion that waits for `confirmJump`, or 0
+  std::uint64_t jump_ = 0;          ///< the message that waits for `confirmJump`, or 0
   bool is_jump_taken_ = false;
   std::uint64_t asked_ = 0;    ///< the newest number that was here when the first one was asked for
   std::uint64_t checked_ = 0;  ///< up to this number, what is missing is lost if it stands before `first_`

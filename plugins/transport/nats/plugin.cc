@@ -133,7 +133,7 @@ class Nats final : public Transport {
   void checkStream();
   void checked(const Result<StreamState>& stream);
   void findMissing();
-  void checkJump(std::uint64_t deletion);
+  void checkJump(std::uint64_t target);
   void becomeCurrent();
 
   /// The id of the last event of a message.
@@ -374,7 +374,7 @@ void Nats::deliver() {
   }
   outbox_->delivered(idOf(feed_->last().number).number);
   if (news.marked || feed_->wantsFirst()) checkStream();
-  if (const auto deletion = feed_->takeJump()) checkJump(*deletion);
+  if (const auto target = feed_->takeJump()) checkJump(*target);
 }
 
 /// While the stream is followed: is it still the same, and what has it dropped?
@@ -409,11 +409,11 @@ void Nats::findMissing() {
 }
 
 /// A new consumer delivers what the old one has skipped.
-void Nats::checkJump(std::uint64_t deletion) {
+void Nats::checkJump(std::uint64_t target) {
   const auto request = nextOf(terms_.name + ".>", feed_->last().number + 1);
-  ask("STREAM.MSG.GET", request, [this, deletion](const Message& response) {
+  ask("STREAM.MSG.GET", request, [this, target](const Message& response) {
     const auto next = readFound(response);
-    has_skipped_ = !next || next->number < deletion;
+    has_skipped_ = !next || next->number < target;
     if (has_skipped_) return reconnectIfIdle();
     fed(feed_->confirmJump());
     answer();

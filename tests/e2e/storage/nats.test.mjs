@@ -467,7 +467,7 @@ withServer('deleting channels does not make concurrent requests fail', async (st
   const nodes = await natsNodes(stage, server, 2);
   await publish(nodes[0], '/publish/first', { data: 0 });
   const reader = await stage.subscribe(nodes[0], '/subscribe/kept');
-  const [clients, rounds] = [12, 15];
+  const [clients, rounds] = [12, 50];
   const publishAndDelete = async (client) => {
     const node = nodes[client % nodes.length];
     for (let round = 0; round < rounds; round++) {

@@ -63,7 +63,7 @@ TEST_CASE("missing numbers are lost where the log begins behind them, and were d
     CAPTURE(first);
     Feed feed("sse");
     feed.enter(kLog, 0);
-    feed.restart();
+    feed.restart(10);
     CHECK(feed.take(Consumer().sendAll({1, 5, 9})).ok());
     CHECK(feed.wantsFirst());
     CHECK(feed.last().number == 1);
@@ -91,7 +91,7 @@ TEST_CASE("what the log has dropped before it was sent is lost, and the next eve
 TEST_CASE("what comes while the first number is asked for waits, and may want a newer answer") {
   Feed feed("sse");
   feed.enter(kLog, 0);
-  feed.restart();
+  feed.restart(10);
   Consumer consumer;
   CHECK(feed.take(consumer.sendAll({1, 3})).ok());
   CHECK(feed.take(consumer.sendAll({4, 8})).ok());
@@ -101,6 +101,24 @@ TEST_CASE("what comes while the first number is asked for waits, and may want a 
   CHECK(feed.wantsFirst());
   CHECK(feed.setFirst(8).ok());
   CHECK(numbersOf(feed) == Numbers{-7, 8});
+}
+
+TEST_CASE("numbers that a consumer may have skipped are checked, whichever message follows them") {
+  // The message that was the newest when the consumer was created may be a deletion that is still being applied.
+  for (const std::uint64_t stream_end : {0, 3, 5}) {
+    CAPTURE(stream_end);
+    Feed feed("sse");
+    feed.enter(kLog, 0);
+    feed.restart(stream_end);
+    CHECK(feed.take(Consumer().sendAll({1, 5, 6, 9})).ok());
+    CHECK(feed.setFirst(1).ok());
+    CHECK(numbersOf(feed) == Numbers{1});
+    REQUIRE(feed.takeJump() == 5);
+    CHECK_FALSE(feed.takeJump());
+    CHECK(feed.confirmJump().ok());
+    CHECK(numbersOf(feed) == Numbers{5, 6});
+    CHECK(feed.takeJump() == 9);
+  }
 }
 
 TEST_CASE("a number that now means another event is a conflict") {
