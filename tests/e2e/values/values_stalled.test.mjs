@@ -70,16 +70,20 @@ scenario('stalled readers that keep replaced values alive are closed, the longes
   const node = await stage.node(smallBudget);
   const healthy = await current(stage, node);
   const responses = [];
+  // The client's kernel may enlarge its receive buffer to a megabyte. As JSON, this value takes six.
+  const value = (mark) => String(mark).padEnd(1_000_000, '\x01');
   for (let n = 0; n < 12; n += 1) {
-    await set(node, 's/1', large(n));
-    await until('the healthy reader has the value', () => healthy.events.at(-1).data === large(n));
+    await set(node, 's/1', value(n));
+    await until('the healthy reader has the value', () => healthy.events.at(-1).data === value(n));
     responses.push(await stalled(stage, node, snapshot));
+    // A busy node sends the headers before it takes the snapshot, which must not contain the next value.
+    await until('the start of the value', () => responses[n].readableLength > 0);
     await until('the reader is stalled', async () => (await node.metric('sse_stream_stalled_bytes')) >= 1_000_000);
     assert.ok((await node.metric('sse_stream_stalled_bytes')) <= 4 << 20);
   }
   await until('readers are closed', async () => (await node.metric('sse_stream_stalled_closed_total')) >= 8);
   await assert.rejects(responses[0].toArray(), { code: 'ECONNRESET' });
-  assert.deepEqual(JSON.parse(Buffer.concat(await responses[11].toArray())).values, { 's/1': large(11) });
+  assert.deepEqual(JSON.parse(Buffer.concat(await responses[11].toArray())).values, { 's/1': value(11) });
   assert.ok(!healthy.ended);
   for (const response of responses) response.destroy();
   await until('the budget is free', async () => (await node.metric('sse_stream_stalled_bytes')) === 0);
