@@ -49,6 +49,15 @@ foreach(folder simulator conformance fixtures fuzz)
   endif()
 endforeach()
 
+# Every program that may load librdkafka needs these functions under ThreadSanitizer. Other builds only compile them.
+add_library(sse_c11_threads OBJECT support/c11_threads.cc)
+set_target_properties(sse_c11_threads PROPERTIES CXX_VISIBILITY_PRESET default)
+if(SSE_SANITIZE STREQUAL "thread" AND TARGET kafka_tool)
+  foreach(program sse-cluster sse-plugin-check kafka_tool test_plugin_input_kafka)
+    target_sources(${program} PRIVATE $<TARGET_OBJECTS:sse_c11_threads>)
+  endforeach()
+endif()
+
 # What the end-to-end tests run, and install to build a plugin against it.
 get_property(plugins GLOBAL PROPERTY SSE_PLUGINS)
 add_custom_target(node DEPENDS sse-cluster lossy_switch jitter sick_disk filter_probe example_loader sse-plugin-check ${plugins})
