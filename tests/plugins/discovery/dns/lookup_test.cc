@@ -69,7 +69,9 @@ TEST_CASE("a name of the search list that fails does not hide the next, but then
   for (const auto type : {test::kDnsA, test::kDnsAaaa}) world.server.at("sse.a.test", type) = {2};
   const auto failed = world.look({"sse.a.test", "sse"});
   CHECK(failed.kind == Outcome::Kind::Failed);
-  CHECK(failed.problem.ends_with(" an error"));  // the rest of the text depends on the version of c-ares
+  // c-ares 1.18 reports that it reached no server. Newer versions pass on the server's error.
+  CAPTURE(failed.problem);
+  CHECK((failed.problem.ends_with("returned an error") || failed.problem == ares_strerror(ARES_ESERVFAIL)));
   world.server.addresses("sse", {"10.0.0.2"});
   CHECK(world.look({"sse.a.test", "sse"}).kind == Outcome::Kind::Addresses);
 }
