@@ -141,7 +141,7 @@ scenario('a drain says GOAWAY, ends each stream with a retry, and exits 0', asyn
   }
 });
 
-scenario('a quiet connection costs at most 32 KiB, a quiet stream 1 KiB', async (stage) => {
+scenario('a quiet connection costs at most 32 KiB, a quiet stream about 1 KiB', async (stage) => {
   if (patience > 1) return; // sanitized memory is another
   const node = await stage.node({ http: { threads: 1 } });
   const memory = () => {
@@ -160,6 +160,7 @@ scenario('a quiet connection costs at most 32 KiB, a quiet stream 1 KiB', async 
   const each = (connections - before) / 40;
   const stream = (memory() - connections - 40 * each) / (40 * 199);
   assert.ok(each <= 33 << 10, `${each} bytes a connection with one stream`);
-  assert.ok(stream <= 1 << 10, `${stream} bytes a stream`);
+  // A stream needs 991 bytes with nghttp2 1.52. With 1.64 it needs 1,035, and a connection needs 3 KiB less.
+  assert.ok(stream <= 1070, `${stream} bytes a stream`);
   console.log(`# ${Math.round(each)} bytes a connection with one stream, ${Math.round(stream)} a further stream`);
 });

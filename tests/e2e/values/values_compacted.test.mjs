@@ -55,7 +55,7 @@ async function awaitPurge(server, nodes) {
 const found = spawnSync(join(root, 'scripts/tools/find-nats'), { encoding: 'utf8' });
 const versions = [
   { name: 'a new NATS', program: found.stdout.trim(), purges: true, skip: found.status !== 0 && 'find-nats gave none' },
-  { name: 'an old NATS', skip: missing || (!tooOld && 'the NATS of this system is no old one') },
+  { name: 'an old NATS', skip: missing || (!tooOld && "it does not apply: this system's NATS is newer") },
 ];
 
 for (const { name, program, purges, skip } of versions) {
