@@ -1,5 +1,5 @@
-# Runs .ci/run on both systems, and the node's tests on Arm, for each push and for pull requests from forks.
-# release.yml calls it for tags.
+# Runs .ci/run and the unit tests with sanitizers on both systems, and the node's tests on Arm, for each push and for
+# pull requests from forks. release.yml calls it for tags.
 name: test
 on:
   push:
@@ -19,7 +19,7 @@ jobs:
       matrix:
         debian: [12, 13]
         runner: [ubuntu-24.04]
-        command: [.ci/run]
+        command: [.ci/run, scripts/test checked]
         include:
           - { debian: 12, runner: ubuntu-24.04-arm, command: scripts/test unit repository clients e2e checked }
     runs-on: ${{ matrix.runner }}
@@ -42,8 +42,8 @@ jobs:
       - uses: actions/cache@v6
         with:
           path: /ccache
-          key: ccache-${{ runner.arch }}-${{ matrix.debian }}-${{ github.sha }}-${{ github.run_attempt }}
-          restore-keys: ccache-${{ runner.arch }}-${{ matrix.debian }}-
+          key: ccache-${{ runner.arch }}-${{ strategy.job-index }}-${{ github.sha }}-${{ github.run_attempt }}
+          restore-keys: ccache-${{ runner.arch }}-${{ strategy.job-index }}-
       # The tests of the SDKs download Node.js 26 from conda-forge.
       - uses: mamba-org/setup-micromamba@v3
         with:
