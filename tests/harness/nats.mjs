@@ -1,5 +1,6 @@
 // A real nats-server with JetStream on a free port of 127.0.0.1 or of a host, and the nodes that use it.
 import { spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
@@ -107,10 +108,11 @@ export class NatsServer {
     const head = lines.length ? `NATS/1.0\r\n${lines.join('')}\r\n` : '';
     const size = Buffer.byteLength(head + text);
     const sizes = head ? `${Buffer.byteLength(head)} ${size}` : size;
-    socket.write('CONNECT {"verbose":false,"headers":true,"no_responders":true}\r\nSUB answer 1\r\n');
-    socket.write(`${head ? 'HPUB' : 'PUB'} ${subject} answer ${sizes}\r\n${head}${text}\r\n`);
+    const inbox = `answer-${randomUUID()}`;
+    socket.write(`CONNECT {"verbose":false,"headers":true,"no_responders":true}\r\nSUB ${inbox} 1\r\n`);
+    socket.write(`${head ? 'HPUB' : 'PUB'} ${subject} ${inbox} ${sizes}\r\n${head}${text}\r\n`);
     try {
-      return await until('an answer of nats-server', () => received.match(/H?MSG answer [^]*?\r\n([^]*)\r\n/)?.[1]);
+      return await until('an answer of nats-server', () => received.match(/H?MSG answer-[^]*?\r\n([^]*)\r\n/)?.[1]);
     } finally {
       socket.destroy();
     }
