@@ -1,6 +1,7 @@
 #include "transport/nats/value_stream.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "sse/messages.h"
@@ -17,8 +18,10 @@ constexpr std::size_t kPageBytes = 1 << 20;
 constexpr std::int64_t kForRemoval = 2;   ///< messages that are compacted
 constexpr Duration kAbandoned{1'000};     ///< without a new message of a chain
 constexpr Duration kBeforePurge{10'000};  ///< for nodes that began to load at the floor before
+constexpr Duration kCatchUp{2'000};       ///< how long a compaction may read the saves of other nodes
 
 Error away() { return {Code::Unavailable, "the connection to NATS was closed"}; }
+Error busy() { return {Code::Conflict, "another node is saving"}; }
 Error unreadable() { return {Code::Unavailable, "the values stream cannot be read"}; }
 
 /// What a floor or a claim says; 0 if there is none.
@@ -62,6 +65,7 @@ ValueStream::ValueStream(Host& host, const std::string& stream)
 void ValueStream::use(std::shared_ptr<Connection> connection) {
   answer({.outcome = away()});
   source_.reset();
+  recent_.reset();
   scan_.reset();
   connection_ = std::move(connection);
 }
@@ -97,6 +101,7 @@ void ValueStream::answer(CopyAnswered answer) {
 /// The version comes first: a save between the two questions then makes this node's fail.
 void ValueStream::readState() {
   source_.reset();
+  recent_.reset();
   ask("STREAM.INFO", "", [this](const Message& info) {
     const auto stream = readStream(info);
     if (!stream && stream.error().code == Code::NotFound) return makeStream(kReplicas, 0);
@@ -195,13 +200,12 @@ void ValueStream::save(const CopyOffered& offered) {
 void ValueStream::yieldToClaim(std::uint64_t last, std::uint64_t claimed) {
   const auto now = host_.loop().now();
   if (blocked_.at != last) blocked_ = {last, now};
-  const Error busy{Code::Conflict, "another node is saving"};
-  if (now < blocked_.since + kAbandoned) return answer({.outcome = busy});
+  if (now < blocked_.since + kAbandoned) return answer({.outcome = busy()});
   // The first filler is acknowledged, because the chain may have been abandoned for lack of room.
   const auto filler = asking_.stream + ".filler";
   beginChain(last, [=, this](std::uint64_t filled) {
     fillClaim(*connection_, filler, filled, claimed);
-    answer({.outcome = busy});
+    answer({.outcome = busy()});
   });
   chain_->add(filler, "");
   chain_->send();
@@ -221,21 +225,42 @@ void ValueStream::beginChain(std::uint64_t after, std::function<void(std::uint64
 
 void ValueStream::readOldest(std::uint64_t state) {
   if (source_->failed()) return answer({.outcome = unreadable()});
-  if (source_->has(state) || isFullPage(source_->messages())) return compact(state);
+  if (source_->has(state) || isFullPage(source_->messages())) {
+    recent_ = std::make_shared<Source>(asking_, asking_.stream + ".>", state + 1);
+    return readRecent(state, host_.loop().now() + kCatchUp);
+  }
   source_->fetch(state, kPageRows, [this, state, ticket = ticket_] {
     if (ticket == ticket_) readOldest(state);
   });
 }
 
+/// Reading the oldest messages can take longer than the time between two saves of other nodes. A chain that had to
+/// follow this node's own save would then fail every time.
+void ValueStream::readRecent(std::uint64_t state, Clock::time_point deadline) {
+  if (recent_->failed()) return answer({.outcome = unreadable()});
+  if (recent_->has(kEnd)) return compact(state);
+  if (host_.loop().now() > deadline) return answer({.outcome = busy()});
+  recent_->fetch(kEnd, kPageRows, [this, state, deadline, ticket = ticket_] {
+    if (ticket == ticket_) readRecent(state, deadline);
+  });
+}
+
 void ValueStream::compact(std::uint64_t state) {
+  const auto& recent = recent_->messages();
+  std::set<std::string_view> replaced;
+  for (const auto& found : recent) replaced.insert(found.message.subject());
+  const bool is_saving = !recent.empty() && recent.back().message.subject() != of_state_;
+  if (is_saving || replaced.contains(of_floor_)) return answer({.outcome = busy()});
+
   const auto floor = std::min(source_->from(), state);
-  beginChain(state, [this, floor](std::uint64_t /*last*/) {
+  beginChain(recent.empty() ? state : recent.back().number, [this, floor](std::uint64_t /*last*/) {
     compaction_.owed -= static_cast<std::int64_t>(kPageRows);
     compaction_.floor = floor;
     answer({});
   });
   for (const auto& [number, message] : std::exchange(source_->messages(), {})) {
     if (!message.subject().starts_with(of_rows_) || message.data().empty()) continue;
+    if (replaced.contains(message.subject())) continue;
     if (message.data().size() + Chain::kHeaders > connection_->maxPayload()) {
       return answer(
           {.outcome = invalid("a saved value exceeds the NATS server's max_payload; restore the previous limit")});

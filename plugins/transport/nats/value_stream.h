@@ -61,6 +61,7 @@ class ValueStream {
   void beginChain(std::uint64_t after, std::function<void(std::uint64_t last)> stored);
   /// `state`: the number of the message that this node has just stored.
   void readOldest(std::uint64_t state);
+  void readRecent(std::uint64_t state, Clock::time_point deadline);
   void compact(std::uint64_t state);
   /// `first`: the number of the oldest message.
   void purgeLater(std::uint64_t first);
@@ -77,7 +78,8 @@ class ValueStream {
   Counter& purges_ = host_.metrics().counter("sse_log_values_purges_total",
                                              "times that removals were purged from the saved copy of current values");
   std::uint64_t ticket_ = 0;        ///< that is to be answered; 0: none
-  std::shared_ptr<Source> source_;  ///< for compaction
+  std::shared_ptr<Source> source_;  ///< for compaction: the oldest messages
+  std::shared_ptr<Source> recent_;  ///< for compaction: what other nodes have stored since this node's save
   std::shared_ptr<Source> scan_;    ///< for the node's read of all rows, between whose pages it may save
   ValueCapacity capacity_{host_, asking_.stream};
   std::uint64_t state_number_ = 0;  ///< of the newest state record that was read

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { NatsServer, missing, tooOld } from '../../harness/nats.mjs';
+import { NatsProxy } from '../../harness/nats_proxy.mjs';
 import { root } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { batch, have, latest, set, setMany, valuesOf } from '../../harness/values.mjs';
@@ -89,6 +90,51 @@ for (const { name, program, purges, skip } of versions) {
     scenario(`${count} of ${name}: removed names stay away, and can be used again`, play, { seconds: 240, skip });
   }
 }
+
+/** Returns the newest message of a subject in the values stream, or undefined. */
+async function newest(server, subject) {
+  const query = JSON.stringify({ last_by_subj: `sse-values.${subject}` });
+  return JSON.parse(await server.request('$JS.API.STREAM.MSG.GET.sse-values', query)).message;
+}
+
+async function setAndAwaitSave(server, node, channel, data) {
+  await set(node, channel, data);
+  const isSaved = async () => atob((await newest(server, `c.${channel}`))?.data ?? '').includes(data);
+  await until(`${channel} is saved`, isSaved);
+}
+
+scenario(
+  'a node compacts the stream even if another node always saves while it reads the oldest rows',
+  async (stage) => {
+    const server = await NatsServer.start(stage);
+    const proxy = await NatsProxy.start(stage, server);
+    const configFor = ({ address }) => ({ ...latest, transport: 'nats', nats: { servers: [address] } });
+    const other = await stage.node(configFor(server));
+    await setAndAwaitSave(server, other, 's/replaced', 'version 0');
+    // Only a node that starts later counts these removals, so only that node compacts.
+    for (let i = 0; i < 10; i += 1) await server.request(`sse-values.c.s/removed-${i}`);
+    await setAndAwaitSave(server, other, 's/kept', 'kept');
+    const compacting = await stage.node(configFor(proxy));
+
+    let version = 0;
+    proxy.onFrame = async (frame, forward) => {
+      if (frame.includes('"sse-values.c.s/removed-0"')) {
+        await setAndAwaitSave(server, other, 's/replaced', `version ${(version += 1)}`);
+      }
+      forward(frame);
+    };
+    const isCompacted = async () => {
+      await Promise.all([set(compacting, 's/busy', 'busy'), pause(100)]);
+      return newest(server, 'floor');
+    };
+    await until('the floor is raised', isCompacted, 30_000);
+    assert.ok(version > 0, 'the other node saved during the read');
+
+    await Promise.all([other.stop(), compacting.stop()]);
+    await have(await other.start(), { 's/replaced': `version ${version}`, 's/kept': 'kept', 's/busy': 'busy' });
+  },
+  { seconds: 90, skip: missing },
+);
 
 scenario(
   'a row before the floor does not count, as a server may find it again after a crash',
