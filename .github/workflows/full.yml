@@ -47,12 +47,12 @@ jobs:
         with:
           fetch-depth: 0
       # Debian 12's is too old for NATS servers that are partitioned or killed.
-      - if: contains(fromJSON('["long", "chaos"]'), matrix.suite)
+      - if: contains(fromJSON('["long", "timing", "chaos"]'), matrix.suite)
         uses: actions/setup-go@v6
         with:
           go-version: stable
           cache: false
-      - if: contains(fromJSON('["clients", "long", "kubernetes", "packages", "arm64"]'), matrix.suite)
+      - if: contains(fromJSON('["clients", "long", "timing", "kubernetes", "packages", "arm64"]'), matrix.suite)
         uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

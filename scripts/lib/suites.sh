@@ -10,13 +10,13 @@ packages_of() {
   case $1 in
     lint) echo lint node ;;
     unit) echo nats redis postgres ;;
-    repository) echo node ;;
-    clients | e2e | released-plugins | chaos) echo node e2e ;;
+    repository | simulations) echo node ;;
+    clients | e2e | released-plugins | long | chaos) echo node e2e ;;
     helm | image | kubernetes) echo node helm nats redis "$1" ;;
     checked) echo clang nats redis postgres ;;
     tidy) echo clang tidy node ;;
     tidy-new) echo tidy-new node ;;
-    long) echo node e2e timing kafka ;;
+    timing) echo node e2e timing kafka ;;
     machines) echo node machines ;;
     packages) echo node e2e pack packages image ;;
     arm64) echo node e2e arm64 ;;
@@ -164,19 +164,24 @@ suite_tidy-new() {
 }
 suite_released-plugins() { build_node && node_packages && node_suite test 1 2 tests/released_plugins/*.test.mjs; }
 
-# The long forms of some tests. What compares times has the machine for itself.
+suite_simulations() {
+  build test unit && node_packages || return 1
+  ctest_suite test "$jobs" -R _simulation
+  node_suite test 1 4 tests/simulator/rules.test.mjs # it compiles a module for each rule
+}
+
+# The long forms of some tests.
 suite_long() {
   build_node && build test unit && node_packages || return 1
-  ctest_suite test 1 -R _simulation
-  node_suite test 1 4 tests/simulator/rules.test.mjs # it compiles a module for each rule
   node_suite test 1 2 tests/openapi/*.test.mjs tests/plugin_projects/*.test.mjs tests/released_plugins/long/*.test.mjs
   node_packages clients/test/runtimes && node_suite test 3 1 clients/test/runtimes/*.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{cluster/gossip,http/framing,streams/client_ids}.test.mjs
   SSE_REDIS_BATCH=1 node_suite test 2 1 tests/e2e/storage/{redis,redis_failover,redis_limits}.test.mjs
   run_file soak/relay scripts/soak --minutes 0.1 relay
   run_file soak/redis scripts/soak --minutes 0.1 redis
-  SSE_GOSSIP_SECONDS=60 SSE_NATS_SERVER=$(scripts/tools/find-nats) node_suite test 1 1 tests/e2e/timing/*.test.mjs
 }
+
+suite_timing() { SSE_GOSSIP_SECONDS=60 suite_e2e timing; }
 
 # Fresh seeds of the chaos test. Its log names each failed seed, and build/logs/chaos has the evidence.
 suite_chaos() {
