@@ -163,7 +163,8 @@ Result<StreamState> readStream(const Message& answer) {
         config.dump(),
         state.value("bytes", std::uint64_t{0}) / messages,
         state.value("bytes", std::uint64_t{0}),
-        static_cast<std::uint64_t>(std::max<std::int64_t>(config.value("max_bytes", std::int64_t{0}), 0))};
+        static_cast<std::uint64_t>(std::max<std::int64_t>(config.value("max_bytes", std::int64_t{0}), 0)),
+        json.at("created").dump()};
   });
 }
 

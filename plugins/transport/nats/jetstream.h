@@ -41,6 +41,7 @@ struct StreamState {
   std::uint64_t mean_bytes = 0;  ///< of a message
   std::uint64_t bytes = 0;       ///< of all messages
   std::uint64_t max_bytes = 0;   ///< 0: unlimited
+  std::string created = {};      ///< the creation time, which may differ between servers
 };
 
 /// Code::NotFound: there is no such stream. Code::Unavailable: JetStream does not answer.

@@ -108,6 +108,7 @@ void ValueStream::readState() {
     if (!stream) return answer({.outcome = stream.error()});
     if (const auto fit = checkValueStream(*stream); !fit) return answer({.outcome = fit});
     if (const auto max_bytes = capacity_.update(*stream)) return resize(*stream, *max_bytes);
+    created_ = stream->created;
     purgeLater(stream->first);
     ask("STREAM.MSG.GET", newestOf(of_state_), [this, last = stream->last](const Message& message) {
       const auto found = readFound(message);
@@ -234,14 +235,22 @@ void ValueStream::readOldest(std::uint64_t state) {
   });
 }
 
-/// Reading the oldest messages can take longer than the time between two saves of other nodes. A chain that had to
-/// follow this node's own save would then fail every time.
+/// Reads what other nodes have stored since this node's save. Reading the oldest messages can take longer than the time
+/// between their saves, so a chain that had to follow this node's own save could fail every time.
 void ValueStream::readRecent(std::uint64_t state, Clock::time_point deadline) {
   if (recent_->failed()) return answer({.outcome = unreadable()});
-  if (recent_->has(kEnd)) return compact(state);
+  if (recent_->has(kEnd)) return compactIfSameStream(state);
   if (host_.loop().now() > deadline) return answer({.outcome = busy()});
   recent_->fetch(kEnd, kPageRows, [this, state, deadline, ticket = ticket_] {
     if (ticket == ticket_) readRecent(state, deadline);
+  });
+}
+
+/// In a recreated stream, the floor would hide values that this node has not read.
+void ValueStream::compactIfSameStream(std::uint64_t state) {
+  ask("STREAM.INFO", "", [this, state](const Message& info) {
+    const auto stream = readStream(info);
+    stream && stream->created == created_ ? compact(state) : answer({.outcome = busy()});
   });
 }
 

@@ -62,6 +62,7 @@ class ValueStream {
   /// `state`: the number of the message that this node has just stored.
   void readOldest(std::uint64_t state);
   void readRecent(std::uint64_t state, Clock::time_point deadline);
+  void compactIfSameStream(std::uint64_t state);
   void compact(std::uint64_t state);
   /// `first`: the number of the oldest message.
   void purgeLater(std::uint64_t first);
@@ -82,6 +83,7 @@ class ValueStream {
   std::shared_ptr<Source> recent_;  ///< for compaction: what other nodes have stored since this node's save
   std::shared_ptr<Source> scan_;    ///< for the node's read of all rows, between whose pages it may save
   ValueCapacity capacity_{host_, asking_.stream};
+  std::string created_;             ///< the stream's creation time when the state was last read
   std::uint64_t state_number_ = 0;  ///< of the newest state record that was read
   std::optional<Error> no_room_;    ///< why a save has failed, until any node stores a state record
   std::unique_ptr<Chain> chain_;

@@ -97,6 +97,8 @@ async function newest(server, subject) {
   return JSON.parse(await server.request('$JS.API.STREAM.MSG.GET.sse-values', query)).message;
 }
 
+const configFor = ({ address }) => ({ ...latest, transport: 'nats', nats: { servers: [address] } });
+
 async function setAndAwaitSave(server, node, channel, data) {
   await set(node, channel, data);
   const isSaved = async () => atob((await newest(server, `c.${channel}`))?.data ?? '').includes(data);
@@ -108,7 +110,6 @@ scenario(
   async (stage) => {
     const server = await NatsServer.start(stage);
     const proxy = await NatsProxy.start(stage, server);
-    const configFor = ({ address }) => ({ ...latest, transport: 'nats', nats: { servers: [address] } });
     const other = await stage.node(configFor(server));
     await setAndAwaitSave(server, other, 's/replaced', 'version 0');
     // Only a node that starts later counts these removals, so only that node compacts.
@@ -132,6 +133,46 @@ scenario(
 
     await Promise.all([other.stop(), compacting.stop()]);
     await have(await other.start(), { 's/replaced': `version ${version}`, 's/kept': 'kept', 's/busy': 'busy' });
+  },
+  { seconds: 90, skip: missing },
+);
+
+scenario(
+  'a compaction does not raise the floor of a stream that was recreated while it read',
+  async (stage) => {
+    const server = await NatsServer.start(stage);
+    const proxy = await NatsProxy.start(stage, server);
+    const other = await stage.node(configFor(server));
+    await setAndAwaitSave(server, other, 's/busy', 'first');
+    // The oldest remaining message gets a number at which the new stream will have values.
+    for (let i = 0; i < 50; i += 1) await server.request(`sse-values.c.s/removed-${i % 10}`);
+    await setAndAwaitSave(server, other, 's/busy', 'second');
+    const compacting = await stage.node(configFor(proxy));
+
+    let release;
+    proxy.onFrame = (frame, forward) => {
+      if (release || !frame.includes('"sse-values.c.s/removed-0"')) return forward(frame);
+      release = () => forward(frame);
+    };
+    const isReading = async () => {
+      await Promise.all([set(compacting, 's/busy', 'busy'), pause(100)]);
+      return release;
+    };
+    await until('the node reads the oldest rows', isReading, 30_000);
+    await setMany(other, 200);
+    await until('the values are saved', () => newest(server, 'c.s/199'));
+    // After one more save, the node will write each value to the new stream only once.
+    await setAndAwaitSave(server, other, 's/busy', 'third');
+    await server.request('$JS.API.STREAM.DELETE.sse-values');
+    await until('the new stream has the values', () => newest(server, 'c.s/199'));
+    await other.stop();
+    release();
+
+    await setAndAwaitSave(server, compacting, 's/busy', 'last');
+    const expected = await until('the values', () => valuesOf(compacting).catch(() => undefined));
+    assert.equal(Object.keys(expected).length, 201);
+    await compacting.stop();
+    await have(await other.start(), expected);
   },
   { seconds: 90, skip: missing },
 );
