@@ -69,7 +69,17 @@ std::optional<std::uint64_t> Feed::takeJump() {
 Result<void> Feed::confirmJump() {
   trusted_upto_ = std::exchange(jump_, 0);
   is_jump_taken_ = false;
+  // The missing messages may have expired just before the check, so an older first number cannot rule out a loss.
+  checked_ = 0;
   return sort();
+}
+
+std::size_t Feed::countJumps() const {
+  auto previous = last_.number;
+  return static_cast<std::size_t>(std::ranges::count_if(waiting_, [this, &previous](const auto& waiting) {
+    const auto number = waiting.first.number;
+    return number > std::max(std::exchange(previous, number) + 1, trusted_upto_);
+  }));
 }
 
 void Feed::passOver(std::uint64_t first) {
@@ -95,13 +105,13 @@ Result<void> Feed::sort() {
       continue;
     }
     const auto next = last_.number + 1;
+    if (place.number > std::max(next, trusted_upto_)) {
+      jump_ = place.number;
+      break;
+    }
     if (place.number > next && place.number > checked_) {
       wants_first_ = true;
       asked_ = waiting_.back().first.number;
-      break;
-    }
-    if (place.number > std::max(next, trusted_upto_)) {
-      jump_ = place.number;
       break;
     }
     if (place.number > next && first_ > next) events_.addLost(std::min(first_, place.number) - 1);

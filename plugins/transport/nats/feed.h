@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -37,12 +38,14 @@ class Feed {
   [[nodiscard]] bool wantsFirst() const { return wants_first_; }
   Result<void> setFirst(std::uint64_t first);
 
-  /// When any channel is deleted, NATS 2.9 moves a consumer that is behind ahead to the deletion, which a later one may
-  /// have replaced by the time that it would be sent. So if numbers are missing just before any new message, this
-  /// returns that message's number, once. No further events come until the caller has checked that the missing
-  /// messages no longer exist and has called `confirmJump`.
+  /// When any channel is deleted, NATS 2.9 moves a consumer that is behind ahead to the deletion. A later deletion can
+  /// replace that message before it is delivered. So if numbers are missing just before any new message, this returns
+  /// that message's number, once. No further events come until the caller has checked that the missing messages no
+  /// longer exist and has called `confirmJump`.
   [[nodiscard]] std::optional<std::uint64_t> takeJump();
   Result<void> confirmJump();
+  /// How many of the waiting messages need that check.
+  [[nodiscard]] std::size_t countJumps() const;
 
   /// The log begins with number `first` now, and its consumer has nothing to send: what is missing before is lost.
   void passOver(std::uint64_t first);

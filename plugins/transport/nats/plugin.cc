@@ -47,6 +47,7 @@ constexpr Duration kSettled{500};    ///< after which the server has read what a
 constexpr Duration kResend{250};     ///< before anything is sent after the server has refused an event
 constexpr std::size_t kMostSent = 4096;     ///< without an answer: servers refuse more than 10,000 of all nodes
 constexpr std::uint64_t kNewest = 200'000;  ///< events that are read at start; history.* says what of them stays
+constexpr std::size_t kMaxJumps = 8;        ///< checking more ranges than this takes longer than a new connection
 constexpr Duration kAskAgain{500};
 constexpr Duration kElection{1'500};  ///< for which a stream may have no leader before another server is asked
 constexpr Duration kFresh{1'000};     ///< for which a new stream has to stay the same
@@ -143,7 +144,9 @@ class Nats final : public Transport {
   void send();
   void answer();
   void tick();
-  [[nodiscard]] bool needsNewConnection() const { return has_skipped_ || (current_ && login_->needsReconnect()); }
+  [[nodiscard]] bool needsNewConnection() const {
+    return needs_new_consumer_ || (current_ && login_->needsReconnect());
+  }
   void reconnectIfIdle();
   void reconnect(Duration pause);
   void fail(const std::string& reason);
@@ -173,7 +176,7 @@ class Nats final : public Transport {
   Tag fresh_{};                              ///< of a stream without events, as it was last
   bool started_ = false;                     ///< that was so once
   bool differs_ = false;                     ///< the log has given numbers again that are here
-  bool has_skipped_ = false;                 ///< the consumer has skipped messages, and must be replaced
+  bool needs_new_consumer_ = false;          ///< see `checkJump`
   std::set<Tag> former_;                     ///< names of the stream that are no longer valid
   Clock::time_point ask_again_at_ = kNever;  ///< what the stream is, if there is no answer by then
   Clock::time_point doubt_until_ = kNever;   ///< by then a former name has to be gone
@@ -281,7 +284,7 @@ void Nats::arrived(Connection::Arrived arrived) {
     health_.hear(host_->loop().now());
     fed(feed_->take(std::move(arrived.feed)));
   }
-  if (has_skipped_ && !arrived.acknowledgements.empty()) reconnectIfIdle();
+  if (needs_new_consumer_ && !arrived.acknowledgements.empty()) reconnectIfIdle();
   send();
   answer();
 }
@@ -322,7 +325,7 @@ void Nats::confirm(std::uint64_t ticket, std::uint64_t number) {
   });
 }
 
-/// The event is no longer in the stream. It has its ID only if that is still the same stream.
+/// The event is no longer in the stream. Its publisher gets the ID only if the stream has not been replaced.
 void Nats::confirmDeleted(std::uint64_t ticket, std::uint64_t number) {
   ask("STREAM.INFO", "", [this, ticket, number, read = feed_->last().number](const Message& answer) {
     const auto stream = readStream(answer);
@@ -408,13 +411,13 @@ void Nats::findMissing() {
   });
 }
 
-/// A new consumer delivers what the old one has skipped.
+/// A new consumer delivers what the old one has skipped. It also needs no check for each range of deleted messages.
 void Nats::checkJump(std::uint64_t target) {
   const auto request = nextOf(terms_.name + ".>", feed_->last().number + 1);
   ask("STREAM.MSG.GET", request, [this, target](const Message& response) {
     const auto next = readFound(response);
-    has_skipped_ = !next || next->number < target;
-    if (has_skipped_) return reconnectIfIdle();
+    needs_new_consumer_ = !next || next->number < target || feed_->countJumps() > kMaxJumps;
+    if (needs_new_consumer_) return reconnectIfIdle();
     fed(feed_->confirmJump());
     answer();
   });
@@ -484,7 +487,7 @@ void Nats::tick() {
   answer();
 }
 
-/// With nothing in flight, no publish fails. New ones wait for the next connection.
+/// Reconnects once all sent events have been acknowledged, so that no publish fails. New publishes wait meanwhile.
 void Nats::reconnectIfIdle() {
   if (outbox_->findSent([](const EventView&) { return true; }) == 0) return reconnect(Duration(0));
   // Acknowledgements do not wake this thread, but the response to a request does.
@@ -497,7 +500,7 @@ void Nats::reconnect(Duration pause) {
   values_->use(nullptr);
   if (connection_) connection_->silence();
   connection_.reset();
-  current_ = has_skipped_ = false;
+  current_ = needs_new_consumer_ = false;
   ask_again_at_ = settle_at_ = kNever;
   health_.begin(host_->loop().now());
   outbox_->loseAll();

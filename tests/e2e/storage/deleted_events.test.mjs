@@ -1,10 +1,14 @@
 // The events of a deleted channel are never delivered, whatever the transport and the kind of subscription.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { diskNode, sql } from '../../harness/disk.mjs';
 import { call, ndjson, text } from '../../harness/http.mjs';
 import { hub, hubConfig, legacyToken, withToken } from '../../harness/mercure.mjs';
 import { NatsServer, missing as noNats, natsNodes, prepareNode } from '../../harness/nats.mjs';
+import { NatsProxy } from '../../harness/nats_proxy.mjs';
 import { freePort } from '../../harness/node.mjs';
+import { root } from '../../harness/process.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { countStored as countStoredInRedis } from '../../harness/redis_batches.mjs';
 import { released } from '../../harness/released.mjs';
@@ -260,4 +264,34 @@ scenario(
     assert.deepEqual(reader.events.map(({ data }) => data.length), [...Array(20).fill(400_000), 3]);
   },
   { skip: noNats, seconds: 60 },
+);
+
+// Later versions of NATS skip nothing, so the node sees each range of deleted events.
+const newNats = spawnSync(join(root, 'scripts/tools/find-nats'), { encoding: 'utf8' });
+scenario(
+  'nats: a node that is behind does not make one request for each range of deleted events',
+  async (stage) => {
+    const server = await NatsServer.start(stage, '', { program: newNats.stdout.trim() });
+    const proxy = await NatsProxy.start(stage, server);
+    const [node] = await natsNodes(stage, server, 1);
+    const behind = await (await prepareNode(stage, proxy, 'behind')).start();
+    const reader = await stage.subscribe(behind, '/subscribe/kept');
+    await behind.program.freeze();
+    stage.defer(() => behind.program.signal('SIGCONT'));
+    for (let i = 0; i < 20; i++) await publishLines(node, [{ channel: 'large', text: 'x'.repeat(400_000) }]);
+    const texts = Array.from({ length: 400 }, (_, i) => String(i));
+    await publishLines(node, texts.flatMap((text) => [{ channel: 'gone', text }, { channel: 'kept', text }]));
+    await deleteChannels(node, 'gone');
+
+    let requests = 0;
+    proxy.onFrame = (frame, forward) => {
+      if (frame.includes('stream_msg_get_response')) requests += 1;
+      forward(frame);
+    };
+    behind.program.signal('SIGCONT');
+    await until('the last event', () => reader.datas.includes(texts.at(-1)), 30_000);
+    assert.deepEqual(reader.datas, texts);
+    assert.ok(requests < texts.length / 4, `${requests} requests`);
+  },
+  { skip: newNats.status !== 0 && 'find-nats gave none', seconds: 60 },
 );

@@ -111,14 +111,33 @@ TEST_CASE("numbers that a consumer may have skipped are checked, whichever messa
     feed.enter(kLog, 0);
     feed.restart(stream_end);
     CHECK(feed.take(Consumer().sendAll({1, 5, 6, 9})).ok());
-    CHECK(feed.setFirst(1).ok());
     CHECK(numbersOf(feed) == Numbers{1});
+    CHECK(feed.countJumps() == 2);
     REQUIRE(feed.takeJump() == 5);
     CHECK_FALSE(feed.takeJump());
     CHECK(feed.confirmJump().ok());
+    CHECK(feed.setFirst(1).ok());
     CHECK(numbersOf(feed) == Numbers{5, 6});
     CHECK(feed.takeJump() == 9);
   }
+}
+
+TEST_CASE("skipped events that expire while they are checked are reported as lost") {
+  Feed feed("sse");
+  feed.enter(kLog, 0);
+  feed.restart();
+  CHECK(feed.take(Consumer().sendAll({1, 5, 9})).ok());
+  REQUIRE(feed.takeJump() == 5);
+  CHECK(feed.confirmJump().ok());
+  REQUIRE(feed.wantsFirst());
+  CHECK(feed.setFirst(4).ok());
+  CHECK(numbersOf(feed) == Numbers{1, -3, 5});
+
+  REQUIRE(feed.takeJump() == 9);
+  CHECK(feed.confirmJump().ok());
+  REQUIRE(feed.wantsFirst());
+  CHECK(feed.setFirst(9).ok());
+  CHECK(numbersOf(feed) == Numbers{-8, 9});
 }
 
 TEST_CASE("a number that now means another event is a conflict") {
