@@ -134,6 +134,8 @@ Stream streamOf(const json& kept) {
 std::optional<Stream> parseStream(const std::string& text) {
   const auto kept = json::parse(text, nullptr, false);
   if (!kept.is_object() || !kept.contains("type")) return std::nullopt;
+  // Only integers are stored. Converting a larger number to one would be undefined.
+  if (std::ranges::any_of(kept, [](const json& member) { return member.is_number_float(); })) return std::nullopt;
   try {
     return streamOf(kept);
   } catch (const json::exception&) {
