@@ -271,15 +271,17 @@ std::size_t Journal::appendLosses(std::span<const Loss> losses, bool quiet, std:
 void Journal::appendHole(const Identity& lost, bool quiet, std::int64_t now_us) {
   const auto entry = Entry::make(Loss{"", lost});
   const ChangeLock change(parts_, callbacks_.wake);
+  const auto position = parts_.names.positionOf(lost);
+  const bool is_in_log = position && parts_.names.followsLog();
+  // An earlier gap covers this loss. Another one would take the position of the log's next event and shift all IDs.
+  if (!quiet && is_in_log && *position <= parts_.store.head()) return;
   parts_.intake.arrived.raise(lost);
   parts_.value_intake.noteLoss();
   parts_.retention.noteLoss(parts_.store.broadcasts(), *entry, now_us);
   parts_.intake.marks.noteLossAnywhere(parts_.store.head());
   if (!quiet) return parts_.intake.addGap(lost, now_us);
   // The head must pass the lost events of an event log, or loading the values would overlook them.
-  if (const auto position = parts_.names.positionOf(lost); position && parts_.names.followsLog()) {
-    parts_.store.skipTo(*position + 1);
-  }
+  if (is_in_log) parts_.store.skipTo(*position + 1);
 }
 
 void Journal::appendLate(std::span<const EntryRef> entries, std::int64_t now_us) {

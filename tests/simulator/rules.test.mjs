@@ -110,7 +110,7 @@ const rules = {
   'a starting node moves past the events that it has missed': [
     'values',
     'channel/journal.cc',
-    'parts_.store.skipTo(*position + 1);',
+    'if (is_in_log) parts_.store.skipTo(*position + 1);',
     '',
   ],
   'a load is repeated if the copy was damaged meanwhile': [

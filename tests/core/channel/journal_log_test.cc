@@ -31,6 +31,15 @@ TEST_CASE("events of a log keep its numbers, also where some are left out") {
   CHECK_FALSE(book.journal.names().positionOf({test::kHere, 41}));
 }
 
+TEST_CASE("a loss that an earlier gap already covers does not shift the IDs of later events") {
+  Book book;
+  book.journal.follow(kLog, 40, book.now);
+  book.journal.appendHole({kLog, 100}, false, book.now);
+  for (const std::uint64_t number : {45, 100}) book.journal.appendHole({kLog, number}, false, book.now);
+  book.fromPeer(kLog, 101, "a");
+  CHECK(idOf(book, book.journal.head()) == "101-log00000");
+}
+
 TEST_CASE("an event that comes again is not added") {
   Book book;
   book.journal.follow(kLog, 40, book.now);

@@ -15,6 +15,8 @@ std::string valueIn(const Table& table, const std::string& channel) {
   return table.contains(channel) ? table.at(channel) : "";
 }
 
+std::uint64_t headOf(const Node& node) { return node.journal.names().nameOf(node.journal.head()).number; }
+
 /// The parts of a state record that the checker needs. docs/formats.md describes the format.
 struct StateRecord {
   explicit StateRecord(const std::string& text) {
@@ -65,7 +67,10 @@ void Checker::observe() {
   // The first token after a deletion belongs to the loss that was already counted.
   if (before != state.token && !before.empty() && !state.token.starts_with("full")) ++episode_.copy_losses;
   std::erase_if(episode_.keepers, [&](std::size_t index) {
-    return cluster_.storage.epoch() != episode_.epoch || cluster_.members[index].link->reached() < data.trimmed;
+    const auto& member = cluster_.members[index];
+    // A node passes over unread events when it has to send a gap to a stream that resumed from a lost position.
+    const bool has_skipped = headOf(*member.node) > member.link->reached();
+    return cluster_.storage.epoch() != episode_.epoch || member.link->reached() < data.trimmed || has_skipped;
   });
 }
 
@@ -97,6 +102,7 @@ Table Checker::checkAgreement() {
   Table agreed;
   for (const auto& member : cluster_.members) {
     expect(member.node->journal.values()->isServing(), "a node does not serve values after recovery");
+    expect(headOf(*member.node) <= cluster_.storage.data().last, "a node's IDs are ahead of the log");
     if (has_ended_) break;
     const auto table = tableOf(*member.node);
     for (const auto& channel : kChannels) {
