@@ -114,10 +114,11 @@ void ValueLoader::replay(std::uint64_t after, std::uint64_t until) {
 }
 
 void ValueLoader::onLost(std::uint64_t upto) {
-  const auto may_be_saved = [&](const std::string& group) {
+  const auto is_own = [&](const std::string& group) {
     const auto own = written_.find(group);
-    return state_.saved[group] < upto && (own == written_.end() || own->second != state_.saved[group]);
+    return own != written_.end() && own->second == state_.saved[group] && !state_.isRewritten({group});
   };
+  const auto may_be_saved = [&](const std::string& group) { return state_.saved[group] < upto && !is_own(group); };
   if (!parts_.alone && std::ranges::any_of(groups_, may_be_saved) && parts_.control.now() < moved_at_ + kForOthers) {
     retry_ = parts_.control.after(kRetry, [this] { load(); });
     return;
@@ -129,7 +130,8 @@ void ValueLoader::onLost(std::uint64_t upto) {
   for (const auto& group : groups_) {
     if (next.saved[group] >= upto) continue;
     next.saved[group] = upto + std::min(margin_, kept);
-    loses = loses || !added_.contains(group);
+    // A new group has nothing to lose only until another node has saved or rewritten it.
+    loses = loses || !added_.contains(group) || !is_own(group);
   }
   // A full log drops events all the time, so a further try has to get ahead of that.
   margin_ = 2 * margin_ + kept / 16 + 1;
