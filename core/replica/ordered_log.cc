@@ -12,6 +12,8 @@ namespace {
 
 /// Long enough for a reconnect. After that, publishers are better served by another node.
 constexpr Duration kFlushWhileUnavailable{1'000};
+/// Further positions are assumed to lie in any skipped range below them, which can cause an unnecessary gap.
+constexpr std::size_t kMaxResumedAhead = 4'096;
 
 }  // namespace
 
@@ -45,13 +47,18 @@ void OrderedLog::flush(Duration limit, std::function<void()> done) {
 
 void OrderedLog::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {
   pages_.reaches(position, [this, position, done = std::move(done)](bool reaches) {
-    auto& [lowest, highest] = resumed_ahead_;
-    if (reaches) {
-      lowest = highest > parts_.journal.head() ? std::min(lowest, position) : position;
-      highest = std::max(highest, position);
-    }
+    if (reaches) noteResumedAhead(position);
     done(reaches);
   });
+}
+
+void OrderedLog::noteResumedAhead(std::uint64_t position) {
+  resumed_ahead_.erase(resumed_ahead_.begin(), resumed_ahead_.upper_bound(parts_.journal.head()));
+  if (resumed_ahead_.size() < kMaxResumedAhead) {
+    resumed_ahead_.insert(position);
+  } else if (!resumed_ahead_.contains(position)) {
+    highest_untracked_ = std::max(highest_untracked_, position);
+  }
 }
 
 /// During an outage, clients resume from positions that nobody can check. If one of those turns out to be lost, its
@@ -59,12 +66,14 @@ void OrderedLog::reaches(std::uint64_t position, std::function<void(bool reaches
 void OrderedLog::onSkipped(const LogRangesSkipped& message) {
   auto& journal = parts_.journal;
   journal.setSkipped(message);
-  const auto [lowest, highest] = resumed_ahead_;
   for (const auto& range : message.ranges) {
     const auto after = journal.names().positionOf({message.log, range.after});
     const auto before = journal.names().positionOf({message.log, range.before});
-    if (!after || !before || highest <= std::max(*after, journal.head()) || lowest >= *before) continue;
-    if (journal.head() >= *before) continue;
+    if (!after || !before || journal.head() >= *before) continue;
+    const auto known = std::max(*after, journal.head());
+    const auto next = resumed_ahead_.upper_bound(known);
+    const bool is_lost = next != resumed_ahead_.end() && *next < *before;
+    if (!is_lost && highest_untracked_ <= known) continue;
     journal.appendHole({message.log, range.before}, false, base::microseconds(parts_.control.now()));
   }
 }

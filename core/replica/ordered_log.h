@@ -1,9 +1,11 @@
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "channel/journal.h"
@@ -64,6 +66,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
 
  private:
   void onLogChanged(const LogChanged& message);
+  void noteResumedAhead(std::uint64_t position);
   void onSkipped(const LogRangesSkipped& message);
 
   const Parts parts_;
@@ -76,9 +79,9 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   std::unique_ptr<SavedValues> values_;  ///< null unless a channel group has `latest` enabled
   bool filled_ = false;                  ///< the journal has been filled at startup
   bool current_ = false;
-  /// The lowest and highest position ahead of the journal from which a client was allowed to resume; 0 if there is
-  /// none.
-  std::pair<std::uint64_t, std::uint64_t> resumed_ahead_;
+  /// Positions ahead of the journal from which clients were allowed to resume.
+  std::set<std::uint64_t> resumed_ahead_;
+  std::uint64_t highest_untracked_ = 0;  ///< of those that did not fit into `resumed_ahead_`
   const Registration on_changed_;
   const Registration on_skipped_;
 };
