@@ -12,8 +12,11 @@ namespace {
 
 /// Long enough for a reconnect. After that, publishers are better served by another node.
 constexpr Duration kFlushWhileUnavailable{1'000};
-/// Further positions are assumed to lie in any skipped range below them, which can cause an unnecessary gap.
+/// How many positions ahead of the journal are remembered. One that does not fit is assumed to be lost if any skipped
+/// range begins below it, which can cause an unnecessary gap.
 constexpr std::size_t kMaxResumedAhead = 4'096;
+/// No node lags this far. The limit keeps an invented ID from using up the journal's positions: see passResumedAhead.
+constexpr std::uint64_t kMaxDistanceAhead = std::uint64_t{1} << 40U;
 
 }  // namespace
 
@@ -46,6 +49,7 @@ void OrderedLog::flush(Duration limit, std::function<void()> done) {
 }
 
 void OrderedLog::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {
+  if (position > parts_.journal.head() + kMaxDistanceAhead) return done(false);
   pages_.reaches(position, [this, position, done = std::move(done)](bool reaches) {
     if (reaches) noteResumedAhead(position);
     done(reaches);
@@ -59,6 +63,15 @@ void OrderedLog::noteResumedAhead(std::uint64_t position) {
   } else if (!resumed_ahead_.contains(position)) {
     highest_untracked_ = std::max(highest_untracked_, position);
   }
+}
+
+/// Moves the journal past all streams before another log begins. A stream that stayed ahead would miss the gap with
+/// which that log starts, and its first events.
+void OrderedLog::passResumedAhead() {
+  auto& journal = parts_.journal;
+  const auto highest = std::max(highest_untracked_, resumed_ahead_.empty() ? 0 : *resumed_ahead_.rbegin());
+  if (highest <= journal.head()) return;
+  journal.appendHole(journal.names().nameOf(highest), true, base::microseconds(parts_.control.now()));
 }
 
 /// During an outage, clients resume from positions that nobody can check. If one of those turns out to be lost, its
@@ -104,6 +117,7 @@ void OrderedLog::onLogChanged(const LogChanged& message) {
   if (message.state == LogChanged::State::Entered) {
     parts_.log.write(Level::Info, "log-entered", "event numbers are now assigned by the transport's event log",
                      {{"log", std::string(text(message.log))}, {"after", std::to_string(message.after)}});
+    passResumedAhead();
     return parts_.journal.follow(message.log, message.after, base::microseconds(parts_.control.now()));
   }
   availability_.noteRead();

@@ -67,6 +67,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
  private:
   void onLogChanged(const LogChanged& message);
   void noteResumedAhead(std::uint64_t position);
+  void passResumedAhead();
   void onSkipped(const LogRangesSkipped& message);
 
   const Parts parts_;
@@ -81,7 +82,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   bool current_ = false;
   /// Positions ahead of the journal from which clients were allowed to resume.
   std::set<std::uint64_t> resumed_ahead_;
-  std::uint64_t highest_untracked_ = 0;  ///< of those that did not fit into `resumed_ahead_`
+  std::uint64_t highest_untracked_ = 0;  ///< the highest such position that did not fit into the set
   const Registration on_changed_;
   const Registration on_skipped_;
 };

@@ -98,7 +98,8 @@ bool CurrentValues::isBehind(const ValueCursor& cursor) const {
 
 bool CurrentValues::needsReset(std::span<ValueView* const> views, const ValueCursor& cursor) {
   if (cursor.epoch != epoch_ || cursor.head > head() || (cursor.load != 0 && cursor.load != load_)) return true;
-  // The reader has applied changes that the event log then lost. A table can also have been loaded at a lost number.
+  // The reader has applied changes that the event log then lost. If the table itself was loaded at that number, the
+  // reader has nothing that the table lacks.
   const Identity read{parts_.names.nameOf(parts_.store.head()).origin, cursor.head};
   if (parts_.skipped.contains(read) && cursor.head != parts_.values.floor()) return true;
   std::uint64_t floor = 0;

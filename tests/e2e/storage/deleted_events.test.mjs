@@ -291,7 +291,7 @@ scenario(
     behind.program.signal('SIGCONT');
     await until('the last event', () => reader.datas.includes(texts.at(-1)), 30_000);
     assert.deepEqual(reader.datas, texts);
-    assert.ok(requests < texts.length / 4, `${requests} requests`);
+    assert.ok(requests > 0 && requests < texts.length / 4, `${requests} requests`);
   },
   { skip: newNats.status !== 0 && 'find-nats gave none', seconds: 60 },
 );

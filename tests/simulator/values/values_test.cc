@@ -60,6 +60,14 @@ TEST_CASE("values survive faults with overlapping groups on the nodes") {
   simulate(Simulation::Layout::OverlappingGroups, 25);
 }
 
+TEST_CASE("values survive the faults of seeds that have found bugs") {
+  using enum Simulation::Layout;
+  const std::map<std::uint64_t, Simulation::Layout> seeds{
+      {2921, DisjointGroups}, {4268, SameGroups}, {8236, SameGroups}, {10111, SameGroups}};
+  Checker::Tally tally;
+  for (const auto& [seed, layout] : seeds) CHECK(Simulation(layout, seed, false, tally).run() == "");
+}
+
 TEST_CASE_FIXTURE(Regrouped, "widening a group and undoing that reports no loss") {
   runWith("a/*", "a/0");
   runWith("*", "a/1");
