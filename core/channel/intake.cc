@@ -173,7 +173,9 @@ StoredLog* Intake::noteLoss(const Entry& loss, std::int64_t now_us) {
 bool Intake::addLoss(const EntryRef& loss, bool quiet, std::int64_t now_us) {
   StoredLog* log = noteLoss(*loss, now_us);
   if (log == nullptr) return false;
-  if (!quiet) return link(*loss, {loss->identity(), now_us});
+  // A raised floor would hide the eviction of a run's kept chunks from a reader that has had its gap for that floor.
+  const bool has_run_entries = log->growth && log->size() > 0;
+  if (!quiet || has_run_entries) return link(*loss, {loss->identity(), now_us});
   log->raiseFloor(std::max(log->floor(), store_.head()));
   if (loss->hasAge()) log->extras().loss.unplaced_at = log->extra().loss.published_at;
   return false;

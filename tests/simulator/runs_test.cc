@@ -63,5 +63,6 @@ TEST_CASE("seeds that found rare faults pass") {
   CHECK_MESSAGE(fault_in({}, 332807).empty(), "a Begin that has waited in line seems newer than a lost run");
   CHECK_MESSAGE(fault_in({}, 379870).empty(), "the same, where both runs still grow");
   CHECK_MESSAGE(fault_in({}, 17746790541770827153U).empty(), "a lost run revives on a node that never had its bytes");
+  CHECK_MESSAGE(fault_in({}, 10768577766183974979U).empty(), "chunks below a raised floor expire while they are read");
   CHECK_MESSAGE(fault_in({.fault_free = true}, 47324).empty(), "a POST into a run passes the run's Begin");
 }
