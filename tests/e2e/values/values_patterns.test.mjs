@@ -20,7 +20,9 @@ scenario('streams receive their values and changes when their patterns are too m
     await remove(node, `s/old-${n}-7`);
     await until('the removal', () => reader.events.length === 5);
     assert.deepEqual(shown(reader), ['reset', `s/old-${n}-7=old`, 'current', `s/new-${n}-254=new`, `-s/old-${n}-7`]);
-    assert.deepEqual(mapOf(reader), await valuesOf(node, queryOf(n)));
   }
+  // Count before any GET /values, which is a subscriber too until just after its response has been sent.
   assert.equal((await set(node, 's/new-11-0?subscribers=true', 'new')).subscribers, 1);
+  await until('the counted value', () => readers[11].events.length === 6);
+  for (const [n, reader] of readers.entries()) assert.deepEqual(mapOf(reader), await valuesOf(node, queryOf(n)));
 });
