@@ -22,6 +22,11 @@ constexpr std::uint64_t kMaxDistanceAhead = std::uint64_t{1} << 40U;
 
 OrderedLog::OrderedLog(Parts parts)
     : parts_(std::move(parts)),
+      untracked_resumes_(
+          parts_.metrics.counter("sse_log_resumes_untracked_total",
+                                 "resumes ahead of this node whose position there was no room to remember")),
+      implausible_resumes_(parts_.metrics.counter("sse_log_resumes_implausible_total",
+                                                  "resumes that received a gap because their ID was too far ahead")),
       availability_(parts_.bus, parts_.metrics),
       appends_(parts_.bus, parts_.control, parts_.metrics),
       pages_(parts_.journal.names(), parts_.bus, parts_.control, parts_.metrics),
@@ -49,7 +54,10 @@ void OrderedLog::flush(Duration limit, std::function<void()> done) {
 }
 
 void OrderedLog::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {
-  if (position > parts_.journal.head() + kMaxDistanceAhead) return done(false);
+  if (position > parts_.journal.head() + kMaxDistanceAhead) {
+    implausible_resumes_.add();
+    return done(false);
+  }
   pages_.reaches(position, [this, position, done = std::move(done)](bool reaches) {
     if (reaches) noteResumedAhead(position);
     done(reaches);
@@ -61,6 +69,7 @@ void OrderedLog::noteResumedAhead(std::uint64_t position) {
   if (resumed_ahead_.size() < kMaxResumedAhead) {
     resumed_ahead_.insert(position);
   } else if (!resumed_ahead_.contains(position)) {
+    untracked_resumes_.add();
     highest_untracked_ = std::max(highest_untracked_, position);
   }
 }

@@ -71,6 +71,8 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   void onSkipped(const LogRangesSkipped& message);
 
   const Parts parts_;
+  Counter& untracked_resumes_;
+  Counter& implausible_resumes_;
   LogAvailability availability_;
   LogAppends appends_;
   LogPages pages_;

@@ -47,6 +47,7 @@ for (const [transport, start] of Object.entries(transports)) {
     const farAhead = first.events.at(-1).id.replace(/^\d+/, 2 ** 52);
     const invented = await stage.subscribe(behind, '/subscribe/news', { lastEventId: farAhead });
     await until('a gap for an implausible ID', () => hasGap(invented));
+    assert.equal(await behind.metric('sse_log_resumes_implausible_total'), 1);
 
     await send(7);
     await deleteLog();

@@ -8,11 +8,6 @@
 namespace sse::simulator::values {
 namespace {
 
-Metrics& sharedMetrics() {
-  static conformance::FakeMetrics metrics;
-  return metrics;
-}
-
 channel::Limits limitsWith(const Groups& groups) {
   channel::Limits limits;
   limits.groups = match::PatternList(groups);
@@ -23,6 +18,11 @@ channel::Limits limitsWith(const Groups& groups) {
 }
 
 }  // namespace
+
+Metrics& sharedMetrics() {
+  static conformance::FakeMetrics metrics;
+  return metrics;
+}
 
 Table tableOf(Node& node, const std::string& pattern) {
   constexpr unsigned kLoop = 63;

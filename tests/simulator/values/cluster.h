@@ -13,6 +13,9 @@ namespace sse::simulator::values {
 using Groups = std::vector<std::string>;           ///< the patterns of a node's `latest` groups
 using Table = std::map<std::string, std::string>;  ///< the body of each channel's value
 
+/// Returns the metrics to which all nodes of all simulations add.
+[[nodiscard]] Metrics& sharedMetrics();
+
 /// Returns the values that `node` serves for a pattern. Its table must be loaded.
 [[nodiscard]] Table tableOf(Node& node, const std::string& pattern = "*");
 

@@ -1,5 +1,7 @@
 // Clients resume at a node that cannot reach the event log, from positions that it has not read yet.
+#include <algorithm>
 #include <doctest/doctest.h>
+#include <vector>
 
 #include "simulator/values/cluster.h"
 
@@ -34,12 +36,17 @@ struct RestartDuringPartition {
     behind().log->reaches(position.value(), [](bool reaches) { CHECK(reaches); });
   }
 
-  /// Ends the partition, and returns whether the node has passed over its unread events with a gap for all streams.
+  /// Ends the partition, and returns whether the node then has a gap for all streams.
   bool sendsGap() {
     REQUIRE(cluster.run(Duration(1000)));
+    channel::Query of_broadcasts;
+    of_broadcasts.after = behind().journal.head();
     behind().cut = false;
     REQUIRE(cluster.settle());
-    return behind().journal.listing().totals().events < 4;
+    std::vector<channel::EntryRef> entries;
+    const auto answer = behind().journal.read(of_broadcasts, entries);
+    const auto is_gap = [](const auto& entry) { return entry->kind() == EventKind::Hole; };
+    return answer.lost || std::ranges::any_of(entries, is_gap);
   }
 
   simulator::Rng rng{1, false};
@@ -60,7 +67,10 @@ TEST_CASE_FIXTURE(RestartDuringPartition, "a client that resumed inside a skippe
 }
 
 TEST_CASE_FIXTURE(RestartDuringPartition, "a lost position causes a gap even if there are too many to remember") {
+  const Counter& untracked = sharedMetrics().counter("sse_log_resumes_untracked_total", "");
+  const auto before = untracked.value();
   for (std::uint64_t i = 0; i < 41'000; ++i) resumeFrom(1004 + i);
   resumeFrom(4);
   CHECK(sendsGap());
+  CHECK(untracked.value() - before == 41'001 - 4'096);
 }
