@@ -8,6 +8,10 @@ namespace sse::channel {
 namespace {
 
 constexpr std::uint64_t kMostBehind = 4096;
+/// How many entries lostInBetween examines while it holds the lock. Those that it looks for are among the oldest.
+constexpr std::uint32_t kMaxExamined = 4096;
+/// Nodes order events that were published at about the same time differently, and so evict them in different orders.
+constexpr std::int64_t kOrderToleranceUs = 250'000;
 
 bool hasRight(const Entry& entry, const ChannelSet* rights) {
   if (rights == nullptr) return false;
@@ -82,9 +86,26 @@ bool History::misses(const Log* log, const std::vector<Identity>& had) const {
 bool History::lostLater(const Log* log, std::uint64_t position) const {
   const base::Lock lock(parts_.mutex);
   const Entry* entry = parts_.store.firstAfter(position - 1);
-  if (entry == nullptr || entry->channel() == log->name()) return false;
+  if (entry == nullptr) return false;
+  const auto lost_at =
+      std::max(stored(*log).extra().loss.unplaced_at, parts_.store.broadcasts().extra().loss.unplaced_at);
   // Ages are told in whole milliseconds.
-  return stored(*log).extra().loss.unplaced_at > entry->publishedAt() + 1000;
+  return lost_at > entry->publishedAt() + 1000;
+}
+
+bool History::lostInBetween(const Log* log, std::uint64_t position) const {
+  const base::Lock lock(parts_.mutex);
+  const auto& kept = stored(*log);
+  if (kept.extra().loss.unplaced_at == INT64_MIN) return false;
+  const bool is_view = ChannelPattern::isName(kept.name());
+  const auto first = kept.after(position);
+  const auto end = first + std::min(kept.size() - first, kMaxExamined);
+  for (auto i = first; i < end; ++i) {
+    const Entry& entry = *kept.at(i);
+    const auto lost_at = (is_view ? Store::logOf(entry) : kept).extra().loss.unplaced_at;
+    if (entry.deliverable() && lost_at > entry.publishedAt() + kOrderToleranceUs) return true;
+  }
+  return false;
 }
 
 bool History::has(const Log* log, std::uint64_t position) const {

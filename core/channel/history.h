@@ -27,8 +27,11 @@ class History {
   /// known in which channel they were. `had`: for each epoch, the newest event that the client has.
   [[nodiscard]] bool misses(const Log* log, const std::vector<Identity>& had) const;
   /// True if `log` had lost an event before this node copied it, and that was published after the event at `position`.
-  /// No floor says so, as the lost event never had a position here.
+  /// No floor says so, as the lost event never had a position here. Broadcasts count.
   [[nodiscard]] bool lostLater(const Log* log, std::uint64_t position) const;
+  /// True if `log` has an event after `position` that is older than such a lost event of the same channel. A reader of
+  /// the retained events would then miss some in the middle.
+  [[nodiscard]] bool lostInBetween(const Log* log, std::uint64_t position) const;
   /// True if the entry at `position` is in `log`, or may have been there before it was dropped.
   [[nodiscard]] bool has(const Log* log, std::uint64_t position) const;
   /// True if `log` is a view that lacks events up to `position` which its channels have. A view has the limits of one

@@ -30,6 +30,16 @@ void refuseAsEnded(Submission& submission) {
       Error{Code::AlreadyExists, "channel: it has ended, or it is managed by a protocol plugin"});
 }
 
+/// Records that the newest loss of `log` has no position among its events: see History::lostLater.
+void noteUnplaced(StoredLog& log, Views& views) {
+  const auto published_at = log.extra().loss.published_at;
+  log.extras().loss.unplaced_at = published_at;
+  if (log.name().empty()) return;  // patterns do not include broadcasts
+  for (StoredLog* view : views.of(log)) {
+    view->extras().loss.unplaced_at = std::max(view->extra().loss.unplaced_at, published_at);
+  }
+}
+
 }  // namespace
 
 void Intake::publish(Submission& submission, std::int64_t now_us) {
@@ -173,11 +183,12 @@ StoredLog* Intake::noteLoss(const Entry& loss, std::int64_t now_us) {
 bool Intake::addLoss(const EntryRef& loss, bool quiet, std::int64_t now_us) {
   StoredLog* log = noteLoss(*loss, now_us);
   if (log == nullptr) return false;
+  // Even a loss that gets an entry is recorded, because readers do not see an entry that follows the end of a run.
+  if (quiet && loss->hasAge()) noteUnplaced(*log, store_.views);
   // A raised floor would hide the eviction of a run's kept chunks from a reader that has had its gap for that floor.
   const bool has_run_entries = log->growth && log->size() > 0;
   if (!quiet || has_run_entries) return link(*loss, {loss->identity(), now_us});
   log->raiseFloor(std::max(log->floor(), store_.head()));
-  if (loss->hasAge()) log->extras().loss.unplaced_at = log->extra().loss.published_at;
   return false;
 }
 
@@ -190,9 +201,11 @@ bool Intake::addOneLate(const EntryRef& entry, std::int64_t now_us) {
     return addEvent(entry, {entry->identity(), now_us, true}) && entry->history();
   }
   if (values_.isOn()) values_.add(entry, now_us);
-  const bool lost = entry->kind() != EventKind::CloseClient && noteLoss(*entry, now_us) != nullptr;
+  StoredLog* log = entry->kind() != EventKind::CloseClient ? noteLoss(*entry, now_us) : nullptr;
+  // The gap that follows late history reaches only the streams that are already open.
+  if (log != nullptr && entry->hasAge()) noteUnplaced(*log, store_.views);
   if (entry->kind() != EventKind::Hole && entry->identity().origin != own_) arrived.raise(entry->identity());
-  return lost;
+  return log != nullptr;
 }
 
 void Intake::addLate(std::span<const EntryRef> entries, std::int64_t now_us) {

@@ -29,6 +29,9 @@ class JoinedChannels final : public Channels {
   [[nodiscard]] bool lostLater(std::size_t channel, std::uint64_t position) const override {
     return journal_.history().lostLater(query_.logs[channel], position);
   }
+  [[nodiscard]] bool lostInBetween(std::size_t channel, std::uint64_t position) const override {
+    return journal_.history().lostInBetween(query_.logs[channel], position);
+  }
   [[nodiscard]] bool lacksKept(std::size_t channel) const override;
   [[nodiscard]] std::uint64_t pastUntil(std::uint64_t position) const override;
   [[nodiscard]] channel::Newest newest(std::size_t count) const override;

@@ -40,6 +40,10 @@ Plan startWithoutId(const ResumeRequest& request, const Channels& channels) {
     start.basis = Start::Basis::Last;
     start.after = more ? std::min(*request.log_says, counted) : newest.before;
   }
+  if (!start.after || !request.takes_gaps || channels.followsLog()) return start;
+  for (std::size_t i = 0; i < channels.size(); ++i) {
+    if (channels.lostInBetween(i, *start.after)) start.gaps.push_back({i, "history", channels.extent(i)});
+  }
   return start;
 }
 

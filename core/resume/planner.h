@@ -76,6 +76,8 @@ class Channels {
   [[nodiscard]] virtual bool misses(std::size_t channel, const Seen& seen) const = 0;
   /// True if a channel has lost an event that has no position here, and is younger than the event at `position`.
   [[nodiscard]] virtual bool lostLater(std::size_t /*channel*/, std::uint64_t /*position*/) const { return false; }
+  /// As channel::History::lostInBetween.
+  [[nodiscard]] virtual bool lostInBetween(std::size_t /*channel*/, std::uint64_t /*position*/) const { return false; }
   /// As channel::History::lacksKept.
   [[nodiscard]] virtual bool lacksKept(std::size_t /*channel*/) const { return false; }
   /// The end of the backfilled events that `position` is among; `position` if it is among none.

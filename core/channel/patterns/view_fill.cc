@@ -32,6 +32,8 @@ bool ViewFill::advance(Store& store, const Terms& terms) {
 void ViewFill::addChannel(const StoredLog& channel, std::size_t most) {
   gone_ = std::max(gone_, channel.floor());
   view_.extras().lost.raise(channel.extra().lost.list());
+  auto& unplaced_at = view_.extras().loss.unplaced_at;
+  unplaced_at = std::max(unplaced_at, channel.extra().loss.unplaced_at);
   const std::uint32_t count = channel.after(head_);
   if (count == 0) return;
   const auto position = channel.at(count - 1)->position();

@@ -214,3 +214,22 @@ TEST_CASE("what has no room for its channel is a gap if a stream waits for it") 
   }
   CHECK(meeting.live() == "gap");
 }
+
+TEST_CASE_FIXTURE(Meeting, "a loss in copied history is later than the events that were published before it") {
+  SUBCASE("while the node starts") { serving = false; }
+  SUBCASE("as late history") { serving = true; }
+  const auto pattern = ChannelPattern::wildcard("rooms/*")->name();
+  book.join(pattern);
+  loss({"rooms/1", {kPeer, 8}, kOld - 1'000});
+  event({kPeer, 1}, kOld, "rooms/1");
+  event({kPeer, 9}, kOld - 2'000, "rooms/1");
+  caught();
+  const auto& history = book.journal.history();
+  for (const auto& name : {std::string("rooms/1"), pattern, ChannelPattern::wildcard("room*")->name()}) {
+    const Log* log = book.join(name);
+    CHECK(history.lostLater(log, 1));
+    CHECK_FALSE(history.lostLater(log, 2));
+    CHECK(history.lostInBetween(log, 0));
+    CHECK_FALSE(history.lostInBetween(log, 1));
+  }
+}
