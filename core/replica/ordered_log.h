@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +14,7 @@
 #include "replica/log_appends.h"
 #include "replica/log_availability.h"
 #include "replica/log_pages.h"
+#include "replica/resumes_ahead.h"
 #include "replica/run_eviction_monitor.h"
 #include "replica/run_recovery.h"
 #include "sse/log.h"
@@ -50,7 +50,9 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
                   std::function<void(std::uint64_t position)> done) override {
     pages_.beforeLast(std::move(channels), count, parts_.journal.head(), std::move(done));
   }
-  void reaches(std::uint64_t position, std::function<void(bool reaches)> done) override;
+  void reaches(std::uint64_t position, std::function<void(bool reaches)> done) override {
+    resumes_ahead_.check(position, std::move(done));
+  }
   void recover(std::vector<std::string> channels, std::function<void(bool known)> done) override;
   void catchUp(std::function<void(bool current)> done) override;
   void read(Wanted wanted, std::function<void(Page)> done) override;
@@ -60,33 +62,26 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   /// or after a second if the log is unavailable, fail with Code::Unavailable. [control]
   void flush(Duration limit, std::function<void()> done);
   [[nodiscard]] LogPages& pages() { return pages_; }
+  [[nodiscard]] ResumesAhead& resumesAhead() { return resumes_ahead_; }
   /// Returns false until the journal has been filled at startup and the first attempt to load the current values has
   /// finished. [control]
   [[nodiscard]] bool isCurrent() const { return current_; }
 
  private:
   void onLogChanged(const LogChanged& message);
-  void noteResumedAhead(std::uint64_t position);
-  void passResumedAhead();
-  void onSkipped(const LogRangesSkipped& message);
 
   const Parts parts_;
-  Counter& untracked_resumes_;
-  Counter& implausible_resumes_;
   LogAvailability availability_;
   LogAppends appends_;
   LogPages pages_;
   CatchUps catch_ups_;
   RunRecovery run_recovery_;
   RunEvictionMonitor run_evictions_;
+  ResumesAhead resumes_ahead_;
   std::unique_ptr<SavedValues> values_;  ///< null unless a channel group has `latest` enabled
   bool filled_ = false;                  ///< the journal has been filled at startup
   bool current_ = false;
-  /// Positions ahead of the journal from which clients were allowed to resume.
-  std::set<std::uint64_t> resumed_ahead_;
-  std::uint64_t highest_untracked_ = 0;  ///< the highest such position that did not fit into the set
   const Registration on_changed_;
-  const Registration on_skipped_;
 };
 
 }  // namespace sse::replica

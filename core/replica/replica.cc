@@ -88,10 +88,20 @@ void Replica::onEvents(const PeerEvents& message) {
     const auto& next = message.batch.events[i].id;
     noteDropped({next.origin, next.number - 1});
   }
-  const auto [repeated, gaps] = arrivals_.take(message.losses, message.batch.events, serving, nowUs());
-  losses_.add(gaps + (message.hole && serving ? 1 : 0));
-  duplicates_.add(repeated);
-  events_.add(message.batch.events.size() - repeated);
+  losses_.add(message.hole && serving ? 1 : 0);
+  const auto take = [&](std::span<const Loss> losses, std::span<const EventView> events) {
+    const auto [repeated, gaps] = arrivals_.take(losses, events, serving, nowUs());
+    losses_.add(gaps);
+    duplicates_.add(repeated);
+    events_.add(events.size() - repeated);
+  };
+  std::span<const EventView> events = message.batch.events;
+  while (const auto count = log_ ? log_->resumesAhead().eventsBeforeGap(events) : std::nullopt) {
+    take({}, events.first(*count));
+    log_->resumesAhead().appendGap();
+    events = events.subspan(*count);
+  }
+  take(message.losses, events);
 }
 
 /// Only the next number of an epoch shows how far the dropped events went.

@@ -1,36 +1,11 @@
 // A client resumes at a node that is cut off from the event log, from an event that this node has not read yet.
 import assert from 'node:assert/strict';
-import { publish } from '../../harness/http.mjs';
-import { NatsServer, missing as noNats, prepareNode } from '../../harness/nats.mjs';
-import { Proxy } from '../../harness/proxy.mjs';
-import { redisNodes, redisServer } from '../../harness/redis.mjs';
+import { hasGap, transports } from '../../harness/cut_off.mjs';
+import { call, publish } from '../../harness/http.mjs';
+import { missing as noNats } from '../../harness/nats.mjs';
+import { put, readAll, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
-
-async function proxyTo(stage, server) {
-  const proxy = await Proxy.to(server);
-  stage.defer(() => proxy.close());
-  return { proxy, address: `127.0.0.1:${proxy.port}` };
-}
-
-/** Each starts two nodes, of which the second reaches the server through `proxy`. */
-const transports = {
-  async redis(stage) {
-    const server = await redisServer(stage);
-    const { proxy, address } = await proxyTo(stage, server);
-    const nodes = await redisNodes(stage, 2, { redis: [{ servers: [server.address] }, { servers: [address] }] });
-    return { nodes, proxy, deleteLog: () => server.cli('flushall') };
-  },
-  async nats(stage) {
-    const server = await NatsServer.start(stage);
-    const { proxy, address } = await proxyTo(stage, server);
-    const nodes = [await prepareNode(stage, server, 'a'), await prepareNode(stage, { address }, 'b')];
-    for (const node of nodes) await node.start();
-    return { nodes, proxy, deleteLog: () => server.request('$JS.API.STREAM.DELETE.sse') };
-  },
-};
-
-const hasGap = (reader) => reader.events.some(({ event }) => event === 'gap');
 
 for (const [transport, start] of Object.entries(transports)) {
   const play = async (stage) => {
@@ -63,3 +38,38 @@ for (const [transport, start] of Object.entries(transports)) {
   const skip = transport === 'nats' && noNats;
   scenario(`${transport}: the client receives a gap if the log is then replaced`, play, { seconds: 90, skip });
 }
+
+async function resumeFromLostEvent(stage) {
+  const { nodes: [current, behind], server, proxy } = await transports.redis(stage, {}, ['--appendonly', 'no']);
+  const stayed = await stage.subscribe(behind, '/subscribe/news');
+  await publish(current, '/publish/private', { data: 'secret' });
+  await put(current, '/publish/run?end=false', 'first');
+  await publish(current, '/publish/news', { data: 1 });
+  await stayed.take(1);
+  proxy.cut();
+  await publish(current, '/publish/news', { data: 2 });
+  await call(current, 'DELETE', '/channel/private');
+  await stop(current, 'run', 'true');
+  await server.cli('save');
+  const id = await publish(current, '/publish/news', { data: 'lost' });
+  await current.kill();
+  const moved = await stage.subscribe(behind, '/subscribe/news', { lastEventId: id });
+  await server.kill();
+  await server.start();
+  proxy.restore();
+  await until('the gap', () => hasGap(moved), 20_000);
+  await publish(behind, '/publish/news', { data: 3 });
+
+  await until('the next event', () => stayed.datas.includes('3') && moved.datas.includes('3'));
+  assert.deepEqual(shown(stayed), ['1', '2', 'gap', '3']);
+  assert.deepEqual(shown(moved), ['gap', '3']);
+  assert.deepEqual(shown(await readAll(stage, behind, '/subscribe/run')), ['first', '[done]']);
+  const deleted = await stage.subscribe(behind, '/subscribe/private?last=5');
+  await publish(behind, '/publish/private', { data: 4 });
+  await until('the new event', () => deleted.datas.includes('4'));
+  assert.doesNotMatch(deleted.datas.join(), /secret/);
+}
+
+scenario('redis: if that event is lost, the node reads the surviving events before the gap', resumeFromLostEvent, {
+  seconds: 90,
+});
