@@ -334,6 +334,8 @@ Joined Journal::join(std::string_view channel, unsigned loop, std::int64_t now_u
   }
   StoredLog* log = parts_.retention.findOrMake(channel, now_us);
   if (log == nullptr) return {nullptr, parts_.store.head()};
+  // The run's next entry would add the gap too late for this reader. Readers of Edits check for losses themselves.
+  if (log->run() != nullptr && !log->run()->edited) parts_.intake.marks.keepLossIn(*log);
   parts_.store.idle.remove(*log);
   log->loops.readers |= std::uint64_t{1} << loop;
   parts_.joined = true;

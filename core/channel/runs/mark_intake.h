@@ -42,7 +42,7 @@ class MarkIntake {
   /// Records that readers of all channels receive a gap at `position`.
   void noteLossAnywhere(std::uint64_t position) { loss_anywhere_ = position; }
   /// With an event log, adds the gap recorded by `noteLossAnywhere` to the history of `log` if it affects the channel's
-  /// run. Call it before adding any entry to a channel that has had a mark.
+  /// run. Call it before adding any entry to a channel that has had a mark, and before a reader joins a run.
   void keepLossIn(StoredLog& log);
   /// Returns the run state of the channel `log`, creating it if necessary.
   LocalRunState& runStateOf(StoredLog& log);

@@ -1,0 +1,56 @@
+// A node misses a chunk of a run, and sends a gap for all channels. A reader arrives before the run's next chunk.
+import assert from 'node:assert/strict';
+import { hasGap, transports } from '../../harness/cut_off.mjs';
+import { call } from '../../harness/http.mjs';
+import { missing as noNats } from '../../harness/nats.mjs';
+import { redisNodes, redisServer } from '../../harness/redis.mjs';
+import { put, shown, stop } from '../../harness/runs.mjs';
+import { scenario } from '../../harness/stage.mjs';
+import { until } from '../../harness/wait.mjs';
+
+async function append(node, body, channel = 'run') {
+  assert.equal((await call(node, 'POST', `/publish/${channel}`, { body })).status, 200);
+}
+
+/** Opens a reader, completes the run, and expects a gap for the missing chunk. */
+async function expectGapAt(stage, node) {
+  const reader = await stage.subscribe(node, '/subscribe/run');
+  await append(node, 'third');
+  await stop(node, 'run', 'true');
+  await reader.end();
+  assert.deepEqual(shown(reader).slice(-3), ['gap', 'third', '[done]']);
+}
+
+for (const [transport, start] of Object.entries(transports)) {
+  const play = async (stage) => {
+    const { nodes: [current, behind], proxy } = await start(stage, { max_bytes: '16MiB' });
+    const stayed = await stage.subscribe(behind, '/subscribe/run');
+    await put(current, '/publish/run?end=false&writer_timeout=5m', 'first');
+    await stayed.take(1);
+    proxy.cut();
+    await append(current, 'second');
+    for (let i = 0; i < 130; i += 1) await append(current, 'x'.repeat(200_000), 'busy');
+    proxy.restore();
+    await until('the gap for all channels', () => hasGap(stayed), 30_000);
+    await expectGapAt(stage, behind);
+  };
+  const skip = transport === 'nats' && noNats;
+  scenario(`${transport}: the reader receives a gap if the log evicted the chunk`, play, { seconds: 90, skip });
+}
+
+scenario('redis: the reader receives a gap at a node that started after a failover lost the chunk', async (stage) => {
+  const master = await redisServer(stage, ['--repl-diskless-sync-delay', '0']);
+  const replica = await redisServer(stage, ['--replicaof', '127.0.0.1', String(master.port)]);
+  const [before] = await redisNodes(stage, 1, { redis: { servers: [master.address] } });
+  await put(before, '/publish/run?end=false&writer_timeout=5m', 'first');
+  const infoOf = (server) => server.cli('info', 'replication');
+  const offsetOf = async (server) => Number((await infoOf(server)).match(/master_repl_offset:(\d+)/)[1]);
+  await until('the replica is linked', async () => /link_status:up/.test(await infoOf(replica)), 30_000);
+  const written = await offsetOf(master);
+  await until('the replica has the chunk', async () => (await offsetOf(replica)) >= written);
+  await replica.cli('replicaof', 'no', 'one');
+  await append(before, 'second');
+  await before.kill();
+  const [after] = await redisNodes(stage, 1, { redis: { servers: [replica.address] } });
+  await expectGapAt(stage, after);
+}, { seconds: 90 });
