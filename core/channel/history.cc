@@ -20,6 +20,16 @@ bool hasRight(const Entry& entry, const ChannelSet* rights) {
   return found;
 }
 
+/// True if `entry` was clearly published before a loss of `log` that has no position. Times are estimated from ages, so
+/// the order of events of the same epoch takes precedence.
+bool isOlderThanLoss(const Entry& entry, const StoredLog& log) {
+  if (log.extra().loss.unplaced_at <= entry.publishedAt() + kOrderToleranceUs) return false;
+  const auto may_be_later = [&id = entry.identity()](const Identity& lost) {
+    return lost.origin != id.origin || lost.number > id.number;
+  };
+  return std::ranges::any_of(log.extra().lost.list(), may_be_later);
+}
+
 }  // namespace
 
 bool visible(const Entry& entry, const Query& query) {
@@ -87,10 +97,16 @@ bool History::lostLater(const Log* log, std::uint64_t position) const {
   const base::Lock lock(parts_.mutex);
   const Entry* entry = parts_.store.firstAfter(position - 1);
   if (entry == nullptr) return false;
-  const auto lost_at =
-      std::max(stored(*log).extra().loss.unplaced_at, parts_.store.broadcasts().extra().loss.unplaced_at);
+  const auto& kept = stored(*log);
+  if (isOlderThanLoss(*entry, parts_.store.broadcasts())) return true;
+  if (kept.extra().loss.unplaced_at == INT64_MIN) return false;
+  if (ChannelPattern::isName(kept.name())) return isOlderThanLoss(*entry, kept);
+  if (entry->channel() == kept.name()) {
+    const auto& [epoch, number] = entry->identity();
+    return kept.extra().lost.numberOf(epoch) > number || isOlderThanLoss(*entry, kept);
+  }
   // Ages are told in whole milliseconds.
-  return lost_at > entry->publishedAt() + 1000;
+  return kept.extra().loss.unplaced_at > entry->publishedAt() + 1000;
 }
 
 bool History::lostInBetween(const Log* log, std::uint64_t position) const {
@@ -102,8 +118,7 @@ bool History::lostInBetween(const Log* log, std::uint64_t position) const {
   const auto end = first + std::min(kept.size() - first, kMaxExamined);
   for (auto i = first; i < end; ++i) {
     const Entry& entry = *kept.at(i);
-    const auto lost_at = (is_view ? Store::logOf(entry) : kept).extra().loss.unplaced_at;
-    if (entry.deliverable() && lost_at > entry.publishedAt() + kOrderToleranceUs) return true;
+    if (entry.deliverable() && isOlderThanLoss(entry, is_view ? Store::logOf(entry) : kept)) return true;
   }
   return false;
 }

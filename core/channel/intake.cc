@@ -254,7 +254,10 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
   if (log == nullptr) return false;
   retention_.advance(arrival.now_us);
   store_.views.enterStep(arrival.now_us);
-  if (entry.kind() == EventKind::DeleteChannel) retention_.clear(*log, arrival.identity);
+  if (entry.kind() == EventKind::DeleteChannel) {
+    // The entry is not appended yet, so its time counts from 0.
+    retention_.clear(*log, arrival.identity, arrival.now_us + entry.publishedAt());
+  }
   if (log->growth) marks.keepLossIn(*log);
   for (StoredLog* each : more) {
     if (each->growth) marks.keepLossIn(*each);

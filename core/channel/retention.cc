@@ -218,7 +218,7 @@ void Retention::dropOldest(StoredLog& log) {
 
 /// A peer's deletion leaves this node's own events that no peer has read: they were published at the same time, and
 /// stay on the nodes where they arrive after the deletion. An own deletion goes to the peers after all that it takes.
-void Retention::clear(StoredLog& log, const Identity& deletion) {
+void Retention::clear(StoredLog& log, const Identity& deletion, std::int64_t published_at) {
   for (StoredLog* view : store_.views.of(log)) removeEvictedFromView(store_, *view, log);
   std::vector<Entry*> kept;
   while (log.size() > 0) {
@@ -241,7 +241,7 @@ void Retention::clear(StoredLog& log, const Identity& deletion) {
   }
   log.raiseFloor(store_.head() + 1);
   log.extras().lost.raise(deletion);
-  loss_order.touch(log, latest_us_);
+  loss_order.touch(log, published_at);
 }
 
 void Retention::startAnew(std::uint64_t position) {

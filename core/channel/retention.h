@@ -100,8 +100,9 @@ class Retention {
   bool prepareView(std::string_view pattern, const VersionVector& arrived, std::int64_t now_us);
   /// Call it after an entry was added to `log`: removes what is over the limits, there and in the whole journal.
   void enforce(StoredLog& log);
-  /// Removes all events of `log`, because its channel is deleted. The event `deletion` is appended next.
-  void clear(StoredLog& log, const Identity& deletion);
+  /// Removes all events of `log`, because its channel is deleted. The event `deletion`, which was published at
+  /// `published_at`, is appended next.
+  void clear(StoredLog& log, const Identity& deletion, std::int64_t published_at);
   /// Removes all events, because another log numbers those that follow. Everything up to `position` counts as gone.
   void startAnew(std::uint64_t position);
   /// `log` has no reader any more: keeps what history needs, and forgets the channel if nothing is left of it.

@@ -4,6 +4,7 @@ import { call, publish, publishAll } from '../../harness/http.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { hosts } from '../../harness/syncs.mjs';
+import { batch } from '../../harness/values.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const short = { history: { max_events: 3 }, stream: { backlog_events: 3 } };
@@ -67,5 +68,26 @@ scenario('if a channel lost only its oldest events, only a stream that resumes r
   for (const path of ['/subscribe?channel=orders&channel=orders-eu', '/subscribe?match=ord*']) {
     assert.deepEqual(await replay(stage, node, path, 'order:0'), ['gap', ...rest], path);
     assert.deepEqual(await replay(stage, node, path, 'earliest'), ['0', ...rest], path);
+  }
+}, { seconds: 90 });
+
+scenario('a rolling restart causes no gap after a deletion, or after a batch has filled a history', async (stage) => {
+  let node = await stage.node({ ...short, node: { name: 'first' } });
+  await publish(node, '/publish/deleted', { data: 0 });
+  await call(node, 'DELETE', '/channel/deleted');
+  const lines = (channel, values) => values.map((data) => ({ channel, data, id: `${channel}:${data}` }));
+  await batch(node, [...lines('deleted', [19, 20]), ...lines('full', upTo20)]);
+  await until('the events are clearly older', async () => (await describe(node, 'deleted')).newest_seconds_ago > 1);
+  await until('the node evicts', async () => (await describe(node, 'full')).events === 3, 30_000);
+  for (const name of ['second', 'third']) {
+    const previous = node;
+    node = await stage.node({ node: { name }, hosts: hosts(previous.port) });
+    await previous.stop();
+  }
+  for (const channel of ['deleted', 'full']) {
+    for (const path of [`/subscribe?channel=${channel}`, `/subscribe?match=${channel}*`]) {
+      assert.deepEqual(await replay(stage, node, path, `${channel}:19`), ['20'], path);
+      assert.deepEqual(await replay(stage, node, `${path}&last=2`), ['19', '20'], path);
+    }
   }
 }, { seconds: 90 });
