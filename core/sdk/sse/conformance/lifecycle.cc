@@ -112,9 +112,10 @@ void checkProcess(Check& check, const Subject& subject) {
   if (check.failed()) return;
   const Process before;
   for (int i = 0; i < 3; ++i) oneLife(check, subject);
-  // A thread that was joined is listed a little longer.
+  // A thread that was joined is listed a little longer. Closing a client library can also take longer than `stop` may:
+  // librdkafka sometimes needs a whole second.
   PollLoop waiting;
-  (void)waiting.runUntil([&] { return threads().size() <= before.threads.size(); }, 500ms);
+  (void)waiting.runUntil([&] { return threads().size() <= before.threads.size(); }, 5s);
   const Process after;
   check.expect(after.threads.size() <= before.threads.size(), "no thread left after stop and destroy",
                std::to_string(after.threads.size() - before.threads.size()) + " after three start and stop cycles",
