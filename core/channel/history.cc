@@ -97,14 +97,15 @@ bool History::lostLater(const Log* log, std::uint64_t position) const {
   const base::Lock lock(parts_.mutex);
   const Entry* entry = parts_.store.firstAfter(position - 1);
   if (entry == nullptr) return false;
+  const auto has_later_loss = [entry](const StoredLog& of) {
+    if (of.extra().loss.unplaced_at == INT64_MIN) return false;
+    const Identity& id = entry->identity();
+    return of.extra().lost.numberOf(id.origin) > id.number || isOlderThanLoss(*entry, of);
+  };
   const auto& kept = stored(*log);
-  if (isOlderThanLoss(*entry, parts_.store.broadcasts())) return true;
-  if (kept.extra().loss.unplaced_at == INT64_MIN) return false;
-  if (ChannelPattern::isName(kept.name())) return isOlderThanLoss(*entry, kept);
-  if (entry->channel() == kept.name()) {
-    const auto& [epoch, number] = entry->identity();
-    return kept.extra().lost.numberOf(epoch) > number || isOlderThanLoss(*entry, kept);
-  }
+  if (has_later_loss(kept) || has_later_loss(parts_.store.broadcasts())) return true;
+  // The loss may be of the entry's own channel, whose oldest events were published at about the same time.
+  if (ChannelPattern::isName(kept.name()) || entry->channel() == kept.name()) return false;
   // Ages are told in whole milliseconds.
   return kept.extra().loss.unplaced_at > entry->publishedAt() + 1000;
 }

@@ -71,6 +71,14 @@ scenario('if a channel lost only its oldest events, only a stream that resumes r
   }
 }, { seconds: 90 });
 
+scenario('a pattern receives a gap for events that were lost right after the one it resumes from', async (stage) => {
+  const origin = await stage.node({ ...short, node: { name: 'origin' } });
+  await batch(origin, [{ channel: 'q/a', data: 0, id: 'a:0' }, ...upTo20.map((data) => ({ channel: 'q/b', data }))]);
+  await until('the origin evicts', async () => (await describe(origin, 'q/b')).events === 3, 30_000);
+  const node = await stage.node({ node: { name: 'new' }, hosts: hosts(origin.port) });
+  assert.deepEqual(await replay(stage, node, '/subscribe?match=q/*', 'a:0'), ['gap', '18', '19', '20']);
+});
+
 scenario('a rolling restart causes no gap after a deletion, or after a batch has filled a history', async (stage) => {
   let node = await stage.node({ ...short, node: { name: 'first' } });
   await publish(node, '/publish/deleted', { data: 0 });
