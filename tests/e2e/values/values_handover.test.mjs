@@ -101,9 +101,11 @@ scenario('a stopping node waits longer than drain.flush while the copy makes pro
 scenario('two nodes that stop together do not count on each other', async (stage) => {
   const [a, b, c] = await clusterOf(stage, [{}, {}, {}]);
   await restartIsolated(a);
-  await Promise.all([b, c].map(beginStop));
-  a.proxies[2].restore();
-  await within('c exits', c.program.exited, 20_000);
+  // A node may rightly exit if its peer has not handled the signal yet, so either one can be the node that waits.
+  for (const node of [b, c]) node.program.signal('SIGTERM');
+  for (const node of [b, c]) await node.logged(/values-handover/);
+  a.proxies.forEach((proxy) => proxy.restore());
+  for (const node of [b, c]) await exitsCleanly(node);
   await hasAll(a);
 });
 
