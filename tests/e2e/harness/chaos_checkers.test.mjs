@@ -186,6 +186,9 @@ const table = {
   latency: [
     ['the probe arrives', { probes: [{ node: 'n1', delayMs: 0 }] }, {}],
     ['it does not arrive', { probes: [{ node: 'n1' }] }, {}, 'stalled'],
+    ['it does not arrive after a lost tail', { probes: [{ node: 'n1' }] }, fault('loseTail', 5, 9), 'stalled'],
+    ['it does not arrive at the released node', { probes: [{ node: 'n1' }] }, released, 'stalled'],
+    ['both apply', { probes: [{ node: 'n1' }] }, { ...released, ...fault('loseTail', 5, 9) }],
   ],
   memory: [
     ['a node stays small', { peakMiB: { n1: 40 } }, {}],
