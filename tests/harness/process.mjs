@@ -20,7 +20,7 @@ export const jitter = (ms) => ({ LD_PRELOAD: builtForTests('jitter.so'), SSE_JIT
 
 /** What this process has of the environment, without what would configure a node. */
 export function cleanEnvironment(extra = {}) {
-  const kept = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'ASAN_OPTIONS', 'UBSAN_OPTIONS', 'TSAN_OPTIONS'];
+  const kept = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'ASAN_OPTIONS', 'LSAN_OPTIONS', 'UBSAN_OPTIONS', 'TSAN_OPTIONS'];
   const env = Object.fromEntries(kept.filter((k) => k in process.env).map((k) => [k, process.env[k]]));
   if (process.env.SSE_JITTER) Object.assign(env, jitter(process.env.SSE_JITTER));
   return { ...(linkedIn ? {} : { PLUGINS_PATH: plugins }), ...env, ...extra };
