@@ -20,7 +20,7 @@ void Notices::send(std::string_view field, const std::string& text) {
   const auto session = session_.lock();
   if (!session) return;
   const auto ignore = [](const Result<Reply>& /*reply*/) {};
-  session->command({"XADD", terms_.notices, "MAXLEN", "~", kMaxNotices, "*", field, text}, ignore);
+  session->write({"XADD", terms_.notices, "MAXLEN", "~", kMaxNotices, "*", field, text}, ignore);
   if (host_.loop().now() < renewed_at_ + kRenewalInterval) return;
   renewed_at_ = host_.loop().now();
   session->command({"EXPIRE", terms_.notices, kLifetimeSeconds}, ignore);

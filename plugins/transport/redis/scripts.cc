@@ -11,7 +11,19 @@ namespace {
 
 constexpr const char* kAllowOom = "#!lua flags=allow-oom";
 
-/// What all scripts begin with. `state` is what the hash `head` says of the log; README.md describes its fields.
+/// In a Redis Cluster, the last argument is the end of the session's lease, in ms by the server's clock.
+constexpr const char* kLeaseScript = R"lua(
+if KEYS[3] then
+  local time = redis.call('TIME')
+  if time[1] * 1000 + time[2] / 1000 > tonumber(table.remove(ARGV)) then
+    return redis.error_reply('TRYAGAIN the command arrived late, and the hash slot may have been migrated since')
+  end
+end
+)lua";
+
+constexpr const char* kCommandScript = "return redis.call(unpack(ARGV))";
+
+/// What the scripts that use the log begin with. `state` has the fields of the hash `head`, which README.md describes.
 constexpr const char* kCommonScript = R"lua(
 local log, head = KEYS[1], KEYS[2]
 local format, tag = tonumber(ARGV[1]), ARGV[2]
@@ -378,7 +390,7 @@ return 1
 }  // namespace
 
 std::string textOf(Script script) {
-  const std::string common = kCommonScript;
+  const auto common = std::string(kLeaseScript) + kCommonScript;
   switch (script) {
     case Script::Append: return common + kEvictionScript + kAppendScript;
     case Script::Poll: return common + kEvictionScript + kPollScript;
@@ -389,6 +401,7 @@ std::string textOf(Script script) {
     case Script::Index: return common + kEvictionScript + kBatchScript + kIndexScript;
     // Erasing is how a full server gets room.
     case Script::Erase: return kAllowOom + common + kBatchScript + kEraseScript;
+    case Script::Command: return std::string(kLeaseScript) + kCommandScript;
     case Script::Save: break;
   }
   // Publishes stop at maxmemory, but values that were accepted before must still be saved. Otherwise the log could

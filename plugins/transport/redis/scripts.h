@@ -9,6 +9,7 @@ namespace sse::redis {
 /// The plugin's Lua scripts, each of which Redis runs atomically. All take the keys `<prefix>:log` and `<prefix>:head`.
 /// Their first two arguments are the newest format that this node supports and the epoch of the log that it follows.
 /// They fail with `NEWER` if the log has a newer format, and with `OTHERLOG` if it has a different epoch or layout.
+/// In a Redis Cluster, Session adds a third key and a last argument, and scripts can also fail with `TRYAGAIN`.
 enum class Script : std::uint8_t {
   Append,       ///< stores events
   Poll,         ///< finds out which log there is, and deletes old events
@@ -19,8 +20,9 @@ enum class Script : std::uint8_t {
   Read,         ///< reads events from batches
   Index,        ///< reads and writes the blocks of the index
   Erase,        ///< erases a deleted channel's events from batches
+  Command,      ///< runs its arguments as one command, regardless of format and epoch
 };
-constexpr std::size_t kScripts = 9;
+constexpr std::size_t kScripts = 10;
 std::string textOf(Script script);
 
 /// The newest stored format that this version can read and write. Format 2 adds packs, and 3 adds batches.

@@ -14,10 +14,10 @@ int majorOf(std::string_view version) {
   return major;
 }
 
-std::int64_t offsetOf(std::string_view digits) {
-  std::int64_t offset = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), offset);
-  return offset;
+std::int64_t integerOf(std::string_view digits) {
+  std::int64_t integer = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), integer);
+  return integer;
 }
 
 }  // namespace
@@ -42,9 +42,9 @@ ServerInfo ServerInfo::of(std::string_view text) {
     if (name == "maxmemory") std::from_chars(value.data(), value.data() + value.size(), info.max_memory);
     if (name == "maxmemory_policy") info.eviction = value;
     if (name == "master_replid") info.history.id = value;
-    if (name == "master_repl_offset") info.history.length = offsetOf(value);
+    if (name == "master_repl_offset") info.history.length = integerOf(value);
     if (name == "master_replid2") info.previous_history.id = value;
-    if (name == "second_repl_offset") info.previous_history.length = offsetOf(value) - 1;  // the first byte after it
+    if (name == "second_repl_offset") info.previous_history.length = integerOf(value) - 1;  // the first byte after it
   }
   return info;
 }
@@ -86,6 +86,14 @@ namespace {
 
 constexpr Duration kToConnect{2'000};
 constexpr Duration kDrainTimeout{2'000};
+constexpr Duration kLease{5'000};
+constexpr Duration kLeaseRenewalInterval{1'000};
+constexpr const char* kUnlimitedLease = "9007199254740991";
+
+/// `time` is a reply to TIME, which has seconds and microseconds.
+std::string leaseEndAfter(const redisReply& time) {
+  return std::to_string(integerOf(textAt(time, 0)) * 1000 + integerOf(textAt(time, 1)) / 1000 + kLease.count());
+}
 
 }  // namespace
 
@@ -129,8 +137,25 @@ void Session::openFeed() {
   feed_->open();
   logIn(*feed_, terms_, [this](const ServerInfo& info) {
     if (info.run != info_.run) return feed_->fail({Code::Unavailable, "two connections reached two servers"});
-    timer_.cancel();
-    events_.ready();
+    isInCluster() ? renewLease() : becomeReady();
+  });
+}
+
+void Session::becomeReady() {
+  timer_.cancel();
+  events_.ready();
+}
+
+/// The first lease follows the SlotLocator's search for keys on other shards. Each later one needs the one before it.
+void Session::renewLease() {
+  const std::string_view time[] = {"TIME"};
+  call(Script::Command, time, [this](const Result<Reply>& reply) {
+    if (!commands_->isOpen() || ending_) return;
+    if (!reply) return fail(reply.error());
+    lease_renewal_ = host_.loop().after(kLeaseRenewalInterval, [this] { renewLease(); });
+    // Otherwise the feed of a node that was paused could mistake a batch on another shard for a lost one.
+    lease_expiry_ = host_.loop().after(kLease, [this] { end({Code::Timeout, "no response for several seconds"}); });
+    if (std::exchange(lease_end_, leaseEndAfter(**reply)).empty()) becomeReady();
   });
 }
 
@@ -143,7 +168,13 @@ void Session::call(Script script, std::span<const std::string_view> words, Conne
     all.push_back(terms_.guard);
   }
   all.insert(all.end(), words.begin(), words.end());
+  if (isInCluster()) all.emplace_back(lease_end_.empty() ? kUnlimitedLease : lease_end_.c_str());
   commands_->send(all, tracked(std::move(done)));
+}
+
+void Session::write(std::initializer_list<std::string_view> words, Connection::Done done) {
+  if (!isInCluster()) return command(words, std::move(done));
+  call(Script::Command, {words.begin(), words.size()}, std::move(done));
 }
 
 /// Wraps a callback so that the last outstanding reply ends a session that is waiting for it.

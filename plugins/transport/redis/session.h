@@ -56,6 +56,10 @@ void logIn(Connection& connection, const Terms& terms, std::function<void(const 
 ///
 /// In a Redis Cluster, a redirect is an error like any other, after which the plugin looks for the slot's master again.
 /// The session never sends ASKING, so the target of a migration serves it only when it has all keys.
+///
+/// A cancelled migration leaves keys on its target and causes no more redirects, so a session must not sleep through
+/// one. It therefore holds a lease, which it renews every second while the slot is not being migrated. When the lease
+/// expires, the session ends and the server rejects its scripts, including those that the network has delayed.
 class Session {
  public:
   struct Events {
@@ -72,6 +76,8 @@ class Session {
   /// Runs a script. `words` are its arguments. While the hash slot is being migrated, Redis rejects the call with
   /// Code::Unavailable before the script starts, so a script sees either all keys or none. [control]
   void call(Script script, std::span<const std::string_view> words, Connection::Done done);
+  /// Sends a command that may create a key. In a Redis Cluster, it is rejected whenever a script would be. [control]
+  void write(std::initializer_list<std::string_view> words, Connection::Done done);
   /// Sends another command on the same connection. [control]
   void command(std::initializer_list<std::string_view> words, Connection::Done done) {
     commands_->send(words, tracked(std::move(done)));
@@ -110,6 +116,8 @@ class Session {
   void end(const Error& error);
   void load(Script script);
   void openFeed();
+  void renewLease();
+  void becomeReady();
 
   Host& host_;
   const Terms& terms_;
@@ -121,6 +129,9 @@ class Session {
   std::unique_ptr<Connection> feed_;
   std::optional<Error> ending_;  ///< why it will end once `commands_` is idle
   Registration timer_;
+  std::string lease_end_;  ///< in ms by the server's clock; empty until the session has its first lease
+  Registration lease_renewal_;
+  Registration lease_expiry_;
 };
 
 }  // namespace sse::redis

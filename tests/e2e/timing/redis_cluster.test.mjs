@@ -5,11 +5,11 @@ import { assertOnceInOrder } from '../../harness/checker.mjs';
 import { assertProblem, call, publish } from '../../harness/http.mjs';
 import { freePort } from '../../harness/node.mjs';
 import { redisNodes } from '../../harness/redis.mjs';
-import { RedisCluster, infoField } from '../../harness/redis_cluster.mjs';
+import { RedisCluster, infoField, leaseMs } from '../../harness/redis_cluster.mjs';
 import { allLog, startLoad } from '../../harness/redis_cluster_load.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { batch } from '../../harness/values.mjs';
-import { until } from '../../harness/wait.mjs';
+import { pause, until } from '../../harness/wait.mjs';
 
 const slow = { seconds: 240 };
 const isUndeclared = (key) => !/:(log|head)$/.test(key);
@@ -126,6 +126,27 @@ for (const [name, [reason, interrupt, gaps]] of Object.entries(interruptions)) {
     slow,
   );
 }
+
+scenario(
+  'a node that is paused while a migration starts and is cancelled waits for the repair, and nothing is lost',
+  async (stage) => {
+    const cluster = await RedisCluster.start(stage);
+    const load = await startLoad(stage, cluster);
+    const [paused, running] = load.nodes;
+    await paused.program.freeze();
+    await pause(200); // The other node stores events that the paused one has not read.
+    const migration = await cluster.beginMigration();
+    await migration.moveKeys(isUndeclared);
+    await allLog([running], /is being migrated/);
+    await pause(leaseMs);
+    await migration.cancel();
+    paused.program.signal('SIGCONT');
+    await allLog(load.nodes, /also has keys in it/);
+    await migration.repair();
+    await load.assertNothingLost();
+  },
+  slow,
+);
 
 /** Promotes `replica`, and waits until `witness` knows that. */
 async function takeOver(replica, witness) {

@@ -1,5 +1,5 @@
 // The faults of a Redis Cluster. Only a killed master loses writes, so a gap after any other of them is a finding.
-import { infoField } from '../redis_cluster.mjs';
+import { infoField, leaseMs } from '../redis_cluster.mjs';
 import { pause } from '../wait.mjs';
 import { exclusively } from './processes.mjs';
 import { eventually, now } from './world.mjs';
@@ -24,7 +24,7 @@ const faults = {
   /** An operator cancels a migration that is half done, and repairs the cluster after `ms`. */
   async cancelMigration(world, { ms }) {
     const migration = await migrateHalf(world);
-    await pause(3000); // Nodes cannot notice a migration that is cancelled between two of their requests.
+    await pause(leaseMs);
     await migration.cancel();
     await pause(ms);
     await migration.repair();

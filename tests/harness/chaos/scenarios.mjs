@@ -9,6 +9,14 @@ const table = {
     userIntervalMs: 400,
     groups: [[{ kind: 'partition', node: 0, ms: 25_000 }, { kind: 'kill', node: 1, ms: 2500, delayMs: 21_000 }]],
   },
+  'cancelled-migration': {
+    title: 'commands that a partition delays until a slot migration has been cancelled write nothing',
+    transport: 'redis',
+    redisCluster: true,
+    batches: true,
+    // TCP retransmits the commands after about 13 s, between the cancellation and the repair.
+    groups: [[{ kind: 'partition', node: 0, ms: 10_000 }, { kind: 'cancelMigration', ms: 10_000, delayMs: 1000 }]],
+  },
   'switch-to-batches': {
     title: 'enabling batches node by node loses nothing, and readers receive a gap after a failover',
     transport: 'redis',
