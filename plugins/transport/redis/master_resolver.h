@@ -25,6 +25,8 @@ struct Place {
   std::string predecessors = {};
   /// In a Redis Cluster, keys of the log may have been lost in a slot migration.
   bool may_lack_keys = false;
+  /// In a Redis Cluster, when the search for keys on other shards began.
+  Clock::time_point searched_at = {};
 };
 
 /// Says which server is to be tried next: one of the list, in turn, or the one that the sentinels call the master. A

@@ -1,6 +1,7 @@
 #include "transport/redis/session.h"
 
 #include <charconv>
+#include <chrono>
 #include <utility>
 
 namespace sse::redis {
@@ -146,17 +147,27 @@ void Session::becomeReady() {
   events_.ready();
 }
 
-/// The first lease follows the SlotLocator's search for keys on other shards. Each later one needs the one before it.
+/// The server checks each renewal against the previous lease. For the first one, the session checks that the
+/// SlotLocator's search for keys on other shards is recent enough.
 void Session::renewLease() {
   const std::string_view time[] = {"TIME"};
-  call(Script::Command, time, [this](const Result<Reply>& reply) {
+  call(Script::Command, time, [this, sent_at = host_.loop().now()](const Result<Reply>& reply) {
     if (!commands_->isOpen() || ending_) return;
     if (!reply) return fail(reply.error());
+    const auto now = host_.loop().now();
+    const bool is_first = lease_end_.empty();
+    if (now - (is_first ? place_.searched_at : sent_at) >= kLease) return expireLease();
+    lease_end_ = leaseEndAfter(**reply);
     lease_renewal_ = host_.loop().after(kLeaseRenewalInterval, [this] { renewLease(); });
-    // Otherwise the feed of a node that was paused could mistake a batch on another shard for a lost one.
-    lease_expiry_ = host_.loop().after(kLease, [this] { end({Code::Timeout, "no response for several seconds"}); });
-    if (std::exchange(lease_end_, leaseEndAfter(**reply)).empty()) becomeReady();
+    lease_expiry_ = host_.loop().after(std::chrono::ceil<Duration>(sent_at + kLease - now), [this] { expireLease(); });
+    if (is_first) becomeReady();
   });
+}
+
+/// The feed stops at once, because its reads are not scripts, and it could mistake a batch on another shard for a lost
+/// one. The session then ends as after a redirect, so publishes that the server rejects are retried.
+void Session::expireLease() {
+  feed_->fail({Code::Timeout, "the hash slot could not be checked for five seconds, and may have been migrated"});
 }
 
 void Session::call(Script script, std::span<const std::string_view> words, Connection::Done done) {

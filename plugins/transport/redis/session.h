@@ -57,9 +57,9 @@ void logIn(Connection& connection, const Terms& terms, std::function<void(const 
 /// In a Redis Cluster, a redirect is an error like any other, after which the plugin looks for the slot's master again.
 /// The session never sends ASKING, so the target of a migration serves it only when it has all keys.
 ///
-/// A cancelled migration leaves keys on its target and causes no more redirects, so a session must not sleep through
-/// one. It therefore holds a lease, which it renews every second while the slot is not being migrated. When the lease
-/// expires, the session ends and the server rejects its scripts, including those that the network has delayed.
+/// A cancelled migration leaves keys on its target and causes no more redirects, so a session must notice it while it
+/// is open. The session therefore holds a lease, which it renews every second unless the slot is being migrated. When
+/// the lease expires, the session ends and the server rejects its scripts, also those that the network has delayed.
 class Session {
  public:
   struct Events {
@@ -117,6 +117,7 @@ class Session {
   void load(Script script);
   void openFeed();
   void renewLease();
+  void expireLease();
   void becomeReady();
 
   Host& host_;

@@ -80,6 +80,7 @@ void SlotLocator::readTopology() {
       const auto used = useTopology(*response);
       if (used) {
         pending_.clear();
+        searched_at_ = host_.loop().now();
         return survey([](const ClusterMember& member) { return member.is_master; }, [this] { chooseMaster(); });
       }
       // This explains more than a server that is down.
@@ -151,6 +152,10 @@ void SlotLocator::chooseMaster() {
   const auto master = *found->response;
   if (const auto error = findStrayKeys(master)) return finish(*error);
   found_ = {found->member.id, master.info.run};
+  // An unreachable master delays every search. If that counted, the result could always be too old for a session.
+  if (std::ranges::any_of(reports_, [](const Report& report) { return !report.response; })) {
+    searched_at_ = host_.loop().now();
+  }
   // After a failover, the former master is among the replicas.
   survey(
       [shard = found->member.shard](const ClusterMember& member) { return member.shard == shard && !member.is_master; },
@@ -211,6 +216,7 @@ const SlotLocator::Response* SlotLocator::responseOf(const std::string& run) con
 Place SlotLocator::placeOf(const Response& master) const {
   auto place = master.place;
   place.cluster_run = master.info.run;
+  place.searched_at = searched_at_;
   const bool has_moved = !used_.id.empty() && used_.id != found_.id;
   const bool is_incomplete = has_moved && !isCompleteHandover(master);
   place.may_lack_keys = saw_migration_ && (has_moved ? is_incomplete : hasLostAMaster());

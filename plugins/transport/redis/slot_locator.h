@@ -83,6 +83,7 @@ class SlotLocator {
 
   // The state of the current search.
   MasterResolver::Done done_;
+  Clock::time_point searched_at_{};
   std::deque<ClusterMember> pending_;  ///< not queried yet
   std::size_t running_ = 0;
   std::function<void()> survey_done_;

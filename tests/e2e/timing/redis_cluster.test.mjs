@@ -148,6 +148,50 @@ scenario(
   slow,
 );
 
+scenario(
+  'a node that is paused while it reconnects also notices a cancelled migration',
+  async (stage) => {
+    const cluster = await RedisCluster.start(stage, { options: { 'cluster-node-timeout': 30_000 } });
+    const master = await cluster.masterOf();
+    const replica = await cluster.replicaOf(master);
+    const [node] = await redisNodes(stage, 1, { redis: { servers: [master.address] } });
+    await publish(node, '/publish/c', { data: 1 });
+    // After it has searched the masters for keys, the node waits three seconds for this replica.
+    await replica.program.freeze();
+    await master.cli('CLIENT', 'KILL', 'TYPE', 'normal');
+    await pause(1500);
+    await node.program.freeze();
+    replica.program.signal('SIGCONT');
+    const migration = await cluster.beginMigration();
+    assert.ok((await migration.moveKeys(isUndeclared)) > 0);
+    await pause(leaseMs);
+    await migration.cancel();
+    node.program.signal('SIGCONT');
+    await allLog([node], /also has keys in it/);
+    await migration.repair();
+    await publish(node, '/publish/c', { data: 2 });
+  },
+  slow,
+);
+
+scenario(
+  'a publish succeeds although the master stalls until the lease has expired',
+  async (stage) => {
+    const cluster = await RedisCluster.start(stage, { replicas: false, options: { 'cluster-node-timeout': 30_000 } });
+    const master = await cluster.masterOf();
+    const [node] = await redisNodes(stage, 1, { redis: { servers: [master.address] } });
+    const reader = await stage.subscribe(node, '/subscribe/c');
+    await master.program.freeze();
+    const published = publish(node, '/publish/c', { data: 1 });
+    await pause(leaseMs);
+    master.program.signal('SIGCONT');
+    await published;
+    await publish(node, '/publish/c', { data: 2 });
+    assert.deepEqual(await reader.take(2), ['1', '2']);
+  },
+  slow,
+);
+
 /** Promotes `replica`, and waits until `witness` knows that. */
 async function takeOver(replica, witness) {
   await replica.cli('CLUSTER', 'FAILOVER', 'TAKEOVER');
