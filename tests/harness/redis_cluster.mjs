@@ -59,7 +59,7 @@ async function startMember(stage, on, options, certificate) {
 }
 
 /** The migration of one slot, in the steps of `redis-cli --cluster reshard`. */
-class Migration {
+export class Migration {
   /** @param {string} slot @param {Member} source @param {Member} target */
   constructor(slot, source, target) {
     Object.assign(this, { slot, source, target });

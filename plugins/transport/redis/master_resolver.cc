@@ -222,6 +222,11 @@ void MasterResolver::offer() {
   std::exchange(done_, nullptr)(place_);
 }
 
+void MasterResolver::confirm(Done done) {
+  if (locator_) return locator_->confirm(std::move(done));
+  done(place_);
+}
+
 void MasterResolver::settle() {
   known_ = place_.address;
   left_ = false;

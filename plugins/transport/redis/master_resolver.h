@@ -25,8 +25,6 @@ struct Place {
   std::string predecessors = {};
   /// In a Redis Cluster, keys of the log may have been lost in a slot migration.
   bool may_lack_keys = false;
-  /// In a Redis Cluster, when the search for keys on other shards began.
-  Clock::time_point searched_at = {};
 };
 
 /// Says which server is to be tried next: one of the list, in turn, or the one that the sentinels call the master. A
@@ -43,6 +41,9 @@ class MasterResolver {
   void find(Done done);
   /// The last place is a member of a Redis Cluster, so `find` must look for the slot's master from now on. [control]
   void useCluster();
+  /// A session to the last place is open. Calls `done` with an error if it must not be used, perhaps before it returns.
+  /// The next `find` cancels this. See SlotLocator::confirm. [control]
+  void confirm(Done done);
   /// The last place was right: of its name, this address comes first from now on. [control]
   void settle();
   /// The master may be at another place of the list, so this one is tried last. False if there is no other. [control]

@@ -153,8 +153,15 @@ void Redis::connect() {
     if (!place) return fail(place.error());
     session_ = std::make_shared<Session>(
         *host_, *terms_, *place,
-        Session::Events{.ready = [this] { connected(); }, .broken = [this](const Error& error) { fail(error); }});
+        Session::Events{.ready = [this] { confirm(); }, .broken = [this](const Error& error) { fail(error); }});
     session_->open();
+  });
+}
+
+void Redis::confirm() {
+  resolver_->confirm([this, session = std::weak_ptr<Session>(session_)](const Result<Place>& place) {
+    if (!session_ || session.lock() != session_) return;
+    place ? connected() : session_->fail(place.error());
   });
 }
 

@@ -81,6 +81,7 @@ class Redis final : public Transport {
   };
 
   void connect();
+  void confirm();
   void connected();
   void poll();
   void onStatus(const LogStatus& found);

@@ -147,16 +147,16 @@ void Session::becomeReady() {
   events_.ready();
 }
 
-/// The server checks each renewal against the previous lease. For the first one, the session checks that the
-/// SlotLocator's search for keys on other shards is recent enough.
+/// The server checks each renewal against the previous lease. SlotLocator::confirm covers the time before the
+/// first one.
 void Session::renewLease() {
   const std::string_view time[] = {"TIME"};
   call(Script::Command, time, [this, sent_at = host_.loop().now()](const Result<Reply>& reply) {
     if (!commands_->isOpen() || ending_) return;
     if (!reply) return fail(reply.error());
     const auto now = host_.loop().now();
+    if (now - sent_at >= kLease) return expireLease();
     const bool is_first = lease_end_.empty();
-    if (now - (is_first ? place_.searched_at : sent_at) >= kLease) return expireLease();
     lease_end_ = leaseEndAfter(**reply);
     lease_renewal_ = host_.loop().after(kLeaseRenewalInterval, [this] { renewLease(); });
     lease_expiry_ = host_.loop().after(std::chrono::ceil<Duration>(sent_at + kLease - now), [this] { expireLease(); });

@@ -50,6 +50,7 @@ SlotLocator::SlotLocator(Host& host, const Terms& terms, const Endpoint& seed)
       first_source_(static_cast<std::size_t>(std::ranges::find(terms.servers, seed) - terms.servers.begin())) {}
 
 void SlotLocator::find(MasterResolver::Done done) {
+  clearSearch();
   done_ = std::move(done);
   for (const auto& seed : terms_.servers) pending_.push_back({.endpoint = seed, .hostname = ""});
   for (const auto& member : members_) {
@@ -58,6 +59,17 @@ void SlotLocator::find(MasterResolver::Done done) {
   first_source_ %= pending_.size();
   std::rotate(pending_.begin(), pending_.begin() + static_cast<std::ptrdiff_t>(first_source_), pending_.end());
   readTopology();
+}
+
+void SlotLocator::confirm(MasterResolver::Done done) {
+  done_ = std::move(done);
+  const auto was_reached = [this](const ClusterMember& member) { return reached_.contains(member.id); };
+  survey(was_reached, [this] {
+    const auto* const master = responseOf(found_.run);
+    if (master == nullptr) return finish(Error{Code::Unavailable, "the slot's master has stopped responding"});
+    if (const auto error = findStrayKeys(*master)) return finish(*error);
+    finish(Place(master->place));
+  });
 }
 
 /// Managed services often announce IP addresses, while their certificates contain only the configuration endpoint.
@@ -80,7 +92,6 @@ void SlotLocator::readTopology() {
       const auto used = useTopology(*response);
       if (used) {
         pending_.clear();
-        searched_at_ = host_.loop().now();
         return survey([](const ClusterMember& member) { return member.is_master; }, [this] { chooseMaster(); });
       }
       // This explains more than a server that is down.
@@ -152,9 +163,9 @@ void SlotLocator::chooseMaster() {
   const auto master = *found->response;
   if (const auto error = findStrayKeys(master)) return finish(*error);
   found_ = {found->member.id, master.info.run};
-  // An unreachable master delays every search. If that counted, the result could always be too old for a session.
-  if (std::ranges::any_of(reports_, [](const Report& report) { return !report.response; })) {
-    searched_at_ = host_.loop().now();
+  reached_.clear();
+  for (const auto& [member, response] : reports_) {
+    if (response) reached_.insert(member.id);
   }
   // After a failover, the former master is among the replicas.
   survey(
@@ -216,7 +227,6 @@ const SlotLocator::Response* SlotLocator::responseOf(const std::string& run) con
 Place SlotLocator::placeOf(const Response& master) const {
   auto place = master.place;
   place.cluster_run = master.info.run;
-  place.searched_at = searched_at_;
   const bool has_moved = !used_.id.empty() && used_.id != found_.id;
   const bool is_incomplete = has_moved && !isCompleteHandover(master);
   place.may_lack_keys = saw_migration_ && (has_moved ? is_incomplete : hasLostAMaster());
@@ -234,12 +244,17 @@ void SlotLocator::settle() {
   saw_migration_ = false;
 }
 
-void SlotLocator::finish(const Result<Place>& result) {
-  if (!result) ++first_source_;
+void SlotLocator::clearSearch() {
   pending_.clear();
+  running_ = 0;
   reports_.clear();
   queries_.clear();
   topology_error_.reset();
+}
+
+void SlotLocator::finish(const Result<Place>& result) {
+  if (!result) ++first_source_;
+  clearSearch();
   std::exchange(done_, nullptr)(result);
 }
 

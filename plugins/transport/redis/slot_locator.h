@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,9 @@ class SlotLocator {
 
   /// Calls `done` once, after it has returned. Only one search may run at a time.
   void find(MasterResolver::Done done);
+  /// Searches for keys on other shards again, because a migration may have been cancelled between `find` and the
+  /// session's first lease. It skips the masters that did not respond to `find`. The next `find` cancels it.
+  void confirm(MasterResolver::Done done);
   /// The node has connected to the master that was found.
   void settle();
   /// False if the last search has reached a configured server that is not in cluster mode.
@@ -65,6 +69,7 @@ class SlotLocator {
   [[nodiscard]] bool hasLostAMaster() const;
   [[nodiscard]] const Response* responseOf(const std::string& run) const;
   [[nodiscard]] Place placeOf(const Response& master) const;
+  void clearSearch();
   void finish(const Result<Place>& result);
 
   Host& host_;
@@ -76,14 +81,14 @@ class SlotLocator {
   std::size_t first_source_ = 0;        ///< advances after a failed search, because a server's view may be outdated
   /// The run IDs of the masters when the node lost its connection, by their node IDs.
   std::map<std::string, std::string> earlier_masters_;
-  bool is_first_survey_ = true;  ///< since the node was last connected
-  bool saw_migration_ = false;   ///< of the log's slot, since the node was last connected
-  Process used_;                 ///< the master to which the node was last connected
-  Process found_;                ///< the master that the last search has chosen
+  bool is_first_survey_ = true;    ///< since the node was last connected
+  bool saw_migration_ = false;     ///< of the log's slot, since the node was last connected
+  Process used_;                   ///< the master to which the node was last connected
+  Process found_;                  ///< the master that the last search has chosen
+  std::set<std::string> reached_;  ///< the node IDs of the masters that have responded to it
 
   // The state of the current search.
   MasterResolver::Done done_;
-  Clock::time_point searched_at_{};
   std::deque<ClusterMember> pending_;  ///< not queried yet
   std::size_t running_ = 0;
   std::function<void()> survey_done_;

@@ -5,7 +5,7 @@ import { assertOnceInOrder } from '../../harness/checker.mjs';
 import { assertProblem, call, publish } from '../../harness/http.mjs';
 import { freePort } from '../../harness/node.mjs';
 import { redisNodes } from '../../harness/redis.mjs';
-import { RedisCluster, infoField, leaseMs } from '../../harness/redis_cluster.mjs';
+import { Migration, RedisCluster, infoField, leaseMs } from '../../harness/redis_cluster.mjs';
 import { allLog, startLoad } from '../../harness/redis_cluster_load.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { batch } from '../../harness/values.mjs';
@@ -148,31 +148,39 @@ scenario(
   slow,
 );
 
-scenario(
-  'a node that is paused while it reconnects also notices a cancelled migration',
-  async (stage) => {
-    const cluster = await RedisCluster.start(stage, { options: { 'cluster-node-timeout': 30_000 } });
-    const master = await cluster.masterOf();
-    const replica = await cluster.replicaOf(master);
-    const [node] = await redisNodes(stage, 1, { redis: { servers: [master.address] } });
-    await publish(node, '/publish/c', { data: 1 });
-    // After it has searched the masters for keys, the node waits three seconds for this replica.
-    await replica.program.freeze();
-    await master.cli('CLIENT', 'KILL', 'TYPE', 'normal');
-    await pause(1500);
-    await node.program.freeze();
-    replica.program.signal('SIGCONT');
-    const migration = await cluster.beginMigration();
-    assert.ok((await migration.moveKeys(isUndeclared)) > 0);
-    await pause(leaseMs);
-    await migration.cancel();
-    node.program.signal('SIGCONT');
-    await allLog([node], /also has keys in it/);
-    await migration.repair();
-    await publish(node, '/publish/c', { data: 2 });
-  },
-  slow,
-);
+/** A node that reconnects waits three seconds for each of these servers if it does not respond. */
+const bystanders = {
+  'a replica': (cluster, master) => cluster.replicaOf(master),
+  'an unrelated master': (cluster) => cluster.servers[0],
+};
+
+for (const [name, bystanderOf] of Object.entries(bystanders)) {
+  scenario(
+    `a node that is paused while it reconnects and waits for ${name} also notices a cancelled migration`,
+    async (stage) => {
+      const cluster = await RedisCluster.start(stage, { options: { 'cluster-node-timeout': 30_000 } });
+      const master = await cluster.masterOf();
+      const bystander = await bystanderOf(cluster, master);
+      const [node] = await redisNodes(stage, 1, { redis: { servers: [master.address] } });
+      await publish(node, '/publish/c', { data: 1 });
+      await bystander.program.freeze();
+      await master.cli('CLIENT', 'KILL', 'TYPE', 'normal');
+      await pause(1500);
+      await node.program.freeze();
+      const migration = new Migration(await master.cli('CLUSTER', 'KEYSLOT', 'sse'), master, cluster.servers[2]);
+      await migration.begin();
+      assert.ok((await migration.moveKeys(isUndeclared)) > 0);
+      await pause(leaseMs);
+      await migration.cancel();
+      node.program.signal('SIGCONT');
+      await allLog([node], /also has keys in it/);
+      bystander.program.signal('SIGCONT');
+      await migration.repair();
+      await publish(node, '/publish/c', { data: 2 });
+    },
+    slow,
+  );
+}
 
 scenario(
   'a publish succeeds although the master stalls until the lease has expired',
