@@ -167,7 +167,7 @@ void Session::renewLease() {
 /// The feed stops at once, because its reads are not scripts, and it could mistake a batch on another shard for a lost
 /// one. The session then ends as after a redirect, so publishes that the server rejects are retried.
 void Session::expireLease() {
-  feed_->fail({Code::Timeout, "the hash slot could not be checked for five seconds, and may have been migrated"});
+  feed_->fail({Code::Timeout, "no response for several seconds, so the node checks the cluster again"});
 }
 
 void Session::call(Script script, std::span<const std::string_view> words, Connection::Done done) {

@@ -59,7 +59,7 @@ void logIn(Connection& connection, const Terms& terms, std::function<void(const 
 ///
 /// A cancelled migration leaves keys on its target and causes no more redirects, so a session must notice it while it
 /// is open. The session therefore holds a lease, which it renews every second unless the slot is being migrated. When
-/// the lease expires, the session ends and the server rejects its scripts, also those that the network has delayed.
+/// the lease expires, the session ends and the server rejects its scripts, including those delayed by the network.
 class Session {
  public:
   struct Events {
@@ -96,8 +96,9 @@ class Session {
   /// breaking them. If the server rejects the credentials, the connections keep their previous user. Without a
   /// password, it does nothing and does not call `done`. [control] [ready]
   void reauthenticate(Connection::Done done);
-  /// Ends the session as if it had broken. After a redirect in a Redis Cluster, it first waits up to two seconds for
-  /// the outstanding replies, so that redirected publishes are known not to be stored and can be retried. [control]
+  /// Ends the session as if it had broken. After a redirect or an expired lease in a Redis Cluster, it first waits up
+  /// to two seconds for the outstanding replies, so that rejected publishes are known not to be stored and can be
+  /// retried. [control]
   void fail(const Error& error);
 
   [[nodiscard]] const ServerInfo& info() const { return info_; }
