@@ -1,8 +1,13 @@
 #include "sse/conformance/stopwatch.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <fcntl.h>
+#include <filesystem>
+#include <map>
+#include <string>
 #include <unistd.h>
+#include <utility>
 
 #include "sse/conformance/process.h"
 
@@ -11,10 +16,10 @@ namespace {
 
 constexpr int kSanitizedFactor = kSanitized ? 10 : 1;
 
-/// How long this thread was ready to run and did not; 0 where the system does not tell.
-std::chrono::nanoseconds waitedForProcessor() {
+/// How long a thread was ready to run and did not; 0 where the system does not tell.
+std::chrono::nanoseconds waitOf(const std::string& thread_folder) {
   char text[128] = "";
-  const int fd = ::open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
+  const int fd = ::open((thread_folder + "/schedstat").c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return {};
   const auto size = ::read(fd, text, sizeof(text) - 1);
   ::close(fd);
@@ -22,6 +27,24 @@ std::chrono::nanoseconds waitedForProcessor() {
   long long waited = 0;
   if (size <= 0 || std::sscanf(text, "%lld %lld", &ran, &waited) != 2) return {};
   return std::chrono::nanoseconds(waited);
+}
+
+/// A total that only grows: this thread's wait for a processor, and the longest wait of another thread between each two
+/// calls. A short call into a client library is slow if the library's thread holds a lock and gets no processor.
+std::chrono::nanoseconds waitedForProcessor() {
+  thread_local std::map<std::string, std::chrono::nanoseconds> waits;
+  thread_local std::chrono::nanoseconds others{};
+  std::error_code ignored;
+  const auto self = std::filesystem::read_symlink("/proc/thread-self", ignored).filename().string();
+  auto before = std::exchange(waits, {});
+  std::chrono::nanoseconds longest{};
+  for (const auto& thread : threads()) {
+    if (thread == self) continue;
+    waits[thread] = waitOf("/proc/self/task/" + thread);
+    longest = std::max(longest, waits[thread] - before[thread]);
+  }
+  others += longest;
+  return others + waitOf("/proc/thread-self");
 }
 
 }  // namespace

@@ -1,0 +1,44 @@
+#include "sse/conformance/stopwatch.h"
+
+#include <chrono>
+#include <doctest/doctest.h>
+#include <filesystem>
+#include <latch>
+#include <sched.h>
+#include <sys/resource.h>
+#include <thread>
+#include <unistd.h>
+
+namespace {
+
+using namespace std::chrono_literals;
+
+void spinOn(int processor, sse::Clock::time_point until) {
+  cpu_set_t only;
+  CPU_ZERO(&only);
+  CPU_SET(static_cast<std::size_t>(processor), &only);
+  CHECK(::sched_setaffinity(0, sizeof(only), &only) == 0);
+  while (sse::Clock::now() < until) {
+  }
+}
+
+}  // namespace
+
+TEST_CASE("a call is not slow because the thread that it waits for gets no processor" *
+          doctest::skip(!std::filesystem::exists("/proc/thread-self/schedstat"))) {
+  const int processor = ::sched_getcpu();
+  std::latch worked(1);
+  std::latch measured(1);
+  const sse::conformance::Stopwatch stopwatch;
+  const auto until = sse::Clock::now() + 400ms;
+  const std::jthread competitor([&] { spinOn(processor, until); });
+  const std::jthread library([&] {
+    CHECK(::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), 19) == 0);
+    spinOn(processor, until);
+    worked.count_down();
+    measured.wait();
+  });
+  worked.wait();
+  CHECK(stopwatch.passed() < 300ms);
+  measured.count_down();
+}
