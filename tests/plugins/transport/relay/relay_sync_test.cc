@@ -34,6 +34,9 @@ void publishMuch(Node& node) {
   for (int i = 0; i < 40; ++i) node.publish(std::string(1 << 20, 'x'));
 }
 
+/// Copying those 40 MiB takes seconds of CPU time with ThreadSanitizer, and the machine may be busy.
+constexpr Duration kCopyTimeout{60'000};
+
 }  // namespace
 
 TEST_CASE("a new node takes everything from one peer and only the rest from the others") {
@@ -89,13 +92,13 @@ TEST_CASE("a node in its first sync is no source, and is asked for the rest when
   Node c(loop, "c", "cccc");
   Node d(loop, "d", "dddd");
   c.add(a);
-  REQUIRE(loop.runUntil([&] { return sources.turn(0), c.journal().size() > 0; }));
+  REQUIRE(loop.runUntil([&] { return sources.turn(0), c.journal().size() > 0; }, kCopyTimeout));
   c.ready();
   d.add(c);
-  REQUIRE(loop.runUntil([&] { return d.filledFrom(c); }));
+  REQUIRE(loop.runUntil([&] { return d.filledFrom(c); }, kCopyTimeout));
   CHECK(refillsOf(d) > 0);
   CHECK(d.journal().size() > 0);
-  REQUIRE(loop.runUntil([&] { return sources.turn(0), d.journal().size() == 40; }));
+  REQUIRE(loop.runUntil([&] { return sources.turn(0), d.journal().size() == 40; }, kCopyTimeout));
 }
 
 TEST_CASE("if the source dies, the next one sends only what has not come") {
@@ -109,12 +112,12 @@ TEST_CASE("if the source dies, the next one sends only what has not come") {
     a.ready();
     b.ready();
     publishMuch(a);
-    REQUIRE(loop.runUntil([&] { return b.journal().size() == 40; }));
+    REQUIRE(loop.runUntil([&] { return b.journal().size() == 40; }, kCopyTimeout));
     c.add(a);
-    REQUIRE(loop.runUntil([&] { return c.journal().size() > 2; }));
+    REQUIRE(loop.runUntil([&] { return c.journal().size() > 2; }, kCopyTimeout));
     c.add(b);
   }
-  REQUIRE(loop.runUntil([&] { return c.filledFrom(b); }));
+  REQUIRE(loop.runUntil([&] { return c.filledFrom(b); }, kCopyTimeout));
   CHECK(c.journal().size() == 40);
   CHECK(c.repeats <= 1);  // the last one may still be on the bus when the next source is asked
   CHECK(syncs->front().running);
@@ -131,9 +134,9 @@ TEST_CASE("nothing counts of a copy from a v1 node that breaks") {
     a.ready();
     publishMuch(a);
     c.add(a);
-    REQUIRE(loop.runUntil([&] { return received.value() > 0; }));
+    REQUIRE(loop.runUntil([&] { return received.value() > 0; }, kCopyTimeout));
   }
-  REQUIRE(loop.runUntil([&] { return !c.host.log().lines("relay-link-lost").empty(); }));
+  REQUIRE(loop.runUntil([&] { return !c.host.log().lines("relay-link-lost").empty(); }, kCopyTimeout));
   CHECK(c.journal().size() == 0);
 }
 
@@ -146,7 +149,7 @@ TEST_CASE("of a copy from a v1 node that is larger than the budget, the oldest p
   publishMuch(a);
   c.journal().setBudget(7 << 19);
   c.add(a);
-  REQUIRE(loop.runUntil([&] { return c.filledFrom(a); }));
+  REQUIRE(loop.runUntil([&] { return c.filledFrom(a); }, kCopyTimeout));
   CHECK(c.holes == std::vector<Identity>{{a.tag(), 37}});
   CHECK(c.journal().size() == 4);
 }
