@@ -114,6 +114,9 @@ Merge openLogs(const Query& query, const Parts& parts, Answer& answer) SSE_REQUI
     }
     const std::uint32_t next = log.after(after);
     if (next < log.size()) merged.add(log, next);
+    // The End may have been evicted. A stream that other channels keep open has no other way to learn of it.
+    const Run* run = log.run();
+    if (run != nullptr && run->end && run->end->position() > after) merged.add(*run->end);
   }
   return merged;
 }

@@ -16,13 +16,16 @@ class Merge {
 
   /// Begins at entry number `at` of `log`, which has one.
   void add(const StoredLog& log, std::uint32_t at);
+  /// Adds one entry that may be in none of the logs. If a log has it too, `next` returns it twice in a row.
+  void add(Entry& entry);
   /// The next entry, or null where there is none left.
   [[nodiscard]] Entry* next();
 
  private:
   struct Cursor {
     std::uint64_t position;
-    const StoredLog* log;
+    Entry* entry;
+    const StoredLog* log;  ///< null if no other entry follows
     std::uint32_t at;
   };
   /// For the heap, whose first is the next.

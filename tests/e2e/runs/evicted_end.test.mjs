@@ -1,0 +1,83 @@
+// A stream of several channels resumes after a finished run has left the node's memory. The browser client shares one
+// stream among all subscriptions, so each of its runs depends on its own `end` event.
+import assert from 'node:assert/strict';
+import { subscribe } from '../../../clients/js/src/index.mjs';
+import { call } from '../../harness/http.mjs';
+import { put, reasonOf, shown, stop, withEach } from '../../harness/runs.mjs';
+import { until, within } from '../../harness/wait.mjs';
+
+const path = '/subscribe?channel=done&channel=stopped&channel=news';
+const unknownId = '7-aaaaaaaa';
+const smallBudget = { config: { history: { budget: '1MiB' } } };
+const fewChannels = { config: { limits: { channels: 100 } }, only: ['disk', 'nats', 'redis'] };
+
+async function publish(node, channel, body) {
+  assert.equal((await call(node, 'POST', `/publish/${channel}`, { body })).status, 200);
+}
+
+async function fillBudget(node) {
+  for (let i = 0; i < 20; i += 1) await publish(node, `busy/${i}`, 'x'.repeat(100_000));
+}
+
+async function fillChannels(node) {
+  for (let i = 0; i < 150; i += 1) await publish(node, `other/${i}`, 'x');
+}
+
+/** Resumes, and returns the reader once it has received a new event on `news`. */
+async function readUntilLive(stage, node, lastEventId) {
+  const reader = await stage.subscribe(node, path, { lastEventId });
+  await publish(node, 'news', 'live');
+  await until('the new event arrives', () => shown(reader).includes('live'));
+  return reader;
+}
+
+async function finishRuns(node) {
+  await put(node, '/publish/done', 'text');
+  await put(node, '/publish/stopped?end=false', 'text');
+  await stop(node, 'stopped');
+}
+
+const outcomesOf = (reader) => reader.events.map(reasonOf).filter(Boolean);
+
+async function expectEachEndOnce(stage, node) {
+  const reader = await readUntilLive(stage, node, unknownId);
+  assert.equal(shown(reader)[0], 'gap');
+  assert.deepEqual(outcomesOf(reader), ['done', 'stopped']);
+  const resumed = await readUntilLive(stage, node, reader.events.find(reasonOf).id);
+  assert.deepEqual(outcomesOf(resumed), ['stopped']);
+}
+
+withEach('each run ends after history.budget has evicted its events', async (stage, [node]) => {
+  await finishRuns(node);
+  await fillBudget(node);
+  await expectEachEndOnce(stage, node);
+}, smallBudget);
+
+withEach('each run ends after limits.channels has evicted its channel', async (stage, [node]) => {
+  await finishRuns(node);
+  await fillChannels(node);
+  await expectEachEndOnce(stage, node);
+}, fewChannels);
+
+withEach('the browser client reports the outcome of each evicted run', async (stage, [node]) => {
+  await finishRuns(node);
+  await fillBudget(node);
+  const load = () => ({ lastEventId: unknownId });
+  const page = subscribe(['done', 'stopped'], { node: `http://127.0.0.1:${node.port}`, load });
+  stage.defer(() => page.close());
+  const ended = [];
+  page.onend = ({ channel, reason }) => ended.push(`${channel}: ${reason}`);
+  await within('the subscription finishes', page.finished);
+  assert.deepEqual(ended, ['done: done', 'stopped: stopped']);
+}, smallBudget);
+
+withEach('a client that has the ends does not receive them again at another node', async (stage, [first, second]) => {
+  const reader = await stage.subscribe(first, path);
+  await finishRuns(first);
+  await fillBudget(first);
+  await publish(first, 'news', 'before');
+  await until('the event after the runs arrives', () => shown(reader).includes('before'));
+  assert.deepEqual(outcomesOf(reader), ['done', 'stopped']);
+  const resumed = await readUntilLive(stage, second, reader.events.at(-1).id);
+  assert.deepEqual(shown(resumed), ['live']);
+}, smallBudget);
