@@ -69,7 +69,11 @@ void OrderedLog::onLogChanged(const LogChanged& message) {
     parts_.log.write(Level::Info, "log-entered", "event numbers are now assigned by the transport's event log",
                      {{"log", std::string(text(message.log))}, {"after", std::to_string(message.after)}});
     resumes_ahead_.leaveLog();
-    return parts_.journal.follow(message.log, message.after, base::microseconds(parts_.control.now()));
+    // The journal forgets all runs. Unless they are recovered, no node ends one whose writer never returns.
+    const auto awaited = parts_.journal.runs().awaited();
+    parts_.journal.follow(message.log, message.after, base::microseconds(parts_.control.now()));
+    for (const auto& channel : awaited) run_recovery_.addUntilKnown(channel);
+    return;
   }
   availability_.noteRead();
   if (std::exchange(filled_, true)) return;

@@ -47,6 +47,11 @@ void RunRecovery::add(const std::string& channel, Done done) {
   readAfter(channel, journal_.names().base());
 }
 
+void RunRecovery::addUntilKnown(const std::string& channel) {
+  required_.insert(channel);
+  add(channel, nullptr);
+}
+
 /// The journal has got these events already.
 void RunRecovery::onEvents(const PeerEvents& message) {
   const auto& events = message.batch.events;
@@ -97,18 +102,23 @@ void RunRecovery::onPage(const std::string& channel, const LogPages::Page& page)
 
 void RunRecovery::finish(const std::string& channel, bool known) {
   const auto recovery = running_.extract(channel);
-  if (!known && journal_.runs().isSkipped(channel)) {
+  if (known) required_.erase(channel);
+  if (!known && needsRetry(channel)) {
     failed_.insert(channel);
     if (!retry_.active()) {
       retry_ = control_.after(kRecoveryRetryDelay, [this] {
         for (const auto& each : std::exchange(failed_, {})) {
-          if (journal_.runs().isSkipped(each)) add(each, nullptr);
+          if (needsRetry(each)) add(each, nullptr);
         }
         retry_.cancel();
       });
     }
   }
   for (const auto& done : recovery.mapped().waiting) done(known);
+}
+
+bool RunRecovery::needsRetry(const std::string& channel) const {
+  return required_.contains(channel) || journal_.runs().isSkipped(channel);
 }
 
 void RunRecovery::whenValidated(LogPages::Page page, std::function<void(LogPages::Page)> done) {

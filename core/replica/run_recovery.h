@@ -19,10 +19,10 @@ namespace sse::replica {
 /// Rebuilds the run state of a channel from the event log and passes it to the journal. This is needed when a run may
 /// have begun before the point at which this node started reading the log. Owned by OrderedLog. [control]
 ///
-/// Recovery starts when a request needs it, or when the journal has had to skip a mark. A channel is read once, however
-/// many callers are waiting, and the journal keeps the result for as long as it keeps the channel. Even a channel
-/// without runs costs one page, because only its events show that it has none. Recovery fails if a page does not arrive
-/// within 5 s.
+/// Recovery starts when a request needs it, when the journal has had to skip a mark, or when the log gets a new epoch
+/// while a run has readers. A channel is read once, however many callers are waiting, and the journal keeps the result
+/// for as long as it keeps the channel. Even a channel without runs costs one page, because only its events show that
+/// it has none. Recovery fails if a page does not arrive within 5 s.
 ///
 /// Events that arrive during recovery are buffered, so that a busy writer cannot outpace it. For example, the journal
 /// is at 500 when recovery starts. Chunks 501 to 520 arrive while the events up to 500 are being read, and are
@@ -38,6 +38,8 @@ class RunRecovery {
   /// Starts recovering `channel`, or joins a recovery in progress. Calls `done` once, with false if the log is
   /// currently unreadable. `done` may be null.
   void add(const std::string& channel, Done done);
+  /// Like `add`, but retries until the recovery succeeds.
+  void addUntilKnown(const std::string& channel);
   /// Passes `page` to `done` as soon as the journal knows which of its marks are accepted, recovering channels first if
   /// necessary. Passes a failed page if a recovery fails.
   void whenValidated(LogPages::Page page, std::function<void(LogPages::Page)> done);
@@ -60,12 +62,14 @@ class RunRecovery {
   void readAfter(const std::string& channel, std::uint64_t after);
   void onPage(const std::string& channel, const LogPages::Page& page);
   void finish(const std::string& channel, bool known);
+  [[nodiscard]] bool needsRetry(const std::string& channel) const;
 
   channel::Journal& journal_;
   LogPages& pages_;
   Loop& control_;
   std::map<std::string, Recovery, std::less<>> running_;
-  std::set<std::string> failed_;  ///< skipped channels whose recovery failed and will be retried
+  std::set<std::string> failed_;    ///< channels whose recovery failed and will be retried
+  std::set<std::string> required_;  ///< channels from `addUntilKnown` that are not recovered yet
   Registration retry_;
   const Registration on_events_;
 };

@@ -218,6 +218,16 @@ std::vector<std::string> Runs::takeSkipped() {
   return parts_.intake.marks.takeSkipped();
 }
 
+std::vector<std::string> Runs::awaited() const {
+  const base::Lock lock(parts_.mutex);
+  std::vector<std::string> channels;
+  parts_.store.channels().each([&channels](const StoredLog& log) {
+    const Run* run = log.run();
+    if (run != nullptr && run->growing() && !run->edited && log.loops.readers != 0) channels.push_back(log.name());
+  });
+  return channels;
+}
+
 bool Runs::isSkipped(std::string_view channel) const {
   const base::Lock lock(parts_.mutex);
   const StoredLog* log = parts_.store.find(channel);
