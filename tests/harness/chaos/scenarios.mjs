@@ -9,6 +9,14 @@ const table = {
     userIntervalMs: 400,
     groups: [[{ kind: 'partition', node: 0, ms: 25_000 }, { kind: 'kill', node: 1, ms: 2500, delayMs: 21_000 }]],
   },
+  'paused-through-new-epoch': {
+    title: 'runs end for a page whose node is paused while Redis loses its tail',
+    transport: 'redis',
+    config: smallHistory,
+    runIntervalMs: 400,
+    valueIntervalMs: 50,
+    groups: [[{ kind: 'loseTail', ms: 1500 }, { kind: 'pause', node: 0, ms: 25_000 }]],
+  },
   'cancelled-migration': {
     title: 'commands that a partition delays until a slot migration has been cancelled write nothing',
     transport: 'redis',
