@@ -315,8 +315,10 @@ void Journal::follow(const Tag& log, std::uint64_t after, std::int64_t now_us) {
   parts_.value_intake.noteLoss();
   parts_.retention.log_begins = parts_.names.base();
   parts_.intake.arrived.raise({log, after});
-  if (parts_.joined) return parts_.intake.addGap({log, after}, now_us);
-  parts_.store.skipTo(start + 1);
+  if (!parts_.joined) return parts_.store.skipTo(start + 1);
+  parts_.intake.addGap({log, after}, now_us);
+  // The log has no such gap. If it counted as a loss, this node would accept chunks of runs that other nodes reject.
+  parts_.intake.marks.noteLossAnywhere(0);
 }
 
 bool Journal::sweep(std::int64_t now_us, std::size_t max_entries) {

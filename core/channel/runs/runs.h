@@ -110,7 +110,7 @@ class Runs {
   [[nodiscard]] std::uint64_t unknownUpto(const Log* log, bool resumes) const;
   /// Returns the channels whose marks this node has started to skip since the last call. See MarkIntake.
   [[nodiscard]] std::vector<std::string> takeSkipped();
-  /// Returns the channels whose readers wait for the End of a run that has a writer. It visits every channel.
+  /// Returns the channels that have readers and an open run without Edits. It visits every channel.
   [[nodiscard]] std::vector<std::string> awaited() const;
   /// Returns true if the marks of `channel` are being skipped until it is recovered.
   [[nodiscard]] bool isSkipped(std::string_view channel) const;
