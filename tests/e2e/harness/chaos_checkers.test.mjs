@@ -40,6 +40,7 @@ const whole = '0,1,2,3,4,5,6,7,';
 const run = (reader, more) => ({
   runs: [{ began: 10, writer: acknowledged(10), reader: { gaps: 0, outcome: 'done', ended: 20, ...reader }, ...more }],
 });
+const readLater = (text, gaps) => run({ text: whole }, { laterReader: { text, gaps, outcome: 'done' } });
 const unstopped = (status) =>
   run({ text: '0,', outcome: undefined }, { writer: { began: 10 }, stop: { status, node: 'n1', began: 10 } });
 
@@ -122,6 +123,9 @@ const table = {
     ['a gap reports that', run({ text: '0,2,', gaps: 1 }), {}],
     ['a chunk repeats', run({ text: `0,${whole}` }), fault('kill', 5, 30), 'damaged'],
     ['the relay repeats it after a crash', run({ text: `0,${whole}` }), { ...relay, ...fault('kill', 5, 30) }],
+    ['a later reader receives all of it', readLater(whole, 0), {}],
+    ['it misses a chunk that the log has lost', readLater('0,2,', 0), loss(5, 15), 'stored damaged'],
+    ['it receives a gap for that chunk', readLater('0,2,', 1), loss(5, 15)],
     ['a complete run ends as lost', run({ text: whole, outcome: 'lost' }), {}, 'wrong outcome'],
     ['the end never arrives', run({ text: whole, outcome: undefined }), {}, 'no end'],
     ['it does not follow a gap', run({ text: '0,', gaps: 1, outcome: undefined }), relay, 'no end'],

@@ -2,10 +2,11 @@
 import { subscribe } from '../../../../clients/js/src/index.mjs';
 import { Client } from '../../../../clients/js/src/server/index.mjs';
 import { requestTo, text } from '../../http.mjs';
+import { parseBlock } from '../../stream.mjs';
 import { pause } from '../../wait.mjs';
 import { JavaScriptSdk, PythonSdk } from '../clients.mjs';
 import { duringFault, isReleased, mayBeLost, mayBeLostSilently } from '../excuses.mjs';
-import { now, recorded } from '../world.mjs';
+import { now, recorded, request } from '../world.mjs';
 
 const chunksPerRun = 8;
 /** A run that is to be stopped never ends by itself, so its check does not depend on timing. */
@@ -28,6 +29,18 @@ function read(world, run, number) {
   const finish = () => reader.outcome ?? record({ ended: 'unknown' });
   const start = () => sdk.subscribe(run.channel, {}, record).then(finish, () => pause(1000).then(start));
   start();
+}
+
+/** Reads a finished run from its beginning. The result is empty if the stream does not end, as after a restore. */
+async function readAgain(node, run) {
+  const { body } = await request(node, 'GET', `/subscribe/${run.channel}`, { timeout: 2000 });
+  const blocks = body.split('\n\n').map(parseBlock);
+  const chunks = blocks.filter(({ event, data }) => event === undefined && data !== undefined);
+  run.laterReader = {
+    text: chunks.map(({ data }) => data).join(''),
+    gaps: blocks.filter(({ event }) => event === 'gap').length,
+    outcome: body.match(/^: ended (\w+)$/m)?.[1],
+  };
 }
 
 function write(world, run, number, count) {
@@ -105,17 +118,27 @@ function mayHaveLateHistory({ began }, { transport, exits }) {
   return transport === 'relay' && exits.some(({ at }) => Math.abs(at - began) < 60_000);
 }
 
+const chunksOf = (reader) => reader.text.split(',').slice(0, -1);
+
+function isDamaged(chunks, outcome) {
+  return (outcome === 'done' && chunks.length !== chunksPerRun) || chunks.some((chunk, i) => chunk !== String(i));
+}
+
 function* checkText({ channel, began, writer, reader }, timeline) {
   // docs/guarantees.md, "Runs": after a crash or partition, the relay can repeat bytes and report `lost` wrongly.
   const isWeak = timeline.transport === 'relay' && duringFault(timeline, { began, ended: reader.ended });
-  const received = reader.text.split(',').slice(0, -1);
-  const chunks = isWeak ? [...new Set(received)] : received;
-  const isShort = reader.outcome === 'done' && chunks.length !== chunksPerRun;
-  if (isShort || chunks.some((chunk, i) => chunk !== String(i))) yield ['damaged', `${channel} is "${reader.text}"`];
+  const chunks = isWeak ? [...new Set(chunksOf(reader))] : chunksOf(reader);
+  if (isDamaged(chunks, reader.outcome)) yield ['damaged', `${channel} is "${reader.text}"`];
   const isStored = writer.acknowledged && !mayBeLost(timeline, writer);
   if (isStored && ['lost', 'stopped'].includes(reader.outcome) && !isWeak) {
     yield ['wrong outcome', `${channel} was completed, but its reader received ${reader.outcome}`];
   }
+}
+
+/** An SDK resends what an event log has lost, so no fault excuses a damaged run without a gap. */
+function* checkLaterReader({ channel, laterReader: reader }) {
+  if (reader?.gaps !== 0 || !isDamaged(chunksOf(reader), reader.outcome)) return;
+  yield ['stored damaged', `a later reader of ${channel} received "${reader.text}"`];
 }
 
 function* checkRun(run, timeline) {
@@ -156,8 +179,15 @@ export const runs = {
     return history;
   },
 
+  async observe(world, history) {
+    // The relay's runs are weaker, and the released node can continue a run past chunks that the log has lost.
+    if (world.transport === 'relay' || world.timeline.released) return;
+    const unread = history.runs.filter((run) => run.kind === 'complete' && run.writer.ended && !run.laterReader);
+    await Promise.all(unread.map((run, i) => readAgain(world.node(i), run)));
+  },
+
   *check(history, timeline) {
-    for (const run of history.runs) yield* checkRun(run, timeline);
+    for (const run of history.runs) yield* [...checkRun(run, timeline), ...checkLaterReader(run)];
     yield* checkWriters(history, timeline);
   },
 };
