@@ -50,6 +50,20 @@ void keepRest(std::string& pending, std::string_view part, std::size_t sent,
   }
 }
 
+/// Returns the entries of `page`, together with the Ends in its range that the log has dropped and this node remembers.
+std::vector<channel::EntryRef> withDroppedEnds(const channel::OlderEvents::Page& page, const channel::Query& query,
+                                               const channel::Runs& runs) {
+  auto entries = page.entries;
+  if (page.lost <= query.after) return entries;
+  for (const auto* log : query.logs) {
+    const auto end = runs.state(log->name()).run.end;
+    if (!end || end->position() > std::min(page.lost, page.upto)) continue;
+    const auto place = std::ranges::lower_bound(entries, end->position(), {}, &channel::Entry::position);
+    if (place == entries.end() || (*place)->position() != end->position()) entries.insert(place, end);
+  }
+  return entries;
+}
+
 }  // namespace
 
 Pump::Pump(Streamer& owner)
@@ -241,7 +255,7 @@ void Pump::readPage(Session& session, const channel::Query& query) {
   const auto before = std::max(told, session.cursor());
   const bool lost = older_->lost > before;
   std::map<std::string_view, std::uint64_t> forgotten;  // by channel, the last such mark
-  for (const auto& entry : older_->entries) {
+  for (const auto& entry : withDroppedEnds(*older_, query, owner_.journal_.runs())) {
     if (entry->position() <= session.cursor()) continue;
     if (entries_.size() == kMaxParts) {
       answer_.upto = entries_.back()->position();

@@ -82,7 +82,11 @@ class EventsPoll final : public Poll {
     if (name == "token-expiring") return;
     if (!events_.empty()) events_ += ',';
     events_ += polledEvent(block, name);
-    at_end_ = lineOf(block, ": ended ").has_value();
+    // With the relay, a client from another node can receive a `lost` End, or an End after a gap, for the second time.
+    // Its ID would then take the client back in the other channels.
+    has_gap_ = has_gap_ || name == "gap";
+    const auto outcome = lineOf(block, ": ended ");
+    at_end_ = outcome && *outcome != "lost" && !has_gap_;
     // Every poll with presence begins with the list of clients. If that counted, none would wait.
     if (has_id || name != "clients") bytes_ += block.size();
   }
@@ -113,7 +117,8 @@ class EventsPoll final : public Poll {
   std::string last_id_;
   channel::EntryRef newest_;  ///< that the stream has read
   std::size_t bytes_ = 0;
-  bool at_end_ = false;
+  bool has_gap_ = false;
+  bool at_end_ = false;  ///< the last event is an End whose ID the client should resume from
 };
 
 }  // namespace

@@ -129,7 +129,7 @@ Trace traceOf(const StoredLog& log, const Received& client) {
     if (trace.furthest != 0 && id.origin == client.last.origin && id.number < client.last.number) break;
   }
   trace.names_last_end = trace.names_last_end && !lacks_piece;
-  // An evicted End counts too, because streams still send it.
+  // Streams still send an End that has been evicted, so the client must not resume before it.
   const EntryRef& end = log.run()->end;
   if (trace.furthest == 0 && end && !isLostEnd(*end) && isAmong(end->identity(), client.at_least)) {
     trace.furthest = end->position();

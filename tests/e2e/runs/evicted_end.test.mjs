@@ -3,7 +3,9 @@
 import assert from 'node:assert/strict';
 import { subscribe } from '../../../clients/js/src/index.mjs';
 import { call } from '../../harness/http.mjs';
-import { put, reasonOf, shown, stop, withEach } from '../../harness/runs.mjs';
+import { redisNodes, redisServer } from '../../harness/redis.mjs';
+import { key, put, reasonOf, shown, stop, withEach } from '../../harness/runs.mjs';
+import { scenario } from '../../harness/stage.mjs';
 import { until, within } from '../../harness/wait.mjs';
 
 const path = '/subscribe?channel=done&channel=stopped&channel=news';
@@ -11,8 +13,11 @@ const unknownId = '7-aaaaaaaa';
 const smallBudget = { config: { history: { budget: '1MiB' } } };
 const fewChannels = { config: { limits: { channels: 100 } }, only: ['disk', 'nats', 'redis'] };
 
+/** Returns the event's ID. */
 async function publish(node, channel, body) {
-  assert.equal((await call(node, 'POST', `/publish/${channel}`, { body })).status, 200);
+  const response = await call(node, 'POST', `/publish/${channel}`, { body });
+  assert.equal(response.status, 200);
+  return response.json().id;
 }
 
 async function fillBudget(node) {
@@ -81,3 +86,35 @@ withEach('a client that has the ends does not receive them again at another node
   const resumed = await readUntilLive(stage, second, reader.events.at(-1).id);
   assert.deepEqual(shown(resumed), ['live']);
 }, smallBudget);
+
+scenario('redis: each run ends after the event log has dropped it too', async (stage) => {
+  const redis = { servers: [(await redisServer(stage)).address], max_bytes: '1MiB' };
+  const [node] = await redisNodes(stage, 1, { ...smallBudget.config, redis });
+  const lastEventId = await publish(node, 'news', 'before');
+  await finishRuns(node);
+  await fillBudget(node);
+  const reader = await until('the log has dropped the runs', async () => {
+    const resumed = await readUntilLive(stage, node, lastEventId);
+    return !shown(resumed).includes('text') && resumed;
+  });
+  assert.equal(shown(reader)[0], 'gap');
+  assert.deepEqual(outcomesOf(reader), ['done', 'stopped']);
+});
+
+withEach('polls that alternate between nodes do not go back to the ID of a lost run', async (stage, nodes) => {
+  const [first] = nodes;
+  const reader = await stage.subscribe(first, '/subscribe?channel=run&channel=news');
+  await put(first, '/publish/run?end=pause&writer_timeout=1s', 'text', key());
+  await until('the run is lost', () => outcomesOf(reader).includes('lost'));
+  await fillBudget(first);
+  await publish(first, 'news', 'before');
+  await until('the event after the run arrives', () => shown(reader).includes('before'));
+  let { id } = reader.events.at(-1);
+  const polled = [];
+  for (const node of [...nodes.slice(1), ...nodes]) {
+    const page = (await call(node, 'GET', `/events?channel=run&channel=news&wait=100ms&last_event_id=${id}`)).json();
+    polled.push(...page.events.map(({ data }) => data));
+    id = page.last_event_id;
+  }
+  assert.ok(!polled.includes('before'), polled.join(' '));
+}, { ...smallBudget, only: ['relay'] });
