@@ -1,6 +1,8 @@
 #include "sse/conformance/stopwatch.h"
 
+#include <atomic>
 #include <chrono>
+#include <ctime>
 #include <doctest/doctest.h>
 #include <filesystem>
 #include <latch>
@@ -22,6 +24,12 @@ void spinOn(int processor, sse::Clock::time_point until) {
   }
 }
 
+std::chrono::nanoseconds processorTime() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
 }  // namespace
 
 TEST_CASE("a call is not slow because the thread that it waits for gets no processor" *
@@ -41,4 +49,20 @@ TEST_CASE("a call is not slow because the thread that it waits for gets no proce
   worked.wait();
   CHECK(stopwatch.passed() < 300ms);
   measured.count_down();
+}
+
+TEST_CASE("a call that computes is slow, however long another thread waits for a processor") {
+  const int processor = ::sched_getcpu();
+  std::atomic<bool> measured = false;
+  const auto spin = [&] {
+    while (!measured) spinOn(processor, sse::Clock::now() + 1ms);
+  };
+  const std::jthread competitor(spin);
+  const std::jthread library(spin);
+  const sse::conformance::Stopwatch stopwatch;
+  const auto until = processorTime() + 2 * sse::conformance::slowestCall();
+  while (processorTime() < until) {
+  }
+  CHECK(stopwatch.passed() > sse::conformance::slowestCall() * 3 / 2);
+  measured = true;
 }

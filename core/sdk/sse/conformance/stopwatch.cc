@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <ctime>
 #include <fcntl.h>
 #include <filesystem>
 #include <map>
@@ -29,11 +30,19 @@ std::chrono::nanoseconds waitOf(const std::string& thread_folder) {
   return std::chrono::nanoseconds(waited);
 }
 
+std::chrono::nanoseconds processorTime() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
 /// A total that only grows: this thread's wait for a processor, and the longest wait of another thread between each two
 /// calls. A short call into a client library is slow if the library's thread holds a lock and gets no processor.
+/// Other threads can explain only the time in which this thread was blocked.
 std::chrono::nanoseconds waitedForProcessor() {
   thread_local std::map<std::string, std::chrono::nanoseconds> waits;
   thread_local std::chrono::nanoseconds others{};
+  thread_local std::chrono::nanoseconds blocked_before{};
   std::error_code ignored;
   const auto self = std::filesystem::read_symlink("/proc/thread-self", ignored).filename().string();
   auto before = std::exchange(waits, {});
@@ -43,8 +52,10 @@ std::chrono::nanoseconds waitedForProcessor() {
     waits[thread] = waitOf("/proc/self/task/" + thread);
     longest = std::max(longest, waits[thread] - before[thread]);
   }
-  others += longest;
-  return others + waitOf("/proc/thread-self");
+  const auto own = waitOf("/proc/thread-self");
+  const auto blocked = Clock::now().time_since_epoch() - processorTime() - own;
+  others += std::max(std::min(longest, blocked - std::exchange(blocked_before, blocked)), {});
+  return others + own;
 }
 
 }  // namespace
