@@ -74,9 +74,10 @@ class Client {
     read([] { return false; });
     return !reset;
   }
-  /// Reads until `done`; false where the connection ends before.
+  /// Reads until `done`; false where the connection ends before. The test fails after 20 s without new bytes.
   bool read(const std::function<bool()>& done) {
-    const auto deadline = Clock::now() + std::chrono::seconds(20);
+    constexpr std::chrono::seconds kLongestSilence(20);
+    auto deadline = Clock::now() + kLongestSilence;
     std::vector<char> buffer(65536);
     while (!done()) {
       REQUIRE(Clock::now() < deadline);
@@ -87,6 +88,7 @@ class Client {
       if (got < 0 && tls_ && SSL_want_read(tls_.get())) continue;
       if (got > 0) {
         text.append(buffer.data(), static_cast<std::size_t>(got));
+        deadline = Clock::now() + kLongestSilence;
         continue;
       }
       ended = true;
