@@ -238,7 +238,7 @@ void Writer::opened(const channel::Submission& outcome) {
   last_id_ = outcome.identity;
   mark_.to = stored_.bytes;
   state_ = State::Writing;
-  // The event log may have gone back to a snapshot while the mark waited, so that it lacks bytes before this request's.
+  // If the event log went back to a snapshot while the mark waited, it can lack bytes before this request's offset.
   if (auto rejection = at_ > stored_.bytes ? rejectionBy(found) : std::nullopt) {
     conflict_ = rejection->conflict;
     return abort(std::move(rejection->error));

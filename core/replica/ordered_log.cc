@@ -72,7 +72,7 @@ void OrderedLog::onLogChanged(const LogChanged& message) {
     // The journal forgets all runs. Unless they are recovered, no node ends one whose writer never returns.
     const auto awaited = parts_.journal.runs().awaited();
     parts_.journal.follow(message.log, message.after, base::microseconds(parts_.control.now()));
-    for (const auto& channel : awaited) run_recovery_.addUntilKnown(channel);
+    for (const auto& channel : awaited) run_recovery_.addInBackground(channel);
     return;
   }
   availability_.noteRead();

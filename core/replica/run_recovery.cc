@@ -47,9 +47,23 @@ void RunRecovery::add(const std::string& channel, Done done) {
   readAfter(channel, journal_.names().base());
 }
 
-void RunRecovery::addUntilKnown(const std::string& channel) {
-  required_.insert(channel);
-  add(channel, nullptr);
+void RunRecovery::addInBackground(const std::string& channel) {
+  background_.push_back(channel);
+  startBackground();
+}
+
+void RunRecovery::startBackground() {
+  while (running_in_background_ < kMaxInBackground && !background_.empty()) {
+    const auto channel = std::move(background_.front());
+    background_.pop_front();
+    ++running_in_background_;
+    add(channel, [this, channel](bool known) {
+      --running_in_background_;
+      if (known) return startBackground();
+      background_.push_back(channel);
+      background_retry_ = control_.after(kRecoveryRetryDelay, [this] { startBackground(); });
+    });
+  }
 }
 
 /// The journal has got these events already.
@@ -102,23 +116,18 @@ void RunRecovery::onPage(const std::string& channel, const LogPages::Page& page)
 
 void RunRecovery::finish(const std::string& channel, bool known) {
   const auto recovery = running_.extract(channel);
-  if (known) required_.erase(channel);
-  if (!known && needsRetry(channel)) {
+  if (!known && journal_.runs().isSkipped(channel)) {
     failed_.insert(channel);
     if (!retry_.active()) {
       retry_ = control_.after(kRecoveryRetryDelay, [this] {
         for (const auto& each : std::exchange(failed_, {})) {
-          if (needsRetry(each)) add(each, nullptr);
+          if (journal_.runs().isSkipped(each)) add(each, nullptr);
         }
         retry_.cancel();
       });
     }
   }
   for (const auto& done : recovery.mapped().waiting) done(known);
-}
-
-bool RunRecovery::needsRetry(const std::string& channel) const {
-  return required_.contains(channel) || journal_.runs().isSkipped(channel);
 }
 
 void RunRecovery::whenValidated(LogPages::Page page, std::function<void(LogPages::Page)> done) {

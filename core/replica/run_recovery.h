@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <set>
@@ -32,14 +33,16 @@ class RunRecovery {
   using Done = std::function<void(bool known)>;
   /// Maximum bytes of events buffered during one recovery. Beyond that, the events are read from the log instead.
   static constexpr std::size_t kMaxBufferedBytes = 4 << 20;
+  /// Maximum number of background recoveries in progress. It leaves most of LogPages::kMaxInFlight to requests.
+  static constexpr std::size_t kMaxInBackground = 8;
 
   RunRecovery(channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control);
 
   /// Starts recovering `channel`, or joins a recovery in progress. Calls `done` once, with false if the log is
   /// currently unreadable. `done` may be null.
   void add(const std::string& channel, Done done);
-  /// Like `add`, but retries until the recovery succeeds.
-  void addUntilKnown(const std::string& channel);
+  /// Queues a recovery that no request waits for, and retries it until it succeeds.
+  void addInBackground(const std::string& channel);
   /// Passes `page` to `done` as soon as the journal knows which of its marks are accepted, recovering channels first if
   /// necessary. Passes a failed page if a recovery fails.
   void whenValidated(LogPages::Page page, std::function<void(LogPages::Page)> done);
@@ -62,15 +65,17 @@ class RunRecovery {
   void readAfter(const std::string& channel, std::uint64_t after);
   void onPage(const std::string& channel, const LogPages::Page& page);
   void finish(const std::string& channel, bool known);
-  [[nodiscard]] bool needsRetry(const std::string& channel) const;
+  void startBackground();
 
   channel::Journal& journal_;
   LogPages& pages_;
   Loop& control_;
   std::map<std::string, Recovery, std::less<>> running_;
-  std::set<std::string> failed_;    ///< channels whose recovery failed and will be retried
-  std::set<std::string> required_;  ///< channels from `addUntilKnown` that are not recovered yet
+  std::set<std::string> failed_;  ///< skipped channels whose recovery failed and will be retried
   Registration retry_;
+  std::deque<std::string> background_;  ///< channels from `addInBackground` that wait for their turn
+  std::size_t running_in_background_ = 0;
+  Registration background_retry_;
   const Registration on_events_;
 };
 

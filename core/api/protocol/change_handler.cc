@@ -375,7 +375,7 @@ void ChangeHandler::read(const Request& request, const Shared& task, Reading rea
   }
   auto stream = std::make_shared<Subscription>(Subscription{std::move(channels)});
   stream->judged = true;
-  const Snapshot seen{parts_.node.journal->runs(), task->seen - base};
+  const Snapshot seen{*parts_.node.journal, base, task->seen - base};
   if (reading.more) {
     stream->head = [lines = reading.head.headers](bool /*complete*/) { return lines; };
     tapped.type = reading.head.type;

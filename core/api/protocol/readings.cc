@@ -10,7 +10,9 @@ namespace sse::api {
 namespace {
 
 void find(EventSelector& selector, const Snapshot& snapshot, std::span<const channel::EntryRef> entries, bool current) {
-  selector.found.lost = selector.found.lost || snapshot.runs.logLoss() > snapshot.number;
+  const auto& journal = snapshot.journal;
+  const bool has_new_epoch = journal.names().base() != snapshot.base;
+  selector.found.lost = selector.found.lost || has_new_epoch || journal.runs().logLoss() > snapshot.number;
   selector.take(entries, current);
 }
 

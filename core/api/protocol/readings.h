@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "api/subscribe/poll.h"
-#include "channel/runs/runs.h"
+#include "channel/journal.h"
 #include "sse/channel_protocol.h"
 #include "stream/tap.h"
 
@@ -14,7 +14,8 @@ namespace sse::api {
 
 /// What the request has seen when it decided on the Reading.
 struct Snapshot {
-  const channel::Runs& runs;
+  const channel::Journal& journal;
+  std::uint64_t base;    ///< PositionNames::base. If the log gets a new epoch, it changes and the Reading finds `lost`
   std::uint64_t number;  ///< of the newest event. If the log tells of a loss behind it, the Reading finds `lost`
 };
 

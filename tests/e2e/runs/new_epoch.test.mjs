@@ -1,7 +1,9 @@
 // Redis goes back to a snapshot while runs are open. The event log gets a new epoch, and nodes forget their runs.
 import assert from 'node:assert/strict';
 import { hasGap, transports } from '../../harness/cut_off.mjs';
+import { ask, durable, expect, offsetOf } from '../../harness/durable.mjs';
 import { call } from '../../harness/http.mjs';
+import { Proxy } from '../../harness/proxy.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { has, key, Put, put, readAll, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -88,3 +90,60 @@ scenario('redis: a request that waits for the new epoch cannot continue after lo
     assert.equal(shown(await readAll(stage, early, `/subscribe/${channel}`)).join(''), 'one,two,three,[done]');
   }
 }, { seconds: 90 });
+
+scenario('redis: nodes agree about a run whose snapshot ends with the gap of a failover', async (stage) => {
+  const master = await redisServer(stage, ['--repl-diskless-sync-delay', '0']);
+  const server = await redisServer(stage, ['--replicaof', '127.0.0.1', String(master.port)]);
+  const proxy = await Proxy.to(server);
+  stage.defer(() => proxy.close());
+  const redis = [server.port, proxy.port].map((port) => ({ servers: [master.address, `127.0.0.1:${port}`] }));
+  const [early, late] = await redisNodes(stage, 2, { redis });
+  const stayed = await stage.subscribe(early, '/subscribe/run');
+  const gaps = () => shown(stayed).filter((each) => each === 'gap').length;
+  const writer = new Put(stage, late, '/publish/run?writer_timeout=5m', key()).write('one,');
+  await stayed.take(1);
+  const offsetOf = async (of) => Number((await of.cli('info', 'replication')).match(/master_repl_offset:(\d+)/)[1]);
+  await until('the replica is linked', async () => /link_status:up/.test(await server.cli('info')), 30_000);
+  const written = await offsetOf(master);
+  await until('the replica has the chunk', async () => (await offsetOf(server)) >= written);
+  await master.kill();
+  await server.cli('replicaof', 'no', 'one');
+  await until('the gap of the failover', () => gaps() === 1, 30_000);
+  await server.cli('save');
+  writer.write('two,');
+  await Promise.all([early, late].map((node) => has(node, 'run', 8)));
+
+  proxy.cut();
+  await server.kill();
+  writer.write('three,');
+  server.args = [];
+  await server.start();
+  await until('the new epoch has begun', () => gaps() === 2, 30_000);
+  await has(early, 'run', 4);
+  proxy.restore();
+
+  await writer.answer(30_000);
+  const resend = () => put(early, '/publish/run', 'one,two,three,four', key());
+  await until('the resent body is stored', async () => (await resend()).status === 200);
+  const textAt = async (node) => shown(await readAll(stage, node, '/subscribe/run')).join('');
+  const text = await textAt(early);
+  assert.match(text, /^one,gap(two,)?three,four\[done\]$/);
+  assert.equal(await textAt(late), text);
+}, { seconds: 120 });
+
+scenario('redis: a live reader of a Durable Stream is disconnected, and then receives 410', async (stage) => {
+  const server = await redisServer(stage, []);
+  const [node] = await redisNodes(stage, 1, durable({ redis: { servers: [server.address] } }));
+  await expect(201, node, 'PUT', 'story', 'one,');
+  await server.cli('save');
+  const lost = await expect(204, node, 'POST', 'story', 'two,');
+  const reader = await stage.subscribe(node, '/v1/stream/story?offset=-1&live=sse', { raw: true });
+  await until('the reader has the append', () => reader.events.some(({ data }) => data.includes('two,')));
+
+  await server.kill();
+  await server.start();
+
+  await reader.end(20_000);
+  const resume = () => ask(node, 'GET', `story?offset=${offsetOf(lost)}`);
+  await until('the offset is gone', async () => (await resume()).status === 410);
+}, { seconds: 60 });
