@@ -103,6 +103,7 @@ struct Trace {
 Trace traceOf(const StoredLog& log, const Received& client) {
   Trace trace;
   bool lacks_piece = false;
+  bool names_hidden_piece = false;
   std::uint32_t beyond = 0;
   for (std::uint32_t i = log.size(); i > 0 && beyond < kMostSearched; --i) {
     const Entry& entry = *log.at(i - 1);
@@ -114,6 +115,7 @@ Trace traceOf(const StoredLog& log, const Received& client) {
       trace.named = entry.position();
       break;
     }
+    names_hidden_piece = names_hidden_piece || (id == client.last && entry.step() == Step::Piece);
     trace.names_last_end = trace.names_last_end || (id == client.last && entry.step() == Step::End);
     if (trace.hidden == 0 && entry.hidden() && isAmong(id, client.at_most)) trace.hidden = entry.position();
     // The other node may have rejected a `lost` that was accepted here.
@@ -129,12 +131,8 @@ Trace traceOf(const StoredLog& log, const Received& client) {
     if (trace.furthest != 0 && id.origin == client.last.origin && id.number < client.last.number) break;
   }
   trace.names_last_end = trace.names_last_end && !lacks_piece;
-  // Streams still send an End that has been evicted, so the client must not resume before it.
-  const EntryRef& end = log.run()->end;
-  if (trace.furthest == 0 && end && !isLostEnd(*end) && isAmong(end->identity(), client.at_least)) {
-    trace.furthest = end->position();
-    trace.at_end = true;
-  }
+  // A node that delivers a chunk after an End has only learned that it lacks the End, and so does the client.
+  trace.ambiguous = trace.ambiguous || (names_hidden_piece && trace.at_end);
   return trace;
 }
 

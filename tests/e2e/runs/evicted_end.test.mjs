@@ -11,7 +11,8 @@ import { until, within } from '../../harness/wait.mjs';
 const path = '/subscribe?channel=done&channel=stopped&channel=news';
 const unknownId = '7-aaaaaaaa';
 const smallBudget = { config: { history: { budget: '1MiB' } } };
-const fewChannels = { config: { limits: { channels: 100 } }, only: ['disk', 'nats', 'redis'] };
+const withLog = ['disk', 'nats', 'redis'];
+const fewChannels = { config: { limits: { channels: 100 } }, only: withLog };
 
 /** Returns the event's ID. */
 async function publish(node, channel, body) {
@@ -85,7 +86,7 @@ withEach('a client that has the ends does not receive them again at another node
   assert.deepEqual(outcomesOf(reader), ['done', 'stopped']);
   const resumed = await readUntilLive(stage, second, reader.events.at(-1).id);
   assert.deepEqual(shown(resumed), ['live']);
-}, smallBudget);
+}, { ...smallBudget, only: withLog });
 
 scenario('redis: each run ends after the event log has dropped it too', async (stage) => {
   const redis = { servers: [(await redisServer(stage)).address], max_bytes: '1MiB' };
