@@ -183,17 +183,19 @@ scenario(
     await b.program.freeze();
     await publishAll(a, '/publish/c', [6, 7, 8, 9]);
     await moves(a, 'sse_relay_lag_events', (value) => value >= 4);
-    await moves(a, 'sse_gossip_members{state="suspect"}', (value) => value === 1);
-    await moves(a, 'sse_gossip_probe_failures_total', (value) => value > 0);
-    const large = 'x'.repeat(900_000);
-    for (let i = 0; i < 40; i += 1) await publish(a, '/publish/large', { data: large });
-    await moves(a, 'sse_relay_queued_bytes', (value) => value > 0);
+    // Gossip declares b dead after about six seconds, which drops its queue, so send no more than fills the socket.
+    await until('sse_relay_queued_bytes moves', async () => {
+      await publish(a, '/publish/large', { data: 'x'.repeat(900_000) });
+      return (await a.metric('sse_relay_queued_bytes')) > 0;
+    });
     b.program.signal('SIGCONT');
     await moves(a, 'sse_relay_lag_events', (value) => value === 0);
     await b.kill();
     await moves(a, 'sse_relay_links', (value) => value === 0);
     await moves(a, 'sse_cluster_unlinked', (value) => value === 1);
     await moves(a, 'sse_relay_reconnects_total', (value) => value > 0);
+    await moves(a, 'sse_gossip_members{state="suspect"}', (value) => value === 1);
+    await moves(a, 'sse_gossip_probe_failures_total', (value) => value > 0);
     await moves(a, 'sse_gossip_changes_total{state="dead"}', (value) => value > 0, 40000);
   },
   { seconds: 120 },
