@@ -9,7 +9,8 @@ import { bearer } from './tokens.mjs';
 export const secret = 'a secret that both tenants of these tests are signed with';
 const signer = await Signer.make('HS256', undefined, { secret });
 
-export const tokenOf = (claims) => signer.token(claims);
+// Some tokens are created once for a whole test file, whose time limit is 100 minutes with ThreadSanitizer.
+export const tokenOf = (claims) => signer.token(claims, 2 * 3600);
 /** The headers of a user who has these rights. */
 export const user = async (sub, sse) => bearer(await tokenOf({ sub, sse }));
 const tenant = (name) => user(name, { publish: [`${name}/*`], subscribe: [`${name}/*`], admin: [`${name}/*`] });

@@ -8,7 +8,7 @@ import { bearer, newToken, TokenFile } from '../../harness/tokens.mjs';
 
 const secret = 'a secret of at least thirty-two bytes';
 const signer = await Signer.make('HS256', undefined, { secret });
-const backend = await signer.token({ sub: 'backend', sse: { publish: ['*'] } });
+const backend = await signer.token({ sub: 'backend', sse: { publish: ['*'] } }, 2 * 3600);
 const readers = { open: { subscribe: ['*'] }, jwt: { secret } };
 
 const post = (node, token, channel = 'news') =>

@@ -224,24 +224,30 @@ scenario(
 
 scenario('appends that wait for the log have a limit, of which one tenant gets half', async (stage) => {
   const server = await engines.redis.begin(stage);
-  const config = { auth: ['jwt'], jwt: { secret }, protocol: ['durable'] };
+  const limits = { body_time: '10m', unfinished_lines: '256MiB' };
+  // One thread, because each event loop has a limit of its own.
+  const config = { auth: ['jwt'], jwt: { secret }, protocol: ['durable'], http: { threads: 1 }, limits };
   const { nodes, proxies } = await sharing(stage, 'redis', server, 1, { timeout: '25s' }, config);
   const [node] = nodes;
   await expect(201, node, 'PUT', 'ann/s', '', ann);
   await expect(201, node, 'PUT', 'bob/s', '', bob);
-  // One connection, so that one event loop has them all.
-  const session = await connect(stage, node, { maxSessionMemory: 1000 });
   const body = Buffer.alloc(1 << 20, 'x');
-  const append = (name, who) => request(session, 'POST', `/v1/stream/${name}`, { body, headers: { ...text, ...who } });
+  const append = (name, who) =>
+    call(node, 'POST', `/v1/stream/${name}`, { body, headers: { ...text, ...who }, timeout: 25_000 });
+  // Upload the bodies first and finish the requests later: on a slow machine, the upload outlasts redis.timeout.
+  const statuses = [];
+  const unfinished = [];
+  for (let n = 0; n < 70; n += 1) {
+    const session = await connect(stage, node);
+    const sent = session.request({ ':method': 'POST', ':path': '/v1/stream/bob/s', ...text, ...bob });
+    sent.on('error', () => {}).on('response', (head) => statuses.push(head[':status']));
+    await new Promise((done) => sent.resume().write(body, done));
+    unfinished.push(sent);
+  }
   // Delaying Redis would not do: after five seconds, the node would reconnect and store the appends.
   proxies[0].cut();
   await until('the node has lost Redis', async () => (await node.metric('sse_log_up')) === 0);
-  const statuses = [];
-  for (let n = 0; n < 70; n += 1) {
-    const sent = session.request({ ':method': 'POST', ':path': '/v1/stream/bob/s', ...text, ...bob });
-    sent.on('error', () => {}).on('response', (head) => statuses.push(head[':status']));
-    await new Promise((done) => sent.resume().end(body, done));
-  }
+  for (const sent of unfinished) sent.end();
   await until('seven are refused', async () => (await reached(node, 'batches that wait')) === 7);
   const other = append('ann/s', ann);
   proxies[0].restore();
