@@ -206,7 +206,7 @@ void Writer::open(const channel::ChannelState& found, Step step) {
   Submissions marks;
   if (step == Step::Begin && run.growing()) marks.push_back({endOf(shared, terms_.channel, found, {Ending::Stopped})});
   mark_ = {.run = step == Step::Begin ? run.nextRun(shared.unix_ms(), shared.random()) : run.id,
-           .writer = run.nextWriter(shared.random()),
+           .writer = run.nextWriter(shared.random(), found.may_lack_writers),
            .key = terms_.key,
            .timeout_ms = storedTimeoutMs(terms_),
            .ttl_ms = terms_.ttl_ms};
@@ -232,6 +232,8 @@ void Writer::opened(const channel::Submission& outcome) {
   if (!outcome.accepted()) return failAppend(outcome);
   const auto found = snapshot();
   if (found.run.writer != mark_.writer || !found.run.growing()) return failSuperseded();
+  // The log has failed over since the writer number was chosen, so other nodes may have rejected it.
+  if (found.may_lack_writers) return open(found, Step::Open);
   turn_ = found.turn;
   opened_run_ = mark_.run;
   stored_ = found.run.body;

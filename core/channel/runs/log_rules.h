@@ -17,8 +17,11 @@
 /// 40 but stored as event 90. A retry of the request began a run at event 55, so the late Begin is rejected. Likewise,
 /// a `lost` End is rejected if the run has been active since the event that the End names.
 ///
-/// The verdict must never change for any mark that preview 3 (commit abd4bb8) understands. Otherwise, nodes of
-/// different versions would deliver different events under the same IDs.
+/// After a failover, some nodes have applied marks that the log no longer has. The next writer's number and the next
+/// chunk's offset bring all nodes back to the same state; see docs/journal.md.
+///
+/// For a given log, the verdict must never change for any mark that preview 3 (commit abd4bb8) understands. Otherwise,
+/// nodes of different versions would deliver different events under the same IDs.
 namespace sse::channel {
 
 /// Returns true if `mark` is accepted as the next mark of the channel whose state is `run`. `after_loss` is true if the

@@ -65,8 +65,7 @@ Admitted MarkIntake::admitFromLog(StoredLog& log, const Mark& mark, const Stampe
   }
   const auto* written = std::get_if<WriterMark>(&mark);
   if (written != nullptr && written->basis.found == Basis::Found::EndedRun) run_state.follows_unknown = true;
-  // Recovery can find a loss in the log that is older than this node's journal.
-  const bool after_loss = std::max(loss_anywhere_, names_.base() + retention_.log_loss) >= run_state.run.placed;
+  const bool after_loss = lossInLog() >= run_state.run.placed;
   if (!run_state.addFromLog(mark, stamped, after_loss, retention_.limits().left_out_ranges)) {
     ++retention_.runs.left_out;
     store_.skipTo(stamped.position + 1);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -53,6 +54,11 @@ class MarkIntake {
   [[nodiscard]] bool anyCame() const { return any_came_; }
   /// Returns the position most recently passed to `noteLossAnywhere`.
   [[nodiscard]] std::uint64_t lossAnywhere() const { return loss_anywhere_; }
+  /// With an event log, returns the position of the newest loss, which is before every mark if there has been none.
+  /// Recovery can find a loss in the log that is older than this node's journal.
+  [[nodiscard]] std::uint64_t lossInLog() const {
+    return std::max(loss_anywhere_, names_.base() + retention_.log_loss);
+  }
   /// Returns true if an ordinary event at `position` comes after the End of one of its channels, or is addressed to a
   /// channel that consists of Edits. Without an event log, also returns true for an Edit that deletes its channel and
   /// would be rejected.

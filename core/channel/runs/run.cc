@@ -8,6 +8,8 @@ namespace {
 
 constexpr unsigned kRunBits = 20;
 constexpr unsigned kWriterBits = 32;
+/// More requests than one run can make in the writes that a failover loses.
+constexpr std::uint64_t kSkippedWriters = 1 << 16;
 
 std::uint64_t withRandomBits(std::uint64_t number, unsigned bits, std::uint64_t random) {
   return number << bits | random >> (64 - bits);
@@ -32,8 +34,11 @@ std::uint64_t Run::nextRun(std::int64_t now_ms, std::uint64_t random) const {
   return withRandomBits(std::max(static_cast<std::uint64_t>(now_ms), (id >> kRunBits) + 1), kRunBits, random);
 }
 
-std::uint64_t Run::nextWriter(std::uint64_t random) const {
-  return withRandomBits((writer >> kWriterBits) + 1, kWriterBits, random);
+std::uint64_t Run::nextWriter(std::uint64_t random, bool skip_lost) const {
+  const auto current = writer >> kWriterBits;
+  // Nodes that have seen different writers round to the same number, so `isTwinOfWriter` still detects their race.
+  const auto next = skip_lost ? (current / kSkippedWriters + 2) * kSkippedWriters : current + 1;
+  return withRandomBits(next, kWriterBits, random);
 }
 
 bool Run::isTwinOfWriter(std::uint64_t other) const { return other >> kWriterBits == writer >> kWriterBits; }
@@ -48,7 +53,7 @@ void Run::begin(std::uint64_t number, const Stamped& first, bool is_begin) {
     next.dropped_ending = ending;
   }
   next.id = number;
-  next.start = next.placed = first.position;
+  next.start = next.placed = next.renumbered = first.position;
   next.start_id = first.id;
   next.whole = next.measured = is_begin;
   *this = std::move(next);
@@ -85,6 +90,7 @@ void Run::advance(const WriterMark& mark, const Stamped& stamped) {
     body.complete = mark.completesBody();
     body.last_id = stamped.id;
   }
+  if (mark.step == Step::Open && (mark.writer >> kWriterBits) % kSkippedWriters == 0) renumbered = stamped.position;
   if (mark.writer == writer) count = mark.count;
   if (mark.step == Step::Close || mark.step == Step::End) {
     state = Writer::None;

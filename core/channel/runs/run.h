@@ -58,6 +58,9 @@ struct Run {
   std::uint64_t last = 0;  ///< position of the newest mark
   Identity last_id;
   std::uint64_t placed = 0;  ///< position of the newest mark that stated the body's length, or else `start`
+  /// Position of the newest mark whose writer number is higher than any that the event log has lost before it: `start`,
+  /// or an Open that skipped numbers. See `nextWriter`.
+  std::uint64_t renumbered = 0;
   /// ID of the newest event that restarted the writer timeout: a mark, or a `POST` while the run had no writer.
   Identity touched_id;
   std::uint64_t dropped = 0;  ///< position of the previous run's last mark, or 0 if there was no previous run
@@ -74,11 +77,12 @@ struct Run {
   [[nodiscard]] Ending endingFor(std::uint64_t key) const;
   /// Returns the body with this key, or null if it is unknown or `key` is 0.
   [[nodiscard]] const Body* find(std::uint64_t key) const;
-  /// `nextRun` and `nextWriter` return a run number and a writer number higher than the current ones. `now_ms` is the
-  /// Unix time. The low bits come from `random`, so that concurrent numbers differ and all nodes order them the same
-  /// way.
+  /// Returns a run number higher than the current one. `now_ms` is the Unix time. The low bits come from `random`, so
+  /// that concurrent numbers differ and all nodes order them the same way.
   [[nodiscard]] std::uint64_t nextRun(std::int64_t now_ms, std::uint64_t random) const;
-  [[nodiscard]] std::uint64_t nextWriter(std::uint64_t random) const;
+  /// Returns a writer number in the same way. Set `skip_lost` if the event log may have lost writers that other nodes
+  /// have seen. The result is then far ahead, so that those nodes accept it too.
+  [[nodiscard]] std::uint64_t nextWriter(std::uint64_t random, bool skip_lost = false) const;
   /// Returns true if the writer number `other` was chosen concurrently with the newest writer's, so that neither writer
   /// knew of the other.
   [[nodiscard]] bool isTwinOfWriter(std::uint64_t other) const;

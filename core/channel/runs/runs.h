@@ -37,6 +37,8 @@ struct ChannelState {
   std::uint64_t newest_edited_event = 0;                   ///< see Edits::newestEvent
   std::size_t value_bytes = 0;                             ///< see Edits::valueBytes
   std::uint64_t log_loss = 0;                              ///< see Retention::log_loss
+  /// The event log may have lost writers of the run that other nodes have seen; see Run::nextWriter.
+  bool may_lack_writers = false;
   Headroom headroom = Headroom::Plenty;
   std::int64_t pause_us = 0;   ///< see LocalRunState::pause_us
   std::int64_t active_us = 0;  ///< while a run is in progress: when its latest activity reached this node

@@ -1,0 +1,121 @@
+// Redis fails over to a replica that lacks the newest writes of a run. The node `ahead` has read those writes, and the
+// node `behind` has not. The event log keeps its epoch, so both keep their state, and must still accept the same marks.
+import assert from 'node:assert/strict';
+import { hasGap } from '../../harness/cut_off.mjs';
+import { Proxy } from '../../harness/proxy.mjs';
+import { redisNodes, redisServer } from '../../harness/redis.mjs';
+import { has, key, put, readAll, runStateOf, shown } from '../../harness/runs.mjs';
+import { scenario } from '../../harness/stage.mjs';
+import { until } from '../../harness/wait.mjs';
+
+const options = { seconds: 90 };
+const open = '/publish/run?end=false&writer_timeout=5m';
+const paused = '/publish/run?end=pause&writer_timeout=5m';
+const from = (offset) => ({ ...key(), 'upload-offset': String(offset) });
+
+async function write(node, path, body, headers) {
+  const response = await put(node, path, body, headers);
+  assert.equal(response.status, 200, JSON.stringify(response));
+}
+
+const textAt = async (stage, node) => shown(await readAll(stage, node, '/subscribe/run')).join('');
+const offsetOf = async (server) => Number((await server.cli('info')).match(/master_repl_offset:(\d+)/)[1]);
+
+async function proxyTo(stage, server) {
+  const proxy = await Proxy.to(server);
+  stage.defer(() => proxy.close());
+  return proxy;
+}
+
+/**
+ * Calls `kept(ahead)`, whose writes survive, and `lost(ahead)`, whose writes do not. It returns after the failover.
+ * `behind` cannot reach Redis until `reconnect` is called.
+ */
+async function failOver(stage, kept, lost) {
+  const master = await redisServer(stage, ['--repl-diskless-sync-delay', '0']);
+  const replication = await proxyTo(stage, master);
+  const replica = await redisServer(stage, ['--replicaof', '127.0.0.1', String(replication.port)]);
+  const proxies = [await proxyTo(stage, master), await proxyTo(stage, replica)];
+  const redis = [[master, replica], proxies].map((servers) => ({
+    servers: servers.map(({ port }) => `127.0.0.1:${port}`),
+    timeout: '25s',
+  }));
+  const [ahead, behind] = await redisNodes(stage, 2, { redis });
+  const readers = await Promise.all([ahead, behind].map((node) => stage.subscribe(node, '/subscribe/run')));
+  await until('the replica is linked', async () => /link_status:up/.test(await replica.cli('info')), 30_000);
+
+  await kept(ahead);
+  await has(behind, 'run', 1);
+  const written = await offsetOf(master);
+  await until('the replica has the first chunk', async () => (await offsetOf(replica)) >= written);
+  for (const proxy of [replication, ...proxies]) proxy.cut();
+  await lost(ahead);
+
+  await master.kill();
+  await replica.cli('replicaof', 'no', 'one');
+  await until('the gap of the failover', () => hasGap(readers[0]), 30_000);
+  const reconnect = async () => {
+    for (const proxy of proxies) proxy.restore();
+    await until('the other node has the gap', () => hasGap(readers[1]), 30_000);
+  };
+  return { ahead, behind, reconnect };
+}
+
+const failOverBetweenBodies = (stage) =>
+  failOver(
+    stage,
+    (node) => write(node, open, '0,'),
+    async (node) => {
+      for (const body of ['1,', '2,', '3,']) await write(node, open, body);
+    },
+  );
+
+const failOverWithinBody = (stage) =>
+  failOver(
+    stage,
+    (node) => write(node, paused, '0,', from(0)),
+    async (node) => {
+      for (const n of [1, 2, 3]) await write(node, paused, `${n},`, from(2 * n));
+    },
+  );
+
+scenario('a node that saw the lost requests delivers every later one', async (stage) => {
+  const { ahead, behind, reconnect } = await failOverBetweenBodies(stage);
+  await reconnect();
+  for (const body of ['4,', '5,', '6,', '7,']) await write(behind, open, body);
+  await write(behind, '/publish/run', '8');
+  assert.equal(await textAt(stage, behind), '0,gap4,5,6,7,8[done]');
+  assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5,6,7,8[done]');
+}, options);
+
+scenario('it also delivers a request that began before its node knew of the failover', async (stage) => {
+  const { ahead, behind, reconnect } = await failOverBetweenBodies(stage);
+  const waiting = write(behind, open, '4,');
+  await until('the request waits for Redis', async () => (await behind.metric('sse_log_waiting')) > 0);
+  await reconnect();
+  await waiting;
+  for (const body of ['5,', '6,', '7,']) await write(behind, open, body);
+  await write(behind, '/publish/run', '8');
+  assert.equal(await textAt(stage, behind), '0,gap4,5,6,7,8[done]');
+  assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5,6,7,8[done]');
+}, options);
+
+scenario('a writer that resends the lost bytes can continue at either node', async (stage) => {
+  const { ahead, behind, reconnect } = await failOverWithinBody(stage);
+  await reconnect();
+  await write(behind, paused, '1,', from(2));
+  await until('both nodes have the same bytes', async () => (await runStateOf(ahead, 'run')).bytes === 4);
+  await write(ahead, paused, '2,3,4,', from(4));
+  await write(behind, '/publish/run', '5', from(10));
+  assert.equal(await textAt(stage, behind), '0,gap1,2,3,4,5[done]');
+  assert.equal(await textAt(stage, ahead), '0,1,2,3,gap1,2,3,4,5[done]');
+}, options);
+
+scenario('a writer that continues after the lost bytes ends the run on both nodes', async (stage) => {
+  const { ahead, behind, reconnect } = await failOverWithinBody(stage);
+  await reconnect();
+  await write(ahead, paused, '4,', from(8));
+  await write(behind, '/publish/run', '5', from(10));
+  assert.equal(await textAt(stage, behind), '0,gap4,5[done]');
+  assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5[done]');
+}, options);
