@@ -3,10 +3,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <utility>
 
 #include "api/publish/publisher.h"
 #include "api/request.h"
 #include "server/http_server.h"
+#include "sse/loop.h"
 
 namespace sse::api {
 
@@ -54,6 +56,14 @@ class WaitingRequests {
     if (!connection->held()) server_->answered(*connection);
   }
 
+  /// Like `goOn`, but after `delay`. [loop]
+  void goOnAfter(Loop& loop, Duration delay, Ticket ticket, std::function<void(const Request&)> handle) {
+    timers_[ticket] = loop.after(delay, [this, ticket, handle = std::move(handle)] {
+      goOn(ticket, handle);
+      timers_.erase(ticket);
+    });
+  }
+
   /// Whether nobody would read the answer to a request that waits, as far as can be told. [loop]
   [[nodiscard]] bool hasGone(Ticket ticket) const {
     const auto kept = waiting_.find(ticket);
@@ -80,6 +90,7 @@ class WaitingRequests {
   Ticket newest_ = 0;
   std::map<Ticket, KeptRequest> waiting_;
   std::map<server::ConnectionId, std::function<void()>> on_hang_up_;
+  std::map<Ticket, Registration> timers_;
 };
 
 }  // namespace sse::api

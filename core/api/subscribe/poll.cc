@@ -88,8 +88,13 @@ class EventsPoll final : public Poll {
     const auto outcome = lineOf(block, ": ended ");
     at_end_ = outcome && *outcome != "lost" && !has_gap_;
     // Every poll with presence begins with the list of clients. If that counted, none would wait.
-    if (has_id || name != "clients") bytes_ += block.size();
+    if (!has_id && name == "clients") return;
+    bytes_ += block.size();
+    const bool may_be_repeat = name == "gap" || (outcome && !at_end_);
+    has_new_event_ = has_new_event_ || !may_be_repeat;
   }
+
+  [[nodiscard]] bool hasOnlyRepeats() const override { return bytes_ > 0 && !has_new_event_; }
 
   /// A position is newer than the id of an event. But only the id of an End gets 204 on every node at once, and the id
   /// of a piece says exactly where its client stands in the run. A client that is ahead of this node keeps its id.
@@ -118,6 +123,7 @@ class EventsPoll final : public Poll {
   channel::EntryRef newest_;  ///< that the stream has read
   std::size_t bytes_ = 0;
   bool has_gap_ = false;
+  bool has_new_event_ = false;
   bool at_end_ = false;  ///< the last event is an End whose ID the client should resume from
 };
 
@@ -142,9 +148,10 @@ void Poll::endWithClient(const Request& request, const stream::Session& session)
 
 /// The streamer is in the middle of its work, and the answer may open another stream.
 void Poll::leave() {
-  parts_.loop.post([self = shared_from_this()] {
-    self->parts_.waiting.goOn(self->ticket_, [&self](const Request& request) { self->answer(request); });
-  });
+  const auto respond = [self = shared_from_this()](const Request& request) { self->answer(request); };
+  const auto delay = std::chrono::ceil<Duration>(repeats_wait_until_ - parts_.loop.now());
+  if (hasOnlyRepeats() && delay > Duration()) return parts_.waiting.goOnAfter(parts_.loop, delay, ticket_, respond);
+  parts_.loop.post([&waiting = parts_.waiting, ticket = ticket_, respond] { waiting.goOn(ticket, respond); });
 }
 
 std::shared_ptr<Poll> eventsPoll(const Poll::Parts& parts, Duration wait, std::vector<std::string> ignored,

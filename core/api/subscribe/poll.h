@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -31,6 +32,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   void keep(const Request& request, const stream::Start& start) {
     ticket_ = parts_.waiting.keep(request);
     ahead_ = start.ahead;
+    if (!start.placed.empty()) repeats_wait_until_ = parts_.loop.now() + std::min(wait_, kRepeatDelay);
   }
 
   /// Call it when the stream has opened. If it waits for events, it ends when its client hangs up. [loop]
@@ -47,12 +49,17 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
 
   /// An answer has about so many bytes of events at most.
   static constexpr std::size_t kMostBytes = 1 << 20;
+  /// A relay node cannot tell how much of an evicted run a client from another node has, so it sends the gap and the
+  /// End again. Such a response waits this long, or a client behind a load balancer would poll in a tight loop.
+  static constexpr Duration kRepeatDelay{1000};
 
  protected:
   /// What the stream sends, in order.
   virtual void take(std::string_view /*bytes*/) {}
   /// Called once, when the stream is over, unless the client has gone.
   virtual void answer(const Request& request) = 0;
+  /// Whether the response has nothing but events that the client may already have; see kRepeatDelay.
+  [[nodiscard]] virtual bool hasOnlyRepeats() const { return false; }
   /// Whether it is time to answer, with so many bytes of events.
   [[nodiscard]] bool hasEnough(std::size_t bytes, bool current) const {
     return bytes >= kMostBytes || (current && (bytes > 0 || wait_ == Duration()));
@@ -66,6 +73,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   const Duration wait_;
   WaitingRequests::Ticket ticket_ = 0;
   bool ahead_ = false;
+  Clock::time_point repeats_wait_until_;
 };
 
 /// For `GET /events`: answers with the events and gaps of its stream, and where to go on. `ignored`: parameters that

@@ -119,3 +119,19 @@ withEach('polls that alternate between nodes do not go back to the ID of a lost 
   }
   assert.ok(!polled.includes('before'), polled.join(' '));
 }, { ...smallBudget, only: ['relay'] });
+
+withEach('polls that alternate between nodes wait, although each one repeats a gap', async (stage, nodes) => {
+  const [first] = nodes;
+  await finishRuns(first);
+  await put(first, '/publish/open?end=false', 'text');
+  await fillBudget(first);
+  const poll = async (node, query) => (await call(node, 'GET', `/events?${query}&wait=1s`)).json();
+  const pollInTurn = async (channels) => {
+    let { last_event_id: id } = await poll(first, channels);
+    const begun = performance.now();
+    for (const node of nodes.slice(1)) ({ last_event_id: id } = await poll(node, `${channels}&last_event_id=${id}`));
+    const elapsedMs = performance.now() - begun;
+    assert.ok(elapsedMs > 1900, `two polls of ${channels} took ${elapsedMs} ms`);
+  };
+  await Promise.all(['channel=done&channel=news', 'channel=done&channel=stopped', 'channel=open'].map(pollInTurn));
+}, { ...smallBudget, only: ['relay'] });
