@@ -16,7 +16,7 @@ function read(world, run, number) {
   const reader = Object.assign(run.reader, { began: now() });
   const record = ({ event, data, ended }) => {
     if (ended) Object.assign(reader, { outcome: ended, ended: now() });
-    else if (event === 'gap') reader.gaps += 1;
+    else if (event === 'gap') Object.assign(reader, { gaps: reader.gaps + 1, lastGapAt: reader.text.length });
     else if (event === 'message') reader.text += data;
   };
   if (world.random() < 0.5) {
@@ -135,6 +135,15 @@ function* checkText({ channel, began, writer, reader }, timeline) {
   }
 }
 
+/** A gap excuses only what comes before it. The relay's runs are weaker, and so are the released node's. */
+function* checkTextAfterGap({ channel, reader }, timeline) {
+  if (timeline.transport === 'relay' || timeline.released) return;
+  const chunks = chunksOf({ text: reader.text.slice(reader.lastGapAt) }).map(Number);
+  const isInOrder = chunks.every((chunk, i) => chunk === chunks[0] + i);
+  const lacksEnd = reader.outcome === 'done' && chunks.length > 0 && chunks.at(-1) !== chunksPerRun - 1;
+  if (!isInOrder || lacksEnd) yield ['damaged after a gap', `${channel} continues with "${chunks}"`];
+}
+
 /** An SDK resends what an event log has lost, so no fault excuses a damaged run without a gap. */
 function* checkLaterReader({ channel, laterReader: reader }) {
   if (reader?.gaps !== 0 || !isDamaged(chunksOf(reader), reader.outcome)) return;
@@ -144,7 +153,7 @@ function* checkLaterReader({ channel, laterReader: reader }) {
 function* checkRun(run, timeline) {
   const { channel, began, writer, reader, stop: stopRequest } = run;
   const lifetime = { began, ended: writer.ended && Math.max(writer.ended, reader.ended ?? writer.ended) };
-  if (reader.gaps === 0 && !mayBeLostSilently(timeline, lifetime)) yield* checkText(run, timeline);
+  if (!mayBeLostSilently(timeline, lifetime)) yield* (reader.gaps === 0 ? checkText : checkTextAfterGap)(run, timeline);
   if (mayBeLost(timeline, lifetime)) return;
   if (!writer.ended && [200, 202].includes(stopRequest?.status) && !mayForgetStop(run, timeline)) {
     yield ['stop ignored', `${channel} continues, although ${stopRequest.node} returned ${stopRequest.status}`];
