@@ -27,6 +27,12 @@ async function succeeds({ httpGet, exec }, ports) {
   return spawnSync(program, args).status === 0;
 }
 
+/** With its default, `appendfsync everysec`, Redis keeps acknowledged writes in memory while a sync is in progress. */
+function hasWrittenFile(port) {
+  const { stdout } = spawnSync('redis-cli', ['-p', String(port), 'info', 'persistence'], { encoding: 'utf8' });
+  return /^aof_buffer_length:0\s/m.test(stdout);
+}
+
 for (const transport of ['nats', 'redis']) {
   const missing = spawnSync(`${transport}-server`, ['--version']).error && `no ${transport}-server is installed`;
   scenario(
@@ -52,6 +58,7 @@ for (const transport of ['nats', 'redis']) {
       const start = async () => stage.node({ http: { port: await freePort() }, transport, [transport]: options });
       const first = await start();
       const [lastEventId] = await publishAll(first, '/publish/news', [1, 'kept']);
+      if (transport === 'redis') await until('Redis has written its file', () => hasWrittenFile(port));
       await first.kill();
       server.signal('SIGKILL');
       await server.exited;
