@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -32,7 +31,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   void keep(const Request& request, const stream::Start& start) {
     ticket_ = parts_.waiting.keep(request);
     ahead_ = start.ahead;
-    if (!start.placed.empty()) repeats_wait_until_ = parts_.loop.now() + std::min(wait_, kRepeatDelay);
+    if (!start.placed.empty()) repeats_wait_until_ = parts_.loop.now() + kRepeatDelay;
   }
 
   /// Call it when the stream has opened. If it waits for events, it ends when its client hangs up. [loop]
@@ -50,8 +49,9 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   /// An answer has about so many bytes of events at most.
   static constexpr std::size_t kMostBytes = 1 << 20;
   /// A relay node cannot tell how much of an evicted run a client from another node has, so it sends the gap and the
-  /// End again. Such a response waits this long, or a client behind a load balancer would poll in a tight loop.
-  static constexpr Duration kRepeatDelay{1000};
+  /// End again. Such a response waits this long, or a client behind a load balancer would poll in a tight loop. The
+  /// delay ignores `wait`, which the browser client leaves out after an End.
+  static constexpr Duration kRepeatDelay{500};
 
  protected:
   /// What the stream sends, in order.

@@ -125,13 +125,16 @@ withEach('polls that alternate between nodes wait, although each one repeats a g
   await finishRuns(first);
   await put(first, '/publish/open?end=false', 'text');
   await fillBudget(first);
-  const poll = async (node, query) => (await call(node, 'GET', `/events?${query}&wait=1s`)).json();
+  const poll = async (node, query) => (await call(node, 'GET', `/events?${query}`)).json();
+  const isEvicted = async (node) => (await poll(node, 'channel=open&wait=1s')).events[0]?.event === 'gap';
+  for (const node of nodes) await until('the newest run is evicted', () => isEvicted(node));
   const pollInTurn = async (channels) => {
-    let { last_event_id: id } = await poll(first, channels);
+    let { last_event_id: id } = await poll(first, `${channels}&wait=1s`);
+    // The browser client polls without `wait` after an `end`.
     const begun = performance.now();
     for (const node of nodes.slice(1)) ({ last_event_id: id } = await poll(node, `${channels}&last_event_id=${id}`));
     const elapsedMs = performance.now() - begun;
-    assert.ok(elapsedMs > 1900, `two polls of ${channels} took ${elapsedMs} ms`);
+    assert.ok(elapsedMs > 900, `two polls of ${channels} took ${elapsedMs} ms`);
   };
   await Promise.all(['channel=done&channel=news', 'channel=done&channel=stopped', 'channel=open'].map(pollInTurn));
 }, { ...smallBudget, only: ['relay'] });
