@@ -11,7 +11,7 @@ namespace {
 using channel::Ending;
 using channel::Step;
 
-constexpr int kMostTries = 4;  ///< to open a channel that others change at the same time
+constexpr int kMostTries = 5;  ///< to open a channel that others change at the same time
 /// A body that is sent again slowly takes over before it is compared, or its channel would take it for lost.
 constexpr Duration kLongestCheck{500};
 /// How long a request waits for marks that are in transit between peers.
@@ -206,7 +206,7 @@ void Writer::open(const channel::ChannelState& found, Step step) {
   Submissions marks;
   if (step == Step::Begin && run.growing()) marks.push_back({endOf(shared, terms_.channel, found, {Ending::Stopped})});
   mark_ = {.run = step == Step::Begin ? run.nextRun(shared.unix_ms(), shared.random()) : run.id,
-           .writer = run.nextWriter(shared.random(), found.may_lack_writers),
+           .writer = run.nextWriter(shared.random(), found.may_miss_lost_writers),
            .key = terms_.key,
            .timeout_ms = storedTimeoutMs(terms_),
            .ttl_ms = terms_.ttl_ms};
@@ -228,12 +228,14 @@ void Writer::opened(const channel::Submission& outcome) {
     if (outcome.accepted()) appendMark(nextMark(Step::Away), Source::Writer, nullptr);
     return;
   }
-  if (outcome.isLeftOut()) return decide();
+  // A request that had the run and lost it must not take it back from a later retry.
+  if (outcome.isLeftOut()) return reopened_ ? failSuperseded() : decide();
   if (!outcome.accepted()) return failAppend(outcome);
   const auto found = snapshot();
   if (found.run.writer != mark_.writer || !found.run.growing()) return failSuperseded();
   // The log has failed over since the writer number was chosen, so other nodes may have rejected it.
-  if (found.may_lack_writers) return open(found, Step::Open);
+  reopened_ = found.may_miss_lost_writers;
+  if (reopened_) return open(found, Step::Open);
   turn_ = found.turn;
   opened_run_ = mark_.run;
   stored_ = found.run.body;

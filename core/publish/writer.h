@@ -193,6 +193,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   Conflict conflict_ = Conflict::None;
   std::optional<Error> filter_error_;  ///< why the event at `at_` did not pass the filters
   int tries_ = 0;
+  bool reopened_ = false;  ///< the pending Open repeats one that was accepted
   bool caught_up_ = false;
   int recoveries_ = 0;
   bool reading_ = false;

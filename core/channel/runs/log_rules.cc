@@ -14,7 +14,7 @@ bool acceptsBegin(const Run& run, const WriterMark& mark, bool after_loss) {
 bool acceptsOffset(const Run& run, const WriterMark& mark, bool after_loss) {
   const bool same = mark.writer == run.writer || run.find(mark.key) == &run.body;
   const std::uint64_t have = same ? run.body.bytes : 0;
-  // Only some nodes may have read the lost pieces, so the writer's offset can differ from `have` in either direction.
+  // Only some nodes may have read the lost chunks, so the writer's offset can differ from `have` in either direction.
   if (after_loss && mark.from != have) return true;
   if (mark.from > have) return !run.measured;
   return mark.step != Step::Piece || mark.to > have;

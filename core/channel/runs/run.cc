@@ -8,7 +8,7 @@ namespace {
 
 constexpr unsigned kRunBits = 20;
 constexpr unsigned kWriterBits = 32;
-/// More requests than one run can make in the writes that a failover loses.
+/// A failover is assumed to lose fewer requests of one run than this.
 constexpr std::uint64_t kSkippedWriters = 1 << 16;
 
 std::uint64_t withRandomBits(std::uint64_t number, unsigned bits, std::uint64_t random) {

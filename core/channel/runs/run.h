@@ -58,8 +58,8 @@ struct Run {
   std::uint64_t last = 0;  ///< position of the newest mark
   Identity last_id;
   std::uint64_t placed = 0;  ///< position of the newest mark that stated the body's length, or else `start`
-  /// Position of the newest mark whose writer number is higher than any that the event log has lost before it: `start`,
-  /// or an Open that skipped numbers. See `nextWriter`.
+  /// Position of the newest Open that skipped writer numbers, or else `start`. If the event log has a loss after it,
+  /// the next Open must skip numbers; see `nextWriter`.
   std::uint64_t renumbered = 0;
   /// ID of the newest event that restarted the writer timeout: a mark, or a `POST` while the run had no writer.
   Identity touched_id;

@@ -152,7 +152,7 @@ ChannelState Runs::state(std::string_view channel) const {
   if (!log->growth) return state;
   const LocalRunState& run_state = *log->growth;
   state.run = run_state.run;
-  state.may_lack_writers =
+  state.may_miss_lost_writers =
       parts_.names.followsLog() && state.run.growing() && parts_.intake.marks.lossInLog() >= state.run.renumbered;
   state.turn = run_state.turn;
   state.first_edit = run_state.edits.first();

@@ -38,7 +38,7 @@ struct ChannelState {
   std::size_t value_bytes = 0;                             ///< see Edits::valueBytes
   std::uint64_t log_loss = 0;                              ///< see Retention::log_loss
   /// The event log may have lost writers of the run that other nodes have seen; see Run::nextWriter.
-  bool may_lack_writers = false;
+  bool may_miss_lost_writers = false;
   Headroom headroom = Headroom::Plenty;
   std::int64_t pause_us = 0;   ///< see LocalRunState::pause_us
   std::int64_t active_us = 0;  ///< while a run is in progress: when its latest activity reached this node

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { hasGap } from '../../harness/cut_off.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
-import { has, key, put, readAll, runStateOf, shown } from '../../harness/runs.mjs';
+import { has, key, Put, put, readAll, runStateOf, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -98,6 +98,23 @@ scenario('it also delivers a request that began before its node knew of the fail
   await write(behind, '/publish/run', '8');
   assert.equal(await textAt(stage, behind), '0,gap4,5,6,7,8[done]');
   assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5,6,7,8[done]');
+}, options);
+
+scenario('a request that its client has abandoned during the failover does not displace the retry', async (stage) => {
+  const paths = Array.from({ length: 40 }, (_, i) => (i === 0 ? '/publish/run' : `/publish/run/${i}`));
+  const begin = (node) => Promise.all(paths.map((path) => write(node, `${path}?end=pause`, '0,', from(0))));
+  const { behind, reconnect } = await failOver(stage, begin, () => {});
+  const send = async (count) => {
+    const requests = paths.map((path) => new Put(stage, behind, path, from(2)).write('1,'));
+    await until('the requests wait for Redis', async () => (await behind.metric('sse_log_waiting')) >= count);
+    return requests;
+  };
+  const abandoned = await send(paths.length);
+  const retries = await send(2 * paths.length);
+  await reconnect();
+  const isDecided = (_, i) => abandoned[i].answered ?? retries[i].answered;
+  await until('one request of each run is displaced', () => paths.every(isDecided), 30_000);
+  for (const request of retries) assert.equal((await request.end('2')).status, 200);
 }, options);
 
 scenario('a writer that resends the lost bytes can continue at either node', async (stage) => {
