@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { misfortunes } from './chaos.mjs';
 import { fill, folder } from './disk.mjs';
+import { leaderOf } from './nats.mjs';
 import { builtForTests } from './process.mjs';
 import { pause, until } from './wait.mjs';
 
@@ -10,7 +11,7 @@ import { pause, until } from './wait.mjs';
 export const node = (i) => (lab) => lab.nodes[i];
 export const server = (i) => (lab) => lab.servers[i];
 /** The server by which the others of NATS store events. */
-export const leader = async (lab) => lab.servers[await leading(lab)];
+export const leader = (lab) => leaderOf(lab.servers);
 export const master = (lab) => find(lab.servers, async (one) => /^master/.test(await one.cli('role')));
 export const allServers = ({ servers }) => servers;
 export const otherServers = (lab, who) => lab.servers.filter((one) => one !== who);
@@ -19,12 +20,6 @@ export const otherNodes = (lab, who) => lab.nodes.filter((one) => one !== who);
 async function find(list, test) {
   for (const one of list) if (await test(one).catch(() => false)) return one;
   throw new Error('there is none now');
-}
-
-async function leading(lab) {
-  const asked = await find(lab.servers, (one) => one.request('$JS.API.STREAM.INFO.sse'));
-  const { cluster } = JSON.parse(await asked.request('$JS.API.STREAM.INFO.sse'));
-  return Number(cluster.leader.slice(1));
 }
 
 /** One of `misfortunes` for `ms`; `others(lab, who)`: from whom it is cut off. */

@@ -119,6 +119,20 @@ export class NatsServer {
   }
 }
 
+/**
+ * The server of a cluster that leads the event stream. During an election, and right after it has rejoined the cluster,
+ * a server returns an error or names no leader, so this tries each server until one names it.
+ */
+export function leaderOf(servers) {
+  const findLeader = async () => {
+    for (const server of servers) {
+      const { cluster } = await server.request('$JS.API.STREAM.INFO.sse').then(JSON.parse).catch(() => ({}));
+      if (cluster?.leader) return servers[Number(cluster.leader.slice(1))];
+    }
+  };
+  return until('NATS reports the leader of the stream', findLeader, 30_000);
+}
+
 /** A node that keeps its events on `server`, not started yet. `options` are those of Node. */
 export async function prepareNode(stage, server, name = 'a', config = {}, options = {}) {
   const { nats, ...others } = config;

@@ -1,6 +1,6 @@
 // Outages of a real nats-server, many of them, and of the leader of three servers.
 import assert from 'node:assert/strict';
-import { missing, natsNodes, NatsServer, tooOld } from '../../harness/nats.mjs';
+import { leaderOf, missing, natsNodes, NatsServer, tooOld } from '../../harness/nats.mjs';
 import { makeHosts, missing as noHosts } from '../../harness/net.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { assertSame, finish, published, traffic } from '../../harness/traffic.mjs';
@@ -91,8 +91,7 @@ scenario(
     assert.equal((await state(servers[0])).config.num_replicas, 3);
     for (let round = 1; round <= Math.ceil(rounds / 20); round += 1) {
       await published(publishers, publishers[0].acknowledged.length + 50);
-      const { cluster } = await state(servers[0]);
-      const leader = servers[Number(cluster.leader.slice(1))];
+      const leader = await leaderOf(servers);
       await leader.kill();
       const wanted = publishers.map((publisher) => publisher.acknowledged.length + 50);
       const goOn = () => publishers.every((publisher, i) => publisher.acknowledged.length >= wanted[i]);
