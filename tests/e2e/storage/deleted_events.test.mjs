@@ -266,6 +266,24 @@ scenario(
   { skip: noNats, seconds: 60 },
 );
 
+/**
+ * Forwards only five messages of the node's consumer per second, until the returned function forwards the rest. Other
+ * responses pass at once. A node that was frozen for a few seconds instead would replace its consumer.
+ */
+function slowDownConsumer(stage, proxy) {
+  const queue = [];
+  proxy.onFrame = (frame, forward) => {
+    if (/ \$JS\.ACK\.|NATS\/1\.0 100/.test(frame)) queue.push(() => forward(frame));
+    else forward(frame);
+  };
+  const timer = setInterval(() => queue.shift()?.(), 200);
+  stage.defer(() => clearInterval(timer));
+  return () => {
+    proxy.onFrame = (frame, forward) => forward(frame);
+    for (const send of queue.splice(0)) send();
+  };
+}
+
 // Later versions of NATS skip nothing, so the node sees each range of deleted events.
 const newNats = spawnSync(join(root, 'scripts/tools/find-nats'), { encoding: 'utf8' });
 scenario(
@@ -276,19 +294,20 @@ scenario(
     const [node] = await natsNodes(stage, server, 1);
     const behind = await (await prepareNode(stage, proxy, 'behind')).start();
     const reader = await stage.subscribe(behind, '/subscribe/kept');
-    await behind.program.freeze();
-    stage.defer(() => behind.program.signal('SIGCONT'));
+    const catchUp = slowDownConsumer(stage, proxy);
+    // The node makes progress with the small events. The large ones are more than NATS sends without a confirmation.
+    await publishLines(node, Array(400).fill({ channel: 'small', text: 'x' }));
     for (let i = 0; i < 20; i++) await publishLines(node, [{ channel: 'large', text: 'x'.repeat(400_000) }]);
     const texts = Array.from({ length: 400 }, (_, i) => String(i));
     await publishLines(node, texts.flatMap((text) => [{ channel: 'gone', text }, { channel: 'kept', text }]));
     await deleteChannels(node, 'gone');
 
+    catchUp();
     let requests = 0;
     proxy.onFrame = (frame, forward) => {
       if (frame.includes('stream_msg_get_response')) requests += 1;
       forward(frame);
     };
-    behind.program.signal('SIGCONT');
     await until('the last event', () => reader.datas.includes(texts.at(-1)), 30_000);
     assert.deepEqual(reader.datas, texts);
     assert.ok(requests > 0 && requests < texts.length / 4, `${requests} requests`);
