@@ -20,8 +20,7 @@ packages_of() {
     machines) echo node machines ;;
     packages) echo node e2e pack packages image ;;
     arm64) echo node e2e arm64 ;;
-    asan | tsan) echo clang node e2e ;;
-    coverage) echo clang coverage node e2e ;;
+    asan | tsan | coverage) echo clang node e2e ;;
     fuzz | clang) echo clang ;;
     bench) echo bench ;;
   esac
