@@ -10,6 +10,7 @@ import { freePort, merge } from './node.mjs';
 import { root, run } from './process.mjs';
 import { redisServer } from './redis.mjs';
 import { scenario } from './stage.mjs';
+import { stretched } from './wait.mjs';
 
 export const durable = (config = {}) => merge({ protocol: ['durable'] }, config);
 export const closed = { 'stream-closed': 'true' };
@@ -115,7 +116,8 @@ export function officialSuite(only) {
     const here = join(root, 'tests');
     const report = join(folder(stage), 'report.json');
     const vitest = [join(here, 'node_modules/vitest/vitest.mjs'), 'run', '--dir', 'harness', 'durable_official'];
-    const flags = ['--no-cache', '--testTimeout=60000', '--reporter=json', `--outputFile=${report}`];
+    const timeout = `--testTimeout=${Math.round(stretched(60_000))}`;
+    const flags = ['--no-cache', timeout, '--reporter=json', `--outputFile=${report}`];
     const env = { DURABLE_URL: `http://127.0.0.1:${port}` };
     await run([...vitest, ...flags], { program: process.execPath, cwd: here, env, deadline: 240000 });
     const { numPassedTests, numFailedTests, testResults } = JSON.parse(readFileSync(report, 'utf8'));
