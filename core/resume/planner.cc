@@ -242,6 +242,7 @@ bool namesEnd(const Start& start, const Channels& channels) {
 
 void followRuns(Start& start, const ResumeRequest& request, const Channels& channels) {
   const bool live = !start.after;
+  const bool names_end = namesEnd(start, channels);
   bool growing = false;
   bool over = true;
   for (std::size_t i = 0; i < channels.size(); ++i) {
@@ -254,11 +255,13 @@ void followRuns(Start& start, const ResumeRequest& request, const Channels& chan
     if (start.since.empty()) start.since.assign(channels.size() + 1, live ? channels.head() : 0);
     start.told.resize(channels.size(), start.since.back());
     growing = growing || run->growing();
-    over = over && run->ended() && hasMark(start, channels.name(i), run->last, run->last_id);
+    // An evicted or `lost` End cannot be placed. If every node sent it again, a finished client would never stop.
+    const bool passed_end = names_end && highestOf(start.had, run->last_id.origin) >= run->last_id.number;
+    over = over && run->ended() && (passed_end || hasMark(start, channels.name(i), run->last, run->last_id));
     enterRun(start, i, *run, request, channels);
   }
   // A client from another node may stand at the End and lack something before it.
-  const bool lacks = start.basis == Start::Basis::OtherNode && !start.gaps.empty() && !namesEnd(start, channels);
+  const bool lacks = start.basis == Start::Basis::OtherNode && !start.gaps.empty() && !names_end;
   start.nothing = (over && !lacks && !start.since.empty()) || (request.growing && !request.resumes() && !growing);
   if (!live || start.since.empty()) return;
   start.after = std::ranges::min(start.since);

@@ -64,6 +64,23 @@ std::vector<channel::EntryRef> withDroppedEnds(const channel::OlderEvents::Page&
   return entries;
 }
 
+/// Returns the newest End among the runs of `logs`, or null unless all of them have ended by the position `upto`.
+channel::EntryRef newestEnd(const std::vector<channel::Log*>& logs, std::uint64_t upto, const channel::Runs& runs) {
+  channel::EntryRef newest;
+  for (const auto* log : logs) {
+    if (isPresenceChannel(log->name())) continue;
+    const auto end = runs.state(log->name()).run.end;
+    if (!end || end->position() > upto) return {};
+    if (!newest || end->position() > newest->position()) newest = end;
+  }
+  return newest;
+}
+
+/// Returns the lines that replace a client's last event ID without sending it an event.
+std::string idBlock(const Session& session, const std::string& id) {
+  return "id: " + id + (takesPlainBlocks(session.kind()) ? "\n" : "\n\n");
+}
+
 }  // namespace
 
 Pump::Pump(Streamer& owner)
@@ -330,7 +347,15 @@ void Pump::addEntries(Session& session, std::size_t first) {
       addEvent(session, entries_[i]);
     }
   }
-  addGaps(session, answer_.upto);
+  if (addGaps(session, answer_.upto) && answer_.over) addFinalId(session);
+}
+
+/// A client from another node may have received an old End again, whose ID would take it back in the other runs. The
+/// newest End is better than the position, because its ID gets 204 from every node.
+void Pump::addFinalId(const Session& session) {
+  if (session.extra() == nullptr || !session.extra()->owes_position) return;
+  const auto end = newestEnd(logs_, answer_.upto, owner_.journal_.runs());
+  add(framed(session, idBlock(session, end ? shownId(*end) : owner_.positionText(answer_.upto))), {});
 }
 
 /// An entry that closes the stream; those from before it was opened closed its forerunners.
@@ -596,8 +621,7 @@ void Pump::tellCurrent(Session& session) {
 }
 
 void Pump::tellPosition(Session& session, const std::string& lines_behind) {
-  const auto id = idLine(owner_.journal_.names().nameOf(session.cursor()));
-  owner_.own_lines_.tell(session, id + (takesPlainBlocks(session.kind()) ? "" : "\n") + lines_behind);
+  owner_.own_lines_.tell(session, idBlock(session, owner_.positionText(session.cursor())) + lines_behind);
   owner_.pumpSoon(session);
 }
 

@@ -57,6 +57,7 @@ class Pump {
   [[nodiscard]] bool missesDropped(const Session& session, const channel::Query& query) const;
   void tellGone(Session& session, std::string_view channel, std::uint64_t deleted) const;
   void addEntries(Session& session, std::size_t first);
+  void addFinalId(const Session& session);
   void addEvent(const Session& session, const channel::EntryRef& entry);
   void addOwnFrame(const Session& session, const channel::EntryRef& entry, Part part);
   void addWithPrefix(const Session& session, std::string_view prefix, Part part);

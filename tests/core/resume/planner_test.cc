@@ -330,6 +330,15 @@ const Case kCases[] = {
      {{"9-b"}},
      [](NodeB& b) { b.begins(0, 4).ending = b.begins(1, 9).ending = channel::Ending::Done; },
      "nothing"},
+    {"runs that have ended, another node",
+     {{"30-c~100-a"}},
+     [](NodeB& b) {
+       knowsA(b);
+       b.begins(0, 8).ending = b.begins(1, 9).ending = channel::Ending::Done;
+       b.runs[0]->last_id = {kEpochC, 20};
+       b.runs[1]->last_id = {kEpochC, 30};
+     },
+     "nothing"},
 };
 
 }  // namespace

@@ -136,5 +136,70 @@ withEach('polls that alternate between nodes wait, although each one repeats a g
     const elapsedMs = performance.now() - begun;
     assert.ok(elapsedMs > 900, `two polls of ${channels} took ${elapsedMs} ms`);
   };
-  await Promise.all(['channel=done&channel=news', 'channel=done&channel=stopped', 'channel=open'].map(pollInTurn));
+  await Promise.all(['channel=done&channel=news', 'channel=open'].map(pollInTurn));
 }, { ...smallBudget, only: ['relay'] });
+
+const bothRuns = 'channel=older&channel=newer';
+
+/** Each function sends one request, and returns its text and the ID for the next one, or nothing for a 204. */
+const clients = {
+  async 'long poll'(node, id) {
+    const response = await call(node, 'GET', `/events?${bothRuns}&wait=1s&last_event_id=${id}`);
+    return response.status === 204 ? undefined : { text: response.body, id: response.json().last_event_id };
+  },
+  async stream(node, id) {
+    const headers = { 'Last-Event-ID': id };
+    const { status, body: text } = await call(node, 'GET', `/subscribe?${bothRuns}`, { headers });
+    return status === 204 ? undefined : { text, id: [...text.matchAll(/^id: (.*)$/gm)].at(-1)[1] };
+  },
+};
+
+const finishNewerRun = (node) => put(node, '/publish/newer', 'newer text');
+
+/** Each function leaves two ended runs, and returns how often a client should receive the text of the newer one. */
+const histories = {
+  async 'an evicted run and a retained one'(stage, [node]) {
+    await put(node, '/publish/older', 'text');
+    await fillBudget(node);
+    await finishNewerRun(node);
+    return 1;
+  },
+  async 'an evicted run, a retained one and a broadcast'(stage, nodes) {
+    await histories['an evicted run and a retained one'](stage, nodes);
+    await call(nodes[0], 'POST', '/channel', { body: '{"data":"all"}' });
+    return 1;
+  },
+  async 'two evicted runs'(stage, [node]) {
+    await put(node, '/publish/older', 'text');
+    await finishNewerRun(node);
+    await fillBudget(node);
+    return 0;
+  },
+  async 'a lost run and a finished one'(stage, nodes) {
+    const readers = await Promise.all(nodes.map((node) => stage.subscribe(node, '/subscribe/older')));
+    await put(nodes[0], '/publish/older?end=pause&writer_timeout=1s', 'text', key());
+    await until('the run is lost', () => readers.every((reader) => outcomesOf(reader).includes('lost')));
+    await finishNewerRun(nodes[0]);
+    return 1;
+  },
+};
+
+for (const [history, prepare] of Object.entries(histories)) {
+  withEach(`a client that changes nodes with each request finishes ${history}`, async (stage, nodes) => {
+    const firstId = await publish(nodes[0], 'news', 'first');
+    const expectedTexts = await prepare(stage, nodes);
+    const readers = await Promise.all(nodes.map((node) => stage.subscribe(node, '/subscribe/news')));
+    await publish(nodes[0], 'news', 'last');
+    await until('each node has all events', () => readers.every((reader) => shown(reader).includes('last')));
+    for (const [client, request] of Object.entries(clients)) {
+      const texts = [];
+      let response = await request(nodes[0], firstId);
+      while (response) {
+        texts.push(response.text);
+        assert.ok(texts.length <= nodes.length, `the ${client} does not finish:\n${texts.join('\n')}`);
+        response = await request(nodes[texts.length % nodes.length], response.id);
+      }
+      assert.equal(texts.join('').split('newer text').length - 1, expectedTexts, `${client}:\n${texts.join('\n')}`);
+    }
+  }, { ...smallBudget, only: ['relay'] });
+}
