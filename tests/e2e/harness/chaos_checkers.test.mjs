@@ -40,6 +40,11 @@ const whole = '0,1,2,3,4,5,6,7,';
 const run = (reader, more) => ({
   runs: [{ began: 10, writer: acknowledged(10), reader: { gaps: 0, outcome: 'done', ended: 20, ...reader }, ...more }],
 });
+/** The reader has received a gap between every two of these texts. */
+const runWithGaps = (...texts) => {
+  const gapOffsets = texts.slice(1).map((_, i) => texts.slice(0, i + 1).join('').length);
+  return run({ text: texts.join(''), gaps: gapOffsets.length, gapOffsets });
+};
 const readLater = (text, gaps) => run({ text: whole }, { laterReader: { text, gaps, outcome: 'done' } });
 const unstopped = (status) =>
   run({ text: '0,', outcome: undefined }, { writer: { began: 10 }, stop: { status, node: 'n1', began: 10 } });
@@ -120,9 +125,11 @@ const table = {
     ['the text is whole', run({ text: whole }), {}],
     ['its end is missing', run({ text: '0,1,' }), {}, 'damaged'],
     ['its middle is missing', run({ text: '0,2,', outcome: 'lost' }, { writer: { ended: 20 } }), {}, 'damaged'],
-    ['a gap reports that', run({ text: '0,6,7,', gaps: 1, lastGapAt: 2 }), {}],
-    ['a chunk is missing after the gap', run({ text: '0,5,7,', gaps: 1, lastGapAt: 2 }), {}, 'damaged after a gap'],
-    ['the end is missing after the gap', run({ text: '0,5,6,', gaps: 1, lastGapAt: 2 }), {}, 'damaged after a gap'],
+    ['a gap reports that', runWithGaps('0,', '6,7,'), {}],
+    ['a chunk is missing before the gap', runWithGaps('1,', '6,7,'), {}, 'damaged near a gap'],
+    ['a chunk repeats between two gaps', runWithGaps('0,', '2,2,', '7,'), {}, 'damaged near a gap'],
+    ['a chunk is missing after the gap', runWithGaps('0,', '5,7,'), {}, 'damaged near a gap'],
+    ['the end is missing after the gap', runWithGaps('0,', '5,6,'), {}, 'damaged near a gap'],
     ['a chunk repeats', run({ text: `0,${whole}` }), fault('kill', 5, 30), 'damaged'],
     ['the relay repeats it after a crash', run({ text: `0,${whole}` }), { ...relay, ...fault('kill', 5, 30) }],
     ['a later reader receives all of it', readLater(whole, 0), {}],

@@ -13,11 +13,16 @@ const chunksPerRun = 8;
 const endless = 1_000_000;
 
 function read(world, run, number) {
-  const reader = Object.assign(run.reader, { began: now() });
+  const reader = Object.assign(run.reader, { began: now(), gapOffsets: [] });
   const record = ({ event, data, ended }) => {
-    if (ended) Object.assign(reader, { outcome: ended, ended: now() });
-    else if (event === 'gap') Object.assign(reader, { gaps: reader.gaps + 1, lastGapAt: reader.text.length });
-    else if (event === 'message') reader.text += data;
+    if (ended) {
+      Object.assign(reader, { outcome: ended, ended: now() });
+    } else if (event === 'gap') {
+      reader.gaps += 1;
+      reader.gapOffsets.push(reader.text.length);
+    } else if (event === 'message') {
+      reader.text += data;
+    }
   };
   if (world.random() < 0.5) {
     const page = subscribe(run.channel, { node: world.pick(world.nodes).url });
@@ -135,13 +140,16 @@ function* checkText({ channel, began, writer, reader }, timeline) {
   }
 }
 
-/** A gap excuses only what comes before it. The relay's runs are weaker, and so are the released node's. */
-function* checkTextAfterGap({ channel, reader }, timeline) {
+/** A gap excuses only a jump at its own place. The relay's runs are weaker, and so are the released node's. */
+function* checkTextAroundGaps({ channel, reader }, timeline) {
   if (timeline.transport === 'relay' || timeline.released) return;
-  const chunks = chunksOf({ text: reader.text.slice(reader.lastGapAt) }).map(Number);
-  const isInOrder = chunks.every((chunk, i) => chunk === chunks[0] + i);
-  const lacksEnd = reader.outcome === 'done' && chunks.length > 0 && chunks.at(-1) !== chunksPerRun - 1;
-  if (!isInOrder || lacksEnd) yield ['damaged after a gap', `${channel} continues with "${chunks}"`];
+  const { text, gapOffsets, outcome } = reader;
+  const sections = [0, ...gapOffsets].map((from, i) => chunksOf({ text: text.slice(from, gapOffsets[i]) }).map(Number));
+  const isInOrder = (chunks, section) => chunks.every((chunk, i) => chunk === (section === 0 ? 0 : chunks[0]) + i);
+  const lastChunk = sections.at(-1).at(-1);
+  const lacksEnd = outcome === 'done' && lastChunk !== undefined && lastChunk !== chunksPerRun - 1;
+  if (sections.every(isInOrder) && !lacksEnd) return;
+  yield ['damaged near a gap', `${channel} has "${sections.join(' gap ')}"`];
 }
 
 /** An SDK resends what an event log has lost, so no fault excuses a damaged run without a gap. */
@@ -153,7 +161,8 @@ function* checkLaterReader({ channel, laterReader: reader }) {
 function* checkRun(run, timeline) {
   const { channel, began, writer, reader, stop: stopRequest } = run;
   const lifetime = { began, ended: writer.ended && Math.max(writer.ended, reader.ended ?? writer.ended) };
-  if (!mayBeLostSilently(timeline, lifetime)) yield* (reader.gaps === 0 ? checkText : checkTextAfterGap)(run, timeline);
+  const checkChunks = reader.gaps === 0 ? checkText : checkTextAroundGaps;
+  if (!mayBeLostSilently(timeline, lifetime)) yield* checkChunks(run, timeline);
   if (mayBeLost(timeline, lifetime)) return;
   if (!writer.ended && [200, 202].includes(stopRequest?.status) && !mayForgetStop(run, timeline)) {
     yield ['stop ignored', `${channel} continues, although ${stopRequest.node} returned ${stopRequest.status}`];
