@@ -31,6 +31,10 @@ test('a response that is replaced right after a reload appears once it is saved'
   assert.match(simulate([sources], '4717', '2')[0], /^2 simulations/);
 });
 
+test("a response that the tab's own request replaces before it has appeared is loaded afterward", () => {
+  assert.match(simulate([sources], '8713', '2')[0], /^2 simulations/);
+});
+
 // Each row: the rule, its file, its code, the code without the rule, and what the checker then finds.
 const rules = [
   ['a duplicate continuation is rejected', 'writer', 'error.status === 422', 'false', /second model call/],

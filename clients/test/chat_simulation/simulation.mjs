@@ -64,11 +64,13 @@ export class Simulation {
       clock.after(0, () => this.#act(clock.pick(ACTIONS), clock.below(this.tabs.length)));
       await advance(20 + clock.below(clock.pick([300, 3000, 10_000])));
     }
-    let calls;
-    do {
-      calls = backend.calls;
+    // The tabs are checked after a whole period in which the backend has done nothing.
+    const isWorking = () => backend.pending > 0 || cluster.open !== undefined;
+    for (let isAtRest = false; !isAtRest;) {
+      const [wasWorking, calls] = [isWorking(), backend.calls];
       await advance(START_TIMEOUT_MS + 15_000);
-    } while (backend.pending > 0 || cluster.open || backend.calls > calls);
+      isAtRest = !wasWorking && !isWorking() && backend.calls === calls;
+    }
     for (const tab of this.tabs) this.#report(findWrongEnd(tab, backend));
     this.#report(findSecondModelCall(backend));
     for (const tab of this.tabs) tab.session.close();

@@ -82,6 +82,7 @@ class Follower {
   }
   /** The backend has saved the page's prompt by now, so the saved history can be joined with it. */
   onRequestedRunBegun() {
+    this.#loadsAfterResponse ||= this.#expected.size > 0;
     if (this.#freshness !== "current" && this.#load) this.check();
   }
   onResponseEnded() {

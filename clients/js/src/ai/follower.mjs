@@ -76,6 +76,8 @@ export class Follower {
 
   /** The backend has saved the page's prompt by now, so the saved history can be joined with it. */
   onRequestedRunBegun() {
+    // The page's run may have replaced one that was announced and never displayed.
+    this.#loadsAfterResponse ||= this.#expected.size > 0;
     if (this.#freshness !== 'current' && this.#load) this.check();
   }
 
