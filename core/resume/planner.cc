@@ -154,6 +154,21 @@ void placeInRuns(Start& start, const channel::Received& client, const Channels& 
   }
 }
 
+/// Whether the client's ID names the End of one run, and its node had the Ends of all the others. An evicted or `lost`
+/// End cannot be placed, and if every node sent it again, such a client would never finish.
+bool hasFinishedAllRuns(const channel::Received& client, const Channels& channels) {
+  // Events that have not arrived here may undo a `lost`, or begin another run.
+  if (!client.all_here) return false;
+  bool names_end = false;
+  for (std::size_t i = 0; i < channels.size(); ++i) {
+    if (channels.isPresence(i)) continue;
+    const auto run = channels.run(i);
+    if (!run || !run->ended() || highestOf(client.at_least, run->last_id.origin) < run->last_id.number) return false;
+    names_end = names_end || run->last_id == client.last;
+  }
+  return names_end;
+}
+
 Plan startFromOtherNode(const channel::Position& position, std::string_view id, const ResumeRequest& request,
                         const Channels& channels, const Checkpoints& checkpoints) {
   const auto seen = channels.followsLog() ? std::nullopt : seenElsewhere(position, checkpoints);
@@ -170,6 +185,7 @@ Plan startFromOtherNode(const channel::Position& position, std::string_view id, 
   const auto client = receivedAt(position, *seen, checkpoints);
   start.ahead = isAhead(*seen, checkpoints) || (!client.all_here && checkpoints.isRecent(position.deliverer.origin));
   placeInRuns(start, client, channels);
+  start.nothing = hasFinishedAllRuns(client, channels);
   return start;
 }
 
@@ -242,7 +258,6 @@ bool namesEnd(const Start& start, const Channels& channels) {
 
 void followRuns(Start& start, const ResumeRequest& request, const Channels& channels) {
   const bool live = !start.after;
-  const bool names_end = namesEnd(start, channels);
   bool growing = false;
   bool over = true;
   for (std::size_t i = 0; i < channels.size(); ++i) {
@@ -255,14 +270,13 @@ void followRuns(Start& start, const ResumeRequest& request, const Channels& chan
     if (start.since.empty()) start.since.assign(channels.size() + 1, live ? channels.head() : 0);
     start.told.resize(channels.size(), start.since.back());
     growing = growing || run->growing();
-    // An evicted or `lost` End cannot be placed. If every node sent it again, a finished client would never stop.
-    const bool passed_end = names_end && highestOf(start.had, run->last_id.origin) >= run->last_id.number;
-    over = over && run->ended() && (passed_end || hasMark(start, channels.name(i), run->last, run->last_id));
+    over = over && run->ended() && hasMark(start, channels.name(i), run->last, run->last_id);
     enterRun(start, i, *run, request, channels);
   }
   // A client from another node may stand at the End and lack something before it.
-  const bool lacks = start.basis == Start::Basis::OtherNode && !start.gaps.empty() && !names_end;
-  start.nothing = (over && !lacks && !start.since.empty()) || (request.growing && !request.resumes() && !growing);
+  const bool lacks = start.basis == Start::Basis::OtherNode && !start.gaps.empty() && !namesEnd(start, channels);
+  const bool has_finished = start.nothing || (over && !lacks && !start.since.empty());
+  start.nothing = has_finished || (request.growing && !request.resumes() && !growing);
   if (!live || start.since.empty()) return;
   start.after = std::ranges::min(start.since);
   start.told_broadcasts = channels.head();

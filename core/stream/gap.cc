@@ -14,6 +14,10 @@ std::string shownId(const channel::Entry& entry) {
 
 std::string idLine(const Identity& place) { return "id: " + channel::identityText(place) + "\n"; }
 
+void addPositionEvent(std::string& lines, std::string_view id) {
+  lines.append("id: ").append(id).append("\nevent: sse-cluster-position\ndata: {}\n\n");
+}
+
 std::string gapLines(std::string_view channel, std::string_view last_event_id, std::string_view reason,
                      const channel::Extent& extent) {
   std::string block = "event: gap\ndata: {\"channel\":";

@@ -15,6 +15,9 @@ std::string gapLines(std::string_view channel, std::string_view last_event_id, s
 /// The line `id:` that goes before the lines of the last gap. [any]
 std::string idLine(const Identity& place);
 
+/// Appends the event `sse-cluster-position`, for an EventSource that keeps an ID only if data comes with it. [any]
+void addPositionEvent(std::string& lines, std::string_view id);
+
 /// The id of an entry as this node shows it. [any]
 std::string shownId(const channel::Entry& entry);
 

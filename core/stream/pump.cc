@@ -355,7 +355,10 @@ void Pump::addEntries(Session& session, std::size_t first) {
 void Pump::addFinalId(const Session& session) {
   if (session.extra() == nullptr || !session.extra()->owes_position) return;
   const auto end = newestEnd(logs_, answer_.upto, owner_.journal_.runs());
-  add(framed(session, idBlock(session, end ? shownId(*end) : owner_.positionText(answer_.upto))), {});
+  const auto id = end ? shownId(*end) : owner_.positionText(answer_.upto);
+  auto lines = idBlock(session, id);
+  if (session.kind() == ClientKind::EventSource) addPositionEvent(lines, id);
+  add(framed(session, lines), {});
 }
 
 /// An entry that closes the stream; those from before it was opened closed its forerunners.

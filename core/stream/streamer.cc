@@ -9,6 +9,7 @@
 #include "resume/value_id.h"
 #include "stream/client_kind.h"
 #include "stream/fan_out.h"
+#include "stream/gap.h"
 #include "stream/naming.h"
 #include "stream/presence_repair.h"
 #include "stream/pump.h"
@@ -64,10 +65,6 @@ void addId(std::string& lines, ClientKind kind, std::string_view id) {
 
 void addRetry(std::string& lines, std::int64_t retry_ms) {
   lines.append("retry: ").append(std::to_string(retry_ms)).append("\n");
-}
-
-void addPositionEvent(std::string& lines, std::string_view id) {
-  lines.append("id: ").append(id).append("\nevent: sse-cluster-position\ndata: {}\n\n");
 }
 
 /// At the beginning of a stream.

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { subscribe } from '../../../clients/js/src/index.mjs';
 import { call } from '../../harness/http.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
-import { key, put, reasonOf, shown, stop, withEach } from '../../harness/runs.mjs';
+import { Put, has, isIn, key, put, reasonOf, relayNodes, shown, stop, withEach } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until, within } from '../../harness/wait.mjs';
 
@@ -147,10 +147,13 @@ const clients = {
     const response = await call(node, 'GET', `/events?${bothRuns}&wait=1s&last_event_id=${id}`);
     return response.status === 204 ? undefined : { text: response.body, id: response.json().last_event_id };
   },
-  async stream(node, id) {
-    const headers = { 'Last-Event-ID': id };
+  async EventSource(node, id) {
+    const headers = { Accept: 'text/event-stream', Pragma: 'no-cache', 'Last-Event-ID': id };
     const { status, body: text } = await call(node, 'GET', `/subscribe?${bothRuns}`, { headers });
-    return status === 204 ? undefined : { text, id: [...text.matchAll(/^id: (.*)$/gm)].at(-1)[1] };
+    if (status === 204) return undefined;
+    // Firefox and Safari keep an ID only if its block has data.
+    const lastEvent = text.split('\n\n').findLast((block) => /^data:/m.test(block));
+    return { text, id: lastEvent.match(/^id: (.*)$/m)[1] };
   },
 };
 
@@ -203,3 +206,19 @@ for (const [history, prepare] of Object.entries(histories)) {
     }
   }, { ...smallBudget, only: ['relay'] });
 }
+
+scenario('relay: a partitioned node sends a gap, not 204, for a run that only it considers lost', async (stage) => {
+  const { nodes: [home, partitioned], ways } = await relayNodes(stage, 2);
+  const writer = new Put(stage, home, '/publish/older?writer_timeout=1s').write('first');
+  await has(partitioned, 'older', 5);
+  const reader = await stage.subscribe(home, `/subscribe?${bothRuns}`);
+  // The home node still reads from the other one, and rejects its `lost`.
+  ways[1].cut();
+  writer.write('second');
+  await isIn(partitioned, 'older', 'lost');
+  await finishNewerRun(partitioned);
+  await until('the other run ends', () => outcomesOf(reader).length > 0);
+  assert.deepEqual(outcomesOf(reader), ['done']);
+  const response = await clients.EventSource(partitioned, reader.events.at(-1).id);
+  assert.match(response?.text ?? '204', /event: gap/);
+});
