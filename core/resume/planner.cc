@@ -154,17 +154,20 @@ void placeInRuns(Start& start, const channel::Received& client, const Channels& 
   }
 }
 
-/// Whether the client's ID names the End of one run, and its node had the Ends of all the others. An evicted or `lost`
-/// End cannot be placed, and if every node sent it again, such a client would never finish.
+/// Whether the client's ID names the End of one run, and its node had the Ends of all the others. An evicted End cannot
+/// be placed, and if every node sent it again, such a client would never finish.
 bool hasFinishedAllRuns(const channel::Received& client, const Channels& channels) {
-  // Events that have not arrived here may undo a `lost`, or begin another run.
+  // Events that have not arrived here may begin another run.
   if (!client.all_here) return false;
   bool names_end = false;
   for (std::size_t i = 0; i < channels.size(); ++i) {
     if (channels.isPresence(i)) continue;
     const auto run = channels.run(i);
     if (!run || !run->ended() || highestOf(client.at_least, run->last_id.origin) < run->last_id.number) return false;
-    names_end = names_end || run->last_id == client.last;
+    const bool is_named = run->last_id == client.last;
+    // The client's node may have rejected or undone a `lost` without delivering it.
+    if (channels.missesRun(i) || (run->ending == channel::Ending::Lost && !is_named)) return false;
+    names_end = names_end || is_named;
   }
   return names_end;
 }

@@ -159,6 +159,13 @@ const clients = {
 
 const finishNewerRun = (node) => put(node, '/publish/newer', 'newer text');
 
+/** Waits until every node has what the first one has published. */
+async function catchUp(stage, nodes) {
+  const readers = await Promise.all(nodes.map((node) => stage.subscribe(node, '/subscribe/news')));
+  await publish(nodes[0], 'news', 'last');
+  await until('each node has all events', () => readers.every((reader) => shown(reader).includes('last')));
+}
+
 /** Each function leaves two ended runs, and returns how often a client should receive the text of the newer one. */
 const histories = {
   async 'an evicted run and a retained one'(stage, [node]) {
@@ -178,22 +185,13 @@ const histories = {
     await fillBudget(node);
     return 0;
   },
-  async 'a lost run and a finished one'(stage, nodes) {
-    const readers = await Promise.all(nodes.map((node) => stage.subscribe(node, '/subscribe/older')));
-    await put(nodes[0], '/publish/older?end=pause&writer_timeout=1s', 'text', key());
-    await until('the run is lost', () => readers.every((reader) => outcomesOf(reader).includes('lost')));
-    await finishNewerRun(nodes[0]);
-    return 1;
-  },
 };
 
 for (const [history, prepare] of Object.entries(histories)) {
   withEach(`a client that changes nodes with each request finishes ${history}`, async (stage, nodes) => {
     const firstId = await publish(nodes[0], 'news', 'first');
     const expectedTexts = await prepare(stage, nodes);
-    const readers = await Promise.all(nodes.map((node) => stage.subscribe(node, '/subscribe/news')));
-    await publish(nodes[0], 'news', 'last');
-    await until('each node has all events', () => readers.every((reader) => shown(reader).includes('last')));
+    await catchUp(stage, nodes);
     for (const [client, request] of Object.entries(clients)) {
       const texts = [];
       let response = await request(nodes[0], firstId);
@@ -206,6 +204,22 @@ for (const [history, prepare] of Object.entries(histories)) {
     }
   }, { ...smallBudget, only: ['relay'] });
 }
+
+withEach('a `lost` end that each node repeats does not take its client back in another run', async (stage, nodes) => {
+  const firstId = await publish(nodes[0], 'news', 'first');
+  await put(nodes[0], '/publish/older?end=pause&writer_timeout=1s', 'text', key());
+  await Promise.all(nodes.map((node) => isIn(node, 'older', 'lost')));
+  await finishNewerRun(nodes[0]);
+  await catchUp(stage, nodes);
+  for (const [client, request] of Object.entries(clients)) {
+    let response = await request(nodes[0], firstId);
+    assert.match(response.text, /newer text/);
+    for (const node of [...nodes.slice(1), ...nodes]) {
+      response = (await request(node, response.id)) ?? { id: response.id, text: '' };
+      assert.doesNotMatch(response.text, /newer text/, client);
+    }
+  }
+}, { only: ['relay'] });
 
 scenario('relay: a partitioned node sends a gap, not 204, for a run that only it considers lost', async (stage) => {
   const { nodes: [home, partitioned], ways } = await relayNodes(stage, 2);
