@@ -216,7 +216,7 @@ void Intake::addLate(std::span<const EntryRef> entries, std::int64_t now_us) {
     const auto note = [&](std::string_view channel) {
       auto& age = channels[channel];
       // A live stream needs the beginning of a channel that grows, so it is told as well.
-      if (!entry->hasAge() || entry->step() != Step::None) age = kUnknownAge;
+      if (!entry->hasAge() || entry->step() != Step::None || entry->breaksRun()) age = kUnknownAge;
     };
     note(entry->channel());
     forEachName(entry->moreChannels(), note);

@@ -90,6 +90,16 @@ TEST_CASE_FIXTURE(Meeting, "late history is added in one step, with one gap for 
   CHECK(book.journal.history().pastUntil(1) == 1);
 }
 
+TEST_CASE_FIXTURE(Meeting, "an open stream receives a gap if late history has lost a run") {
+  book.join("events");
+  book.join("run");
+  loss({"events", {kPeer, 4}, kOld});
+  loss({.channel = "run", .upto = {kPeer, 8}, .age_ms = kOld, .grown = true});
+  caught();
+  CHECK(live("events").empty());
+  CHECK(live("run") == "gap");
+}
+
 TEST_CASE_FIXTURE(Meeting, "news does not overtake late history of its epoch") {
   event({kPeer, 1}, kOld);
   event({kPeer, 2}, 0);
