@@ -154,24 +154,6 @@ void placeInRuns(Start& start, const channel::Received& client, const Channels& 
   }
 }
 
-/// Whether the client's ID names the End of one run, and its node had the Ends of all the others. An evicted End cannot
-/// be placed, and if every node sent it again, such a client would never finish.
-bool hasFinishedAllRuns(const channel::Received& client, const Channels& channels) {
-  // Events that have not arrived here may begin another run.
-  if (!client.all_here) return false;
-  bool names_end = false;
-  for (std::size_t i = 0; i < channels.size(); ++i) {
-    if (channels.isPresence(i)) continue;
-    const auto run = channels.run(i);
-    if (!run || !run->ended() || highestOf(client.at_least, run->last_id.origin) < run->last_id.number) return false;
-    const bool is_named = run->last_id == client.last;
-    // The client's node may have rejected or undone a `lost` without delivering it.
-    if (channels.missesRun(i) || (run->ending == channel::Ending::Lost && !is_named)) return false;
-    names_end = names_end || is_named;
-  }
-  return names_end;
-}
-
 Plan startFromOtherNode(const channel::Position& position, std::string_view id, const ResumeRequest& request,
                         const Channels& channels, const Checkpoints& checkpoints) {
   const auto seen = channels.followsLog() ? std::nullopt : seenElsewhere(position, checkpoints);
@@ -188,7 +170,6 @@ Plan startFromOtherNode(const channel::Position& position, std::string_view id, 
   const auto client = receivedAt(position, *seen, checkpoints);
   start.ahead = isAhead(*seen, checkpoints) || (!client.all_here && checkpoints.isRecent(position.deliverer.origin));
   placeInRuns(start, client, channels);
-  start.nothing = hasFinishedAllRuns(client, channels);
   return start;
 }
 
@@ -278,8 +259,7 @@ void followRuns(Start& start, const ResumeRequest& request, const Channels& chan
   }
   // A client from another node may stand at the End and lack something before it.
   const bool lacks = start.basis == Start::Basis::OtherNode && !start.gaps.empty() && !namesEnd(start, channels);
-  const bool has_finished = start.nothing || (over && !lacks && !start.since.empty());
-  start.nothing = has_finished || (request.growing && !request.resumes() && !growing);
+  start.nothing = (over && !lacks && !start.since.empty()) || (request.growing && !request.resumes() && !growing);
   if (!live || start.since.empty()) return;
   start.after = std::ranges::min(start.since);
   start.told_broadcasts = channels.head();

@@ -351,10 +351,13 @@ void Pump::addEntries(Session& session, std::size_t first) {
 }
 
 /// A client from another node may have received an old End again, whose ID would take it back in the other runs. The
-/// newest End is better than the position, because its ID gets 204 from every node.
+/// ID of the newest End is better than the position, because other nodes recognize that End too.
 void Pump::addFinalId(const Session& session) {
   if (session.extra() == nullptr || !session.extra()->owes_position) return;
   const auto end = newestEnd(logs_, answer_.upto, owner_.journal_.runs());
+  if (end && !parts_.empty() && parts_.back().position == end->position()) return;  // it has just been added
+  // These clients get no block without an event, and discard an ID that no event follows.
+  if (end && takesPlainBlocks(session.kind())) return addEvent(session, end);
   const auto id = end ? shownId(*end) : owner_.positionText(answer_.upto);
   auto lines = idBlock(session, id);
   if (session.kind() == ClientKind::EventSource) addPositionEvent(lines, id);

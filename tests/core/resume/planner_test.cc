@@ -167,12 +167,6 @@ const Checkpoint kToldByA{kEpochA, 100, {{kEpochA, 99}, {kEpochB, 5}, {kEpochC, 
 
 void unchanged(NodeB&) {}
 void knowsA(NodeB& b) { b.told = {kToldByA}; }
-void endsRunsOfC(NodeB& b) {
-  knowsA(b);
-  b.begins(0, 8).ending = b.begins(1, 9).ending = channel::Ending::Done;
-  b.runs[0]->last_id = {kEpochC, 20};
-  b.runs[1]->last_id = {kEpochC, 30};
-}
 void followsLog(NodeB& b) {
   b.log = true;
   b.gone(0, 4);
@@ -336,7 +330,6 @@ const Case kCases[] = {
      {{"9-b"}},
      [](NodeB& b) { b.begins(0, 4).ending = b.begins(1, 9).ending = channel::Ending::Done; },
      "nothing"},
-    {"runs that have ended, another node", {{"30-c~100-a"}}, endsRunsOfC, "nothing"},
 };
 
 }  // namespace
@@ -351,19 +344,6 @@ TEST_CASE("where a returning client starts") {
     CHECK(shown(plan(request, node, node)) == expected);
     CHECK(shown(plan(request, node, node)) == expected);
   }
-}
-
-TEST_CASE("a client from another node gets no 204 if it may lack the outcome of a run") {
-  NodeB node;
-  endsRunsOfC(node);
-  SUBCASE("its node may have rejected a `lost`") { node.runs[0]->ending = channel::Ending::Lost; }
-  SUBCASE("this node has missed a part of the channel") { node.misses_run = true; }
-  SUBCASE("its node had events that are not here") { node.behind_with = {kEpochC}; }
-  SUBCASE("its node did not have the End") { node.runs[0]->last_id = {kEpochB, 8}; }
-  ResumeRequest request;
-  request.last_event_ids = {idOf("30-c~100-a")};
-  request.peers_asked = true;
-  CHECK_FALSE(std::get<Start>(plan(request, node, node)).nothing);
 }
 
 TEST_CASE("the last events are counted in memory only as far back as it has the events of every channel") {

@@ -2,7 +2,7 @@
 // stream among all subscriptions, so each of its runs depends on its own `end` event.
 import assert from 'node:assert/strict';
 import { subscribe } from '../../../clients/js/src/index.mjs';
-import { call } from '../../harness/http.mjs';
+import { call, ndjson } from '../../harness/http.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { Put, has, isIn, key, put, reasonOf, relayNodes, shown, stop, withEach } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -136,28 +136,29 @@ withEach('polls that alternate between nodes wait, although each one repeats a g
     const elapsedMs = performance.now() - begun;
     assert.ok(elapsedMs > 900, `two polls of ${channels} took ${elapsedMs} ms`);
   };
-  await Promise.all(['channel=done&channel=news', 'channel=open'].map(pollInTurn));
+  await Promise.all(['channel=done&channel=news', 'channel=done&channel=stopped', 'channel=open'].map(pollInTurn));
 }, { ...smallBudget, only: ['relay'] });
 
 const bothRuns = 'channel=older&channel=newer';
 
+async function readStream(node, id, headers) {
+  const path = `/subscribe?${bothRuns}`;
+  const { status, body: text } = await call(node, 'GET', path, { headers: { ...headers, 'Last-Event-ID': id } });
+  if (status === 204) return undefined;
+  // Firefox, Safari and most libraries keep an ID only if its block has data.
+  const lastEvent = text.split('\n\n').findLast((block) => /^data:/m.test(block));
+  return { text, id: [...lastEvent.matchAll(/^id: (.*)$/gm)].at(-1)[1] };
+}
+
 /** Each function sends one request, and returns its text and the ID for the next one, or nothing for a 204. */
 const clients = {
-  async 'long poll'(node, id) {
+  EventSource: (node, id) => readStream(node, id, { Accept: 'text/event-stream', Pragma: 'no-cache' }),
+  library: (node, id) => readStream(node, id, { 'User-Agent': 'library' }),
+  async poll(node, id) {
     const response = await call(node, 'GET', `/events?${bothRuns}&wait=1s&last_event_id=${id}`);
     return response.status === 204 ? undefined : { text: response.body, id: response.json().last_event_id };
   },
-  async EventSource(node, id) {
-    const headers = { Accept: 'text/event-stream', Pragma: 'no-cache', 'Last-Event-ID': id };
-    const { status, body: text } = await call(node, 'GET', `/subscribe?${bothRuns}`, { headers });
-    if (status === 204) return undefined;
-    // Firefox and Safari keep an ID only if its block has data.
-    const lastEvent = text.split('\n\n').findLast((block) => /^data:/m.test(block));
-    return { text, id: lastEvent.match(/^id: (.*)$/m)[1] };
-  },
 };
-
-const finishNewerRun = (node) => put(node, '/publish/newer', 'newer text');
 
 /** Waits until every node has what the first one has published. */
 async function catchUp(stage, nodes) {
@@ -166,60 +167,37 @@ async function catchUp(stage, nodes) {
   await until('each node has all events', () => readers.every((reader) => shown(reader).includes('last')));
 }
 
-/** Each function leaves two ended runs, and returns how often a client should receive the text of the newer one. */
-const histories = {
-  async 'an evicted run and a retained one'(stage, [node]) {
+/** Each function leaves a run that every node sends again. */
+const olderRuns = {
+  async 'an evicted run'([node]) {
     await put(node, '/publish/older', 'text');
     await fillBudget(node);
-    await finishNewerRun(node);
-    return 1;
   },
-  async 'an evicted run, a retained one and a broadcast'(stage, nodes) {
-    await histories['an evicted run and a retained one'](stage, nodes);
-    await call(nodes[0], 'POST', '/channel', { body: '{"data":"all"}' });
-    return 1;
-  },
-  async 'two evicted runs'(stage, [node]) {
-    await put(node, '/publish/older', 'text');
-    await finishNewerRun(node);
-    await fillBudget(node);
-    return 0;
+  async 'a lost run'(nodes) {
+    await put(nodes[0], '/publish/older?end=pause&writer_timeout=1s', 'text', key());
+    await Promise.all(nodes.map((node) => isIn(node, 'older', 'lost')));
   },
 };
 
-for (const [history, prepare] of Object.entries(histories)) {
-  withEach(`a client that changes nodes with each request finishes ${history}`, async (stage, nodes) => {
+for (const [olderRun, prepare] of Object.entries(olderRuns)) {
+  withEach(`${olderRun} does not make a client that changes nodes read a newer run again`, async (stage, nodes) => {
     const firstId = await publish(nodes[0], 'news', 'first');
-    const expectedTexts = await prepare(stage, nodes);
+    await prepare(nodes);
+    // A node reads that many chunks in several rounds.
+    const chunks = ['newer text', ...Array(1000).fill('more')].map((text) => `"${text}"\n`).join('');
+    await put(nodes[0], '/publish/newer', chunks, ndjson);
     await catchUp(stage, nodes);
     for (const [client, request] of Object.entries(clients)) {
-      const texts = [];
       let response = await request(nodes[0], firstId);
-      while (response) {
-        texts.push(response.text);
-        assert.ok(texts.length <= nodes.length, `the ${client} does not finish:\n${texts.join('\n')}`);
-        response = await request(nodes[texts.length % nodes.length], response.id);
+      assert.match(response.text, /newer text/);
+      for (const node of [...nodes.slice(1), ...nodes]) {
+        response = (await request(node, response.id)) ?? { id: response.id, text: '' };
+        assert.doesNotMatch(response.text, /newer text|more/, client);
       }
-      assert.equal(texts.join('').split('newer text').length - 1, expectedTexts, `${client}:\n${texts.join('\n')}`);
+      assert.equal(await request(nodes.at(-1), response.id), undefined, `${client}: the same node returns 204`);
     }
   }, { ...smallBudget, only: ['relay'] });
 }
-
-withEach('a `lost` end that each node repeats does not take its client back in another run', async (stage, nodes) => {
-  const firstId = await publish(nodes[0], 'news', 'first');
-  await put(nodes[0], '/publish/older?end=pause&writer_timeout=1s', 'text', key());
-  await Promise.all(nodes.map((node) => isIn(node, 'older', 'lost')));
-  await finishNewerRun(nodes[0]);
-  await catchUp(stage, nodes);
-  for (const [client, request] of Object.entries(clients)) {
-    let response = await request(nodes[0], firstId);
-    assert.match(response.text, /newer text/);
-    for (const node of [...nodes.slice(1), ...nodes]) {
-      response = (await request(node, response.id)) ?? { id: response.id, text: '' };
-      assert.doesNotMatch(response.text, /newer text/, client);
-    }
-  }
-}, { only: ['relay'] });
 
 scenario('relay: a partitioned node sends a gap, not 204, for a run that only it considers lost', async (stage) => {
   const { nodes: [home, partitioned], ways } = await relayNodes(stage, 2);
@@ -230,7 +208,7 @@ scenario('relay: a partitioned node sends a gap, not 204, for a run that only it
   ways[1].cut();
   writer.write('second');
   await isIn(partitioned, 'older', 'lost');
-  await finishNewerRun(partitioned);
+  await put(partitioned, '/publish/newer', 'text');
   await until('the other run ends', () => outcomesOf(reader).length > 0);
   assert.deepEqual(outcomesOf(reader), ['done']);
   const response = await clients.EventSource(partitioned, reader.events.at(-1).id);
