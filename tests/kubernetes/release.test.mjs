@@ -5,6 +5,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import test from 'node:test';
 import { promisify } from 'node:util';
+import { call } from '../harness/http.mjs';
 import { Source, Subscriber, account } from '../harness/rolling.mjs';
 import { until } from '../harness/wait.mjs';
 import { folder, helm as program } from '../helm/chart.mjs';
@@ -32,12 +33,24 @@ const scaled = async (count) => {
   await kubectl('wait', set, `--for=jsonpath={.status.readyReplicas}=${count}`, '--timeout=3m');
 };
 
+/** Waits until the Service has routed a request to every pod. kube-proxy adds a pod some time after it is ready. */
+async function waitForRoutes(address) {
+  const replicas = Number(await known('.spec.replicas', set));
+  const reached = new Set();
+  await until('the Service routes to every pod', async () => {
+    const { node } = (await call({ address, port: 80 }, 'GET', '/status?channels=none')).json();
+    reached.add(node.name);
+    return reached.size === replicas;
+  });
+}
+
 /**
  * Runs `change` while events are published and read by the Service: everybody gets each of them once, or is told a gap.
  * The account. `topic` begins the names of the channels.
  */
 async function withStreams(topic, change) {
   const address = await known('.spec.clusterIP', 'service', name);
+  await waitForRoutes(address); // otherwise, the pods that `change` stops might have no streams
   const service = { pick: () => ({ address, port: 80, config: { node: { name } } }) };
   const channels = [1, 2, 3, 4].map((number) => `${topic}-${number}`);
   const subscribers = Array.from({ length: 40 }, (_, index) => new Subscriber(service, channels[index % 4]));
