@@ -47,7 +47,7 @@ build() {
 # The node, its plugins and the programs of the end-to-end tests.
 build_node() { build "${1:-test}" node; }
 
-# ctest_entry BUILD NAME: the timeout only catches a hang. In `checked`, runs_simulator computes for 700 s on two cores.
+# ctest_entry BUILD NAME: the timeout only catches a hang. In `checked`, runs_simulator takes about 700 s.
 ctest_entry() { run_file "$2" ctest --test-dir "build/$1" -R "^$2\$" --verbose --no-tests=error --timeout 1800; }
 export -f ctest_entry
 
