@@ -10,7 +10,6 @@ import { freePort, merge } from './node.mjs';
 import { root, run } from './process.mjs';
 import { redisServer } from './redis.mjs';
 import { scenario } from './stage.mjs';
-import { stretched } from './wait.mjs';
 
 export const durable = (config = {}) => merge({ protocol: ['durable'] }, config);
 export const closed = { 'stream-closed': 'true' };
@@ -69,7 +68,7 @@ export async function balancer(stage, nodes) {
   const inside = (port) => `
   upstream nodes { ${servers} keepalive 32; }
   server {
-    listen 127.0.0.1:${port}; client_max_body_size 0;
+    listen 127.0.0.1:${port}; client_max_body_size 0; keepalive_timeout 1h;
     location / {
       proxy_pass http://nodes; proxy_http_version 1.1; proxy_buffering off;
       proxy_set_header Connection ""; proxy_set_header Host $http_host;
@@ -116,8 +115,8 @@ export function officialSuite(only) {
     const here = join(root, 'tests');
     const report = join(folder(stage), 'report.json');
     const vitest = [join(here, 'node_modules/vitest/vitest.mjs'), 'run', '--dir', 'harness', 'durable_official'];
-    const timeout = `--testTimeout=${Math.round(stretched(60_000))}`;
-    const flags = ['--no-cache', timeout, '--reporter=json', `--outputFile=${report}`];
+    // The deadline below catches a hang. It follows the machine's load, which vitest's timeout cannot do.
+    const flags = ['--no-cache', '--testTimeout=0', '--reporter=json', `--outputFile=${report}`];
     const env = { DURABLE_URL: `http://127.0.0.1:${port}` };
     await run([...vitest, ...flags], { program: process.execPath, cwd: here, env, deadline: 240000 });
     const { numPassedTests, numFailedTests, testResults } = JSON.parse(readFileSync(report, 'utf8'));
@@ -126,7 +125,10 @@ export function officialSuite(only) {
     assert.deepEqual([numPassedTests, numFailedTests], [332, 0], why.join('\n') || testResults[0].message);
     for (const node of nodes) assert.ok((await node.metric('sse_api_published_total')) > 0, 'each node had its share');
   };
+  // One test blocks its event loop with 102,400 assertions, which takes minutes on a busy machine. The next test reuses
+  // its connection without noticing a close, so the node and the balancer must keep idle connections open.
+  const limits = { idle_time: '1h' };
+  const config = { http: { cors: { enabled: true } }, durable: { long_poll: '1500ms' }, limits };
   // The suite asks for a Stream-TTL of 99999 s.
-  const config = { http: { cors: { enabled: true } }, durable: { long_poll: '1500ms' } };
   everywhere('the official suite passes', body, { config, log: { max_age: '2d' }, only, skip: noNginx, seconds: 250 });
 }
