@@ -228,8 +228,10 @@ const ending = {
   async 'a stop that comes first stops the run of its name, and a new run stops the one before'(stage, library) {
     const [a, b] = await stage.pair();
     assert.equal(await (await library([a], 'stop', ['c'])).result(), false);
-    assert.equal(await (await library([a], 'stop', ['c'], { run: 'second' })).result(), true);
     const first = await writing(stage, library, [b], b, { run: 'first' });
+    // The node holds this stop for 30 seconds. On a busy machine, that is not enough to start two programs.
+    assert.equal(await (await library([a], 'stop', ['c'], { run: 'second' })).result(), true);
+    await has(b, 'c', Buffer.byteLength(first.source.text) + 20);
     const second = await library([b], 'write', ['c'], { source: new Counting(), run: 'second', new: true });
     await first.job.failure('Stopped');
     await second.failure('Stopped');
