@@ -34,6 +34,10 @@ class EventLog {
   /// if the log cannot be queried now. Calls `done` once, on any thread. [any]
   virtual void reaches(std::uint64_t position, std::function<void(bool reaches)> done) = 0;
 
+  /// Checks whether the log still has every event after `position`, which is before the journal's newest one. Reports
+  /// false if the log cannot be queried now. Calls `done` once, on any thread. [any]
+  virtual void keepsAfter(std::uint64_t position, std::function<void(bool keeps)> done) = 0;
+
   /// Rebuilds the journal's state of `channels` from the log, because their runs may have begun before this node
   /// started reading. Calls `done` once, on any thread, with false if the log is currently unreadable. [any]
   virtual void recover(std::vector<std::string> channels, std::function<void(bool known)> done) = 0;

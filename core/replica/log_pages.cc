@@ -13,6 +13,9 @@
 namespace sse::replica {
 namespace {
 
+/// Every page says up to where the log has evicted its events, and a page of a channel without events costs least.
+constexpr const char* kEmptyChannel = "sse-cluster-no-channel";
+
 /// Whether the events of all channels have to be looked through.
 bool isSearch(const std::vector<std::string>& channels) {
   return std::ranges::any_of(channels, ChannelPattern::isName);
@@ -97,12 +100,16 @@ void LogPages::newest(std::uint64_t head, std::function<void(std::optional<std::
   add({{{std::string(kEveryChannel)}, head, kNever}, {std::move(report)}, 1, kCatchUpTimeout});
 }
 
-/// Any page tells it, and that of a channel without events costs least.
 void LogPages::begins(std::uint64_t known, std::uint64_t head, std::function<void(std::uint64_t position)> done) {
   auto report = [known, done = std::move(done)](const Page& page) {
     done(page.failed ? known : std::max(known, page.lost));
   };
-  add({.wanted = {{"sse-cluster-no-channel"}, known, head}, .done = {std::move(report)}, .counted = false});
+  add({.wanted = {{kEmptyChannel}, known, head}, .done = {std::move(report)}, .counted = false});
+}
+
+void LogPages::keepsAfter(std::uint64_t position, std::function<void(bool keeps)> done) {
+  auto report = [position, done = std::move(done)](const Page& page) { done(!page.failed && page.lost <= position); };
+  add({.wanted = {{kEmptyChannel}, position, position + 1}, .done = {std::move(report)}, .timeout = kCatchUpTimeout});
 }
 
 void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {

@@ -70,6 +70,8 @@ class LogPages {
   void begins(std::uint64_t known, std::uint64_t head, std::function<void(std::uint64_t position)> done);
   /// Implements EventLog::reaches. [any]
   void reaches(std::uint64_t position, std::function<void(bool reaches)> done);
+  /// Implements EventLog::keepsAfter. [any]
+  void keepsAfter(std::uint64_t position, std::function<void(bool keeps)> done);
 
  private:
   using Done = std::function<void(const Page&)>;

@@ -53,6 +53,9 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   void reaches(std::uint64_t position, std::function<void(bool reaches)> done) override {
     resumes_ahead_.check(position, std::move(done));
   }
+  void keepsAfter(std::uint64_t position, std::function<void(bool keeps)> done) override {
+    pages_.keepsAfter(position, std::move(done));
+  }
   void recover(std::vector<std::string> channels, std::function<void(bool known)> done) override;
   void catchUp(std::function<void(bool current)> done) override;
   void read(Wanted wanted, std::function<void(Page)> done) override;

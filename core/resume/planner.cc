@@ -93,6 +93,9 @@ Plan startOnThisNode(std::uint64_t position, const channel::Position& name, std:
     if (channels.followsLog() && !request.log_reaches) return AskLog{0, position};
     if (!request.log_reaches.value_or(false)) return startUnknown(id, "unknown-id", channels);
   }
+  if (!request.takes_gaps && !request.log_keeps && channels.followsLog() && position < completeAfter(channels)) {
+    return AskLog{.keeps_after = position};
+  }
   auto start = startAfter(position, Start::Basis::ThisNode, id, channels);
   start.past_until = channels.pastUntil(position);
   if (!channels.followsLog()) start.gaps = lossesAfter(position, channels, start);

@@ -107,6 +107,7 @@ struct ResumeRequest {
   bool undecided = false;                   ///< it has failed, so the client has to come back
   bool growing = false;                     ///< `?growing=true`: counts only without an id
   bool takes_gaps = true;                   ///< false for the clients of protocol plugins
+  std::optional<bool> log_keeps = {};       ///< the answer to AskLog::keeps_after
 
   /// True if the client had a stream before.
   [[nodiscard]] bool resumes() const { return !last_event_ids.empty() && last_event_ids.front() != "earliest"; }
@@ -143,6 +144,9 @@ struct AskLog {
   std::size_t last = 0;                   ///< where its last events begin, as there are fewer in memory
   std::uint64_t position = 0;             ///< above 0: whether it has events from there on, as this node has none yet
   std::vector<std::string> recover = {};  ///< channels that may have begun to grow before this node knew them
+  /// Whether it still has every event after this position. A client that takes no `gap` must learn of a loss from the
+  /// response headers, so its stream cannot start before that is known.
+  std::optional<std::uint64_t> keeps_after = {};
 };
 
 using Plan = std::variant<Start, AskPeers, AskLog>;

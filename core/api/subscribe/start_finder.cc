@@ -48,6 +48,13 @@ void StartFinder::ask(const Question& question, const std::vector<std::string>& 
       go_on(std::move(resume_request));
     });
   }
+  if (asked.keeps_after) {
+    auto on_answer = [go_on, resume_request = std::move(resume_request)](bool keeps) mutable {
+      resume_request.log_keeps = keeps;
+      go_on(std::move(resume_request));
+    };
+    return log_->keepsAfter(*asked.keeps_after, std::move(on_answer));
+  }
   if (asked.position > 0) {
     return log_->reaches(asked.position, [go_on, resume_request = std::move(resume_request)](bool reaches) mutable {
       resume_request.log_reaches = reaches;

@@ -37,7 +37,7 @@ stream::Start startSince(std::vector<std::uint64_t> since) {
 
 /// Header lines that tell how long the stream may be silent, and where it starts: some libraries hand their
 /// applications no id without an event.
-std::string headOf(const Subscription* protocol, const stream::Start& start, std::int64_t heartbeat_ms) {
+std::string headOf(const Subscription* protocol, const stream::Start& start, bool complete, std::int64_t heartbeat_ms) {
   std::string lines;
   constexpr std::size_t kUsual = 80;
   lines.reserve(kUsual);
@@ -46,7 +46,7 @@ std::string headOf(const Subscription* protocol, const stream::Start& start, std
     lines.append("\r\n").append(heartbeatHeader(heartbeat_ms));
   }
   if (protocol == nullptr || !protocol->head) return lines;
-  for (const auto& [name, value] : protocol->head(start.gaps.empty())) {
+  for (const auto& [name, value] : protocol->head(complete)) {
     lines.append(name).append(": ").append(value).append("\r\n");
   }
   return lines;
@@ -270,8 +270,9 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   const auto& [poll, type, since] = wanted.tapped;
   const bool tap = wanted.options.tap != nullptr;
   const auto& settings = parts_.streamer.settings();
+  const bool complete = start.gaps.empty() && wanted.start.log_keeps.value_or(true);
   poll ? poll->keep(request, start)
-       : connection.addHeaders(headOf(wanted.protocol.get(), start, settings.heartbeat_ms));
+       : connection.addHeaders(headOf(wanted.protocol.get(), start, complete, settings.heartbeat_ms));
   wanted.options.datastar = !tap && isDatastar(request.head);
   const bool gzip =
       settings.gzip && !tap && !wanted.options.datastar && !wanted.options.sdk_ending && offerGzip(request);

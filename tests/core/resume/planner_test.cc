@@ -346,6 +346,23 @@ TEST_CASE("where a returning client starts") {
   }
 }
 
+TEST_CASE("a client that takes no gap waits until the log has said whether it keeps the missed events") {
+  NodeB node;
+  node.log = true;
+  ResumeRequest request;
+  request.last_event_ids = {idOf("4-l")};
+  request.takes_gaps = false;
+  node.gone(1, 4);
+  CHECK(std::get<Start>(plan(request, node, node)).after == 4);
+
+  node.gone(1, 5);
+  CHECK(std::get<AskLog>(plan(request, node, node)).keeps_after == 4);
+
+  SUBCASE("the log has answered") { request.log_keeps = false; }
+  SUBCASE("other clients do not wait") { request.takes_gaps = true; }
+  CHECK(std::get<Start>(plan(request, node, node)).after == 4);
+}
+
 TEST_CASE("the last events are counted in memory only as far back as it has the events of every channel") {
   NodeB node;
   node.log = true;
