@@ -1,6 +1,9 @@
 // The console in Chromium, and once in Firefox: what it shows and does, and that names and data are text in it.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
 import { after } from 'node:test';
+import { DenyFile, denyConfig } from '../../harness/bans.mjs';
 import { browsers } from '../../harness/clients.mjs';
 import { ConsolePage } from '../../harness/console.mjs';
 import { call, publish, publishAll } from '../../harness/http.mjs';
@@ -95,17 +98,27 @@ scenario(
 scenario(
   'warnings of the status are shown for as long as they are there',
   async (stage) => {
-    const gossip = { bind: '127.0.0.1', port: await freePort(), advertise: '203.0.113.7' };
-    const node = await stage.node({ ...on, discovery: ['gossip'], gossip });
-    const shown = await ConsolePage.open(stage, node);
+    const file = new DenyFile(stage);
+    const admin = await freePort();
+    const jwt = { secret: randomUUID(), audience: 'console' }; // the shared test secret causes a warning of its own
+    const node = await stage.node(denyConfig(file.path, { ...on, admin: { port: admin }, jwt }));
+    const shown = await ConsolePage.open(stage, node, { at: admin });
+    const isHidden = () => shown.page.$eval('#warnings-section', (section) => section.hidden);
+    await shown.says('#ready', /^ready$/);
+    assert.equal(await isHidden(), true);
+
+    rmSync(file.path);
     const [warning] = await until('a warning', async () => {
       const { warnings } = await node.status();
       return warnings.length > 0 && warnings;
     });
     await shown.says('#warnings li:first-child', new RegExp(`${warning.id} · ${warning.about}`));
     assert.ok((await shown.text('#warnings li:first-child')).startsWith(warning.text));
-    await shown.page.evaluate(() => showTroubles('warnings', []));
-    assert.equal(await shown.page.$eval('#warnings-section', (section) => section.hidden), true);
+    assert.equal(await isHidden(), false);
+
+    file.write([]);
+    await until('the warning disappears', isHidden, slow);
+    assert.deepEqual(await shown.texts('#warnings li'), []);
     shown.clean();
   },
   options,
