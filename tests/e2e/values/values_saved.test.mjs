@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { folder } from '../../harness/disk.mjs';
 import { call } from '../../harness/http.mjs';
 import { NatsServer, missing as noNats } from '../../harness/nats.mjs';
@@ -123,6 +124,29 @@ withLogs('values outlive their log, and then their saved copy', async (stage, st
   await node.restart();
   assert.deepEqual(await valuesOf(node), { 's/0': '1', 's/2': 'new' });
 });
+
+withLogs(
+  'if the log and the saved copy are lost together, every node warns and resets its readers',
+  async (stage, start, { dropLog, dropCopy }) => {
+    const nodes = [await start(), await start()];
+    await setMany(nodes[0], 2);
+    await have(nodes, { 's/0': '1', 's/1': '1' });
+    const readers = await Promise.all(nodes.map((node) => current(stage, node)));
+    // A running node could rewrite the copy between the two deletions.
+    await Promise.all(nodes.map((node) => node.program.freeze()));
+    await dropLog();
+    await dropCopy();
+    for (const node of nodes) node.program.signal('SIGCONT');
+    for (const node of nodes) await node.logged(/values-incomplete/, 20_000);
+    for (const node of nodes) await warns(node, 'values-incomplete');
+    await have(nodes, {});
+    await set(nodes[1], 's/1', 'repaired');
+    for (const reader of readers) {
+      await until('the reader has only the new value', () => isDeepStrictEqual(mapOf(reader), { 's/1': 'repaired' }));
+    }
+  },
+  ['redis', 'nats'],
+);
 
 withLogs(
   'a log from an older backup takes new values, and a damaged copy is left alone',
