@@ -79,6 +79,12 @@ const table = {
     transport: 'redis',
     groups: [[{ kind: 'powerFailure', ms: 3000 }, { kind: 'pause', node: 0, ms: 2500 }]],
   },
+  'copy-deleted-after-loss': {
+    title: 'running nodes restore the saved values, which the log no longer has after losing its tail',
+    transport: 'redis',
+    valueIntervalMs: 100,
+    groups: [[{ kind: 'loseTail', ms: 1500 }, { kind: 'deleteSavedValues' }]],
+  },
   'nats-power-failure': {
     title: 'readers receive new events after NATS has lost its tail',
     transport: 'nats',

@@ -3,7 +3,7 @@ import { cpSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { misfortunes } from '../chaos.mjs';
 import { fill, folder, sql } from '../disk.mjs';
-import { ndjson } from '../http.mjs';
+import { ndjson, text } from '../http.mjs';
 import { pause } from '../wait.mjs';
 import { publishBulk } from './features/bulk_values.mjs';
 import { exclusively, respawn, terminate, terminateAll } from './processes.mjs';
@@ -165,10 +165,32 @@ async function valuesFillRedis(world, { node, ms }) {
   await limitMemory(world, 0);
 }
 
+/** A new value is visible only after the node has noticed a new epoch of the log and has reloaded its values. */
+async function hasLoadedValues(node) {
+  const channel = `value/loaded-${now()}`;
+  await request(node, 'POST', `/publish/${channel}`, { body: 'yes', headers: text });
+  return channel in (await request(node, 'GET', `/values?channel=${channel}`)).json().values;
+}
+
+/**
+ * After `loseTail`, the log has a new epoch, and the earlier values exist only in the copy and in the nodes. If the
+ * copy is deleted before a node has reloaded it, they are lost with a warning (docs/values.md, "Failure cases and
+ * repair"). values_saved.test.mjs checks that case; this fault checks that nodes with loaded values restore the copy.
+ */
+async function deleteSavedValues(world) {
+  const deleteCopy = () => world.server.cli('DEL', '{sse}:values');
+  if (!world.timeline.faults.some(({ kind }) => kind === 'loseTail')) return deleteCopy();
+  for (const node of world.nodes) await eventually(`${node.name} has loaded its values`, () => hasLoadedValues(node));
+  const rewrites = () => world.nodes.flatMap((node) => node.log.match(/"values-rewritten"/g) ?? []).length;
+  const before = rewrites();
+  await deleteCopy();
+  await eventually('a node has rewritten the saved copy', () => rewrites() > before);
+}
+
 const faults = {
   killStorage: ({ server }, { ms }) => misfortunes.kill(server, ms),
   pauseStorage: ({ server }, { ms }) => misfortunes.freeze(server, ms),
-  deleteSavedValues: ({ server }) => server.cli('DEL', '{sse}:values'),
+  deleteSavedValues,
   fullStorage,
   burstFillsRedis,
   valuesFillRedis,
