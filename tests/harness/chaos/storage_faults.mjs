@@ -175,7 +175,7 @@ async function hasLoadedValues(node) {
 /**
  * After `loseTail`, the log has a new epoch, and the earlier values exist only in the copy and in the nodes. If the
  * copy is deleted before a node has reloaded it, they are lost with a warning (docs/values.md, "Failure cases and
- * repair"). values_saved.test.mjs checks that case; this fault checks that nodes with loaded values restore the copy.
+ * repair"). So this fault waits for the reload, after which a node must restore the copy.
  */
 async function deleteSavedValues(world) {
   const deleteCopy = () => world.server.cli('DEL', '{sse}:values');
