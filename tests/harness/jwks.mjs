@@ -1,10 +1,12 @@
 // A real HTTPS server of a JWKS whose keys change and that goes down, and tokens by `jose` and `openssl`.
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+import { freePort } from './ports.mjs';
 
 export const openssl = (args, input) => execFileSync('openssl', args, { input, stdio: ['pipe', 'pipe', 'pipe'] });
 
@@ -62,6 +64,7 @@ export class JwksServer {
   static async start(stage, options = {}) {
     const server = new JwksServer();
     server.files = certificates(folder(stage), options.name);
+    server.port = await freePort();
     await server.up();
     stage.defer(() => server.down());
     return server;
@@ -80,9 +83,7 @@ export class JwksServer {
       response.writeHead(request.url === '/keys?tenant=1' ? 200 : 404, { 'content-type': 'application/json' });
       response.end(JSON.stringify({ keys: this.keys }));
     });
-    return new Promise((done) =>
-      this.server.listen(this.port ?? 0, '127.0.0.1', () => done((this.port = this.server.address().port))),
-    );
+    return once(this.server.listen(this.port, '127.0.0.1'), 'listening');
   }
 
   down() {

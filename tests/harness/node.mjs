@@ -1,46 +1,12 @@
 // A running node and the stage that owns what a test starts.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Program } from './process.mjs';
 import { call } from './http.mjs';
 import { until, within } from './wait.mjs';
 
-/** A port below the ephemeral range that nobody listens on now. */
-export async function freePort() {
-  block ??= ownBlock();
-  const { first } = await block;
-  for (;;) {
-    taken = (taken % (blockSize - 1)) + 1;
-    const port = first + taken; // another call may go on counting meanwhile
-    const probe = await listening(port);
-    if (!probe) continue;
-    await new Promise((resolve) => probe.close(resolve));
-    return port;
-  }
-}
-
-// Files of tests run at the same time, and a port is free between two lives of a node: each process has its own ports,
-// as long as it listens on the first of them.
-const blockSize = 200;
-let block;
-let taken = 0;
-
-async function ownBlock() {
-  for (;;) {
-    const first = 20000 + blockSize * Math.floor(Math.random() * 60);
-    const holder = await listening(first);
-    if (holder) return { first, holder: holder.unref() };
-  }
-}
-
-function listening(port) {
-  return new Promise((resolve) => {
-    const server = net.createServer().once('error', () => resolve(undefined));
-    server.listen(port, '127.0.0.1', () => resolve(server));
-  });
-}
+export { freePort } from './ports.mjs';
 
 const isObject = (value) => value && typeof value === 'object' && !Array.isArray(value);
 

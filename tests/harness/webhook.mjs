@@ -1,7 +1,9 @@
 // A real HTTP or HTTPS endpoint for auth/webhook, which keeps what it was asked and says what the test wants.
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
+import { freePort } from './ports.mjs';
 
 export class WebhookServer {
   /** {url, headers, ...the document} of each question. */
@@ -14,6 +16,7 @@ export class WebhookServer {
   static async start(stage, files) {
     const server = new WebhookServer();
     server.files = files;
+    server.port = await freePort();
     await server.up();
     stage.defer(() => server.down());
     return server;
@@ -30,9 +33,7 @@ export class WebhookServer {
       ? https.createServer({ cert: readFileSync(this.files.certificate), key: readFileSync(this.files.key) }, listener)
       : http.createServer(listener);
     this.server.on('connection', () => (this.connections += 1));
-    return new Promise((done) =>
-      this.server.listen(this.port ?? 0, '127.0.0.1', () => done((this.port = this.server.address().port))),
-    );
+    return once(this.server.listen(this.port, '127.0.0.1'), 'listening');
   }
 
   async #take(request, response) {

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
 import test from 'node:test';
 import { setTimeout } from 'node:timers/promises';
+import { freePort } from '../harness/ports.mjs';
 
 /** A process with all that it has printed so far, and the promise of its exit status. */
 function start(t, command, words, variables = {}) {
@@ -21,14 +21,6 @@ async function prints(t, started, pattern) {
     await setTimeout(100, undefined, { signal: t.signal });
   }
   return pattern.test(started.output);
-}
-
-async function freePort() {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address();
-  await once(server.close(), 'close');
-  return port;
 }
 
 for (const version of ['12', '13']) {
