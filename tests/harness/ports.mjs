@@ -16,8 +16,8 @@ export async function freePort() {
   }
 }
 
-// Files of tests run at the same time, and a port is free between two lives of a node: each process has its own ports,
-// as long as it listens on the first of them.
+// Test files run in parallel, and a port is free while its node restarts. So each process reserves a block of ports by
+// listening on the first one.
 const blockSize = 200;
 let block;
 let taken = 0;

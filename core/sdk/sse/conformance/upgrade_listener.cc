@@ -33,16 +33,16 @@ std::string protocolOf(std::string_view request) {
 
 UpgradeListener::UpgradeListener(Loop& loop, Accept accept) : loop_(loop), accept_(std::move(accept)) { listen(); }
 
-UpgradeListener::~UpgradeListener() { refuse(); }
+UpgradeListener::~UpgradeListener() {
+  watch_.cancel();
+  if (listener_ >= 0) ::close(listener_);
+}
 
 void UpgradeListener::refuse() {
   watch_.cancel();
   pending_.clear();
   if (listener_ >= 0) ::close(std::exchange(listener_, -1));
-}
-
-void UpgradeListener::listen() {
-  refuse();
+  // A socket that is bound but does not listen refuses connections, and keeps other processes from getting the port.
   listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   require(listener_ >= 0, "socket");
   const int on = 1;
@@ -52,10 +52,14 @@ void UpgradeListener::listen() {
   address.sin_port = htons(port_);
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   require(::bind(listener_, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0, "bind");
-  require(::listen(listener_, kBacklog) == 0, "listen");
   socklen_t size = sizeof(address);
   ::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size);
   port_ = ntohs(address.sin_port);
+}
+
+void UpgradeListener::listen() {
+  refuse();
+  require(::listen(listener_, kBacklog) == 0, "listen");
   watch_ = loop_.watch(listener_, kReadable, [this](std::uint32_t) { acceptAll(); });
 }
 

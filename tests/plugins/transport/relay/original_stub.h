@@ -27,19 +27,16 @@ class OriginalStub {
   };
 
   explicit OriginalStub(conformance::PollLoop& loop) : loop_(loop) { listen(); }
-  ~OriginalStub() { refuse(); }
+  ~OriginalStub() {
+    watch_.cancel();
+    ::close(listener_);
+  }
 
-  /// Closes all connections and listens no more.
+  /// Closes all connections and refuses new ones. The port stays bound, so that no other test gets it.
   void refuse() {
     watch_.cancel();
     connections_.clear();
-    if (listener_ >= 0) ::close(std::exchange(listener_, -1));
-  }
-  /// Closes all connections.
-  void cut() { connections_.clear(); }
-
-  /// Listens again, on the same port.
-  void listen() {
+    if (listener_ >= 0) ::close(listener_);
     listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     const int on = 1;
     ::setsockopt(listener_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
@@ -48,10 +45,17 @@ class OriginalStub {
     address.sin_port = htons(port);
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     REQUIRE(::bind(listener_, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0);
-    REQUIRE(::listen(listener_, 64) == 0);
     socklen_t size = sizeof(address);
     ::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size);
     port = ntohs(address.sin_port);
+  }
+  /// Closes all connections.
+  void cut() { connections_.clear(); }
+
+  /// Listens again, on the same port.
+  void listen() {
+    refuse();
+    REQUIRE(::listen(listener_, 64) == 0);
     watch_ = loop_.watch(listener_, kReadable, [this](std::uint32_t) { acceptAll(); });
   }
 
