@@ -23,8 +23,10 @@ const limitsInBaselines = {
   'the names of that event, for a reader of slow patterns': 5,
   'reading them as events': 5,
 };
+/** Slower batches must not raise those limits without bound. */
+const maxBaselineMs = 150;
 
-/** A publisher on a thread of its own, so that the test's own work is not taken for the node's. */
+/** A publisher on a thread of its own, so that the test's own work does not count as a delay. */
 const publisher = `
   const { parentPort, workerData: port } = require('node:worker_threads');
   const http = require('node:http');
@@ -32,16 +34,20 @@ const publisher = `
   const { scheduler } = require('node:timers/promises');
   const options = { port, host: '127.0.0.1', method: 'POST', path: '/publish/other' };
   let longest = 0;
-  parentPort.on('message', () => {
-    parentPort.postMessage(longest);
-    longest = 0;
-  });
+  let wanted = false;
+  parentPort.on('message', () => (wanted = true));
   (async () => {
     for (;;) {
       const began = performance.now();
       const [answer] = await once(http.request(options).end('{"data":1}'), 'response');
       await answer.toArray();
+      if (answer.statusCode !== 200) throw new Error('a publish returned ' + answer.statusCode);
       longest = Math.max(longest, performance.now() - began);
+      // Reporting only between publishes ensures that one that is still waiting is not missed.
+      if (wanted) {
+        parentPort.postMessage(longest);
+        [longest, wanted] = [0, false];
+      }
       await scheduler.wait(2);
     }
   })();`;
@@ -54,7 +60,7 @@ const [longName] = JSON.parse(longNames('/s', 1)).channels;
 const patient = { timeout: 60_000 };
 const publishBatch = (node, body) => call(node, 'POST', '/publish', { body, headers: ndjson, ...patient });
 
-/** Publishes a million events. Returns the baseline in ms. */
+/** Publishes a million events. Returns the median duration of a batch in ms. */
 async function fill(node) {
   const durations = [];
   for (let i = 0; i < 45; i += 1) {
@@ -76,7 +82,7 @@ function requestsTo(stage, node) {
   const urlPattern = (n) => `match_urlpattern=${encodeURIComponent(`http://h/:a/x${n}`)}`;
   return {
     '255 patterns that begin with *': () => poll(queryOf(255, (n) => `match=*/x${n}`)),
-    '255 patterns that all fit': () => poll(queryOf(255, (n) => `match=c${n}*`)),
+    '255 patterns that all match': () => poll(queryOf(255, (n) => `match=c${n}*`)),
     '255 templates': () => poll(queryOf(255, (n) => `match_template=%7Ba%7D/x${n}`)),
     '255 URL patterns': () => poll(queryOf(255, urlPattern)),
     'the pattern *': () => poll('match=*&last_event_id=earliest'),
@@ -124,12 +130,16 @@ function requestsTo(stage, node) {
 async function measure(stage) {
   const history = { budget: '2GiB', max_events: 100_000, max_bytes: '64MiB' };
   const node = await stage.node({ http: { threads: 1 }, history, protocol: ['durable'] });
-  const baseline = await fill(node);
-  console.log(`note: the baseline is ${Math.round(baseline)} ms`);
+  const batchMs = await fill(node);
+  console.log(`note: a batch of 20,000 events takes ${Math.round(batchMs)} ms`);
+  const baseline = Math.min(batchMs, maxBaselineMs);
 
   const worker = new Worker(publisher, { eval: true, workerData: node.port });
   stage.defer(() => worker.terminate());
-  const longest = () => new Promise((done) => worker.once('message', done).postMessage(''));
+  const longest = async () => {
+    worker.postMessage('');
+    return (await once(worker, 'message'))[0];
+  };
 
   const shares = {};
   for (const [name, send] of Object.entries(requestsTo(stage, node))) {

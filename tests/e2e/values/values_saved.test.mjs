@@ -137,11 +137,15 @@ withLogs(
     await dropLog();
     await dropCopy();
     for (const node of nodes) node.program.signal('SIGCONT');
-    await until('a warning', () => nodes.some((node) => node.log.includes('values-incomplete')), 20_000);
+    // With NATS, a node that notices the missing copy before the new log rewrites it, and s/0 survives.
+    const maySurvive = nodes[0].config.transport === 'nats';
+    const warned = () => nodes.filter((node) => node.log.includes('values-incomplete'));
+    await until('the warnings', () => warned().length >= (maySurvive ? 1 : nodes.length), 20_000);
+    for (const node of warned()) await warns(node, 'values-incomplete');
     await until('the resets', () => readers.every((reader) => shown(reader).lastIndexOf('reset') > 0), 20_000);
     await until('the repair is accepted', async () => (await post(nodes[1], 's/1', 'repaired')).status === 200);
-    // With NATS, a node that notices the missing copy before the new log rewrites it, and s/0 survives.
-    const outcomes = [{ 's/1': 'repaired' }, { 's/0': '1', 's/1': 'repaired' }];
+    const outcomes = [{ 's/1': 'repaired' }];
+    if (maySurvive) outcomes.push({ 's/0': '1', 's/1': 'repaired' });
     await until('nodes and readers agree', async () => {
       const ofNodes = await Promise.all(nodes.map((node) => valuesOf(node).catch(() => null)));
       const all = [...ofNodes, ...readers.map((reader) => mapOf(reader))];
