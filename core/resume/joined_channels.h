@@ -44,6 +44,7 @@ class JoinedChannels final : public Channels {
     return journal_.runs().place(query_.logs[channel], client);
   }
   [[nodiscard]] bool missesRun(std::size_t channel) const override;
+  [[nodiscard]] std::uint64_t evictedFromLog() const override { return journal_.runs().logBegins(); }
   [[nodiscard]] bool isPresence(std::size_t channel) const override;
 
  private:

@@ -217,6 +217,14 @@ bool hasMark(const Start& start, const std::string& channel, std::uint64_t posit
   return (named && named->identity == id) || highestOf(start.had, id.origin) >= id.number;
 }
 
+/// Whether a client that resumes from the event log is about to enter a run whose beginning that log lacks. False if
+/// the stream needs evicted events, because it then receives a gap for those.
+bool resumesIntoCutRun(const Start& start, std::size_t i, const channel::Run& run, const Channels& channels) {
+  const auto after = start.after.value_or(0);
+  if (!channels.followsLog() || !run.lacksBeginAfter(after)) return false;
+  return after >= std::min(channels.extent(i).floor, channels.evictedFromLog());
+}
+
 /// The client gets the run from its Begin, or from where it stands, and nothing of the run before.
 void enterRun(Start& start, std::size_t i, const channel::Run& run, const ResumeRequest& request,
               const Channels& channels) {
@@ -230,7 +238,8 @@ void enterRun(Start& start, std::size_t i, const channel::Run& run, const Resume
   if (!start.after) start.told[i] = 0;
   if (cut && !channels.followsLog()) start.told[i] = floor;
   start.told[i] = std::max(start.told[i], start.since[i]);
-  if (cut || dropped) addGapOnce(start, i, channels);
+  const bool enters_cut = request.resumes() && resumesIntoCutRun(start, i, run, channels);
+  if (cut || dropped || enters_cut) addGapOnce(start, i, channels);
 }
 
 /// Whether the client's id is that of the End of one of its channels.
@@ -269,13 +278,13 @@ void followRuns(Start& start, const ResumeRequest& request, const Channels& chan
   start.as_kept = false;
 }
 
-/// The channels whose runs this node has to read from the log before the stream can start.
+/// The channels whose runs this node has to read from the log before the stream can start. A channel that was recovered
+/// for this request is among them if a limit has evicted it again.
 std::vector<std::string> unknownChannels(const Start& start, const ResumeRequest& request, const Channels& channels) {
   std::vector<std::string> unknown;
   for (std::size_t i = 0; i < channels.size() && channels.followsLog(); ++i) {
     const auto upto = channels.unknownUpto(i, request.resumes());
-    const bool needed = request.recovered ? upto == UINT64_MAX : upto != 0 && start.after.value_or(0) <= upto;
-    if (needed) unknown.push_back(channels.name(i));
+    if (upto != 0 && start.after.value_or(0) <= upto) unknown.push_back(channels.name(i));
   }
   return unknown;
 }

@@ -92,6 +92,8 @@ class Channels {
   [[nodiscard]] virtual std::uint64_t unknownUpto(std::size_t /*channel*/, bool /*resumes*/) const { return 0; }
   [[nodiscard]] virtual channel::Placement place(std::size_t channel, const channel::Received& client) const = 0;
   [[nodiscard]] virtual bool missesRun(std::size_t /*channel*/) const { return false; }
+  /// The position up to which the event log is known to have evicted everything.
+  [[nodiscard]] virtual std::uint64_t evictedFromLog() const { return 0; }
   /// True for a channel that tells who reads another one.
   [[nodiscard]] virtual bool isPresence(std::size_t /*channel*/) const { return false; }
 };
@@ -103,8 +105,8 @@ struct ResumeRequest {
   bool peers_asked = false;                 ///< the peers have answered already, or not in time
   std::optional<std::uint64_t> log_says;    ///< to AskLog::last: the position before the first of the events
   std::optional<bool> log_reaches;          ///< to AskLog::position
-  bool recovered = false;                   ///< AskLog::recover is done
-  bool undecided = false;                   ///< it has failed, so the client has to come back
+  int recoveries = 0;                       ///< how often AskLog::recover has been done
+  const char* failure = nullptr;            ///< why it has failed, in which case the client has to come back
   bool growing = false;                     ///< `?growing=true`: counts only without an id
   bool takes_gaps = true;                   ///< false for the clients of protocol plugins
   std::optional<bool> log_keeps = {};       ///< the answer to AskLog::keeps_after

@@ -198,7 +198,10 @@ void Pump::collectEntries(Session& session) {
     query.opened = 0;
   }
   const std::size_t first = entries_.size();
-  if (read(session, query)) return addEntries(session, first);
+  if (read(session, query)) {
+    if (answer_.cut_run || older_ != nullptr) tellCutRuns(session, query);
+    return addEntries(session, first);
+  }
   // Deleting a channel takes the history from under its readers: they do not lag. Clients learn of unsent events, of
   // this channel and of others, as a gap when they reconnect.
   end_ = answer_.deletion > query.opened;
@@ -315,6 +318,21 @@ void Pump::tellGone(Session& session, std::string_view channel, std::uint64_t de
   const auto oldest = std::ranges::find_if(older_->entries, is_kept);
   if (oldest != older_->entries.end()) kept.oldest = *oldest;
   extra.tell(gapLines(channel, owner_.positionText(session.cursor()), "history", kept));
+}
+
+/// The event log has lost or evicted the beginning of a run, and has then stored more of it. The log has no position
+/// for a gap there. Runs that the node knew when the stream was opened have had their gap from the planner.
+void Pump::tellCutRuns(Session& session, const channel::Query& query) const {
+  const auto& journal = owner_.journal_;
+  for (const auto* log : query.logs) {
+    if (!log->marked.load(std::memory_order_relaxed)) continue;
+    const auto run = journal.runs().state(log->name()).run;
+    if (!run.lacksBeginAfter(std::max(query.after, query.opened)) || run.start > answer_.upto) continue;
+    auto lines = gapLines(log->name(), owner_.positionText(query.after), "history", journal.history().extent(log));
+    // A full socket may have left this gap from the previous round.
+    const auto& gaps = session.extras().gaps;
+    if (std::ranges::find(gaps, lines, &Gap::lines) == gaps.end()) session.extras().tell(std::move(lines));
+  }
 }
 
 void Pump::addEntries(Session& session, std::size_t first) {

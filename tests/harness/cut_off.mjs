@@ -11,11 +11,11 @@ async function proxyTo(stage, server) {
 
 /** Each starts two nodes with the plugin options `options`. The second reaches the server through `proxy`. */
 export const transports = {
-  async redis(stage, options = {}, serverArgs = undefined) {
+  async redis(stage, options = {}, serverArgs = undefined, config = {}) {
     const server = await redisServer(stage, serverArgs);
     const { proxy, address } = await proxyTo(stage, server);
     const redis = [server.address, address].map((each) => ({ ...options, servers: [each] }));
-    const nodes = await redisNodes(stage, 2, { redis });
+    const nodes = await redisNodes(stage, 2, { ...config, redis });
     return { nodes, server, proxy, deleteLog: () => server.cli('flushall') };
   },
   async nats(stage, options = {}) {

@@ -69,7 +69,6 @@ void Reader::ask(const resume::Plan& question) {
     resume_request.peers_asked = true;
     node.others.ask(peers->position, whileConnected([this] { plan(); }));
   } else if (const auto& asked = std::get<resume::AskLog>(question); !asked.recover.empty()) {
-    resume_request.recovered = true;
     node.log->recover(asked.recover, whileConnected([this](bool known) { known ? plan() : disconnect(); }));
   } else {
     node.log->reaches(asked.position, whileConnected([this](bool reaches) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "publish/appender.h"
 #include "resume/joined_channels.h"
 #include "stream/gap.h"
 
@@ -42,9 +43,12 @@ void StartFinder::ask(const Question& question, const std::vector<std::string>& 
   }
   const auto& asked = std::get<resume::AskLog>(question);
   if (!asked.recover.empty()) {
-    resume_request.recovered = true;
+    if (++resume_request.recoveries > publish::kMaxRecoveries) {
+      resume_request.failure = publish::kEvictedRepeatedly;
+      return go_on(std::move(resume_request));
+    }
     return log_->recover(asked.recover, [go_on, resume_request = std::move(resume_request)](bool known) mutable {
-      resume_request.undecided = !known;
+      if (!known) resume_request.failure = publish::kLogAway;
       go_on(std::move(resume_request));
     });
   }

@@ -32,7 +32,7 @@ class StartFinder {
   /// `joined`: the channels of the stream. `client`: the client id that was chosen; empty: none. `rights`: as
   /// stream::Opening has them. If the answer is
   /// a question, abandon the channels and call `ask`. When that has answered, join them anew and call this with the
-  /// request that `ask` returned: then the answer is a start. [loop]
+  /// request that `ask` returned, unless that has a `failure`. [loop]
   [[nodiscard]] Answer find(const stream::Joined& joined, std::string_view client,
                             const resume::ResumeRequest& resume_request, const ChannelSet* rights) const;
 

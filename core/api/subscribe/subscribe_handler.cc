@@ -180,7 +180,7 @@ void SubscribeHandler::check(const Request& request, Wanted&& wanted, const Deci
   if (as_client && parts_.authorizer.isAmbient(request) && parts_.errors.forbidForeign(request)) return;
   if (!parts_.admission.isOpen(request)) return;
   if (wanted.values) return checkValues(request, std::move(wanted), decision);
-  if (wanted.start.undecided) return parts_.admission.refuse(request, publish::kLogAway);
+  if (wanted.start.failure != nullptr) return parts_.admission.refuse(request, wanted.start.failure);
   if (request.head.method == http::Method::Head && !wanted.tapped.poll) {
     return request.connection.respond(200, server::kStreamType, "", server::kStreamLines);
   }

@@ -70,6 +70,11 @@ struct Run {
   [[nodiscard]] bool begun() const { return id != 0 && !deleted; }
   [[nodiscard]] bool growing() const { return begun() && ending == Ending::None; }
   [[nodiscard]] bool ended() const { return begun() && ending != Ending::None; }
+  /// Returns true if a reader at `position` will reach the run's first known mark, and that mark is not its Begin.
+  /// Always false for Edits, whose readers check for losses themselves.
+  [[nodiscard]] bool lacksBeginAfter(std::uint64_t position) const {
+    return begun() && !whole && !edited && start > position;
+  }
   /// Returns the ending that is reported to clients.
   [[nodiscard]] Ending shownEnding() const { return failed ? Ending::Lost : ending; }
   /// Returns the ending that is reported to the writer of the body with this key. An incomplete body that another body

@@ -239,6 +239,11 @@ std::uint64_t Runs::logLoss() const {
   return parts_.retention.log_loss;
 }
 
+std::uint64_t Runs::logBegins() const {
+  const base::Lock lock(parts_.mutex);
+  return parts_.retention.log_begins;
+}
+
 std::optional<std::uint64_t> Runs::logBeginsBeforeEdits() const {
   const base::Lock lock(parts_.mutex);
   if (parts_.retention.edited().empty()) return std::nullopt;

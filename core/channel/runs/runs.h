@@ -118,8 +118,9 @@ class Runs {
   [[nodiscard]] bool isSkipped(std::string_view channel) const;
   /// Returns Retention::log_loss.
   [[nodiscard]] std::uint64_t logLoss() const;
-  /// Returns the position up to which the event log is known to have evicted everything, or nullopt if no channel
-  /// consists of Edits.
+  /// Returns the position up to which the event log is known to have evicted everything.
+  [[nodiscard]] std::uint64_t logBegins() const;
+  /// Like `logBegins`, but returns nullopt if no channel consists of Edits.
   [[nodiscard]] std::optional<std::uint64_t> logBeginsBeforeEdits() const;
   /// Records that the event log has evicted everything up to `position`, and returns up to `most` channels whose Edits
   /// were all evicted. Channels that have expired or are about to expire are forgotten instead of returned. `unix_ms`

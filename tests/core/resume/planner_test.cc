@@ -298,6 +298,14 @@ const Case kCases[] = {
      {},
      [](NodeB& b) { b.log = true, b.begins(0, 4), b.gone(0, 5); },
      "after 3, backfilled to 9, since 3 told 3, since 9 told 9"},
+    {"a run, the log lacks its beginning",
+     {{"2-l"}},
+     [](NodeB& b) { b.log = true, b.begins(0, 4).whole = false; },
+     "after 2, since 0 told 0, since 0 told 0, gap in news: history"},
+    {"a run, the log lacks its beginning, and the client is past it",
+     {{"4-l"}},
+     [](NodeB& b) { b.log = true, b.begins(0, 4).whole = false; },
+     "after 4, since 0 told 0, since 0 told 0"},
     {"a run that was dropped",
      {{"2-b"}},
      [](NodeB& b) { b.begins(0, 4).dropped = 3, b.runs[0]->dropped_id = {kEpochB, 3}; },
@@ -344,6 +352,15 @@ TEST_CASE("where a returning client starts") {
     CHECK(shown(plan(request, node, node)) == expected);
     CHECK(shown(plan(request, node, node)) == expected);
   }
+}
+
+TEST_CASE("a channel that was evicted after its recovery is recovered again") {
+  NodeB node;
+  node.log = true;
+  node.unknown_in_orders = 4;
+  ResumeRequest request;
+  request.recoveries = 1;
+  CHECK(shown(plan(request, node, node)) == "recover orders");
 }
 
 TEST_CASE("a client that takes no gap waits until the log has said whether it keeps the missed events") {

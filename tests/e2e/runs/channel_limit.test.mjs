@@ -1,9 +1,11 @@
-// At `limits.channels`, a node evicts other channels before a run whose writer can still send a request.
+// At `limits.channels`, a node evicts other channels before a run whose writer can still send a request. With an event
+// log, it reads an evicted run again.
 import assert from 'node:assert/strict';
+import { transports } from '../../harness/cut_off.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
-import { key, put, stop } from '../../harness/runs.mjs';
+import { Follower, has, key, put, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { until } from '../../harness/wait.mjs';
+import { until, within } from '../../harness/wait.mjs';
 
 const config = { limits: { channels: 40 } };
 
@@ -44,3 +46,21 @@ scenario('runs cannot exceed the limit, or keep other channels out', async (stag
   await flood(node);
   assert.ok((await call(node, 'GET', '/channels?limit=1000')).json().channels.length <= 40);
 });
+
+scenario('redis: a stream receives a run that is evicted again while the node reads another one', async (stage) => {
+  const { nodes: [writing, reading], proxy } = await transports.redis(stage, {}, undefined, config);
+  const lines = 3000;
+  assert.equal((await put(writing, '/publish/short', 'text')).status, 200);
+  assert.equal((await put(writing, '/publish/long', '1\n'.repeat(lines), ndjson)).status, 200);
+  await has(reading, 'long', 2 * lines);
+  await flood(reading);
+
+  proxy.throttle(() => 200);
+  const reader = new Follower(stage, '/subscribe?channel=short&channel=long', () => reading);
+  await has(reading, 'short', 4);
+  await flood(reading);
+
+  await within('both runs have ended', reader.done, 60_000);
+  assert.deepEqual(shown(reader).slice(0, 3), ['text', '[done]', '1']);
+  assert.equal(reader.events.length, lines + 3);
+}, { seconds: 90 });

@@ -80,13 +80,14 @@ void StreamReader::visit(const Cluster::Member& member) {
   if (member.node->state == publish::NodeState::Starting) return;
   resume::ResumeRequest request;
   request.peers_asked = true;
-  request.recovered = true;
   if (position_.origin != Tag()) request.last_event_ids = {channel::identityText(position_)};
   plan(*member.node, *member.link, std::move(request));
 }
 
 void StreamReader::plan(Node& node, const Link& link, resume::ResumeRequest request) {
   const std::vector logs{node.journal.join("a/0", 0, node.nowUs()).log};
+  // The channel has no runs, so there is nothing to read from the log.
+  if (node.journal.runs().unknownUpto(logs[0], true) != 0) node.journal.runs().recover("a/0", {}, node.nowUs());
   const auto head = node.journal.head();
   const auto planned = resume::plan(request, resume::JoinedChannels(node.journal, logs, head), node.others);
   if (const auto* query = std::get_if<resume::AskLog>(&planned)) {
