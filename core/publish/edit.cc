@@ -31,7 +31,7 @@ std::uint64_t followsOf(const Shared& shared, const channel::ChannelState& state
 }  // namespace
 
 Result<channel::EntryRef> entryOfEdit(const Shared& shared, std::string_view channel, const Edit& edit,
-                                      const channel::ChannelState& state) {
+                                      const channel::ChannelState& state, bool bypasses_duplicates) {
   auto values = channel::valuesText(edit.values);
   if (auto good = checkEdit(edit, state, values); !good) return good.error();
   const auto& run = state.run;
@@ -45,7 +45,7 @@ Result<channel::EntryRef> entryOfEdit(const Shared& shared, std::string_view cha
                                .ended = ends || (run.ended() && !edit.makes),
                                .run = edit.makes ? base::randomNumber() | 1U : run.id,
                                .count = edit.makes ? 1 : run.count + 1,
-                               .follows = followsOf(shared, state),
+                               .follows = bypasses_duplicates ? base::randomNumber() : followsOf(shared, state),
                                .previous_event = edit.makes ? 0 : state.newest_edited_event,
                                .first_edit = edit.makes ? 0 : state.first_edit,
                                .nonce = base::randomNumber(),

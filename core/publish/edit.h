@@ -19,8 +19,12 @@ namespace sse::publish {
 /// Returns Code::NotFound if the channel does not exist and `edit` does not create it, and Code::TooLarge if the values
 /// exceed Edit::kMostEdit. Returns Code::AlreadyExists if ChannelState::isTaken is true, or if `edit` adds an event to
 /// a channel that has ended.
+///
+/// An event log stores only the first Edit that follows a given one; see EditMark::follows. Set `bypasses_duplicates`
+/// if that first Edit was rejected.
 [[nodiscard]] Result<channel::EntryRef> entryOfEdit(const Shared& shared, std::string_view channel, const Edit& edit,
-                                                    const channel::ChannelState& state);
+                                                    const channel::ChannelState& state,
+                                                    bool bypasses_duplicates = false);
 
 /// Returns true if the submitted Edit was not applied because another Edit came first.
 [[nodiscard]] bool cameSecond(const channel::Submission& outcome);

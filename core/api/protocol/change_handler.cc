@@ -25,6 +25,8 @@ constexpr const char* kNotAlone =
 
 /// How long a request loses before it asks for a pause, and so how long the others have between two pauses.
 constexpr Duration kLosing{250};
+/// How long a request retries its Edit on an unchanged channel before it suspects that a rejected Edit is in its way.
+constexpr Duration kBlocked{1000};
 /// Edits of one request that may fail. A plugin that tried again without end would hold its loop.
 constexpr int kMostFailed = 8;
 
@@ -72,6 +74,10 @@ struct ChangeHandler::Task {
   bool current = false;        ///< the node has all that was stored when the request came
   bool paused = false;         ///< it has made a pause, or asked for one
   bool counted = false;        ///< by the rates
+
+  std::optional<std::uint64_t> preceding = {};  ///< ChannelState::newest_edit at its last attempt to edit
+  Clock::time_point preceding_since = {};       ///< when it first tried to follow that Edit
+  bool blocked = false;                         ///< it has tried for kBlocked, and has then caught up with the log
 
   std::shared_ptr<access::WriterQuota> bodies = {};  ///< a task may outlive its handler
   std::unique_ptr<access::WriterQuota::Place> body = {};
@@ -257,8 +263,17 @@ void ChangeHandler::askForPause(Task& task, const std::string& channel, Clock::d
 ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& task, Change&& change, Edit&& edit,
                                         const channel::ChannelState& state) {
   auto& node = parts_.node;
+  // An Edit that followed a lost one is rejected, but the log still treats a later Edit with its count as a duplicate.
+  // If the channel is unchanged even after catching up, that is the cause.
+  if (std::exchange(task->preceding, state.newest_edit) != state.newest_edit) {
+    task->preceding_since = parts_.loop.now();
+    task->blocked = false;
+  } else if (parts_.loop.now() - task->preceding_since >= kBlocked && !std::exchange(task->blocked, true)) {
+    parts_.appender.catchUp(later(request, task, std::move(change)));
+    return {};
+  }
   ++task->failed;  // until it is made
-  auto entry = publish::entryOfEdit(parts_.appender.shared(), change.channel, edit, state);
+  auto entry = publish::entryOfEdit(parts_.appender.shared(), change.channel, edit, state, task->blocked);
   if (!entry) return edit.then(entry.error());
   if (!node.accepts_edits.load(std::memory_order_relaxed)) return edit.then(Error{Code::Unavailable, kNotAlone});
   if (const auto open = parts_.appender.check(publish::Source::Edit); !open) return edit.then(open.error());

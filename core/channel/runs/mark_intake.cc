@@ -93,16 +93,18 @@ void MarkIntake::keepLossIn(StoredLog& log) {
   }
 }
 
-/// An Edit repeats the state of its channel. A Begin needs no past if its node saw no run grow, and this node has seen
-/// that no mark has come since.
+/// An Edit repeats the state of its channel, and so does a Begin whose node saw no run in progress. They need no past
+/// if this node has seen every mark that has come since they were created.
 bool MarkIntake::needsPast(const LocalRunState& run_state, const Mark& mark) const {
   if (run_state.skips) return true;
-  const auto* written = std::get_if<WriterMark>(&mark);
-  if (written == nullptr || run_state.run.begun() || run_state.unknown_upto <= retention_.log_begins) return false;
-  if (written->step != Step::Begin) return true;
-  const Basis& basis = written->basis;
+  if (run_state.run.begun() || run_state.unknown_upto <= retention_.log_begins) return false;
+  const auto misses_marks = [&](std::uint64_t read) { return names_.base() + read < run_state.unknown_upto; };
+  if (const auto* edit = std::get_if<EditMark>(&mark)) return misses_marks(edit->read.number);
+  const auto& written = std::get<WriterMark>(mark);
+  if (written.step != Step::Begin) return true;
+  const Basis& basis = written.basis;
   if (basis.found == Basis::Found::Unsaid) return false;
-  return basis.found == Basis::Found::GrowingRun || names_.base() + basis.read < run_state.unknown_upto;
+  return basis.found == Basis::Found::GrowingRun || misses_marks(basis.read);
 }
 
 void MarkIntake::skip(StoredLog& log, std::uint64_t position) {

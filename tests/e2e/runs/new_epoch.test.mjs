@@ -1,16 +1,24 @@
 // Redis goes back to a snapshot while runs are open. The event log gets a new epoch, and nodes forget their runs.
 import assert from 'node:assert/strict';
 import { hasGap, transports } from '../../harness/cut_off.mjs';
-import { ask, durable, expect, offsetOf } from '../../harness/durable.mjs';
-import { call } from '../../harness/http.mjs';
+import { ask, contentOf, durable, expect, offsetOf, producer } from '../../harness/durable.mjs';
+import { call, ndjson } from '../../harness/http.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
-import { has, key, Put, put, readAll, shown } from '../../harness/runs.mjs';
+import { has, key, Put, put, readAll, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
 /** More than the node reads from the event log at once. */
 const runCount = 200;
+/** The maximum, so that a write still waits in its node when the node reconnects. */
+const longTimeout = { timeout: '25s' };
+
+/** Once the node has noticed, it queues its writes. A write to the broken connection would fail instead. */
+async function disconnect(node, proxy) {
+  proxy.cut();
+  await until('the node has lost its connection', async () => (await node.metric('sse_redis_up')) === 0);
+}
 
 scenario('redis: readers that stay connected see the runs of a crashed node end', async (stage) => {
   const server = await redisServer(stage, []);
@@ -58,6 +66,35 @@ scenario('redis: all nodes reject a chunk that arrives in the new epoch and foll
   await until('the resent body is stored', async () => (await resend()).status === 200);
   for (const node of nodes) {
     assert.equal(shown(await readAll(stage, node, '/subscribe/run')).join(''), 'one,two,three,four[done]');
+  }
+}, { seconds: 90 });
+
+scenario('redis: readers receive a gap if the new epoch continues a run whose beginning is lost', async (stage) => {
+  const { nodes: [early, late], server, proxy } = await transports.redis(stage, longTimeout, []);
+  const stayed = await stage.subscribe(early, '/subscribe/other');
+  assert.equal((await call(early, 'POST', '/publish/other', { body: 'in the snapshot' })).status, 200);
+  await server.cli('save');
+  const writer = new Put(stage, late, '/publish/run?writer_timeout=5m', key()).write('one,');
+  await Promise.all([early, late].map((node) => has(node, 'run', 4)));
+
+  await disconnect(late, proxy);
+  writer.write('two,');
+  await server.kill();
+  await server.start();
+  await until('the new epoch has begun', () => hasGap(stayed));
+  // These streams start when the log has no trace of the run.
+  const alone = await stage.subscribe(early, '/subscribe/run');
+  const shared = await stage.subscribe(early, '/subscribe?channel=run&channel=other');
+  const lastEventId = alone.headers['last-event-id'];
+  proxy.restore();
+
+  await has(early, 'run', 8);
+  assert.equal((await stop(early, 'run')).status, 200);
+  const resumed = await stage.subscribe(early, '/subscribe/run', { lastEventId });
+  const later = await stage.subscribe(early, '/subscribe/run');
+  for (const [name, reader] of Object.entries({ alone, shared, resumed, later })) {
+    await until(`the ${name} reader has the end`, () => shown(reader).includes('[stopped]'));
+    assert.deepEqual(shown(reader), ['gap', 'two,', '[stopped]'], name);
   }
 }, { seconds: 90 });
 
@@ -147,3 +184,35 @@ scenario('redis: a live reader of a Durable Stream is disconnected, and then rec
   const resume = () => ask(node, 'GET', `story?offset=${offsetOf(lost)}`);
   await until('the offset is gone', async () => (await resume()).status === 410);
 }, { seconds: 60 });
+
+scenario('redis: an append from the old epoch to an evicted Durable Stream is not lost', async (stage) => {
+  const config = durable({ limits: { channels: 20 } });
+  const { nodes: [early, late], server, proxy } = await transports.redis(stage, longTimeout, [], config);
+  const stayed = await stage.subscribe(early, '/subscribe/other');
+  const flood = async () => {
+    const body = Array.from({ length: 200 }, (_, i) => JSON.stringify({ channel: `flood/${i}`, text: 'x' })).join('\n');
+    assert.equal((await call(early, 'POST', '/publish', { body, headers: ndjson })).status, 200);
+  };
+  await expect(201, late, 'PUT', 'story', 'one,');
+  await server.cli('save');
+  await expect(204, late, 'POST', 'story', 'lost,');
+  assert.equal(await contentOf(early, 'story'), 'one,lost,');
+
+  await disconnect(late, proxy);
+  const append = () => ask(late, 'POST', 'story', 'late,', producer('p', 0));
+  const waiting = append();
+  await server.kill();
+  await server.start();
+  await until('the new epoch has begun', () => hasGap(stayed));
+  await flood();
+  await expect(204, early, 'POST', 'story', 'two,');
+  await flood();
+  proxy.restore();
+
+  // The waiting append follows a lost one, so it is rejected. The log must not treat its retry as a duplicate.
+  await waiting;
+  await until('the append is stored', async () => (await append()).status < 300, 30_000);
+  // From here on, the stream is read from the log.
+  await flood();
+  for (const node of [early, late]) assert.equal(await contentOf(node, 'story'), 'one,two,late,');
+}, { seconds: 90 });
