@@ -25,11 +25,14 @@ function read(world, run, number) {
     }
   };
   if (world.random() < 0.5) {
-    const page = subscribe(run.channel, { node: world.pick(world.nodes).url });
+    const node = world.pick(world.nodes);
+    reader.client = `browser client on ${node.name}`;
+    const page = subscribe(run.channel, { node: node.url });
     page.onmessage = page.ongap = page.onend = ({ type, data, reason }) => record({ event: type, data, ended: reason });
     return;
   }
   const sdk = new (world.pick([JavaScriptSdk, PythonSdk]))(world, number + 2);
+  reader.client = `${sdk.name} SDK`;
   // The subscription ends without an event if the node responds with 204, and throws if it cannot connect at first.
   const finish = () => reader.outcome ?? record({ ended: 'unknown' });
   const start = () => sdk.subscribe(run.channel, {}, record).then(finish, () => pause(1000).then(start));
@@ -170,7 +173,7 @@ function* checkRun(run, timeline) {
   // An evicted run leaves no trace for a reader that comes later.
   const isKnown = timeline.evicts ? reader.text !== '' && reader.gaps === 0 : reader.text !== '' || writer.acknowledged;
   if (!writer.ended || !isKnown || reader.outcome || (reader.gaps > 0 && mayHaveLateHistory(run, timeline))) return;
-  yield ['no end', `the reader of ${channel} is still waiting`];
+  yield ['no end', `the reader of ${channel} (${reader.client}) is still waiting`];
 }
 
 /** The other checks accept a write that fails, so they would all pass if an SDK could write nothing. */
