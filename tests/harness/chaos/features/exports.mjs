@@ -1,7 +1,7 @@
 // Exports: one that succeeds has no hole without a gap record, and no deleted text. During a fault it may fail.
 import { Program } from '../../process.mjs';
 import { within } from '../../wait.mjs';
-import { isReleased, mayBeLost } from '../excuses.mjs';
+import { duringFault, isReleased, mayBeLost } from '../excuses.mjs';
 import { now } from '../world.mjs';
 /** @import { Timeline, World } from '../world.mjs' */
 
@@ -43,15 +43,19 @@ async function exportOnce(world, history, number) {
  */
 function firstHole({ began, records }, writes, timeline) {
   const indexes = new Map(records.map((data, index) => [data, index]));
-  /** @type {Map<string, number>} */
+  /** @type {Map<string, { write: Write, index: number }>} */
   const previous = new Map();
-  const mayLackOldest = timeline.evicts || timeline.transport === 'relay';
+  const isRelay = timeline.transport === 'relay';
+  const mayLackOldest = timeline.evicts || isRelay;
   return writes.find((write) => {
     if (!write.acknowledged || write.ended >= began || mayBeLost(timeline, write)) return false;
     const index = indexes.get(write.data);
-    if (index !== undefined) previous.set(write.channel, index);
-    if (index !== undefined || (mayLackOldest && !previous.has(write.channel))) return false;
-    return !records.includes('gap', previous.get(write.channel));
+    if (index !== undefined) previous.set(write.channel, { write, index });
+    const earlier = previous.get(write.channel);
+    if (index !== undefined || (mayLackOldest && !earlier)) return false;
+    // A relay node evicts in the order of arrival, and a fault can delay an earlier write until after this one.
+    if (isRelay && duringFault(timeline, earlier.write) && duringFault(timeline, write)) return false;
+    return !records.includes('gap', earlier?.index);
   });
 }
 
