@@ -107,13 +107,15 @@ void Intake::reviewOne(Submission& submission) {
   const LocalRunState* run_state = log != nullptr ? log->growth.get() : nullptr;
   if (run_state != nullptr && !key.empty()) idempotency_.remember(key, submission.identity, retention_.latest());
   if (!stored || entry.step() == Step::None) return;
-  if (position > store_.head() || (run_state != nullptr && run_state->skips)) {
-    submission.outcome = Submission::Outcome::Refused;
-    submission.problem = std::make_shared<const Error>(
-        Error{Code::Unavailable, "log: this node has not caught up with the event log; retry later"});
-  } else if (run_state == nullptr || run_state->left_out.contains(position)) {
-    refuseAsEnded(submission);
-  }
+  const bool has_arrived = position <= store_.head();
+  if (has_arrived && marks.hasAccepted(position)) return;
+  // A mark that was skipped has a verdict only after recovery, and an evicted channel has lost its verdicts.
+  const bool has_verdicts = has_arrived && run_state != nullptr && !run_state->skips;
+  if (has_verdicts && run_state->left_out.contains(position)) return refuseAsEnded(submission);
+  if (has_verdicts && log->recovered) return;
+  submission.outcome = Submission::Outcome::Refused;
+  submission.problem = std::make_shared<const Error>(
+      Error{Code::Unavailable, "log: this node cannot confirm the write, but it may be stored; retry later"});
 }
 
 Admitted Intake::admit(const EntryRef& entry, const Arrival& arrival) {

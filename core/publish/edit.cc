@@ -22,10 +22,11 @@ Result<void> checkEdit(const Edit& edit, const channel::ChannelState& state, std
 
 /// All versions that share a log have to compute the same. A file of one node gets names that sort as its numbers do,
 /// so that a transaction changes the last page of their index, and not one page for each Edit.
-std::uint64_t followsOf(const Shared& shared, const channel::ChannelState& state) {
+std::uint64_t followsOf(const Shared& shared, const channel::ChannelState& state, bool bypasses_duplicates) {
   constexpr std::uint64_t kSpread = 0x9e3779b97f4a7c15;
   if (!state.run.begun()) return base::randomNumber();
-  return shared.log_is_own ? __builtin_bswap64(state.newest_edit) : state.run.id * kSpread + state.run.count;
+  if (shared.log_is_own || bypasses_duplicates) return __builtin_bswap64(state.newest_edit);
+  return state.run.id * kSpread + state.run.count;
 }
 
 }  // namespace
@@ -45,7 +46,7 @@ Result<channel::EntryRef> entryOfEdit(const Shared& shared, std::string_view cha
                                .ended = ends || (run.ended() && !edit.makes),
                                .run = edit.makes ? base::randomNumber() | 1U : run.id,
                                .count = edit.makes ? 1 : run.count + 1,
-                               .follows = bypasses_duplicates ? base::randomNumber() : followsOf(shared, state),
+                               .follows = followsOf(shared, state, bypasses_duplicates),
                                .previous_event = edit.makes ? 0 : state.newest_edited_event,
                                .first_edit = edit.makes ? 0 : state.first_edit,
                                .nonce = base::randomNumber(),

@@ -21,7 +21,7 @@ namespace sse::publish {
 /// a channel that has ended.
 ///
 /// An event log stores only the first Edit that follows a given one; see EditMark::follows. Set `bypasses_duplicates`
-/// if that first Edit was rejected.
+/// if that first Edit was rejected. The preceding Edit is then identified by its event number instead of its count.
 [[nodiscard]] Result<channel::EntryRef> entryOfEdit(const Shared& shared, std::string_view channel, const Edit& edit,
                                                     const channel::ChannelState& state,
                                                     bool bypasses_duplicates = false);

@@ -25,7 +25,7 @@ constexpr const char* kNotAlone =
 
 /// How long a request loses before it asks for a pause, and so how long the others have between two pauses.
 constexpr Duration kLosing{250};
-/// How long a request retries its Edit on an unchanged channel before it suspects that a rejected Edit is in its way.
+/// How long the log may reject an Edit of an unchanged channel as a duplicate before the request uses another name.
 constexpr Duration kBlocked{1000};
 /// Edits of one request that may fail. A plugin that tried again without end would hold its loop.
 constexpr int kMostFailed = 8;
@@ -75,9 +75,9 @@ struct ChangeHandler::Task {
   bool paused = false;         ///< it has made a pause, or asked for one
   bool counted = false;        ///< by the rates
 
-  std::optional<std::uint64_t> preceding = {};  ///< ChannelState::newest_edit at its last attempt to edit
-  Clock::time_point preceding_since = {};       ///< when it first tried to follow that Edit
-  bool blocked = false;                         ///< it has tried for kBlocked, and has then caught up with the log
+  std::optional<std::uint64_t> preceding = {};  ///< ChannelState::newest_edit at the last attempt to edit
+  Clock::time_point preceding_since = {};       ///< time of the first attempt with that value
+  bool blocked = false;                         ///< attempts with that value have failed for kBlocked
 
   std::shared_ptr<access::WriterQuota> bodies = {};  ///< a task may outlive its handler
   std::unique_ptr<access::WriterQuota::Place> body = {};
@@ -264,7 +264,7 @@ ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& ta
                                         const channel::ChannelState& state) {
   auto& node = parts_.node;
   // An Edit that followed a lost one is rejected, but the log still treats a later Edit with its count as a duplicate.
-  // If the channel is unchanged even after catching up, that is the cause.
+  // Catching up rules out the other explanation: a competing Edit that has not reached this node yet.
   if (std::exchange(task->preceding, state.newest_edit) != state.newest_edit) {
     task->preceding_since = parts_.loop.now();
     task->blocked = false;

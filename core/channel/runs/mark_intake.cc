@@ -41,6 +41,17 @@ LocalRunState& MarkIntake::runStateOf(StoredLog& log) {
 
 Admitted MarkIntake::admit(const EntryRef& entry, const Arrival& arrival) {
   const std::uint64_t position = names_.followsLog() ? names_.positionOf(arrival.identity).value_or(0) : 0;
+  const auto admitted = validate(entry, position, arrival);
+  if (admitted == Admitted::Yes) {
+    unaccepted_.endRange();
+  } else if (position != 0) {
+    unaccepted_.add(position, retention_.limits().left_out_ranges);
+  }
+  return admitted;
+}
+
+/// `position` is 0 without an event log.
+Admitted MarkIntake::validate(const EntryRef& entry, std::uint64_t position, const Arrival& arrival) {
   const Mark mark = parseMark(entry->idempotency());
   if (const auto* pause = std::get_if<PauseMark>(&mark)) {
     const StoredLog* known = store_.find(entry->channel());
@@ -93,13 +104,17 @@ void MarkIntake::keepLossIn(StoredLog& log) {
   }
 }
 
-/// An Edit repeats the state of its channel, and so does a Begin whose node saw no run in progress. They need no past
-/// if this node has seen every mark that has come since they were created.
+/// A Begin can be validated without earlier marks if its node saw no run in progress, and this node has seen every mark
+/// since. An Edit repeats the state of its channel, and the log stores only one of two competing Edits. The log cannot
+/// detect the competitor if it has lost events since the Edit was created.
 bool MarkIntake::needsPast(const LocalRunState& run_state, const Mark& mark) const {
   if (run_state.skips) return true;
   if (run_state.run.begun() || run_state.unknown_upto <= retention_.log_begins) return false;
   const auto misses_marks = [&](std::uint64_t read) { return names_.base() + read < run_state.unknown_upto; };
-  if (const auto* edit = std::get_if<EditMark>(&mark)) return misses_marks(edit->read.number);
+  if (const auto* edit = std::get_if<EditMark>(&mark)) {
+    const auto read = names_.positionOf(edit->read);
+    return (!read || *read < lossInLog()) && misses_marks(edit->read.number);
+  }
   const auto& written = std::get<WriterMark>(mark);
   if (written.step != Step::Begin) return true;
   const Basis& basis = written.basis;

@@ -50,6 +50,11 @@ class MarkIntake {
   /// Returns the channels whose marks this node has started to skip since the last call.
   [[nodiscard]] std::vector<std::string> takeSkipped() { return std::exchange(skipped_, {}); }
 
+  /// With an event log, returns true if the mark at `position` is known to have been accepted, even if its channel has
+  /// been evicted since. The journal must have reached `position`.
+  [[nodiscard]] bool hasAccepted(std::uint64_t position) const {
+    return position > unaccepted_.forgotten() && !unaccepted_.contains(position);
+  }
   /// Returns true once any channel has had a mark.
   [[nodiscard]] bool anyCame() const { return any_came_; }
   /// Returns the position most recently passed to `noteLossAnywhere`.
@@ -65,6 +70,7 @@ class MarkIntake {
   [[nodiscard]] bool isBehindEnd(const Entry& entry, std::uint64_t position) const;
 
  private:
+  Admitted validate(const EntryRef& entry, std::uint64_t position, const Arrival& arrival);
   Admitted admitFromLog(StoredLog& log, const Mark& mark, const Stamped& stamped, const Arrival& arrival);
   Admitted admitFromRelay(StoredLog& log, const WriterMark& mark, EntryRef entry, Arrival arrival);
   Admitted admitEdit(StoredLog& log, const EditMark& mark, const EntryRef& entry, const Arrival& arrival);
@@ -84,6 +90,7 @@ class MarkIntake {
   bool any_came_ = false;
   std::uint64_t loss_anywhere_ = 0;
   std::vector<std::string> skipped_;
+  RejectedRanges unaccepted_;  ///< marks from the event log, of all channels, that were rejected or not validated
 };
 
 }  // namespace sse::channel
