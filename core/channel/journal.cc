@@ -99,7 +99,7 @@ Ends endsOf(const Query& query) {
 }
 
 /// Without an event log, RelayRules add a gap to such a run.
-bool hasCutRunAfter(const StoredLog& log, std::uint64_t position, const PositionNames& names) {
+bool hasTruncatedRunAfter(const StoredLog& log, std::uint64_t position, const PositionNames& names) {
   return log.run() != nullptr && log.run()->lacksBeginAfter(position) && names.followsLog();
 }
 
@@ -122,7 +122,7 @@ Merge openLogs(const Query& query, const Parts& parts, Answer& answer) SSE_REQUI
     // The End may have been evicted. A stream that other channels keep open has no other way to learn of it.
     const Run* run = log.run();
     if (run != nullptr && run->end && run->end->position() > after) merged.add(*run->end);
-    answer.cut_run = answer.cut_run || hasCutRunAfter(log, query.after, parts.names);
+    answer.truncated_run = answer.truncated_run || hasTruncatedRunAfter(log, query.after, parts.names);
   }
   return merged;
 }
@@ -372,7 +372,7 @@ std::uint64_t Journal::takeNews(unsigned loop, std::vector<Fresh>& fresh, std::v
   const auto take = [&](StoredLog& log, std::uint64_t first) -> std::uint64_t {
     std::uint32_t i = log.after(first - 1);
     const std::uint32_t end = std::min<std::uint32_t>(log.size(), i + kMostNews);
-    Fresh item{&log, first, log.floor(), entries.size(), 0, hasCutRunAfter(log, first - 1, parts_.names)};
+    Fresh item{&log, first, log.floor(), entries.size(), 0, hasTruncatedRunAfter(log, first - 1, parts_.names)};
     for (; i < end; ++i) {
       if (!log.at(i)->backfilled() && !log.at(i)->hidden()) entries.emplace_back(log.at(i));
     }

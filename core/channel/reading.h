@@ -27,7 +27,7 @@ struct Fresh {
   std::uint64_t floor = 0;  ///< of the log; at or above `first` when some fell away already
   std::size_t begin = 0;
   std::size_t end = 0;
-  bool cut_run = false;  ///< as in Answer
+  bool truncated_run = false;  ///< with an event log: a run whose beginning is missing starts at `first` or later
 };
 
 /// Asks for the entries after the position `after`, in `logs` and among the broadcasts, that `client` may see.
@@ -63,7 +63,7 @@ struct Answer {
   bool skips = false;  ///< with `lost`: a live reader gets a gap and goes on, and is not closed
   bool over = false;   ///< the reader's channels have ended: nothing follows these entries
   /// With an event log: a run whose beginning is missing starts after `after`. See Run::lacksBeginAfter.
-  bool cut_run = false;
+  bool truncated_run = false;
 };
 
 /// A channel that a loop reads from now on.

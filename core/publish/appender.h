@@ -110,7 +110,8 @@ inline constexpr const char* kLogAway =
 inline constexpr int kMaxRecoveries = 4;
 /// Error message for a request whose channel is still unknown after kMaxRecoveries.
 inline constexpr const char* kEvictedRepeatedly =
-    "channel: its state was evicted repeatedly while it was being loaded; retry later, or raise limits.channels";
+    "channel: its state was evicted repeatedly while it was being loaded; retry later, or raise limits.channels and "
+    "grow.max_ended";
 
 /// Error message for a request when channel::Headroom does not allow a new run.
 inline constexpr const char* kNoHeadroom =

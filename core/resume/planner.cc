@@ -219,7 +219,7 @@ bool hasMark(const Start& start, const std::string& channel, std::uint64_t posit
 
 /// Whether a client that resumes from the event log is about to enter a run whose beginning that log lacks. False if
 /// the stream needs evicted events, because it then receives a gap for those.
-bool resumesIntoCutRun(const Start& start, std::size_t i, const channel::Run& run, const Channels& channels) {
+bool resumesIntoTruncatedRun(const Start& start, std::size_t i, const channel::Run& run, const Channels& channels) {
   const auto after = start.after.value_or(0);
   if (!channels.followsLog() || !run.lacksBeginAfter(after)) return false;
   return after >= std::min(channels.extent(i).floor, channels.evictedFromLog());
@@ -238,8 +238,8 @@ void enterRun(Start& start, std::size_t i, const channel::Run& run, const Resume
   if (!start.after) start.told[i] = 0;
   if (cut && !channels.followsLog()) start.told[i] = floor;
   start.told[i] = std::max(start.told[i], start.since[i]);
-  const bool enters_cut = request.resumes() && resumesIntoCutRun(start, i, run, channels);
-  if (cut || dropped || enters_cut) addGapOnce(start, i, channels);
+  const bool truncated = request.resumes() && resumesIntoTruncatedRun(start, i, run, channels);
+  if (cut || dropped || truncated) addGapOnce(start, i, channels);
 }
 
 /// Whether the client's id is that of the End of one of its channels.

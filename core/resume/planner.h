@@ -106,7 +106,7 @@ struct ResumeRequest {
   std::optional<std::uint64_t> log_says;    ///< to AskLog::last: the position before the first of the events
   std::optional<bool> log_reaches;          ///< to AskLog::position
   int recoveries = 0;                       ///< how often AskLog::recover has been done
-  const char* failure = nullptr;            ///< why it has failed, in which case the client has to come back
+  const char* failure = nullptr;            ///< error message if a recovery has failed; the client must retry
   bool growing = false;                     ///< `?growing=true`: counts only without an id
   bool takes_gaps = true;                   ///< false for the clients of protocol plugins
   std::optional<bool> log_keeps = {};       ///< the answer to AskLog::keeps_after

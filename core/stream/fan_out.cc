@@ -119,7 +119,7 @@ void FanOut::fetchReaders() const {
 void FanOut::begin(const channel::Fresh& fresh) {
   const auto found = owner_.readers_.find(fresh.log);
   if (found == owner_.readers_.end()) return;
-  const bool cut = fresh.floor >= fresh.first || fresh.cut_run;
+  const bool cut = fresh.floor >= fresh.first || fresh.truncated_run;
   if (fresh.begin == fresh.end && !cut) return;
   Walk& walk = walkFor(found->second, fresh);
   walk.floor = fresh.floor;

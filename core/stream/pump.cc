@@ -199,7 +199,7 @@ void Pump::collectEntries(Session& session) {
   }
   const std::size_t first = entries_.size();
   if (read(session, query)) {
-    if (answer_.cut_run || older_ != nullptr) tellCutRuns(session, query);
+    if (answer_.truncated_run || older_ != nullptr) addGapsForTruncatedRuns(session, query);
     return addEntries(session, first);
   }
   // Deleting a channel takes the history from under its readers: they do not lag. Clients learn of unsent events, of
@@ -321,8 +321,8 @@ void Pump::tellGone(Session& session, std::string_view channel, std::uint64_t de
 }
 
 /// The event log has lost or evicted the beginning of a run, and has then stored more of it. The log has no position
-/// for a gap there. Runs that the node knew when the stream was opened have had their gap from the planner.
-void Pump::tellCutRuns(Session& session, const channel::Query& query) const {
+/// for a gap there. The planner adds the gap if the node already knows the run when the stream opens.
+void Pump::addGapsForTruncatedRuns(Session& session, const channel::Query& query) const {
   const auto& journal = owner_.journal_;
   for (const auto* log : query.logs) {
     if (!log->marked.load(std::memory_order_relaxed)) continue;

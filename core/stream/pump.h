@@ -56,7 +56,7 @@ class Pump {
   bool enterLog(Session& session, channel::Query& query) const;
   [[nodiscard]] bool missesDropped(const Session& session, const channel::Query& query) const;
   void tellGone(Session& session, std::string_view channel, std::uint64_t deleted) const;
-  void tellCutRuns(Session& session, const channel::Query& query) const;
+  void addGapsForTruncatedRuns(Session& session, const channel::Query& query) const;
   void addEntries(Session& session, std::size_t first);
   void addFinalId(const Session& session);
   void addEvent(const Session& session, const channel::EntryRef& entry);
