@@ -24,7 +24,8 @@ everywhere('an append is stored once, even if its stream is evicted before the r
   };
   let isAppending = true;
   const flood = async () => {
-    const body = range(1, 10 * channelLimit).map((i) => JSON.stringify({ channel: `flood/${i}`, text: 'x' })).join('\n');
+    const lines = range(1, 10 * channelLimit).map((i) => JSON.stringify({ channel: `flood/${i}`, text: 'x' }));
+    const body = lines.join('\n');
     for (; isAppending; await pause(5)) await call(node, 'POST', '/publish', { body, headers: ndjson });
   };
   const appends = Promise.all(names.map(append)).finally(() => (isAppending = false));
