@@ -168,9 +168,7 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
       const nodes = await stage.pair({ limits: { connections: 1000 } });
       const front = await documented(stage, name, nodes);
       const crowd = await Returning.start(stage, front.plain, 400);
-      await nodes[0].kill();
-      await crowd.settled();
-      // How many of them the proxy had led to that node is its own choice.
+      await crowd.crashBusier(nodes);
       assert.ok(crowd.broken >= 20, `${crowd.broken} streams broke`);
       assert.deepEqual(crowd.refused, []);
     },

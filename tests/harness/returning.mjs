@@ -46,10 +46,15 @@ export class Returning {
     return this.#open.size;
   }
 
-  /** Waits until streams have broken, and each client has a new one or was refused. */
-  settled() {
-    return until('every client is back or refused', () => {
-      return this.broken > 0 && this.open + this.refused.length === this.count;
+  /**
+   * Kills whichever of two nodes has more streams, and waits until each of its clients has a new stream or was refused.
+   * A stream counts as open until the proxy closes it, so the wait first needs all of that node's streams to break.
+   */
+  async crashBusier(nodes) {
+    const streams = await Promise.all(nodes.map((node) => node.metric('sse_stream_subscribers')));
+    await nodes[streams[0] >= streams[1] ? 0 : 1].kill();
+    await until('every client is back or refused', () => {
+      return this.broken >= this.count - Math.min(...streams) && this.open + this.refused.length === this.count;
     });
   }
 

@@ -109,8 +109,7 @@ async function refusedAfterCrash(stage, policy) {
   const nodes = await stage.pair({ limits: { connections: 2000 } });
   const front = await documented(stage, 'envoy', nodes, [], envoyOf(policy));
   const crowd = await Returning.start(stage, front.plain, 400);
-  await nodes[0].kill();
-  await crowd.settled();
+  await crowd.crashBusier(nodes);
   return crowd.refused;
 }
 

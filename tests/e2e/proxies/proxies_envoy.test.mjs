@@ -16,8 +16,7 @@ scenario(
     const nodes = await stage.pair({ limits: { connections: 1000 } });
     const front = await documented(stage, 'envoy', nodes, [[', max_retries: 50000', '']]);
     const crowd = await Returning.start(stage, front.plain, 400);
-    await nodes[0].kill();
-    await crowd.settled();
+    await crowd.crashBusier(nodes);
     assert.ok(crowd.refused.length >= 20, `${crowd.refused.length} of ${crowd.broken} were refused`);
     assert.deepEqual([...new Set(crowd.refused)], [503]);
   },
