@@ -2,6 +2,7 @@
 // log, it reads an evicted run again.
 import assert from 'node:assert/strict';
 import { transports } from '../../harness/cut_off.mjs';
+import { diskNode } from '../../harness/disk.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 import { Follower, has, key, put, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -64,3 +65,14 @@ scenario('redis: a stream receives a run that is evicted again while the node re
   assert.deepEqual(shown(reader).slice(0, 3), ['text', '[done]', '1']);
   assert.equal(reader.events.length, lines + 3);
 }, { seconds: 90 });
+
+scenario('disk: a request is rejected temporarily if its runs are evicted after every recovery', async (stage) => {
+  const node = await diskNode(stage, { grow: { max_ended: 1 } });
+  const runs = Array.from({ length: 40 }, (_, i) => `run/${i}`);
+  for (const channel of runs) assert.equal((await put(node, `/publish/${channel}`, 'text')).status, 200);
+  const query = runs.map((channel) => `channel=${channel}`).join('&');
+  const response = await call(node, 'GET', `/events?${query}&last_event_id=earliest`);
+  assert.equal(response.status, 503);
+  assert.match(response.json().detail, /evicted repeatedly.*grow\.max_ended/);
+  assert.equal(await node.metric('sse_api_streams_deferred_total'), 1);
+});
