@@ -135,10 +135,10 @@ void Replica::sweep() {
   metrics_.update(totals);
   if (const auto* values = journal_.values()) value_metrics_.update(values->totals());
   const auto cut = totals.lost.of_growing - std::exchange(cut_counted_, totals.lost.of_growing);
-  if (cut > 0 && !journal_.names().followsLog()) warnOfTruncatedRuns(cut);
+  if (cut > 0 && !journal_.names().followsLog()) warnOfCutRuns(cut);
 }
 
-void Replica::warnOfTruncatedRuns(std::uint64_t pieces) {
+void Replica::warnOfCutRuns(std::uint64_t pieces) {
   const std::string text =
       "history.budget evicted the beginning of an open run, so clients that reload it receive a gap; raise "
       "history.budget, or give runs a shorter ttl";

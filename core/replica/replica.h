@@ -86,7 +86,7 @@ class Replica {
   void sweep();
   void awaitArrivals(std::function<void()> done, Duration timeout);
   void onEvents(const PeerEvents& message);
-  void warnOfTruncatedRuns(std::uint64_t pieces);
+  void warnOfCutRuns(std::uint64_t pieces);
   void noteDropped(const Identity& upto);
   void onCaughtUp(const PeerCaught& message);
   [[nodiscard]] std::int64_t nowUs() const;
