@@ -48,6 +48,28 @@ test('a class stands in one source', () => {
   assert.deepEqual(problems, [], report(problems));
 });
 
+test('no more classes have friends', () => {
+  const allowed = [
+    'core/channel/entry.h',
+    'core/http/router.h',
+    'core/net/admission.h',
+    'core/net/tls_context.h',
+    'core/net/tls_session.h',
+    'core/observe/log_sink.h',
+    'core/server/connection.h',
+    'core/server/http2_connection.h',
+    'core/server/http2_exchange.h',
+    'core/server/http2_server.h',
+    'core/server/http_server.h',
+    'core/server/idle_list.h',
+    'core/stream/streamer.h',
+  ];
+  const problems = cpp
+    .filter((path) => isProduct(path) && !path.startsWith('core/sdk/') && !allowed.includes(path))
+    .filter((path) => /\bfriend\b/.test(stripped(sources.get(path))));
+  assert.deepEqual(problems, [], report(problems));
+});
+
 test('a class before the one that a file is named for is found', () => {
   const [own, other] = ['class GrowHandler {\n};\n', 'class Other final {\n};\n'];
   assert.equal(hiddenClass('core/api/grow_handler.h', other + own), 'GrowHandler');
