@@ -56,7 +56,7 @@ scenario('large bodies that nobody has vouched for yet have an allowance', async
 
 for (const path of ['/events?channel=ann/s&wait=2m&last=0', '/v1/stream/ann/s?offset=now&live=long-poll']) {
   scenario(`a poll whose client has gone frees its place: ${path}`, async (stage) => {
-    const node = await tenantNode(stage, { limits: { streams_per_identity: 2 } });
+    const node = await tenantNode(stage, { limits: { streams_per_identity: 2 }, durable: { long_poll: '2m' } });
     await expect(201, node, 'PUT', 'ann/s', '', ann);
     const subscribers = async () => (await call(node, 'GET', '/channels/ann/s', { headers: ann })).json().subscribers;
     const session = await connect(stage, node);
@@ -65,7 +65,7 @@ for (const path of ['/events?channel=ann/s&wait=2m&last=0', '/v1/stream/ann/s?of
     await until('both wait', async () => (await subscribers()) === 2);
     assert.equal((await call(node, 'GET', path, { headers: ann })).status, 429);
     for (const poll of polls) poll.destroy();
-    await until('both are gone', async () => (await subscribers()) === 0, 2000);
+    await until('both are gone', async () => (await subscribers()) === 0);
   });
 }
 
