@@ -22,7 +22,8 @@ const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 
 
 /** Runs a command to its end. @param {string[]} args */
 async function timed(args) {
-  const { code, stderr } = await run(args, { prefix: ['/usr/bin/time', '-f', '%e %M'], deadline: 1_800_000 });
+  const options = { prefix: ['/usr/bin/time', '-f', '%e %M'], deadline: 1_800_000 };
+  const { code, stderr } = await run(args, options);
   assert.equal(code, 0, stderr);
   const [seconds, kibibytes] = stderr.trimEnd().split('\n').at(-1).split(' ').map(Number);
   return { seconds, mebibytes: kibibytes / 1024, stderr };
@@ -30,7 +31,7 @@ async function timed(args) {
 
 /** @param {Node} node */
 const peakMebibytes = (node) =>
-  Number(readFileSync(`/proc/${node.program.child.pid}/status`, 'utf8').match(/VmHWM:\s+(\d+)/)?.[1]) / 1024;
+  Number(readFileSync(`/proc/${node.program?.child.pid}/status`, 'utf8').match(/VmHWM:\s+(\d+)/)?.[1]) / 1024;
 
 /** The baseline: the same events, published by one client in batches. @param {Node} node @param {number} count */
 async function publish(node, count) {

@@ -18,9 +18,12 @@ const perRequest = 100;
 /** @typedef {Record<string, number>} Usage Bytes, by where they are used. */
 /** @typedef {{options: object, copy: () => Promise<Usage>, log: () => Promise<Usage>}} Storage */
 
-/** @param {{program: {child: {pid: number}}}} server */
+/** @param {{program?: {child: {pid?: number}}}} server */
 const resident = ({ program }) =>
-  1024 * Number(readFileSync(`/proc/${program.child.pid}/status`, 'utf8').match(/RssAnon:\s+(\d+)/)?.[1]);
+  1024 * Number(readFileSync(`/proc/${program?.child.pid}/status`, 'utf8').match(/RssAnon:\s+(\d+)/)?.[1]);
+
+/** @param {object} server A storage server of the test harness. tsc cannot infer its `address`. */
+const addressOf = (server) => /** @type {{address: string}} */ (server).address;
 
 /** @param {string} pattern A shell pattern for files or directories. */
 const fileBytes = (pattern) =>
@@ -37,9 +40,9 @@ const transports = {
   async redis(stage) {
     const server = await redisServer(stage, []);
     return {
-      options: { servers: [server.address] },
+      options: { servers: [addressOf(server)] },
       copy: async () => ({ server: Number(await server.cli('memory', 'usage', '{sse}:values', 'samples', '0')) }),
-      log: async () => ({ server: Number((await server.cli('info', 'memory')).match(/used_memory:(\d+)/)[1]) }),
+      log: async () => ({ server: Number((await server.cli('info', 'memory')).match(/used_memory:(\d+)/)?.[1]) }),
     };
   },
   async 'redis with batches'(stage) {
@@ -52,7 +55,7 @@ const transports = {
       file: fileBytes(`${server.store}/jetstream/*/streams/${stream}`),
       server: resident(server),
     });
-    return { options: { servers: [server.address] }, copy: () => usage('sse-values'), log: () => usage('sse') };
+    return { options: { servers: [addressOf(server)] }, copy: () => usage('sse-values'), log: () => usage('sse') };
   },
 };
 
@@ -83,12 +86,14 @@ async function measure(setup, { count, size, values = false, keys = false, run =
       const lines = Array.from({ length: perRequest }, (_, i) => ({ channel: channel(i), text: 'x'.repeat(size) }));
       const headers = { ...ndjson, ...(keys && { 'idempotency-key': `key-${first}` }) };
       const body = lines.map((line) => JSON.stringify(line)).join('\n');
-      const response = await call(node, 'POST', '/publish', { body, headers, timeout: 30_000 });
+      const request = { body, headers, timeout: 30_000 };
+      const response = await call(node, 'POST', '/publish', request);
       assert.equal(response.status, 200, response.body);
     };
     const writeRun = async (/** @type {number} */ first) => {
       const body = `"${'x'.repeat(size - 2)}"\n`.repeat(perRequest);
-      const response = await call(node, 'PUT', `/publish/chat/${first}`, { body, headers: ndjson, timeout: 30_000 });
+      const request = { body, headers: ndjson, timeout: 30_000 };
+      const response = await call(node, 'PUT', `/publish/chat/${first}`, request);
       assert.equal(response.status, 200, response.body);
     };
     for (let first = 0; first < count; first += perRequest) await (run ? writeRun : publish)(first);

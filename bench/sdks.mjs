@@ -42,6 +42,7 @@ const sdks = {
 
 /** @param {number} pid */
 function cpuMicroseconds(pid) {
+  /** @param {string} thread */
   const nanoseconds = (thread) => parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'));
   return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + nanoseconds(thread), 0) / 1000;
 }
@@ -56,13 +57,15 @@ async function measure(start, clients) {
   const stage = new Stage();
   try {
     const node = await stage.node();
+    const pid = node.program?.child.pid;
+    assert.ok(pid, 'the node is running');
     const writer = start(clients, JSON.stringify({ ...workload, url: `http://127.0.0.1:${node.port}` }));
     stage.defer(() => writer.signal('SIGKILL'));
     await until('the writer has warmed up', () => writer.stdout || writer.ended, 30_000);
-    const before = cpuMicroseconds(node.program.child.pid);
+    const before = cpuMicroseconds(pid);
     writer.child.stdin.end();
     assert.equal((await writer.exited).code, 0, writer.output);
-    const nodeTime = cpuMicroseconds(node.program.child.pid) - before;
+    const nodeTime = cpuMicroseconds(pid) - before;
     const { microseconds, events } = JSON.parse(writer.stdout.split('\n')[1]);
     assert.equal(events, workload.runs * workload.chunks);
     return { client: microseconds / events, node: nodeTime / events };
@@ -80,7 +83,7 @@ const withRange = (numbers) =>
 
 /**
  * @param {string} name
- * @param {{ before: string, after: string }} folders The `clients` folder of each version.
+ * @param {Record<string, string>} folders The `clients` folder of each version.
  */
 async function compare(name, folders) {
   /** @type {Record<string, Cost[]>} */
@@ -89,7 +92,7 @@ async function compare(name, folders) {
     const order = round % 2 ? ['after', 'before'] : ['before', 'after'];
     for (const version of order) costs[version].push(await measure(sdks[name], folders[version]));
   }
-  for (const side of ['client', 'node']) {
+  for (const side of /** @type {const} */ (['client', 'node'])) {
     const [before, after] = [costs.before, costs.after].map((list) => list.map((cost) => cost[side]));
     const ratio = (median(after) / median(before)).toFixed(2);
     console.log(`| ${name} | ${side} | ${withRange(before)} | ${withRange(after)} | ${ratio} |`);

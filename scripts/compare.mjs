@@ -10,14 +10,21 @@ const program = spawn(`${current}/bin/sse-bench-compare`, [old, current, '--pair
 });
 const ended = new Promise((done) => program.on('close', done));
 
+/** @param {number[]} values */
 const middle = (values) => [...values].sort((a, b) => a - b)[(values.length - 1) / 2].toPrecision(4);
 
+/** @param {string[]} cells */
 function print(...cells) {
   const widths = [13, 33, 8, 8, 8, 14, 0];
   console.log(cells.map((cell, at) => cell.padEnd(widths[at])).join(' '));
 }
 
-/** Prints the line of a row and returns its verdict. */
+/**
+ * Prints the line of a row and returns its verdict.
+ * @param {string} row
+ * @param {string} unit
+ * @param {number[][]} costs
+ */
 function judge(row, unit, costs) {
   const { low, ratio, high } = estimate(costs.map(([before, after]) => after / before));
   const word = verdict({ low, high });

@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { coverageByModule, formatLcov, parseLcov, uncoveredPieces } from './lib/coverage.mjs';
+/** @import { Coverage, Line } from './lib/coverage.mjs' */
 
 const [build, count = '20'] = process.argv.slice(2);
 if (!build || !/^\d+$/.test(count)) {
@@ -13,6 +14,7 @@ if (!build || !/^\d+$/.test(count)) {
   process.exit(2);
 }
 
+/** @param {string} folder */
 const filesIn = (folder) =>
   readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -30,16 +32,19 @@ function* exportEachBinary() {
     .filter((path) => statSync(path).mode & 0o100 && !path.includes('/CMakeFiles/'));
   const options = ['--format=lcov', '--skip-functions', '--skip-branches', `--instr-profile=${profile}`];
   for (const binary of binaries) {
+    /** @type {import('node:child_process').ExecFileSyncOptionsWithStringEncoding} */
     const output = { encoding: 'utf8', maxBuffer: 1 << 30, stdio: 'pipe' };
     yield execFileSync('llvm-cov-19', ['export', ...options, binary], output).replaceAll(`SF:${resolve()}/`, 'SF:');
   }
 }
 
+/** @type {Coverage} */
 const files = new Map();
 for (const [path, lines] of parseLcov(exportEachBinary())) {
   if (!/^(core|plugins)\//.test(path) || path.endsWith('_test.cc')) continue;
   // For a function that a binary does not call, llvm-cov also lists the comments and empty lines.
   const source = readFileSync(path, 'utf8').split('\n');
+  /** @param {Line} line */
   const isCode = ({ number }) => !/^\s*(\/\/|$)/.test(source[number - 1]);
   files.set(path, lines.filter(isCode));
 }

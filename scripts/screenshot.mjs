@@ -9,9 +9,12 @@ import { freePort } from '../tests/harness/node.mjs';
 import { Program, root } from '../tests/harness/process.mjs';
 import { bearer, newToken } from '../tests/harness/tokens.mjs';
 
+/** @type {Record<string, number>} */
 const ports = { a: await freePort(), b: await freePort(), c: await freePort() };
 const seconds = Number(process.env.SSE_SCREENSHOT_SECONDS ?? 130);
+/** @type {(name: string, path: string) => string} */
 const url = (name, path) => `http://127.0.0.1:${ports[name]}${path}`;
+/** @type {<T>(list: T[]) => T} */
 const pick = (list) => list[Math.floor(Math.random() * list.length)];
 
 /** Generators of sample events for a shop. Each returns a channel, an event name and data. */
@@ -55,14 +58,14 @@ async function openConsole() {
   await page.waitForSelector('#access[open]'); // it opens when the node rejects the first request
   await page.type('#token', token);
   await page.click('#access-form button.main');
-  await page.$eval('#access', (details) => (details.open = false));
-  await page.$eval('#live-channel', (field) => (field.value = 'orders/*'));
+  await page.$eval('#access', (/** @type {HTMLDetailsElement} */ details) => (details.open = false));
+  await page.$eval('#live-channel', (/** @type {HTMLInputElement} */ field) => (field.value = 'orders/*'));
   await page.click('#live-start');
   return page;
 }
 
 try {
-  while (!(await fetch(url('c', '/readyz')).catch(() => ({}))).ok) await sleep(100);
+  while (!(await fetch(url('c', '/readyz')).catch(() => ({ ok: false }))).ok) await sleep(100);
   const streams = [];
   for (const [channel, count] of Object.entries(subscribers)) {
     for (let i = 0; i < count; i++) {
@@ -75,7 +78,7 @@ try {
     await Promise.all([sleep(100), ...Array.from({ length: busy }, publish)]);
   }
   await page.screenshot({ path: join(root, 'docs/images/console.png') });
-  await Promise.all(streams.map((stream) => stream.body.cancel()));
+  await Promise.all(streams.map((stream) => stream.body?.cancel()));
 } finally {
   await browsers.chromium.quit();
   for (const node of nodes) node.signal('SIGTERM');

@@ -21,6 +21,7 @@ async function* chunks(count) {
  * @param {number} count
  */
 async function writeRuns(prefix, count) {
+  /** @type {(_: unknown, run: number) => Promise<{ events: number }>} */
   const write = (_, run) => client.write(`${prefix}/${run}`, chunks(count), { format: 'json' });
   const results = await Promise.all(Array.from({ length: job.runs }, write));
   return results.reduce((sum, { events }) => sum + events, 0);

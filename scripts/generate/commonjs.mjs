@@ -14,6 +14,7 @@ if (!existsSync(join(root, 'tests/node_modules/esbuild'))) {
   console.error('commonjs: expected esbuild in tests/node_modules; install it with: (cd tests && npm ci)');
   process.exit(1);
 }
+/** @type {typeof import('esbuild')} */
 const esbuild = createRequire(join(root, 'tests/package.json'))('esbuild');
 
 const command = 'node scripts/generate/commonjs.mjs';
@@ -37,6 +38,7 @@ const renameImports = (text) => text.replace(/(["']\.\.?\/[\w./-]+)\.mjs(["'])/g
 /** @param {string} text */
 function convertModule(text) {
   // The browser client uses import.meta.url only if it is an HTTP URL, which a CommonJS file never has.
+  /** @type {import('esbuild').TransformOptions} */
   const options = { format: 'cjs', platform: 'node', charset: 'utf8', define: { 'import.meta.url': '""' } };
   const { code, warnings } = esbuild.transformSync(text, options);
   if (warnings.length > 0) throw new Error(esbuild.formatMessagesSync(warnings, { kind: 'warning' }).join(''));

@@ -2,6 +2,7 @@
 // components in these CycloneDX files. packaging/licenses.txt describes the form of the expressions that it joins.
 import { readFileSync } from 'node:fs';
 
+/** @param {{ name: string, licenses?: { expression?: string }[] }} component */
 function termsOf({ name, licenses }) {
   const expression = licenses?.[0]?.expression;
   if (!expression) throw new Error(`${name}: expected a license in the SBOM, found none; build the tarball again`);

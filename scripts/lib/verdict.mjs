@@ -8,6 +8,7 @@ const tolerance = 0.02;
 /**
  * The median of the ratios of nine pairs, and the interval from the second smallest to the second largest. It holds the
  * true ratio in 96 % of all cases, whatever the noise is like, and one wild pair does not move it far.
+ * @param {number[]} ratios
  */
 export function estimate(ratios) {
   if (ratios.length !== pairs) throw new RangeError(`expected ${pairs} pairs, got ${ratios.length}`);
@@ -18,6 +19,7 @@ export function estimate(ratios) {
 /**
  * `slower` and `faster`: by more than 2 %. `same`: within 2 %. `cannot tell`: the interval has room for more than one
  * of them.
+ * @param {{ low: number, high: number }} interval
  */
 export function verdict({ low, high }) {
   if (low > 1 + tolerance) return 'slower';
@@ -25,7 +27,10 @@ export function verdict({ low, high }) {
   return low >= 1 - tolerance && high <= 1 + tolerance ? 'same' : 'cannot tell';
 }
 
-/** One word for several: the one that is most to worry about. */
+/**
+ * One word for several: the one that is most to worry about.
+ * @param {string[]} verdicts
+ */
 export function worst(verdicts) {
   return ['slower', 'cannot tell', 'same', 'faster'].find((word) => verdicts.includes(word));
 }

@@ -12,11 +12,13 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import http_reference
+from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.exceptions import PluginError
 from mkdocs.structure import StructureItem
-from mkdocs.structure.files import File, InclusionLevel
-from mkdocs.structure.nav import Section
+from mkdocs.structure.files import File, Files, InclusionLevel
+from mkdocs.structure.nav import Navigation, Section
 from mkdocs.structure.pages import Page
+from mkdocs.utils.templates import TemplateContext
 
 FENCED = re.compile(r"(^ *```.*?^ *```+$)", re.M | re.S)
 LINK = re.compile(r'(?:(?<=\]\()|(?<=<img src="))(?![a-z]+:)[^)#"\s]+')
@@ -31,7 +33,7 @@ INTERNALS = "Internals"  # the section of mkdocs.yml that ranks last in search r
 LANGUAGES = {"mjs": "js", "h": "cpp", "cc": "cpp"}
 
 
-def text_of(root, path):
+def text_of(root: Path, path: str) -> str:
     """The Markdown of a page, of a folder's list, or of a source file."""
     place = root / path
     if place.is_dir():
@@ -42,13 +44,13 @@ def text_of(root, path):
     return text if kind == "md" else f"# {path}\n\n````{LANGUAGES.get(kind, kind)}\n{text.rstrip()}\n````\n"
 
 
-def uri_of(path):
+def uri_of(path: str) -> str:
     if path == "README.md":
         return "index.md"
     return path.removeprefix("docs/") if path.endswith(".md") else f"source/{path}.md"
 
 
-def on_config(config):
+def on_config(config: MkDocsConfig) -> None:
     """Hides the examples, which are shown only as source. MkDocs would follow their links back to the root for ever."""
     config.extra["pages"] = TemporaryDirectory(prefix="sse-site-")
     folder = config.extra["pages"].name
@@ -58,7 +60,7 @@ def on_config(config):
     config.docs_dir = folder
 
 
-def on_files(files, config):
+def on_files(files: Files, config: MkDocsConfig) -> Files:
     root = Path(config.config_file_path).parent
     uris = {f"docs/{file.src_uri}": file.src_uri for file in files if file.inclusion.is_included()}
     for readme in [root / "README.md", *root.glob("plugins/*/*/README.md")]:
@@ -67,7 +69,7 @@ def on_files(files, config):
     uris[OPENAPI] = HTTP_REFERENCE
     waiting = [path for path in uris if path.endswith(".md")]
 
-    def relink(path, link):
+    def relink(path: str, link: str) -> str:
         target = posixpath.normpath(posixpath.join(posixpath.dirname(path), link))
         if target.startswith("..") or not (root / target).exists():
             return link  # MkDocs reports it
@@ -76,7 +78,7 @@ def on_files(files, config):
             waiting.append(target)
         return posixpath.relpath(uris[target], posixpath.dirname(uris[path]) or ".")
 
-    def add(path):
+    def add(path: str) -> None:
         parts = FENCED.split(text_of(root, path))
         parts[::2] = [LINK.sub(lambda link: relink(path, link[0]), prose) for prose in parts[::2]]
         old = files.get_file_from_path(uris[path])
@@ -94,9 +96,10 @@ def on_files(files, config):
     return files
 
 
-def with_wide_lists(markdown):
+def with_wide_lists(markdown: str) -> str:
     """Python-Markdown wants four spaces for each level of a list, and an empty line between a paragraph and an item."""
-    lines, margins = [], []
+    lines: list[str] = []
+    margins: list[int] = []
     fenced = among_items = False
     for line in markdown.split("\n"):
         indent = len(line) - len(line.lstrip())
@@ -122,24 +125,24 @@ def as_tabs(group: str, page: Page) -> str:
     return "".join(f'=== "{label}"{textwrap.indent(content, "    ")}' for label, content in tabs)
 
 
-def on_page_markdown(markdown, page, **_):
+def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
     if page.file.src_uri.startswith("source/"):
         page.meta["search"] = {"exclude": True}
-    elif not page.parent or page.ancestors[-1].title == INTERNALS:
+    elif not page.parent or list(page.ancestors)[-1].title == INTERNALS:
         page.meta["search"] = {"boost": 0.2}
     elif "/" in page.file.src_uri or page.file.src_uri in LONG_LISTS:  # plugins and the chart have a folder
         page.meta["search"] = {"boost": 0.5}
     return TABS.sub(lambda group: as_tabs(group[1], page), with_wide_lists(markdown))
 
 
-def on_page_content(html, page, files, **_):
+def on_page_content(html: str, page: Page, files: Files, **_: object) -> str:
     """Without this script, the theme would fetch Mermaid from another host."""
     if 'class="mermaid"' not in html:
         return html
-    return f'{html}<script src="{files.get_file_from_path("assets/mermaid.js").url_relative_to(page.file)}"></script>'
+    return f'{html}<script src="{files.src_uris["assets/mermaid.js"].url_relative_to(page.file)}"></script>'
 
 
-def on_page_context(context, page, config, nav):
+def on_page_context(context: TemplateContext, page: Page, config: MkDocsConfig, nav: Navigation) -> None:
     """Writes each page's Markdown beside its HTML, and llms.txt beside the start page."""
     copy = Path(config.site_dir, page.file.src_uri)
     copy.parent.mkdir(parents=True, exist_ok=True)
@@ -155,7 +158,7 @@ def pages_of(item: StructureItem) -> list[Page]:
     return [item] if isinstance(item, Page) else []
 
 
-def llms_txt(config, nav):
+def llms_txt(config: MkDocsConfig, nav: Navigation) -> str:
     lines = [f"# {config.site_name}", "", f"> {config.site_description}"]
     for section in nav:
         lines += ["", f"## {section.title}", ""]

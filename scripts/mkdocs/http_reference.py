@@ -126,7 +126,8 @@ def resolve(document: Json, node: Json) -> Json:
     if "$ref" not in node:
         return node
     _, _, section, name = node["$ref"].split("/")
-    return document["components"][section][name]
+    target: Json = document["components"][section][name]
+    return target
 
 
 def label(name: str, required: bool) -> str:

@@ -1,10 +1,11 @@
 // Reads the npm package's type declarations with TypeDoc, and prints the exports of each entry point as JSON.
 // The format is `Entry` in api_entries.py. Types refer to other exports as `{@link ENTRY_POINT NAME}`.
+import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Application, Comment, makeRecursiveVisitor, ReflectionKind } from 'typedoc';
 /** @import { CommentDisplayPart, DeclarationReflection, ParameterReflection } from 'typedoc' */
-/** @import { SignatureReflection, SomeType } from 'typedoc' */
+/** @import { ReferenceType, ReflectionType, SignatureReflection, SomeType } from 'typedoc' */
 
 const root = join(import.meta.dirname, '../..');
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -24,9 +25,11 @@ function entryPointOf(module) {
 /** @param {SomeType | undefined} type */
 function linkedType(type) {
   const modules = new Map();
+  /** @param {ReferenceType} type */
   const reference = ({ reflection }) => {
     if (reflection?.parent?.kindOf(ReflectionKind.Module)) modules.set(reflection.name, reflection.parent);
   };
+  /** @param {ReflectionType} type */
   const reflection = ({ declaration }) => {
     const signatures = declaration.signatures ?? [];
     const parts = [...(declaration.children ?? []), ...signatures, ...signatures.flatMap((each) => each.parameters)];
@@ -34,13 +37,14 @@ function linkedType(type) {
   };
   const visitor = makeRecursiveVisitor({ reference, reflection });
   type?.visit(visitor);
+  /** @param {string} name */
   const link = (name) => (modules.has(name) ? `{@link ${entryPointOf(modules.get(name))} ${name}}` : name);
   return String(type).replace(/\w+/g, link);
 }
 
 /** @param {DeclarationReflection | ParameterReflection} item A member or a parameter. */
 function descriptionOf(item) {
-  const items = [...textOf(item.parent.comment?.summary).matchAll(MEMBER_ITEM)];
+  const items = [...textOf(item.parent?.comment?.summary).matchAll(MEMBER_ITEM)];
   return items.find(([, name]) => name === item.name)?.[2] ?? textOf(item.comment?.summary);
 }
 
@@ -66,8 +70,8 @@ function propertiesOf(type) {
  */
 function parameterFields(parameter) {
   const { name, type } = parameter;
-  const options = name === 'options' && type.reflection;
-  const properties = options ? propertiesOf(options).map((each) => fieldOf(each, 'options.')) : [];
+  const options = name === 'options' && type?.type === 'reference' ? type.reflection : undefined;
+  const properties = options?.isDeclaration() ? propertiesOf(options).map((each) => fieldOf(each, 'options.')) : [];
   return properties.length > 0 ? properties : [fieldOf(parameter)];
 }
 
@@ -79,7 +83,7 @@ const parametersOf = (signature) => (signature.parameters ?? []).filter(({ flags
 
 /**
  * @param {ParameterReflection} parameter
- * @param {(type: SomeType) => string} format
+ * @param {(type: SomeType | undefined) => string} format
  */
 const parameterText = ({ name, flags, type }, format) => `${name}${flags.isOptional ? '?' : ''}: ${format(type)}`;
 
@@ -93,8 +97,10 @@ function signatureText(signature) {
 }
 
 /** @param {SignatureReflection[]} signatures The last overload is the most general one. */
-function callOf(signatures) {
+function callOf(signatures = []) {
   const signature = signatures.at(-1);
+  assert(signature, 'expected a function with a signature');
+  /** @param {`@${string}`} name */
   const tags = (name) => signature.comment?.getTags(name).map(({ content }) => textOf(content)) ?? [];
   const hasResult = signature.kindOf(ReflectionKind.CallSignature) && String(signature.type) !== 'void';
   return {
@@ -109,15 +115,17 @@ function callOf(signatures) {
 
 /** @param {DeclarationReflection} item */
 function classOf(item) {
+  /** @param {DeclarationReflection} member */
   const isOwn = ({ flags }) => !flags.isInherited && !flags.isExternal;
   const methods = item.getChildrenByKind(ReflectionKind.Method).filter(isOwn);
-  const isError = item.extendedTypes?.length > 0;
-  const call = isError ? {} : callOf(item.getChildrenByKind(ReflectionKind.Constructor)[0].signatures);
+  const base = item.extendedTypes?.[0];
+  const isError = base !== undefined;
+  const call = isError ? undefined : callOf(item.getChildrenByKind(ReflectionKind.Constructor)[0].signatures);
   return {
     ...call,
     kind: isError ? 'error' : 'class',
-    description: `${textOf(item.comment?.summary)}\n\n${call.description ?? ''}`,
-    base: isError ? linkedType(item.extendedTypes[0]) : '',
+    description: `${textOf(item.comment?.summary)}\n\n${call?.description ?? ''}`,
+    base: isError ? linkedType(base) : '',
     properties: propertiesOf(item).filter(isOwn).map((each) => fieldOf(each)),
     methods: methods.map(({ name, signatures }) => ({ name, kind: 'function', ...callOf(signatures) })),
   };
@@ -125,8 +133,10 @@ function classOf(item) {
 
 /** @param {DeclarationReflection} item */
 function typeOf(item) {
+  /** @param {DeclarationReflection} method */
   const methodField = (method) => {
-    const signature = method.signatures.at(-1);
+    const signature = method.signatures?.at(-1);
+    assert(signature, `${method.name}: expected a signature`);
     const parameters = parametersOf(signature).map((each) => parameterText(each, linkedType));
     return { ...fieldOf(method), type: `(${parameters.join(', ')}) => ${signature.type}` };
   };
@@ -159,5 +169,6 @@ const application = await Application.bootstrap({
   logLevel: 'Error',
 });
 const project = await application.convert();
-const modules = project.children.map((module) => [entryPointOf(module), module.children.map(entryOf)]);
+assert(project?.children, 'TypeDoc found no entry points');
+const modules = project.children.map((module) => [entryPointOf(module), module.children?.map(entryOf)]);
 console.log(JSON.stringify(Object.fromEntries(modules)));

@@ -4,10 +4,12 @@ import { createRoot } from 'react-dom/client';
 import { ClusterTransport } from 'sse-cluster/ai';
 
 const id = 'first';
+/** @param {string} path */
 const get = (path) => fetch(path).then((response) => response.json());
 const { node, user, messages } = await get(`/api/chat/${id}`);
 
 const token = async () => (await get('/api/token')).token;
+/** @param {string} id */
 const load = async (id) => (await get(`/api/chat/${id}`)).messages;
 const transport = new ClusterTransport({ node, token, load, channel: (id) => `chat/${user}/${id}` });
 
@@ -16,10 +18,10 @@ function Chat() {
   useEffect(() => transport.follow(chat), [chat.id]);
   const busy = chat.status === 'submitted' || chat.status === 'streaming';
   return (
-    <form action={(form) => void chat.sendMessage({ text: form.get('text') })}>
+    <form action={(form) => void chat.sendMessage({ text: String(form.get('text')) })}>
       {chat.messages.map(({ id, role, parts }) => (
         <p key={id} style={{ fontWeight: role === 'user' ? 'bold' : 'normal' }}>
-          {parts.map((part) => part.text).join('')}
+          {parts.map((part) => ('text' in part ? part.text : '')).join('')}
         </p>
       ))}
       {chat.error && <div role="alert">The response failed.</div>}
@@ -39,4 +41,5 @@ const login = (
   </form>
 );
 
-createRoot(document.querySelector('main')).render(user ? <Chat /> : login);
+const [main] = document.getElementsByTagName('main');
+createRoot(main).render(user ? <Chat /> : login);

@@ -9,8 +9,9 @@ import { Client } from 'sse-cluster/server';
 import { model } from './model.mjs';
 import { loadMessages, savePrompt, saveResponse } from './store.mjs';
 
-const { SSE_NODE, JWT_SECRET, SESSION_SECRET, PORT } = process.env;
+const { SSE_NODE, JWT_SECRET, SESSION_SECRET, PORT } = /** @type {Record<string, string>} */ (process.env);
 const events = new Client(SSE_NODE, { secret: JWT_SECRET });
+/** @type {Hono<{ Variables: { user: string } }>} */
 const app = new Hono();
 
 // Bundle and serve the React page.
@@ -32,14 +33,16 @@ app.get('/', (c) =>
 // Mock login that accepts any name. `c` is Hono's request context.
 app.post('/login', async (c) => {
   const { text } = await c.req.parseBody();
-  if (/^[a-z]{1,32}$/i.test(text))
+  if (typeof text === 'string' && /^[a-z]{1,32}$/i.test(text))
     await setSignedCookie(c, 'user', text, SESSION_SECRET, { httpOnly: true, sameSite: 'Lax' });
   return c.redirect('/');
 });
 
 app.use('/api/*', async (c, next) => {
-  c.set('user', await getSignedCookie(c, SESSION_SECRET, 'user'));
-  return c.var.user ? next() : c.json({}, 401);
+  const user = await getSignedCookie(c, SESSION_SECRET, 'user');
+  if (!user) return c.json({}, 401);
+  c.set('user', user);
+  return next();
 });
 
 // Returns a token that lets this user read and stop their own chats.
@@ -55,10 +58,13 @@ app.get('/api/chat/:id', (c) => {
 
 // Starts the LLM response in the background and returns 202 without waiting for it.
 app.post('/api/chat', async (c) => {
+  /** @type {import('sse-cluster/ai').ChatRequest & { id: string }} */
   const request = await c.req.json();
   const channel = `chat/${c.var.user}/${request.id}`;
   const prompt = request.messages.at(-1);
+  if (!prompt) return c.json({}, 400);
   if (prompt.role === 'user') savePrompt(channel, prompt);
+  /** @param {AbortSignal} abortSignal */
   const callModel = async (abortSignal) => {
     // Several tabs may have sent the same tool results, but only one request gets here.
     const history = prompt.role === 'assistant' ? savePrompt(channel, prompt) : loadMessages(channel);

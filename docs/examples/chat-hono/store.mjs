@@ -1,10 +1,18 @@
+/** @import { UIMessage } from 'ai' */
+
+/** @type {Map<string, UIMessage[]>} */
 const chats = new Map(); // replace with your database
 
+/** @param {string} channel */
 export function loadMessages(channel) {
   return [...(chats.get(channel) ?? [])];
 }
 
-// Appends the prompt or updates its saved copy, and returns the messages up to it.
+/**
+ * Appends the prompt or updates its saved copy, and returns the messages up to it.
+ * @param {string} channel
+ * @param {UIMessage} prompt
+ */
 export function savePrompt(channel, prompt) {
   const messages = loadMessages(channel);
   const index = messages.findIndex(({ id }) => id === prompt.id);
@@ -15,7 +23,12 @@ export function savePrompt(channel, prompt) {
   return history;
 }
 
-// Saves the response next to its prompt, because the user may have sent another prompt in the meantime.
+/**
+ * Saves the response next to its prompt, because the user may have sent another prompt in the meantime.
+ * @param {string} channel
+ * @param {UIMessage} prompt
+ * @param {UIMessage} response
+ */
 export function saveResponse(channel, prompt, response) {
   const messages = loadMessages(channel);
   const promptIndex = messages.findIndex(({ id }) => id === prompt.id);
