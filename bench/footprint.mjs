@@ -116,7 +116,11 @@ function print(title, usage) {
 }
 
 for (const transport of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(transports)) {
-  for (const [count, size] of [[200_000, 100], [50_000, 1000], [10_000, 8200]]) {
+  for (const [count, size] of [
+    [200_000, 100],
+    [50_000, 1000],
+    [10_000, 8200],
+  ]) {
     print(`${transport}, a value of ${size} B`, await measure(transport, { count, size, values: true }));
   }
   const plain = await measure(transport, { count: 150_000, size: 100 });

@@ -126,7 +126,9 @@ function classOf(item) {
     kind: isError ? 'error' : 'class',
     description: `${textOf(item.comment?.summary)}\n\n${call?.description ?? ''}`,
     base: isError ? linkedType(base) : '',
-    properties: propertiesOf(item).filter(isOwn).map((each) => fieldOf(each)),
+    properties: propertiesOf(item)
+      .filter(isOwn)
+      .map((each) => fieldOf(each)),
     methods: methods.map(({ name, signatures }) => ({ name, kind: 'function', ...callOf(signatures) })),
   };
 }

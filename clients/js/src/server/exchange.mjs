@@ -77,7 +77,7 @@ export class Exchange {
     const response = /** @type {Response} */ (this.response);
     let text = '';
     if (response.body?.getReader) {
-      for (let part; (part = await this.read()) !== undefined; ) text += part;
+      for (let part; (part = await this.read()) !== undefined;) text += part;
     } else {
       // The response has no body, or comes from a replacement for `fetch` without web streams, such as node-fetch.
       text = await this.#unlessSilent(response.text().catch(this.#fail), this.silenceMs);

@@ -62,7 +62,7 @@ async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs
       if (!(await openStream(exchange))) return;
       retries.reset();
       retries.retryMs = Infinity;
-      for (let text; (text = await exchange.read()) !== undefined; ) {
+      for (let text; (text = await exchange.read()) !== undefined;) {
         for (const event of parse(parser, text, only)) {
           yield event;
           if (signal.aborted || (event.ended && only !== undefined)) return;
