@@ -1,9 +1,9 @@
 // During a deployment, pages and backends of a released npm package work with those of this one.
-import { released } from '../../tests/harness/released.mjs';
+import { firstWithValues, released } from '../../tests/harness/released.mjs';
 import { Site, message, start, toolCall, words } from './chat_site.mjs';
 import { testNode } from './library.mjs';
 
-const options = { sources: true, starts: false, only: (release) => release.supports('values') };
+const options = { only: (release) => release.supports('values') };
 
 async function siteWithReleased(half, stage, release) {
   const folder = release.sources('clients/js/src');
@@ -51,5 +51,5 @@ released(
     await tab.shows('q|one|error');
     await response.outcome;
   },
-  options,
+  { only: firstWithValues }, // Later pages reassemble the chunk.
 );

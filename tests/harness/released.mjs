@@ -1,16 +1,13 @@
-// Released builds, to be run beside today's, and what they have stored. SSE_RELEASED is the folder of their archives,
-// also of those in its folders: COMMIT.tar.xz has one folder with `bin` and `lib`, stored-COMMIT.tar.xz one with data.
+// The releases of tests/releases/releases.json: their programs, their sources and the data that they have stored.
+// Importing this module and selecting releases needs neither their programs nor Git. See tests/releases/README.md.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { createHash, randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { root } from './process.mjs';
-import { Build } from './released_features.mjs';
+import { Build, features } from './released_features.mjs';
 import { scenario } from './stage.mjs';
-
-const git = (...words) => spawnSync('git', ['-C', root, ...words], { maxBuffer: 64 << 20 });
 
 const temporaryFolders = [];
 process.on('exit', () => temporaryFolders.forEach((folder) => rmSync(folder, { recursive: true, force: true })));
@@ -21,115 +18,120 @@ function temporaryFolder() {
   return temporaryFolders.at(-1);
 }
 
-function unpack(archive, folder) {
-  execFileSync('tar', ['-xJf', archive, '-C', folder, '--strip-components=1']);
-  return folder;
-}
+class Release {
+  #features;
+  #fullCommit;
+  #build;
 
-/** Unpacks `archive` once for all test processes, which must not change the folder. */
-function unpackShared(archive) {
-  const hash = createHash('sha256').update(readFileSync(archive)).digest('hex').slice(0, 12);
-  const folder = join(root, 'build/released-builds', `${basename(archive, '.tar.xz')}-${hash}`);
-  if (existsSync(folder)) return folder;
-  const partial = `${folder}.${randomUUID()}`;
-  mkdirSync(partial, { recursive: true });
-  temporaryFolders.push(partial);
-  unpack(archive, partial);
-  try {
-    renameSync(partial, folder);
-  } catch (error) {
-    if (!existsSync(folder)) throw error; // Otherwise another process has just unpacked it.
-  }
-  return folder;
-}
-
-class Release extends Build {
-  #stored;
-  #storedPaths;
-
-  constructor(archive) {
-    const folder = unpackShared(archive);
-    super(join(folder, 'bin/sse-cluster'), join(folder, 'lib/sse-cluster/plugins'));
-    this.commit = basename(archive, '.tar.xz');
-    this.#stored = join(dirname(archive), `stored-${basename(archive)}`);
-    /** Options of Node, Program and run that take this build in place of today's. It finds its own plugins. */
-    this.options = { program: this.program, env: { PLUGINS_PATH: undefined } };
+  /** `entries` are those of releases.json, up to and including this release. */
+  constructor(entries) {
+    const { commit, sdkRevision } = entries.at(-1);
+    this.#fullCommit = commit;
+    this.#features = entries.flatMap(({ newFeatures }) => newFeatures);
+    this.commit = commit.slice(0, 7);
+    this.sdkRevision = sdkRevision;
+    this.plugins = entries.flatMap(({ newPlugins }) => newPlugins).sort();
   }
 
-  /** Why this system does not start the build, or false: it needs the libraries of Debian 12. */
-  get cannotRun() {
-    if (/^VERSION_CODENAME=bookworm$/m.test(readFileSync('/etc/os-release', 'utf8'))) return false;
-    const { stderr } = spawnSync(this.options.program, ['--version'], { encoding: 'utf8' });
-    return /error while loading shared libraries/.test(stderr) && `it is for another system: ${stderr.trim()}`;
+  /** Whether it has the plugin `kind-name`. */
+  has(plugin) {
+    return this.plugins.includes(plugin);
   }
 
+  /** Whether it has a feature of the table in released_features.mjs. */
+  supports(feature) {
+    assert.ok(Object.hasOwn(features, feature), `unknown feature "${feature}": add it to released_features.mjs`);
+    return this.#features.includes(feature);
+  }
+
+  /** Its program and plugins. A test never compiles them, because that would starve the tests that run beside it. */
+  get build() {
+    if (!this.#build) {
+      assert.ok(selectedReleases.includes(this), `the program of ${this.commit} is used only with SSE_RELEASES=all`);
+      const script = join(root, 'scripts/tools/find-release');
+      const folder = execFileSync(script, ['--no-build', this.commit], { encoding: 'utf8', stdio: 'pipe' }).trim();
+      this.#build = new Build(join(folder, 'bin/sse-cluster'), join(folder, 'lib/sse-cluster/plugins'));
+    }
+    return this.#build;
+  }
+
+  /** Options of Node, Program and run that use this release instead of today's build. It finds its own plugins. */
+  get options() {
+    return { program: this.build.program, env: { PLUGINS_PATH: undefined } };
+  }
+
+  /** Every release with persistent transports must have an archive of stored data. */
   get hasStored() {
-    return existsSync(this.#stored);
+    return this.has('transport-disk');
   }
 
-  /** Whether its stored data has the file `name`, such as `disk-values.json`. */
-  stores(name) {
-    this.#storedPaths ??= this.hasStored ? execFileSync('tar', ['-tJf', this.#stored]).toString().split('\n') : [];
-    return this.#storedPaths.some((path) => path.endsWith(`/${name}`));
-  }
-
-  /** A folder with a new copy of what this build has stored. */
+  /** A folder with a new copy of the data that this release has stored. */
   stored() {
-    return unpack(this.#stored, temporaryFolder());
+    const archive = join(root, `tests/releases/stored-${this.commit}.tar.xz`);
+    const folder = temporaryFolder();
+    execFileSync('tar', ['-xJf', archive, '-C', folder, '--strip-components=1']);
+    return folder;
   }
 
-  /** Why the sources of this build cannot be had, or false. */
-  get noSources() {
-    const { status, stderr, error } = git('cat-file', '-e', `${this.commit}^{commit}`);
-    if (status === 0) return false;
-    const reason = error?.message ?? stderr.toString().trim();
-    return `git has no sources of ${this.commit}, which git fetch --unshallow may change: ${reason}`;
-  }
-
-  /** Git's hash of the file or folder `path` in this build's sources, or undefined if there is none. */
+  /** Git's hash of the file or folder `path` in its sources, or undefined if there is none. */
   sourceHash(path) {
-    const { status, stdout } = git('rev-parse', '--verify', '--quiet', `${this.commit}:${path}`);
-    return status === 0 ? stdout.toString().trim() : undefined;
+    return this.#git(['ls-tree', '--object-only'], path).toString().trim() || undefined;
   }
 
-  /** Puts `path` of this build's sources into the folder `into`, and returns where it is. */
+  /** The paths of all its source files in the folder `path`. */
+  sourceFiles(path) {
+    return this.#git(['ls-tree', '-r', '--name-only'], path).toString().split('\n').filter(Boolean);
+  }
+
+  /** Extracts `path` of its sources into the folder `into`, and returns where it is. */
   sources(path, into = temporaryFolder()) {
-    const { stdout } = git('archive', this.commit, path);
-    execFileSync('tar', ['-x', '-C', into], { input: stdout });
+    execFileSync('tar', ['-x', '-C', into], { input: this.#git(['archive'], path) });
     return join(into, path);
   }
+
+  #git(command, path) {
+    const args = ['-C', root, ...command, this.#fullCommit, path];
+    const { status, stdout, stderr, error } = spawnSync('git', args, { maxBuffer: 64 << 20 });
+    const advice = "this test needs the Git history, so run 'git fetch --unshallow' in a shallow clone";
+    assert.ok(status === 0, `cannot read ${path} of release ${this.commit}; ${advice}: ${error ?? stderr}`);
+    return stdout;
+  }
 }
 
-function found(folder) {
-  const archives = readdirSync(folder, { recursive: true }).filter((name) => /(^|\/)[0-9a-f]+\.tar\.xz$/.test(name));
-  if (archives.length === 0) throw new Error(`SSE_RELEASED: expected a folder with COMMIT.tar.xz, got ${folder}`);
-  const builtAt = ({ program }) => statSync(program).mtimeMs;
-  const byAge = (a, b) => a.sdkRevision - b.sdkRevision || builtAt(a) - builtAt(b);
-  return archives.map((name) => new Release(join(folder, name))).sort(byAge);
-}
+const entries = JSON.parse(readFileSync(join(root, 'tests/releases/releases.json'), 'utf8'));
+const selection = process.env.SSE_RELEASES || 'latest';
+assert.ok(['latest', 'all'].includes(selection), `SSE_RELEASES: expected latest or all, got ${selection}`);
 
-/** All released builds, oldest first. Empty if SSE_RELEASED is not set. */
-export const releases = process.env.SSE_RELEASED ? found(process.env.SSE_RELEASED) : [];
-export const noReleases =
-  releases.length === 0 && 'SSE_RELEASED is not set: the folder with the archives of released builds';
+/** All releases, oldest first. */
+export const releases = entries.map((_, i) => new Release(entries.slice(0, i + 1)));
+
+/** The releases whose programs tests may use: the latest one, or all with SSE_RELEASES=all. */
+export const selectedReleases = selection === 'all' ? releases : releases.slice(-1);
 
 /** An `only` for tests that need a node that has runs but no current values yet. */
 export const lastBeforeValues = (release) => release.supports('runs') && !release.supports('values');
 
-const noMatch = 'no release in SSE_RELEASED matches the `only` of this test: an archive is missing, or `only` is wrong';
+/** An `only` for tests of what version 0.2.0 lacks. */
+export const firstWithValues = (release) => release === releases.find((each) => each.supports('values'));
+
+function defineScenarios(candidates, name, body, { only = () => true, ...options } = {}) {
+  const wanted = candidates.filter(only);
+  if (wanted.length === 0 && !releases.some(only)) {
+    scenario(name, async () => assert.fail('no release matches the `only` of this test'));
+  }
+  for (const release of wanted) scenario(`${release.commit}: ${name}`, (stage) => body(stage, release), options);
+}
 
 /**
- * Defines the scenario `body(stage, release)` for each release that `only(release)` accepts, and a failing test if it
- * accepts none. Select releases by what they support (see released_features.mjs), not by their commits.
- *
- * With `sources`, the scenario needs the sources of the release. With `starts: false`, it does not start the released
- * program, and therefore runs on any system.
+ * Defines the scenario `body(stage, release)` for each selected release that `options.only(release)` accepts. A scenario
+ * that needs an older release therefore exists only with SSE_RELEASES=all. It fails if no release at all is accepted.
+ * Select releases by what they support, not by their commits.
  */
-export function released(name, body, { sources, starts = true, only = () => true, skip = false, ...options } = {}) {
-  const wanted = releases.filter(only);
-  if (wanted.length === 0) scenario(`no build: ${name}`, async () => assert.fail(noMatch), { skip: noReleases });
-  for (const release of wanted) {
-    const reason = (starts && release.cannotRun) || (sources && release.noSources) || skip;
-    scenario(`${release.commit}: ${name}`, (stage) => body(stage, release), { ...options, skip: reason });
-  }
+export function released(name, body, options) {
+  defineScenarios(selectedReleases, name, body, options);
+}
+
+/** Like `released`, but always for all releases. The scenario may use only `release.stored()`. */
+export function withStoredData(name, body, options) {
+  defineScenarios(releases, name, body, { only: (release) => release.hasStored, ...options });
 }

@@ -1,5 +1,4 @@
-// Detects what a build supports from its files. The program is not started, because a release for Debian 12 does not
-// start on other systems, and its stored data, sources and clients are tested there too.
+// Detects what a build supports from its files, to verify what tests/releases/releases.json says about each release.
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -16,6 +15,9 @@ export const features = {
   'nats-packs': { option: 'nats.pack', plugin: 'transport-nats' },
   'redis-packs': { option: 'redis.pack', plugin: 'transport-redis' },
   'user-lookup': { text: '/users/{user}' },
+  'redis-batches': { option: 'redis.batch', plugin: 'transport-redis' },
+  'disk-index': { option: 'disk.index_span', plugin: 'transport-disk' },
+  export: { text: 'sse-cluster-export' },
 };
 
 /** A program and the folder of its plugins. */

@@ -1,6 +1,6 @@
 // Compiles the plugins of releases, taken from git's history, with today's SDK.
 import assert from 'node:assert/strict';
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -44,10 +44,9 @@ async function precompileHeaders() {
 }
 
 /** The folders under `plugins/` that hold the plugins of a release, such as `auth/jwt` and `example-http`. */
-export function pluginFoldersOf({ commit }) {
-  const paths = execFileSync('git', ['-C', root, 'ls-tree', '-r', '--name-only', `${commit}:plugins`]).toString();
-  const sources = paths.split('\n').filter((path) => path.endsWith('.cc'));
-  return [...new Set(sources.map((path) => path.match(/^(example[^/]*|[^/]+\/[^/]+)\//)[1]))];
+export function pluginFoldersOf(release) {
+  const sources = release.sourceFiles('plugins').filter((path) => path.endsWith('.cc'));
+  return [...new Set(sources.map((path) => path.match(/^plugins\/(example[^/]*|[^/]+\/[^/]+)\//)[1]))];
 }
 
 /**
@@ -70,6 +69,7 @@ export class PluginSources {
     rmSync(this.folder, { recursive: true, force: true });
     mkdirSync(this.folder, { recursive: true });
     this.sources = release.sources(`plugins/${name}`, this.folder);
+    if (release.sourceHash('plugins/shared')) release.sources('plugins/shared', this.folder);
     const files = readdirSync(this.sources, { recursive: true }).filter((file) => file.endsWith('.cc'));
     const includes = files.sort().map((file) => `#include "plugins/${name}/${file}"\n`);
     writeFileSync(join(this.folder, 'unity.cc'), includes.join(''));
@@ -103,8 +103,10 @@ export class PluginSources {
   }
 
   #compile(flags) {
-    const libpq = cached('PostgreSQL_INCLUDE_DIR');
-    const paths = ['-Iplugins', ...(libpq ? ['-isystem', libpq] : [])];
+    // Naming the default folder would break the standard library's #include_next.
+    const isExtra = (folder) => folder && folder !== '/usr/include';
+    const libraries = ['PostgreSQL_INCLUDE_DIR', 'VALIJSON_INCLUDE_DIR'].map(cached).filter(isExtra);
+    const paths = ['-Iplugins', ...libraries.flatMap((folder) => ['-isystem', folder])];
     return compiler(this.folder, [...commonFlags, ...paths, ...flags, '-c', 'unity.cc']);
   }
 }

@@ -16,8 +16,8 @@ export const engines = {
   },
 };
 
-/** Options of a node whose clock starts when `file` was written. Nodes forget the end of a run after its ttl. */
-export function clockAt(file) {
-  const age = Math.floor((Date.now() - statSync(file).mtimeMs) / 1000);
+/** Options of a node whose clock starts `secondsLater` after `file` was written. Stored runs expire after a day. */
+export function clockAt(file, secondsLater = 0) {
+  const age = Math.floor((Date.now() - statSync(file).mtimeMs) / 1000) - secondsLater;
   return clockOff(age < 0 ? `+${-age}` : `-${age}`);
 }

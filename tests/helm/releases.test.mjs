@@ -1,6 +1,6 @@
 // Releases that are installed, scaled, upgraded and rolled back, by each version of Helm.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import test from 'node:test';
 import { root } from '../harness/process.mjs';
@@ -67,8 +67,6 @@ byBoth('one node, or an autoscaler that is refused, stays without', async (relea
 
 /** The chart as it was released first. */
 const released = 'b6a2ee9';
-const known = spawnSync('git', ['cat-file', '-e', `${released}:helm`], { cwd: root }).status === 0;
-const skip = !known && `no commit ${released} here`;
 
 const scaled = (more) => ({ autoscaling: { enabled: true, ...more } });
 for (const [name, values, more] of [
@@ -77,7 +75,7 @@ for (const [name, values, more] of [
   ['with an autoscaler of its own', scaled({ maxReplicas: 7 }), []],
   ['scaled by streams alone', scaled({ targetCPUUtilizationPercentage: null, targetSubscribersPerPod: 9 }), []],
 ]) {
-  test(`the released chart keeps pods and autoscaler in an upgrade: ${name}`, { skip }, () =>
+  test(`the released chart keeps pods and autoscaler in an upgrade: ${name}`, () =>
     withFolder((place) => {
       const packed = execFileSync('git', ['archive', released, 'helm/sse-cluster'], { cwd: root });
       execFileSync('tar', ['-x', '-C', place], { input: packed });

@@ -1,7 +1,7 @@
 // The chart leaves room for current values and idempotency keys, or warns that there is none.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { releases, noReleases } from '../harness/released.mjs';
+import { firstWithValues, releases } from '../harness/released.mjs';
 import { checkConfig, configOf, notes, only, podOf, refusal, render } from './chart.mjs';
 import { helms, withRelease } from './releases.mjs';
 
@@ -111,11 +111,11 @@ test('engine.maxMemory sets the memory of Redis, and limits the size of its log'
   assert.match(refusal({ config: redis, ...engine({ maxMemory: '256Mi' }) }), /for 204MiB of events, got 256MiB/);
 });
 
-const previous = releases.findLast((release) => release.supports('values'));
+// The chart of this release does not derive a budget yet.
+const previous = releases.find(firstWithValues);
 
 for (const [version, helm] of Object.entries(helms)) {
-  const skip = noReleases || previous?.noSources;
-  test(`${version}: an upgrade with --reuse-values derives a budget, and does not restart Redis`, { skip }, () =>
+  test(`${version}: an upgrade with --reuse-values derives a budget, and does not restart Redis`, () =>
     withRelease(helm, async (release) => {
       release.install(withValues(redis, engine()), previous.sources('helm/sse-cluster'));
       const redisPod = async () => (await release.set('my-sse-cluster-redis')).spec.template;

@@ -50,7 +50,7 @@ async function rolledOut(versions) {
 /** Installs the chart of `release` with an image of its binaries, and returns the values file. */
 async function install(stage, release, releasedChart) {
   const load = 'set -o pipefail; TMPDIR=/run "$0" --release "$1" "$2" | ctr --namespace k8s.io images import -';
-  const build = dirname(dirname(release.program));
+  const build = dirname(dirname(release.build.program));
   await execute('bash', '-c', load, join(import.meta.dirname, 'image'), build, `${repository}:${release.commit}`);
   const file = join(folder(stage), 'values.json');
   const config = { ...loadConfig, drain: { delay: '3s', window: '3s' } };
@@ -94,6 +94,5 @@ async function upgradeAndRollBack(stage, release) {
 
 released('helm upgrade and helm rollback under load lose no event, run or value', upgradeAndRollBack, {
   only: (release) => release.supports('values'),
-  sources: true,
   seconds: 900,
 });

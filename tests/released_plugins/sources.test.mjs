@@ -10,7 +10,7 @@ import { noBuild } from '../harness/examples.mjs';
 import { call, publish, publishAll } from '../harness/http.mjs';
 import { freePort } from '../harness/node.mjs';
 import { linkedIn, plugins } from '../harness/process.mjs';
-import { released, releases } from '../harness/released.mjs';
+import { released, selectedReleases } from '../harness/released.mjs';
 import { PluginSources, pluginFoldersOf } from '../harness/released_plugins.mjs';
 import { linked } from '../harness/stage.mjs';
 import { hosts } from '../harness/syncs.mjs';
@@ -18,7 +18,7 @@ import { until } from '../harness/wait.mjs';
 
 const relay = 'transport/relay';
 const example = 'example';
-const options = { sources: true, starts: false, skip: noBuild, seconds: 300 };
+const options = { skip: noBuild, seconds: 300 };
 
 /** Two linked nodes of today with the relay that is in `folder`. */
 async function nodesWith(stage, folder, config = {}) {
@@ -77,14 +77,14 @@ async function exampleFindsPeer(stage, release) {
   await linked([node]);
 }
 
-const folders = new Map(releases.map((release) => [release, release.noSources ? [] : pluginFoldersOf(release)]));
+const folders = new Map(selectedReleases.map((release) => [release, pluginFoldersOf(release)]));
 
 /** Test options for the releases in which the plugin `name` is new or has changed. */
 function versionsOf(name) {
-  const hashes = releases.map((release) => release.sourceHash(`plugins/${name}`));
+  const hashes = selectedReleases.map((release) => release.sourceHash(`plugins/${name}`));
   const isNew = (_, i) => hashes[i] && hashes.indexOf(hashes[i]) === i;
-  const wanted = releases.filter(isNew);
-  return { ...options, only: (release) => release.noSources || wanted.includes(release) };
+  const wanted = selectedReleases.filter(isNew);
+  return { ...options, only: (release) => wanted.includes(release) };
 }
 
 released('each released plugin has a source folder', async (_, release) => {

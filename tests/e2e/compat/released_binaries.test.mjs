@@ -1,30 +1,31 @@
 // The compiled plugins of each release in today's node. They work if the node accepts their build id, and are rejected
 // with advice otherwise. tests/released_plugins compiles their sources.
 import assert from 'node:assert/strict';
-import { readFileSync, realpathSync, symlinkSync } from 'node:fs';
+import { readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { folder } from '../../harness/disk.mjs';
 import { Dns, missing as noDns } from '../../harness/dns.mjs';
 import { contentOf, durable, expect } from '../../harness/durable.mjs';
-import { call, publish, text } from '../../harness/http.mjs';
+import { call, json, publish, text } from '../../harness/http.mjs';
+import { mockTopic } from '../../harness/kafka.mjs';
 import { hubConfig, legacyToken, listen, post, secret, signed } from '../../harness/mercure.mjs';
 import { everyDirection, readersOn } from '../../harness/mixed.mjs';
 import { missing as noNats } from '../../harness/nats.mjs';
 import { freePort } from '../../harness/node.mjs';
 import { Postgres, reading } from '../../harness/postgres.mjs';
 import { binary, builtForTests, linkedIn, plugins, run } from '../../harness/process.mjs';
-import { released, releases } from '../../harness/released.mjs';
+import { released, selectedReleases } from '../../harness/released.mjs';
 import { Build } from '../../harness/released_features.mjs';
-import { engines } from '../../harness/released_stores.mjs';
 import { linked } from '../../harness/stage.mjs';
 import { TokenFile, bearer, newToken } from '../../harness/tokens.mjs';
+import { transports } from '../../harness/transports.mjs';
 import { WebhookServer } from '../../harness/webhook.mjs';
 
 const skip = linkedIn && 'the plugins are linked in';
 const today = new Build(binary, plugins);
 
 const needsCurrentRevision = (plugin) => /^(transport|protocol)-/.test(plugin);
-const hasSameToolchain = (release) => today.buildId.endsWith(release.buildId.replace(/^sdk\d+/, ''));
+const hasSameToolchain = (release) => today.buildId.endsWith(release.build.buildId.replace(/^sdk\d+/, ''));
 
 /** Whether today's node must accept `plugin` of `release`. */
 function isAccepted(release, plugin) {
@@ -35,7 +36,7 @@ function isAccepted(release, plugin) {
 /** Options of a node that finds `plugin` in `release`, and all other plugins in today's build. */
 function withPlugin(stage, release, plugin) {
   const path = folder(stage);
-  symlinkSync(release.pluginFile(plugin), join(path, `${plugin}.so`));
+  symlinkSync(release.build.pluginFile(plugin), join(path, `${plugin}.so`));
   return { env: { PLUGINS_PATH: `${path},${plugins}` } };
 }
 
@@ -47,16 +48,16 @@ function flagsFor(plugin) {
 
 released("today's node accepts each plugin, or rejects it and names both build ids", async (stage, release) => {
   assert.ok(release.plugins.length >= 8);
-  const options = { env: { PLUGINS_PATH: `${release.pluginFolder},${plugins}` } };
+  const options = { env: { PLUGINS_PATH: `${release.build.pluginFolder},${plugins}` } };
   const listed = (await run(['plugins'], options)).stdout;
   for (const plugin of release.plugins) {
     // The list shows a version only for a file that the node has loaded.
-    const row = listed.split('\n').find((line) => line.includes(release.pluginFile(plugin)));
+    const row = listed.split('\n').find((line) => line.includes(release.build.pluginFile(plugin)));
     const isLoaded = /^\w+ +[\w-]+ +\d+\.\d+/.test(row);
     assert.equal(isLoaded, isAccepted(release, plugin), `${plugin} in:\n${listed}`);
     if (!isLoaded) {
       const { code, output } = await run(['check', ...flagsFor(plugin)], withPlugin(stage, release, plugin));
-      const rejection = `${plugin}.so: expected build id "${today.buildId}", found "${release.buildId}"; rebuild`;
+      const rejection = `${plugin}.so: expected build id "${today.buildId}", found "${release.build.buildId}"; rebuild`;
       assert.equal(code, 78, output);
       assert.ok(output.includes(rejection), output);
       const reason = needsCurrentRevision(plugin) ? /work only with the SDK revision of/ : /revision 22 or later/;
@@ -68,7 +69,7 @@ released("today's node accepts each plugin, or rejects it and names both build i
 released('sse-plugin-check accepts the same build ids as the node', async (_, release) => {
   const program = builtForTests('sse-plugin-check');
   for (const plugin of release.plugins) {
-    const { code, output } = await run([release.pluginFile(plugin), '--only', 'descriptor: matches'], { program });
+    const { code, output } = await run([release.build.pluginFile(plugin), '--only', 'descriptor: matches'], { program });
     assert.equal(code, isAccepted(release, plugin) ? 0 : 1, `${plugin}: ${output}`);
   }
 }, { skip });
@@ -97,7 +98,8 @@ async function authorizes(stage, node, token) {
 }
 
 const keepsEvents = (transport) => async (stage, start) => {
-  const node = await start({ transport, [transport]: await engines[transport](stage, folder(stage)) });
+  const { options } = await transports[transport].startStorage(stage);
+  const node = await start({ transport, [transport]: options });
   const lastEventId = await publish(node, '/publish/c', { data: 1 });
   await publish(node, '/publish/c', { data: 2 });
   await node.restart();
@@ -135,6 +137,22 @@ const uses = {
     await formsCluster(stage, start, (bind) => ({ discovery: ['gossip'], gossip: { bind, port, hosts } }));
   },
   'discovery-hosts': byHosts,
+  async 'filter-schema'(stage, start) {
+    const file = join(folder(stage), 'rules.json');
+    writeFileSync(file, JSON.stringify({ rules: [{ channels: ['c'], schema: { type: 'number' } }] }));
+    const node = await start({ filter: ['schema'], schema: { file } });
+    const reader = await stage.subscribe(node, '/subscribe/c');
+    assert.equal((await call(node, 'POST', '/publish/c', { body: '{"data":"text"}', headers: json })).status, 422);
+    await publish(node, '/publish/c', { data: 1 });
+    assert.deepEqual(await reader.take(1), ['1']);
+  },
+  async 'input-kafka'(stage, start) {
+    const topic = await mockTopic(stage);
+    const reader = await stage.subscribe(await start(topic.config({ kafka: { channel: 'c' } })), '/subscribe/c');
+    await topic.produce([{ key: '1', value: 'record' }]);
+    await topic.commits(1);
+    assert.deepEqual(await reader.take(1), ['record']);
+  },
   async 'input-postgres'(stage, start) {
     const database = await (await Postgres.begin(stage)).database();
     const reader = await stage.subscribe(await start(reading(database)), '/subscribe/c');
@@ -161,17 +179,21 @@ const uses = {
 };
 const missingTools = { 'discovery-dns': noDns, 'transport-nats': noNats };
 
+released('each of its plugins has a test in this file', async (_, release) => {
+  assert.deepEqual(release.plugins.filter((plugin) => !uses[plugin]), []);
+});
+
 for (const [plugin, use] of Object.entries(uses)) {
   const only = (release) => release.has(plugin) && isAccepted(release, plugin);
   // After a new SDK revision there may be no such release. The first test then verifies that each one is rejected.
-  if (!releases.some(only)) continue;
+  if (!selectedReleases.some(only)) continue;
   released(`its ${plugin}.so works in today's node`, async (stage, release) => {
     const options = withPlugin(stage, release, plugin);
     await use(stage, async (config) => {
       const node = await stage.node(config, options);
       const mapped = readFileSync(`/proc/${node.program.child.pid}/maps`, 'utf8').match(/\/.*\.so$/gm);
       const loaded = new Set(mapped.filter((file) => file.endsWith(`/${plugin}.so`)));
-      assert.deepEqual([...loaded], [realpathSync(release.pluginFile(plugin))]);
+      assert.deepEqual([...loaded], [realpathSync(release.build.pluginFile(plugin))]);
       return node;
     });
   }, { only, skip: skip || missingTools[plugin], seconds: 60 });

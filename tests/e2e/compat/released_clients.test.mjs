@@ -23,11 +23,9 @@ function clientsOf(release) {
   return extracted.get(release);
 }
 
-/** Options of a test for the releases that have `path`. Without sources that is unknown, and the test is skipped. */
+/** Options of a test for the releases that have `path`. */
 const needs = (path) => ({
-  only: (release) => release.noSources || release.sourceHash(path),
-  sources: true,
-  starts: false,
+  only: (release) => release.sourceHash(path),
   seconds: 60,
 });
 

@@ -6,57 +6,36 @@ import { noClock } from '../../harness/clock.mjs';
 import { contentOf, durable, expect, producer } from '../../harness/durable.mjs';
 import { readAll, shown } from '../../harness/runs.mjs';
 import { call, json, publish } from '../../harness/http.mjs';
-import { hub, hubConfig, signed, withToken } from '../../harness/mercure.mjs';
+import { hubConfig } from '../../harness/mercure.mjs';
 import { missing } from '../../harness/nats.mjs';
 import { Postgres, reading, schema } from '../../harness/postgres.mjs';
-import { released } from '../../harness/released.mjs';
+import { withStoredData } from '../../harness/released.mjs';
+import { assertEvents, books, headers, nextBlocks, readHistory } from '../../harness/released_content.mjs';
 import { clockAt, engines } from '../../harness/released_stores.mjs';
 import { have, latest } from '../../harness/values.mjs';
 
-const books = 'https://example.com/books/1';
-const rights = { publish: ['*'], subscribe: ['*'] };
-const headers = withToken(signed({ mercure: rights, sse: rights }));
-
-/** Private events are for readers of the hub. */
-const pathOf = (channel) =>
-  channel === 'private'
-    ? `${hub}?${new URLSearchParams({ match: books, lastEventID: 'earliest' })}`
-    : `/subscribe?${new URLSearchParams({ channel, last_event_id: 'earliest' })}`;
-
-/** What a hub's stream begins with, in the block of its first event. */
-const preamble = /^: \nretry: \d+\n/;
-
-const blocks = async (reader, count) => {
-  const got = [];
-  while (got.length < count) got.push((await reader.next()).raw.replace(preamble, ''));
-  return got;
-};
-
 for (const [engine, settingsOf] of Object.entries(engines))
-  released(`today's node goes on with what ${engine} has stored`, async (stage, release) => {
+  withStoredData(`today's node goes on with what ${engine} has stored`, async (stage, release) => {
     const data = release.stored();
     const stored = JSON.parse(readFileSync(join(data, `${engine}.json`)));
     const settings = await settingsOf(stage, join(data, engine));
     const node = await stage.node(hubConfig({ transport: engine, [engine]: settings }));
     for (const [channel, expected] of Object.entries(stored)) {
-      const reader = await stage.subscribe(node, pathOf(channel), { headers, raw: true });
-      assert.deepEqual(await blocks(reader, expected.length), expected, channel);
+      const reader = await readHistory(stage, node, channel);
+      assert.deepEqual(await nextBlocks(reader, expected.length), expected, channel);
       const to = channel === 'private' ? books : channel;
       const id = await publish(node, `/publish/${encodeURIComponent(to)}`, { data: 'new' }, headers);
       expected.push(`id: ${id}\ndata: "new"`);
-      assert.deepEqual(await blocks(reader, 1), expected.slice(-1));
+      assert.deepEqual(await nextBlocks(reader, 1), expected.slice(-1));
     }
     // A client that was connected before the upgrade.
     const [last, ...missed] = stored.many.slice(-100);
     const lastEventId = last.match(/^id: (.*)/)[1];
     const back = await stage.subscribe(node, '/subscribe/many', { headers, lastEventId });
-    assert.deepEqual(await blocks(back, missed.length), missed);
+    assert.deepEqual(await nextBlocks(back, missed.length), missed);
     await node.restart();
-    for (const [channel, expected] of Object.entries(stored)) {
-      const reader = await stage.subscribe(node, pathOf(channel), { headers, raw: true });
-      assert.deepEqual(await blocks(reader, expected.length), expected, `${channel} after a restart`);
-    }
-  }, { starts: false, only: ({ hasStored }) => hasStored, skip: engine === 'nats' && missing });
+    await assertEvents(stage, node, stored);
+  }, { skip: engine === 'nats' && missing });
 
 /** A node on what `engine` has stored in the folder `data`. */
 async function nodeOn(stage, engine, data, options) {
@@ -77,10 +56,10 @@ async function assertStreamsAre(node, stored) {
 
 for (const engine of Object.keys(engines)) {
   // Every store with Durable Streams also has a run.
-  const only = (release) => release.stores(`${engine}-durable.json`);
-  const options = { starts: false, only, skip: engine === 'nats' && missing };
+  const only = (release) => release.has('protocol-durable');
+  const options = { only, skip: engine === 'nats' && missing };
 
-  released(`today's node goes on with the Durable Streams that ${engine} has stored`, async (stage, release) => {
+  withStoredData(`today's node goes on with the Durable Streams that ${engine} has stored`, async (stage, release) => {
     const data = release.stored();
     const stored = JSON.parse(readFileSync(join(data, `${engine}-durable.json`)));
     const node = await nodeOn(stage, engine, data);
@@ -98,7 +77,7 @@ for (const engine of Object.keys(engines)) {
     assert.deepEqual([await added('open'), await added('fork')], ['["next"]', '["more"]']);
   }, options);
 
-  released(`today's node shows the run that ${engine} has stored, and its end`, async (stage, release) => {
+  withStoredData(`today's node shows the run that ${engine} has stored, and its end`, async (stage, release) => {
     const data = release.stored();
     const node = await nodeOn(stage, engine, data, clockAt(join(data, `${engine}.json`)));
     const reader = await readAll(stage, node, '/subscribe/run-1', { lastEventId: 'earliest' });
@@ -117,7 +96,7 @@ const definitionsIn = (database) =>
     UNION SELECT pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = 'public'::regnamespace
     ORDER BY 1`);
 
-released("today's node reads the released tables, also after today's postgres.sql", async (stage, release) => {
+withStoredData("today's node reads the released tables, also after today's postgres.sql", async (stage, release) => {
   const server = await Postgres.begin(stage);
   const releasedSchema = readFileSync(join(release.stored(), 'postgres.sql'), 'utf8');
   const database = await server.database(releasedSchema);
@@ -140,4 +119,4 @@ released("today's node reads the released tables, also after today's postgres.sq
   await have(node, { 's/3': '3' });
   await database.query("SELECT sse_publish('c', 'after')");
   assert.deepEqual(await reader.take(1), ['after']);
-}, { starts: false, only: (release) => release.stores('postgres.sql'), seconds: 60 });
+}, { only: (release) => release.has('input-postgres'), seconds: 60 });

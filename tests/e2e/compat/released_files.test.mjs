@@ -2,31 +2,17 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { folder } from '../../harness/disk.mjs';
 import { Dns, missing } from '../../harness/dns.mjs';
 import { everyDirection, readersOn } from '../../harness/mixed.mjs';
-import { missing as noNats, NatsServer } from '../../harness/nats.mjs';
+import { missing as noNats } from '../../harness/nats.mjs';
 import { freePort, merge } from '../../harness/node.mjs';
 import { root, run } from '../../harness/process.mjs';
-import { redisServer } from '../../harness/redis.mjs';
 import { released } from '../../harness/released.mjs';
 import { follow } from '../../harness/samples.mjs';
 import { linked } from '../../harness/stage.mjs';
+import { transports } from '../../harness/transports.mjs';
 
 const addresses = ['127.0.0.2', '127.0.0.3'];
-
-/** Where nodes keep their events, by transport: a function for the settings of each node. */
-const logs = {
-  disk: async (stage) => () => ({ path: folder(stage) }),
-  nats: async (stage) => {
-    const servers = [(await NatsServer.start(stage)).address];
-    return () => ({ servers });
-  },
-  redis: async (stage) => {
-    const servers = [(await redisServer(stage)).address];
-    return () => ({ servers });
-  },
-};
 
 /** How nodes find each other at `address` and the other one, by whichever discovery. */
 async function meeting(http, dns) {
@@ -48,19 +34,21 @@ async function serves(stage, release, file, dns) {
   const config = JSON.parse(readFileSync(file, 'utf8'));
   if (config.tls) return; // who publishes there needs a token
   const port = await freePort();
-  const log = await logs[config.transport]?.(stage);
+  const transport = transports[config.transport ?? 'relay'];
+  const sharedStorage = transport.clustered && (await transport.startStorage(stage));
   const met = await meeting(port, dns);
   const nodes = [];
   for (const [i, options] of [release.options, {}].entries()) {
     // What a file cannot know: where on this machine everything is.
     const address = addresses[i];
     const own = { node: { name: `${basename(file, '.json')}-${address}` }, http: { address, port } };
-    const others = log ? { [config.transport]: log() } : met(address);
+    const storage = sharedStorage || (await transport.startStorage(stage));
+    const others = transport.persistent ? { [transport.plugin]: storage.options } : met(address);
     nodes.push(stage.prepare(merge(config, { ...own, ...others }), options));
   }
   await Promise.all(nodes.map((node) => node.start()));
-  if (!log) await linked(nodes);
-  for (const cluster of config.transport === 'disk' ? nodes.map((node) => [node]) : [nodes]) {
+  if (!transport.persistent) await linked(nodes);
+  for (const cluster of transport.clustered ? [nodes] : nodes.map((node) => [node])) {
     const all = { nodes: cluster, originals: [] };
     await everyDirection(all, await readersOn(stage, all), { rounds: 1 });
   }
@@ -74,7 +62,7 @@ released('the released sample files serve both versions', async (stage, release)
   const files = readdirSync(samples).filter((name) => name.endsWith('.json'));
   assert.ok(files.length > 0);
   for (const name of files) await serves(stage, release, join(samples, name), dns);
-}, { sources: true, skip: missing || noNats, seconds: 60 });
+}, { skip: missing || noNats, seconds: 60 });
 
 released('a file that sets many options serves both versions', (stage, release) =>
   serves(stage, release, join(root, 'tests/harness/many_options.json')),

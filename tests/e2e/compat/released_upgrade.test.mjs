@@ -4,28 +4,18 @@ import { join } from 'node:path';
 import { describe } from 'node:test';
 import { documented } from '../../harness/documented.mjs';
 import { missing as noProxy } from '../../harness/fronts.mjs';
-import { folder } from '../../harness/jwks.mjs';
-import { NatsServer, missing as noNats } from '../../harness/nats.mjs';
 import { freePort, merge } from '../../harness/node.mjs';
 import { root, run } from '../../harness/process.mjs';
 import { pythonFor } from '../../harness/python.mjs';
-import { redisServer } from '../../harness/redis.mjs';
 import { switchedToBatches } from '../../harness/redis_batches.mjs';
-import { noReleases, released } from '../../harness/released.mjs';
+import { released } from '../../harness/released.mjs';
+import { transports } from '../../harness/transports.mjs';
 import { UpgradeLoad, loadConfig } from '../../harness/upgrade_load.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const today = {};
 // The first call installs packages, and would block the scenarios that have already started.
-const python = !noReleases && pythonFor(join(root, 'clients/test'));
-
-/** By transport: starts its server if it has one, and returns its options. */
-const storage = {
-  relay: async () => ({}),
-  redis: async (stage) => ({ servers: [(await redisServer(stage, [])).address] }),
-  nats: async (stage) => ({ servers: [(await NatsServer.start(stage)).address] }),
-  disk: async (stage) => ({ path: folder(stage) }),
-};
+const python = pythonFor(join(root, 'clients/test'));
 
 /** How to add a third node to the configuration in docs/proxies.md, and the `drain.delay` that the proxy needs. */
 const proxies = {
@@ -34,17 +24,18 @@ const proxies = {
 };
 
 /** Starts nodes of `release`, and returns them with their one address. Without a `proxy` there is one node. */
-async function startCluster(stage, release, { transport, proxy }) {
+async function startCluster(stage, release, { transport, proxy, serverSettings }) {
   const ports = [];
   while (ports.length < (proxy ? 3 : 1)) ports.push(await freePort());
   const peers = ports.map((port) => `127.0.0.1:${port}`);
+  const storage = await transport.startStorage(stage, serverSettings);
   const config = merge(loadConfig, {
-    transport,
-    [transport]: await storage[transport](stage),
+    transport: transport.plugin,
+    [transport.plugin]: { ...transport.options, ...storage.options },
     drain: { delay: proxies[proxy]?.delay ?? '0s', window: '1s', retry: '200ms' },
     ...(proxy && { hosts: { peers } }),
   });
-  const configOf = (port, i) => ({ ...config, node: { name: `${transport}-${i + 1}` }, http: { port } });
+  const configOf = (port, i) => ({ ...config, node: { name: `${transport.plugin}-${i + 1}` }, http: { port } });
   const nodes = ports.map((port, i) => stage.prepare(configOf(port, i), release.options));
   await Promise.all(nodes.map((node) => node.start()));
   for (const node of nodes) await waitForLinks(node, nodes);
@@ -95,7 +86,7 @@ async function enableBatches(load, nodes) {
 
 async function upgradeAndRollBack(stage, release, row) {
   const { nodes, front } = await startCluster(stage, release, row);
-  const load = await UpgradeLoad.start(stage, front, release, { hasOneOrder: row.transport !== 'relay', python });
+  const load = await UpgradeLoad.start(stage, front, release, { hasOneOrder: row.transport.persistent, python });
   const versions = [(await nodes[0].status()).node.version];
   await load.check('before the upgrade', nodes);
 
@@ -108,28 +99,28 @@ async function upgradeAndRollBack(stage, release, row) {
   await load.check('after the rollback', nodes);
 
   versions.push(await replaceNodes(load, nodes, today));
-  await load.check('after the second upgrade', nodes, { last: row.transport !== 'redis' });
+  await load.check('after the second upgrade', nodes, { last: row.transport !== transports.redis });
 
-  if (row.transport === 'redis') {
+  if (row.transport === transports.redis) {
     await enableBatches(load, nodes);
     await load.check('after the switch to batches', nodes, { last: true });
   }
-  console.log(`note: ${row.transport}: ${versions.join(' > ')}: ${JSON.stringify(load.summary)}`);
+  console.log(`note: ${row.transport.name}: ${versions.join(' > ')}: ${JSON.stringify(load.summary)}`);
 }
 
 const rows = [
-  { transport: 'relay', proxy: 'nginx' },
-  { transport: 'redis', proxy: 'nginx' },
-  { transport: 'nats', proxy: 'haproxy', skip: noNats },
-  { transport: 'disk' },
+  { transport: transports.relay, proxy: 'nginx' },
+  { transport: transports.redis, proxy: 'nginx', serverSettings: [] },
+  { transport: transports.redisBatches, proxy: 'nginx', serverSettings: [], feature: 'redis-batches' },
+  { transport: transports.nats, proxy: 'haproxy' },
+  { transport: transports.disk },
 ];
 
 describe('an upgrade, a rollback and another upgrade under load', { concurrency: true }, () => {
   for (const row of rows) {
-    released(`${row.transport}: no event, run or value is lost`, (...args) => upgradeAndRollBack(...args, row), {
-      only: (release) => release.supports('values'),
-      sources: true,
-      skip: row.skip || (row.proxy && noProxy),
+    released(`${row.transport.name}: no event, run or value is lost`, (...args) => upgradeAndRollBack(...args, row), {
+      only: (release) => release.supports(row.feature ?? 'values'),
+      skip: row.transport.skip || (row.proxy && noProxy),
       seconds: 400,
     });
   }

@@ -6,10 +6,11 @@ import { noClock } from '../../harness/clock.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 import { missing as noNats } from '../../harness/nats.mjs';
 import { Redis } from '../../harness/redis.mjs';
-import { released } from '../../harness/released.mjs';
+import { withStoredData } from '../../harness/released.mjs';
+import { assertRun, assertValues, sensors } from '../../harness/released_content.mjs';
 import { clockAt, engines } from '../../harness/released_stores.mjs';
 import { put, readAll, shown } from '../../harness/runs.mjs';
-import { current, mapOf, remove, set, valuesOf } from '../../harness/values.mjs';
+import { remove, set } from '../../harness/values.mjs';
 
 /** A copy of the store: its folder, the configuration that opens it, and what the release has read from it. */
 async function storeOf(stage, release, engine, prepare = () => {}) {
@@ -18,26 +19,8 @@ async function storeOf(stage, release, engine, prepare = () => {}) {
   assert.ok(Object.keys(values).length > 1 && run.length > 256, 'expected values, and a run of several packs');
   prepare(folder);
   const settings = { ...(await engines[engine](stage, folder)), ...(engine !== 'disk' && { pack: true }) };
-  const config = { transport: engine, [engine]: settings, channels: [{ match: 'sensors/*', latest: true }] };
+  const config = { transport: engine, [engine]: settings, ...sensors };
   return { folder, config, values, run };
-}
-
-/** Compares all values, so one that the release has removed must not return. */
-async function assertValues(stage, node, expected) {
-  assert.deepEqual(await valuesOf(node, 'match=sensors/*'), expected);
-  assert.deepEqual(mapOf(await current(stage, node, undefined, '/subscribe?match=sensors/*&latest=true')), expected);
-}
-
-async function assertRun(stage, node, run) {
-  const idOf = (block) => block.match(/^id: (.*)/)[1];
-  // From the start, and from inside the first, a middle and the last pack.
-  for (const skipped of [0, 1, run.length >> 1, run.length - 2]) {
-    const lastEventId = skipped === 0 ? 'earliest' : idOf(run[skipped - 1]);
-    const { events } = await readAll(stage, node, '/subscribe/packed', { lastEventId });
-    assert.deepEqual(events.map(({ raw }) => raw), run.slice(skipped), `after ${skipped} chunks`);
-  }
-  const headers = { 'last-event-id': idOf(run.at(-1)) };
-  assert.equal((await call(node, 'GET', '/subscribe/packed', { headers })).status, 204);
 }
 
 /** By transport: deletes the event log and keeps the saved values, either from the files or from the server. */
@@ -62,12 +45,11 @@ const logDeletion = {
 
 for (const engine of Object.keys(engines)) {
   const options = {
-    starts: false,
-    only: (release) => release.stores(`${engine}-values.json`),
+    only: (release) => release.supports('values'),
     skip: engine === 'nats' && noNats,
   };
 
-  released(`${engine}: today's node serves the stored values, changes them and restarts`, async (stage, release) => {
+  withStoredData(`${engine}: today's node serves the stored values, changes them and restarts`, async (stage, release) => {
     const { config, values } = await storeOf(stage, release, engine);
     const node = await stage.node(config);
     await assertValues(stage, node, values);
@@ -81,7 +63,7 @@ for (const engine of Object.keys(engines)) {
   }, options);
 
   // The log is complete, so the test above would also pass if the node ignored the saved values.
-  released(`${engine}: today's node reads the saved values without the event log`, async (stage, release) => {
+  withStoredData(`${engine}: today's node reads the saved values without the event log`, async (stage, release) => {
     const { inFiles, inServer } = logDeletion[engine];
     const { config, values } = await storeOf(stage, release, engine, inFiles);
     await inServer?.(config[engine]);
@@ -90,7 +72,7 @@ for (const engine of Object.keys(engines)) {
     await assertValues(stage, node, values);
   }, options);
 
-  released(`${engine}: today's node serves the packed run, writes another one and restarts`, async (stage, release) => {
+  withStoredData(`${engine}: today's node serves the packed run, writes another one and restarts`, async (stage, release) => {
     const { folder, config, run } = await storeOf(stage, release, engine);
     const node = await stage.node(config, clockAt(`${folder}.json`));
     await assertRun(stage, node, run);

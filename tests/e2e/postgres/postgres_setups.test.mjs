@@ -15,7 +15,7 @@ import { pause, until } from '../../harness/wait.mjs';
 const shared = new Stage();
 let server;
 
-const ofPostgres = { only: lastBeforeValues, sources: true, seconds: 60 };
+const ofPostgres = { only: lastBeforeValues, seconds: 60 };
 const schemaOf = (release) => readFileSync(release.sources('plugins/input/postgres/postgres.sql'), 'utf8');
 const grants = `GRANT INSERT ON sse_events TO app; GRANT SELECT ON sse_offset TO app;
   GRANT SELECT, INSERT, UPDATE, DELETE ON sse_events, sse_offset, sse_refused TO nodes;`;

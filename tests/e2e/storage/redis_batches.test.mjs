@@ -302,7 +302,7 @@ scenario(
   { seconds: 90 },
 );
 
-const isLastWithoutBatches = (release) => release.commit === '69e001f';
+const isLastWithoutBatches = (release) => release.supports('values') && !release.supports('redis-batches');
 
 released(
   'the switch waits for a released node, which stops without a wrong event if it was not detected',

@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { folder } from '../../harness/disk.mjs';
 import { binary, plugins, root } from '../../harness/process.mjs';
-import { released, releases } from '../../harness/released.mjs';
+import { released, selectedReleases } from '../../harness/released.mjs';
 import { Build } from '../../harness/released_features.mjs';
 
 const today = new Build(binary, plugins);
 const isStable = (plugin) => /^(auth|discovery|input|filter)-/.test(plugin);
-const hasSameToolchain = (release) => today.buildId.endsWith(release.buildId.replace(/^sdk\d+/, ''));
+const hasSameToolchain = (release) => today.buildId.endsWith(release.build.buildId.replace(/^sdk\d+/, ''));
 
 /** Test files by their names, which stay the same when a release moves them to another folder. Most use `hosts`. */
 const files = ['jwt', 'jwt_cases', 'jwt_keys', 'token', 'webhook', 'dns', 'gossip', 'postgres', 'postgres_setups'];
@@ -34,7 +34,7 @@ async function assertLoadedFiles(stage, release, program) {
   const node = await stage.node({}, { program, env: { PLUGINS_PATH: undefined } });
   const mapped = new Set(readFileSync(`/proc/${node.program.child.pid}/maps`, 'utf8').match(/\/.*\.so$/gm));
   const loaded = [...mapped].filter((file) => isStable(file.split('/').at(-1)));
-  const expected = release.plugins.filter(isStable).map((plugin) => realpathSync(release.pluginFile(plugin)));
+  const expected = release.plugins.filter(isStable).map((plugin) => realpathSync(release.build.pluginFile(plugin)));
   assert.deepEqual(loaded.sort(), expected.sort());
   await node.stop();
 }
@@ -50,7 +50,7 @@ function testFile(stage, release, name) {
 const only = (release) => release.sdkRevision >= 22 && hasSameToolchain(release);
 
 // With another compiler, the node rejects all released plugins, as released_binaries.test.mjs verifies.
-for (const name of !releases.length || releases.some(only) ? files : []) {
+for (const name of selectedReleases.some(only) ? files : []) {
   released(`its ${name} tests pass with its plugins in today's node`, async (stage, release) => {
     const program = installation(stage, release);
     await assertLoadedFiles(stage, release, program);
@@ -61,5 +61,5 @@ for (const name of !releases.length || releases.some(only) ? files : []) {
     assert.equal(code, undefined, stdout);
     assert.match(stdout, /^# pass [1-9]/m);
     console.log(`note: ${release.commit}, ${name}: ${stdout.match(/(?<=^# )(pass|skipped) \d+/gm).join(', ')}`);
-  }, { only, sources: true, seconds: 600 });
+  }, { only, seconds: 600 });
 }
