@@ -1,12 +1,12 @@
 // Starts a chaos run in a process of its own, and collects its result.
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { root } from '../process.mjs';
 import { pythonFor } from '../python.mjs';
-import { noReleases, releases } from '../released.mjs';
+import { selectedReleases } from '../released.mjs';
 
 /**
  * Private networks, mounts and process IDs let runs use the same addresses and keep their files in memory. Nothing of a
@@ -16,19 +16,28 @@ const namespaces = ['--pdeathsig', 'KILL', 'unshare', '--net', '--pid', '--mount
 const setup = 'mount -t tmpfs tmpfs /run && mkdir /run/tmp && ip link set lo up && TMPDIR=/run/tmp exec "$@"';
 const isolated = (...command) => [...namespaces, 'sh', '-c', setup, 'sh', ...command];
 
-/** The first release with current values. The excuses for a released node describe its bugs. */
-const release = releases.find((one) => one.supports('values'));
+/** The latest release or, with SSE_RELEASES=all, the first one with current values. */
+const release = selectedReleases.find((one) => one.supports('values'));
+
+let nats = process.env.SSE_NATS_SERVER ? { program: process.env.SSE_NATS_SERVER } : undefined;
+
+/** Returns the `program` of a recent NATS server, or why it is `missing`. The first call may download it. */
+function findNats() {
+  if (nats) return nats;
+  const { status, stdout, stderr, error } = spawnSync(join(root, 'scripts/tools/find-nats'), { encoding: 'utf8' });
+  if (status === 0) nats = { program: stdout.trim() };
+  else nats = { missing: `no suitable NATS server: ${error?.message ?? stderr.trim().replaceAll('\n', '; ')}` };
+  return nats;
+}
 
 /** Why `plan` cannot run on this machine, or false. */
 export function cannotRun(plan) {
   const { status, stderr, error } = spawnSync('setpriv', isolated('ip', 'netns', 'add', 'probe'), { encoding: 'utf8' });
   if (status !== 0) return `network namespaces are not permitted here: ${error?.message ?? stderr.trim()}`;
-  if (!plan.released) return false;
-  return noReleases || (release ? release.cannotRun : 'no release in SSE_RELEASED has current values');
+  return plan.transport === 'nats' && (findNats().missing ?? false);
 }
 
 let python;
-let natsServer = process.env.SSE_NATS_SERVER;
 
 /**
  * @param {import('./schedule.mjs').Plan} plan
@@ -39,10 +48,11 @@ let natsServer = process.env.SSE_NATS_SERVER;
 export async function launch(plan, deadlineMs = 60_000) {
   // Both may need downloads, which are impossible inside the namespaces.
   python ??= pythonFor(join(root, 'clients/test'));
-  if (plan.transport === 'nats') natsServer ||= execFileSync(join(root, 'scripts/tools/find-nats')).toString().trim();
+  const natsServer = plan.transport === 'nats' ? findNats().program : undefined;
   const folder = join(root, 'build/logs/chaos', plan.name.replaceAll(':', '-'));
   rmSync(folder, { recursive: true, force: true });
-  const releaseOptions = plan.released && { program: release.program, env: { PLUGINS_PATH: release.pluginFolder } };
+  const build = plan.released && release.build;
+  const releaseOptions = build && { program: build.program, env: { PLUGINS_PATH: build.pluginFolder } };
   const job = JSON.stringify({ plan, folder, python, releaseOptions, deadlineMs });
   // Optimizing compilers and helper threads cost more CPU time than they save in so short a run.
   const node = [process.execPath, '--no-opt', '--liftoff-only', '--single-threaded-gc'];

@@ -11,7 +11,7 @@ const usage = `usage: scripts/chaos [OPTION...] [NAME...]
 Runs fresh seeds, or replays each NAME: a seed as it was printed, such as redis:123, or a fixed scenario.
 
   --seeds N         fresh seeds per transport (default: 5)
-  --released N      how many of those have a node of an earlier release; needs SSE_RELEASED (default: 0)
+  --released N      how many of those have a node of an earlier release; run scripts/tools/find-release first (default: 0)
   --transport NAME  only this transport; can be repeated
   --jobs N          concurrent runs (default: 5 per core)
   --deadline N      seconds that a cluster may take to converge; longer on a busy machine (default: 60)
@@ -55,8 +55,10 @@ function freshPlans({ seeds, released, transport }) {
 const options = parseCommandLine();
 const plans = options.names.length > 0 ? options.names.map(planNamed) : freshPlans(options);
 if (plans.length === 0 || options.jobs === 0) exitWith(`--seeds and --jobs must be at least 1\n\n${usage}`);
-const obstacle = cannotRun(plans.find(({ released }) => released) ?? plans[0]);
-if (obstacle) exitWith(obstacle);
+for (const plan of plans) {
+  const obstacle = cannotRun(plan);
+  if (obstacle) exitWith(obstacle);
+}
 
 const queue = [...plans];
 const failed = [];
