@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { befall, keepHopping, pick, randomOf, settle } from './chaos.mjs';
 import { LoadPublisher, Watcher, lostOf } from './checker.mjs';
-import { checkHistory, report } from './history_checker.mjs';
+import { checkHistory, report } from './load_history.mjs';
 import { missing } from './net.mjs';
 import { scenario } from './stage.mjs';
 import { cluster } from './traffic.mjs';
@@ -68,7 +68,7 @@ export function chaos(plan) {
     async (stage) => {
       const config = { publish: { wait: 'peers' }, history: { max_events: 60 }, stream: { backlog_events: 60 } };
       // A node that has dropped events may not know that the client had them.
-      const right = ['told', 'idle'];
+      const right = ['lostWithGap', 'needlessGap'];
       const findings = checkHistory(await live(stage, config, plan)).filter(({ kind }) => !right.includes(kind));
       assert.equal(findings.length, 0, report(findings));
     },

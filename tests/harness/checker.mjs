@@ -1,6 +1,8 @@
-// Proves what subscribers were promised from what publishers were told and what subscribers saw.
+// A publisher and a subscriber that record their histories, and assertions on those histories.
 import assert from 'node:assert/strict';
+import { describeFindings, isLoss } from './delivery_checker.mjs';
 import { agentFor, ndjson, requestTo } from './http.mjs';
+import { checkPublisher } from './load_history.mjs';
 import { Reader } from './stream.mjs';
 import { pause } from './wait.mjs';
 
@@ -162,32 +164,21 @@ export class Watcher {
   }
 }
 
-/**
- * Each event at most once, and those acknowledged in the publisher's order: a request that was given up may still lie
- * in the network and be published late.
- */
-export function assertOnceInOrder(watcher, publisher) {
-  const all = watcher.numbersOf(publisher);
-  assert.equal(new Set(all).size, all.length, `${watcher.name}: ${publisher.name}'s events came twice`);
-  const acknowledged = new Set(publisher.acknowledged);
-  const numbers = all.filter((n) => acknowledged.has(n));
-  const wrong = numbers.findIndex((n, i) => i > 0 && n <= numbers[i - 1]);
-  assert.equal(
-    wrong,
-    -1,
-    `${watcher.name}: ${publisher.name}'s events ${numbers.slice(Math.max(0, wrong - 3), wrong + 2)}`,
-  );
+function assertNoFindings(watcher, findings) {
+  assert.equal(findings.length, 0, `${watcher.name}: ${describeFindings(findings).join('\n')}`);
 }
 
-/** Acknowledged events that the watcher never saw. */
+/** No event arrived twice, and the acknowledged ones arrived in the publisher's order. Events may be missing. */
+export function assertOnceInOrder(watcher, publisher) {
+  assertNoFindings(watcher, checkPublisher(watcher, publisher).filter((finding) => !isLoss(finding)));
+}
+
+/** The keys of the acknowledged events that the watcher never received. */
 export function lostOf(watcher, publisher) {
-  const had = new Set(watcher.numbersOf(publisher));
-  return publisher.acknowledged.filter((n) => !had.has(n));
+  return checkPublisher(watcher, publisher).filter(isLoss).map(({ key }) => key);
 }
 
 /** Everything acknowledged arrived, once and in order. */
 export function assertAll(watcher, publisher) {
-  assertOnceInOrder(watcher, publisher);
-  const lost = lostOf(watcher, publisher);
-  assert.equal(lost.length, 0, `${watcher.name} lost ${lost.length} of ${publisher.name}: ${lost.slice(0, 10)}`);
+  assertNoFindings(watcher, checkPublisher(watcher, publisher));
 }

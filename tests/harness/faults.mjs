@@ -74,7 +74,7 @@ export const ownClock = ({ stage }) => {
 };
 
 /** What is right if the log lost its end: it gets a new name, and everybody a gap, also who had all. */
-export const loses = { finds: ['told', 'idle'] };
+export const loses = { finds: ['lostWithGap', 'needlessGap'] };
 
 /** A server comes back without what it had. */
 export const forget = (who) => async (lab) => {

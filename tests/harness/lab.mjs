@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { keepHopping, pick, settle } from './chaos.mjs';
 import { LoadPublisher, Watcher } from './checker.mjs';
 import { folder, smallDisk } from './disk.mjs';
-import { checkHistory, report } from './history_checker.mjs';
+import { checkHistory, report } from './load_history.mjs';
 import { makeHosts, missing, nodeOn } from './net.mjs';
 import { NatsServer, missing as noNats } from './nats.mjs';
 import { Redis, readyToFailOver, redisServer, safe, sentinel } from './redis.mjs';

@@ -2,6 +2,7 @@
 // EventSource does, publishers that try again, and the account of what every subscriber got.
 import assert from 'node:assert/strict';
 import http from 'node:http';
+import { checkDelivery, describeFindings, isLoss } from './delivery_checker.mjs';
 import { freePort } from './node.mjs';
 import { foundByGossip, linked } from './stage.mjs';
 import { pause, until } from './wait.mjs';
@@ -48,7 +49,7 @@ export class Balancer {
 
 /** One EventSource: {n, t} events of one channel. */
 export class Subscriber {
-  seen = new Map(); // n -> times
+  numbers = []; // of the received events
   gaps = []; // what each told, by whom and when
   interruptions = []; // ms from the end of a stream to the first block of the next
   reconnectedAt = [];
@@ -116,7 +117,7 @@ export class Subscriber {
     if (block.event === 'gap') this.gaps.push(`${new Date().toISOString()} ${node.config.node.name} ${block.data}`);
     else if (block.data) {
       const { n, t } = JSON.parse(block.data);
-      this.seen.set(n, (this.seen.get(n) ?? 0) + 1);
+      this.numbers.push(n);
       // What came before is late for the time between two streams, which is an interruption.
       if (t >= this.#opened) this.lateness[node.draining ? 'draining' : 'others'].push(Date.now() - t);
     }
@@ -258,17 +259,26 @@ export function assertNothingLost({ subscribers, missing, repeated, gaps, reconn
   assert.equal(repeated, 0, 'events came twice');
 }
 
+/** The source publishes concurrently through all nodes, so its events have no order. */
+function checkSubscriber({ channel, numbers }, { published }) {
+  const writes = Array.from({ length: published.get(channel) }, (_, i) => ({ key: i + 1, acknowledged: true }));
+  return checkDelivery(writes, numbers.map((key) => ({ key })));
+}
+
 /** Waits until everybody has everything, or nothing comes any more; then the account. */
 export async function account(subscribers, source, ms = 30000) {
-  const missingOf = (one) => source.published.get(one.channel) - one.seen.size;
-  await until('everybody has everything', () => subscribers.every((one) => missingOf(one) <= 0), ms).catch(() => {});
+  const deliveredTo = (one) => new Set(one.numbers).size;
+  const isComplete = (one) => deliveredTo(one) >= source.published.get(one.channel);
+  await until('everybody has everything', () => subscribers.every(isComplete), ms).catch(() => {});
   const of = (take) => subscribers.flatMap(take);
+  const findings = of((one) => checkSubscriber(one, source));
+  assert.deepEqual(describeFindings(findings.filter(({ kind }) => kind === 'unpublished')), []);
   return {
     subscribers: subscribers.length,
     published: [...source.published.values()].reduce((sum, count) => sum + count, 0),
-    delivered: subscribers.reduce((sum, one) => sum + one.seen.size, 0),
-    missing: subscribers.reduce((sum, one) => sum + Math.max(0, missingOf(one)), 0),
-    repeated: of((one) => [...one.seen.values()]).reduce((sum, times) => sum + times - 1, 0),
+    delivered: subscribers.reduce((sum, one) => sum + deliveredTo(one), 0),
+    missing: findings.filter(isLoss).length,
+    repeated: findings.filter(({ kind }) => kind === 'duplicate').length,
     gaps: of((one) => one.gaps),
     reconnects: of((one) => one.interruptions).length,
     interruption_ms: figures(of((one) => one.interruptions)),

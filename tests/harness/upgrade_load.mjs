@@ -2,6 +2,8 @@
 // SSE_UPGRADE_LOAD=10 multiplies the publishers, the readers, the runs and the stored data by ten.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { checkDelivery, describeFindings } from './delivery_checker.mjs';
 import { root } from './process.mjs';
 import { Reader } from './stream.mjs';
 import { HttpClient, JavaScriptClient, PythonClient } from './upgrade_clients.mjs';
@@ -28,39 +30,13 @@ const textOf = (count) => numbers(count).map((i) => `${i},`).join('');
 
 /** The events that one reader has received. The data of an event is its channel and its number there. */
 class Received {
-  gaps = [];
-  #byChannel = new Map();
+  entries = [];
 
   constructor(name) {
     this.name = name;
   }
 
-  add = ({ event, data }) => {
-    if (event === 'gap') return this.gaps.push(data);
-    const [channel, number] = data.split(' ');
-    if (!this.#byChannel.has(channel)) this.#byChannel.set(channel, []);
-    this.#byChannel.get(channel).push(Number(number));
-  };
-
-  of(channel) {
-    return this.#byChannel.get(channel) ?? [];
-  }
-}
-
-/** Describes how `received` differs from 0 to `count` - 1. Events must be in order if they have the same `groupOf`. */
-function* eventProblems(received, count, groupOf) {
-  const seen = new Set();
-  const newest = new Map();
-  for (const number of received) {
-    const previous = newest.get(groupOf(number));
-    if (seen.has(number)) yield `received ${number} twice`;
-    else if (number >= count) yield `received ${number}, which was not acknowledged`;
-    else if (previous > number) yield `received ${number} after ${previous}`;
-    seen.add(number);
-    newest.set(groupOf(number), number);
-  }
-  const missing = numbers(count).filter((number) => !seen.has(number));
-  if (missing.length > 0) yield `lacks ${missing.length} of ${count} events, first ${missing[0]}`;
+  add = ({ event, data }) => this.entries.push(event === 'gap' ? { gap: data } : { key: data });
 }
 
 function* valueProblems(actual, expected) {
@@ -158,15 +134,16 @@ export class UpgradeLoad {
 
   /** Publishes an event, runs `restart`, and retries the event as if the first response had been lost. */
   async duringRestart(restart) {
-    const [channel, key, began] = ['news/retried', crypto.randomUUID(), Date.now()];
+    const [channel, key] = ['news/retried', crypto.randomUUID()];
     const data = `${channel} ${this.#published.get(channel)}`;
     const id = await this.http.publish(channel, data, key);
     this.#published.set(channel, this.#published.get(channel) + 1);
     const ended = this.#publishesEnded;
-    await restart();
-    this.#publishesDuringRestarts += this.#publishesBegun - ended;
-    // A key expires after two minutes.
-    if (Date.now() - began < 90_000) assert.equal(await this.http.publish(channel, data, key), id, 'the retry');
+    const restarted = restart().then(() => (this.#publishesDuringRestarts += this.#publishesBegun - ended));
+    // A key expires after two minutes, so the retry cannot wait for the end of a long rollout.
+    await Promise.race([restarted, delay(90_000, undefined, { ref: false })]);
+    assert.equal(await this.http.publish(channel, data, key), id, 'the retry');
+    await restarted;
   }
 
   /** Today's SDK writes a run, which needs upgraded nodes. The run stays open until `action` has finished. */
@@ -298,12 +275,15 @@ export class UpgradeLoad {
     return reader;
   }
 
-  *#eventProblems(reader) {
-    if (reader.gaps.length > 0) yield `${reader.name} received the gap ${reader.gaps[0]}`;
-    for (const [channel, count] of this.#published) {
-      const groupOf = (number) => this.hasOneOrder || this.#origins.get(`${channel} ${number}`);
-      yield* named(`${reader.name} on ${channel}`, eventProblems(reader.of(channel), count, groupOf));
-    }
+  #eventProblems({ name, entries }) {
+    const writes = [...this.#published].flatMap(([channel, count]) =>
+      numbers(count).map((number) => {
+        const key = `${channel} ${number}`;
+        const sequence = this.hasOneOrder ? channel : `${channel} via ${this.#origins.get(key)}`;
+        return { key, sequence, acknowledged: true };
+      }),
+    );
+    return named(`${name}:`, describeFindings(checkDelivery(writes, entries)));
   }
 
   *#openReaderProblems() {

@@ -55,7 +55,7 @@ scenes({
     disk: '24m',
     missing: noSmallDisk,
     load: { size: 30_000 },
-    finds: ['told'],
+    finds: ['lostWithGap'],
     faults: [(lab) => lab.goesOn(250)],
   },
 });
@@ -92,7 +92,7 @@ scenes({
     ...loses,
     faults: [freeze(master, 15_000)],
   },
-  'an operator trims the log': { engine: 'redis', finds: ['told'], faults: [trim] },
+  'an operator trims the log': { engine: 'redis', finds: ['lostWithGap'], faults: [trim] },
   // With `appendfsync always` Redis ends then.
   'the disk of Redis is full, and it is started anew': {
     engine: 'redis',
@@ -125,7 +125,7 @@ scenes({
     engine: 'nats',
     config: { nats: { max_bytes: '1MiB' } },
     load: { size: 2000 },
-    finds: ['told'],
+    finds: ['lostWithGap'],
     faults: [(lab) => lab.goesOn(200)],
   },
   'the disk of one server is full, and it is started anew': {

@@ -1,5 +1,6 @@
 // Plain channels and patterns: each reader receives every acknowledged event or a gap, and new events reach everyone.
 import { subscribe } from '../../../../clients/js/src/index.mjs';
+import { checkDelivery } from '../../delivery_checker.mjs';
 import { HttpPublisher, HttpStream, JavaScriptSdk, PythonSdk } from '../clients.mjs';
 import { mayBeLost, mayBeLostSilently } from '../excuses.mjs';
 import { eventually, now, recorded } from '../world.mjs';
@@ -45,29 +46,42 @@ async function startReaders(world, history) {
   world.every(2000, async () => stream.reconnect());
 }
 
-/** With an event log, the gap has to come before any later event of the channel. The relay has no such order. */
-function isCoveredByGap(write, received, writesByData, { transport }) {
-  for (const { gap, data, at } of received) {
-    if (gap && at >= write.began) return true;
-    const other = writesByData.get(data);
-    if (transport !== 'relay' && other?.channel === write.channel && other.began > write.ended) return false;
+/** The findings of the delivery checker that no fault justifies, and the names under which they are reported. */
+const violations = {
+  lost: 'lost without a gap',
+  lateGap: 'lost without a gap',
+  duplicate: 'order',
+  outOfOrder: 'order',
+  unpublished: 'never published',
+};
+
+/** With an event log, the events of a channel arrive once and in order between two gaps. The relay has no such order. */
+function* checkEvents({ name, received }, writes, timeline) {
+  const hasLog = timeline.transport !== 'relay';
+  const published = writes.map((write) => ({
+    ...write,
+    key: write.data,
+    sequence: hasLog ? write.channel : undefined,
+    beganAt: write.began,
+    // Publishers retry, so the first attempt may have stored the event long before its acknowledgment.
+    storedAt: write.began,
+  }));
+  const entries = received.map(({ data, ...entry }) => ({ key: data, ...entry }));
+  const findings = checkDelivery(published, entries, {
+    mayBeMissing: (write) => write.afterRecovery || mayBeLostSilently(timeline, write),
+    mayRepeat: (write) => !hasLog || !write.acknowledged || mayBeLost(timeline, write),
+    startsReplay: ({ gap }) => Boolean(gap),
+  });
+  for (const { kind, detail } of findings) {
+    if (kind in violations) yield [violations[kind], `${name}: ${kind}: ${detail}`];
   }
-  return false;
 }
 
-/** With an event log, events arrive once and in order between two gaps, and each gap has a cause. */
-function* checkOrder({ name, received }, writesByData, timeline) {
-  const newest = new Map();
-  for (const { gap, data, at } of received) {
-    if (gap) newest.clear();
-    if (gap && !timeline.evicts && !timeline.losses.some(({ from }) => from <= at)) {
-      yield ['needless gap', `${name} received ${gap}`];
-    }
-    const write = writesByData.get(data);
-    if (!write?.acknowledged || mayBeLost(timeline, write)) continue;
-    const previous = newest.get(write.channel);
-    if (previous?.began >= write.began) yield ['order', `${name} received ${data} after ${previous.data}`];
-    newest.set(write.channel, write);
+/** With an event log, only eviction or a fault that destroys writes may cause a gap. */
+function* checkGapCauses({ name, received }, { transport, evicts, losses }) {
+  if (transport === 'relay' || evicts) return;
+  for (const { gap, at } of received) {
+    if (gap && !losses.some(({ from }) => from <= at)) yield ['needless gap', `${name} received ${gap}`];
   }
 }
 
@@ -88,18 +102,14 @@ export const channels = {
   },
 
   *check({ writes, readers }, timeline) {
-    const writesByData = new Map(writes.map((write) => [write.data, write]));
-    const due = writes.filter((one) => one.acknowledged && !one.afterRecovery && !mayBeLostSilently(timeline, one));
     for (const reader of readers) {
       const { name, received } = reader;
       const seen = new Set(received.map(({ data }) => data));
-      const isLost = (write) => !seen.has(write.data) && !isCoveredByGap(write, received, writesByData, timeline);
-      const lost = due.filter(isLost);
-      if (lost.length > 0) yield ['lost without a gap', `${name} lacks ${lost.length} events, first ${lost[0].data}`];
       if (!writes.some(({ afterRecovery, data }) => afterRecovery && seen.has(data))) {
         yield ['no new events', `${name} has received no event that was published after the recovery`];
       }
-      if (timeline.transport !== 'relay') yield* checkOrder(reader, writesByData, timeline);
+      yield* checkEvents(reader, writes, timeline);
+      yield* checkGapCauses(reader, timeline);
     }
   },
 };
