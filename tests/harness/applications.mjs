@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { browsers, libraries } from './clients.mjs';
+import { browsers, libraries, usesBrowser } from './clients.mjs';
 import { ConsolePage } from './console.mjs';
 import { goProgram } from './go.mjs';
 import { Program, root } from './process.mjs';
@@ -140,8 +140,12 @@ const old = ['HTTP/1.1'];
  */
 export const pages = {
   Chromium: { open: eventSource(browsers.trusting), versions: both, told: 'events', keeps: 'blocks' },
-  Firefox: { open: eventSource(browsers.firefox), versions: both, told: 'events', keeps: 'events' },
-  WebKit: { ...webkit, versions: both, told: 'events', keeps: 'events' },
+  ...(usesBrowser('firefox') && {
+    Firefox: { open: eventSource(browsers.firefox), versions: both, told: 'events', keeps: 'events' },
+  }),
+  ...(usesBrowser('webkit') && {
+    WebKit: { ...webkit, versions: both, told: 'events', keeps: 'events' },
+  }),
   'fetch-event-source': { open: fetchEventSource(browsers.trusting), versions: both, told: 'lines', keeps: 'lines' },
   'the console': { ...liveView, versions: old, told: 'events', keeps: 'blocks', quiet: true },
 };

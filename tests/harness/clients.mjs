@@ -111,6 +111,9 @@ function browser(launch, more = {}) {
   return { open, page: newPage, quit: async () => (await running)?.close(), ...more };
 }
 
+/** Whether this run uses the browser `name`. `scripts/test --ci` leaves Firefox and WebKit to the nightly run. */
+export const usesBrowser = (name) => name === 'chromium' || !process.env.SSE_CHROMIUM_ONLY;
+
 export const browsers = {
   chromium: browser(chromium, { keepsEmptyId: true }),
   /** The same, which takes certificates that nobody has signed. */

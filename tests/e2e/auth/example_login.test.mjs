@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import { browsers } from '../../harness/clients.mjs';
+import { browsers, usesBrowser } from '../../harness/clients.mjs';
 import { build, ctest, noBuild } from '../../harness/examples.mjs';
 import { call, text } from '../../harness/http.mjs';
 import { folder } from '../../harness/jwks.mjs';
@@ -60,7 +60,7 @@ scenario('a reload ends the streams of users who are gone', async (stage) => {
   assert.ok(!kept.ended);
 }, { skip: noBuild, seconds: 300 });
 
-for (const name of ['chromium', 'firefox']) {
+for (const name of ['chromium', 'firefox'].filter(usesBrowser)) {
   scenario(`${name} shows its login, and then streams`, async (stage) => {
     const server = await node(stage);
     const page = await browsers[name].page();

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { after } from 'node:test';
 import { DenyFile, denyConfig } from '../../harness/bans.mjs';
-import { browsers } from '../../harness/clients.mjs';
+import { browsers, usesBrowser } from '../../harness/clients.mjs';
 import { ConsolePage } from '../../harness/console.mjs';
 import { call, publish, publishAll } from '../../harness/http.mjs';
 import { freePort } from '../../harness/node.mjs';
@@ -170,22 +170,24 @@ scenario(
   options,
 );
 
-scenario(
-  'it works in Firefox too',
-  async (stage) => {
-    const [a, b] = await stage.pair(on);
-    const shown = await ConsolePage.open(stage, a, { by: browsers.firefox });
-    await shown.says('#nodes tr:nth-child(2)', /^b.*connected/);
-    await shown.follow('news');
-    await publish(b, '/publish/news', { data: 1 });
-    await until('the event', async () => (await shown.datas()).join() === '1', slow);
-    await shown.publish('news', 'by Firefox');
-    await shown.says('#publish-answer', /^Published as /);
-    await until('its own event', async () => (await shown.datas()).join() === '1,by Firefox', slow);
-    shown.clean();
-  },
-  options,
-);
+if (usesBrowser('firefox')) {
+  scenario(
+    'it works in Firefox too',
+    async (stage) => {
+      const [a, b] = await stage.pair(on);
+      const shown = await ConsolePage.open(stage, a, { by: browsers.firefox });
+      await shown.says('#nodes tr:nth-child(2)', /^b.*connected/);
+      await shown.follow('news');
+      await publish(b, '/publish/news', { data: 1 });
+      await until('the event', async () => (await shown.datas()).join() === '1', slow);
+      await shown.publish('news', 'by Firefox');
+      await shown.says('#publish-answer', /^Published as /);
+      await until('its own event', async () => (await shown.datas()).join() === '1,by Firefox', slow);
+      shown.clean();
+    },
+    options,
+  );
+}
 
 scenario(
   'by TLS the page, its requests and its stream share one connection of HTTP/2',

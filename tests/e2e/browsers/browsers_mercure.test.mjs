@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import { after } from 'node:test';
 import { join } from 'node:path';
-import { browsers } from '../../harness/clients.mjs';
+import { browsers, usesBrowser } from '../../harness/clients.mjs';
 import { balancer, hub, hubConfig, hubNodes, legacyToken, post, signed } from '../../harness/mercure.mjs';
 import { root } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -30,7 +30,7 @@ async function site(stage, html) {
 const publisher = legacyToken(['*'], []);
 const privately = (node, data) => post(node, publisher, [['topic', 'private'], ['private', 'on'], ['data', data]]);
 
-for (const name of ['chromium', 'firefox']) {
+for (const name of ['chromium', 'firefox'].filter(usesBrowser)) {
   scenario(
     `a page in ${name} reads private updates by its cookie, and Turbo changes the page`,
     async (stage) => {

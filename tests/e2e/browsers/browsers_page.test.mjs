@@ -6,7 +6,7 @@ import http from 'node:http';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import { buildSync } from 'esbuild';
-import { browsers } from '../../harness/clients.mjs';
+import { browsers, usesBrowser } from '../../harness/clients.mjs';
 import { folder } from '../../harness/disk.mjs';
 import { call, publish, text as plain } from '../../harness/http.mjs';
 import { freePort } from '../../harness/node.mjs';
@@ -174,7 +174,7 @@ for (const transport of ['relay', 'redis']) {
   );
 }
 
-for (const name of ['chromium', 'firefox', 'webkit']) {
+for (const name of ['chromium', 'firefox', 'webkit'].filter(usesBrowser)) {
   scenario(
     `${name}: the board shows its items, their comments and who is there`,
     async (stage) => {

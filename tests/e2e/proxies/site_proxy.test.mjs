@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import { promisify } from 'node:util';
-import { browsers } from '../../harness/clients.mjs';
+import { browsers, usesBrowser } from '../../harness/clients.mjs';
 import { Front, missing, nginxWith } from '../../harness/fronts.mjs';
 import { call, text } from '../../harness/http.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -33,7 +33,7 @@ const site = (stage, node, cookie) =>
     return nginxWith(folder, 'worker_processes 1; events { worker_connections 64; }', server);
   });
 
-for (const name of ['chromium', 'firefox']) {
+for (const name of ['chromium', 'firefox'].filter(usesBrowser)) {
   scenario(
     `in ${name} a site's own page reads and publishes, whatever its proxy adds and changes`,
     async (stage) => {
