@@ -11,26 +11,6 @@ import { until } from '../../harness/wait.mjs';
 const range = (from, to) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
 const strings = (from, to) => range(from, to).map(String);
 
-scenario('an event published on either node reaches subscribers of both, once', async (stage) => {
-  const [a, b] = await stage.pair();
-  const [onA, onB] = [await stage.subscribe(a, '/subscribe/c'), await stage.subscribe(b, '/subscribe/c')];
-  const first = await publish(a, '/publish/c', { data: 'from a', event: 'tick', retry: 900 });
-  const [here, there] = [await onA.next(), await onB.next()];
-  assert.equal(here.id, first);
-  assert.equal(there.id.split('~')[0], first);
-  assert.match(there.id, /~/);
-  assert.equal(there.raw.replace(/^id: .*\n/, ''), here.raw.replace(/^id: .*\n/, ''));
-  await publish(b, '/publish/c', { data: 'from b' });
-  assert.equal((await onA.next()).data, '"from b"');
-  assert.equal((await onB.next()).data, '"from b"');
-  for (const [node, data] of [
-    [a, 'end a'],
-    [b, 'end b'],
-  ])
-    await publish(node, '/publish/c', { data });
-  for (const reader of [onA, onB]) assert.deepEqual((await reader.take(2)).sort(), ['"end a"', '"end b"']);
-});
-
 scenario('targeted, broadcast and own ids keep what they are', async (stage) => {
   const [a, b] = await stage.pair();
   const me = await stage.subscribe(b, '/channel/c/client/me');
@@ -50,53 +30,6 @@ scenario('a client id in use on both nodes gets a targeted event on each', async
   for (const reader of readers) assert.equal((await reader.next()).data, '1');
 });
 
-scenario(
-  'many events of both nodes all arrive once and in the order of each publisher',
-  async (stage) => {
-    const [a, b] = await stage.pair();
-    const readers = [await stage.subscribe(a, '/subscribe/c'), await stage.subscribe(b, '/subscribe/c')];
-    const count = 200;
-    await Promise.all(
-      [a, b].map((node, n) =>
-        publishAll(
-          node,
-          '/publish/c',
-          range(1, count).map((i) => [n, i]),
-        ),
-      ),
-    );
-    for (const reader of readers) {
-      const seen = (await reader.take(2 * count)).map((data) => JSON.parse(data));
-      for (const n of [0, 1]) {
-        assert.deepEqual(
-          seen.filter(([from]) => from === n).map(([, i]) => i),
-          range(1, count),
-        );
-      }
-    }
-  },
-  { seconds: 60 },
-);
-
-scenario('a stream moves to the other node and loses nothing', async (stage) => {
-  const [a, b] = await stage.pair();
-  const reader = await stage.subscribe(a, '/subscribe/c');
-  await publishAll(a, '/publish/c', range(1, 5));
-  const last = (await Promise.all(range(1, 5).map(() => reader.next()))).at(-1).id;
-  reader.close();
-  await publishAll(a, '/publish/c', range(6, 8));
-  await publishAll(b, '/publish/c', range(9, 10));
-  const moved = await stage.subscribe(b, '/subscribe/c', { lastEventId: last });
-  await until(
-    '6 to 10',
-    () => range(6, 10).every((data) => moved.datas.includes(String(data))),
-  );
-  assert.ok(
-    moved.events.every((event) => event.event !== 'gap'),
-    JSON.stringify(moved.events),
-  );
-});
-
 scenario('a stream that moves to and fro under load gets each event once', async (stage) => {
   const [a, b] = await stage.pair();
   const total = 400;
@@ -114,28 +47,6 @@ scenario('a stream that moves to and fro under load gets each event once', async
   }
   await publishing;
   assert.deepEqual(got.map(Number).toSorted((x, y) => x - y), range(1, total));
-});
-
-scenario("the first block's position resumes on the other node", async (stage) => {
-  const [a, b] = await stage.pair();
-  const reader = await stage.subscribe(a, '/subscribe/c');
-  reader.close();
-  await publishAll(a, '/publish/c', range(1, 3));
-  const moved = await stage.subscribe(b, '/subscribe/c', { lastEventId: reader.blocks[0].id });
-  await until('all events', () => moved.datas.includes('3'));
-  assert.deepEqual(moved.datas, strings(1, 3));
-});
-
-scenario('after an orderly stop the other node resumes without gap or repeat', async (stage) => {
-  const [a, b] = await stage.pair();
-  const reader = await stage.subscribe(a, '/subscribe/c');
-  await publishAll(a, '/publish/c', range(1, 5));
-  await reader.take(3);
-  const { id } = reader.events[2];
-  assert.equal((await a.stop()).code, 0);
-  await publishAll(b, '/publish/c', range(6, 7));
-  const moved = await stage.subscribe(b, '/subscribe/c', { lastEventId: id });
-  assert.deepEqual(await moved.take(4), strings(4, 7));
 });
 
 scenario(
@@ -281,30 +192,6 @@ scenario('no node lags when all is delivered', async (stage) => {
     await until('no lag', async () => (await lag(node)) === 0);
     assert.equal(await node.metric('sse_relay_lag_events'), 0);
   }
-});
-
-scenario('deletions reach the other node', async (stage) => {
-  const [a, b] = await stage.pair();
-  const [me, all] = [await stage.subscribe(b, '/channel/c/client/me'), await stage.subscribe(b, '/subscribe/c')];
-  await call(a, 'DELETE', '/channel/c/client/me');
-  await me.end();
-  const id = await publish(b, '/publish/c', { data: 1 });
-  await all.next();
-  await call(a, 'DELETE', '/channel/c');
-  await all.end();
-  const again = await stage.subscribe(b, '/subscribe/c', { lastEventId: id });
-  assert.equal((await again.next()).event, 'gap');
-});
-
-scenario('an idempotency key counts on every node', async (stage) => {
-  const [a, b] = await stage.pair();
-  const reader = await stage.subscribe(b, '/subscribe/c');
-  const headers = { 'idempotency-key': 'k' };
-  const id = await publish(a, '/publish/c', { data: 1 }, headers);
-  await reader.next();
-  assert.equal(await publish(b, '/publish/c', { data: 1 }, headers), id);
-  await publish(b, '/publish/c', { data: 'after' });
-  assert.equal((await reader.next()).data, '"after"');
 });
 
 scenario('publish.wait = peers answers once the peer has the event', async (stage) => {

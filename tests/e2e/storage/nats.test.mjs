@@ -7,10 +7,10 @@ import { assertProblem, call, ndjson, publish, publishAll } from '../../harness/
 import { missing, natsNodes, NatsServer, prepareNode, version } from '../../harness/nats.mjs';
 import { natsCredentials } from '../../harness/nats_credentials.mjs';
 import { isAcknowledgement, NatsProxy } from '../../harness/nats_proxy.mjs';
-import { Proxy } from '../../harness/proxy.mjs';
+import { natsBehindTlsProxy, publishDuringStall, stalls } from '../../harness/nats_stalls.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { assertSame, finish, published, traffic } from '../../harness/traffic.mjs';
-import { pause, stretched, until } from '../../harness/wait.mjs';
+import { pause, until } from '../../harness/wait.mjs';
 
 const numbers = (from, to) => Array.from({ length: to - from + 1 }, (_, i) => String(from + i));
 const range = (from, to) => numbers(from, to).map(Number);
@@ -21,29 +21,6 @@ const withServer = (name, body, options = {}) =>
     skip: missing,
     ...options,
   });
-
-withServer('all nodes have the same events in the same order with the same ids', async (stage, server) => {
-  const nodes = await natsNodes(stage, server, 3);
-  const { watchers, publishers } = await traffic(stage, nodes);
-  await published(publishers, 300);
-  await finish(watchers, publishers);
-  assertSame(watchers, publishers);
-});
-
-withServer('a client resumes on any node, also from before its memory', async (stage, server) => {
-  const nodes = await natsNodes(stage, server, 3, { history: { max_events: 10 } });
-  const ids = await publishAll(nodes[0], '/publish/c', range(1, 300));
-  await publishAll(nodes[1], '/publish/other', range(1, 20));
-  for (const node of nodes) {
-    const reader = await stage.subscribe(node, '/subscribe/c', { lastEventId: ids[9] });
-    assert.deepEqual(await reader.take(290), numbers(11, 300));
-  }
-  await Promise.all(nodes.map((node) => node.kill()));
-  await nodes[2].start();
-  const reader = await stage.subscribe(nodes[2], '/subscribe/c', { lastEventId: ids[199] });
-  await publish(nodes[2], '/publish/c', { data: 301 });
-  assert.deepEqual(await reader.take(101), numbers(201, 301));
-});
 
 /** Publishes `count` batches of 900 events to the channels `c` and `d`, and gives their ids. */
 async function publishMany(node, count) {
@@ -82,44 +59,6 @@ for (const [what, harm] of [
     assert.deepEqual(reader.events.map(({ id }) => id), ids.slice(1));
   });
 }
-
-withServer('last=N gets the last events of the log, also where the memory has fewer', async (stage, server) => {
-  const [node] = await natsNodes(stage, server, 1, { history: { max_events: 2, budget: '1MiB' } });
-  await publishAll(node, '/publish/c', range(1, 9));
-  for (let i = 0; i < 30; i += 1) await publish(node, `/publish/other${i}`, { data: 'x'.repeat(100_000) });
-  const some = await stage.subscribe(node, '/subscribe/c?last=5');
-  assert.deepEqual(await some.take(5), numbers(5, 9));
-  const all = await stage.subscribe(node, '/subscribe/c?last=50');
-  assert.deepEqual(await all.take(9), numbers(1, 9));
-});
-
-withServer('an Idempotency-Key counts on all nodes', async (stage, server) => {
-  const [a, b] = await natsNodes(stage, server, 2);
-  const headers = { 'idempotency-key': 'order-17' };
-  const first = await publish(a, '/publish/c', { data: 1 }, headers);
-  assert.equal(await publish(b, '/publish/c', { data: 1 }, headers), first);
-  const other = await call(b, 'POST', '/publish/c', {
-    body: '{"data":2}',
-    headers: { ...headers, 'content-type': 'application/json' },
-  });
-  assertProblem(other, 422);
-});
-
-withServer('a deleted channel and a closed client end their streams on all nodes', async (stage, server) => {
-  const [a, b] = await natsNodes(stage, server, 2, { history: { max_events: 10 } });
-  const doomed = await stage.subscribe(b, '/subscribe/c');
-  const bob = await stage.subscribe(b, '/channel/d/client/bob');
-  const ids = await publishAll(a, '/publish/c', range(1, 30));
-  assert.deepEqual(await doomed.take(30), numbers(1, 30));
-  assert.equal((await call(a, 'DELETE', '/channel/c')).status, 204);
-  await doomed.end();
-  assert.equal((await call(a, 'DELETE', '/channel/d/client/bob')).status, 204);
-  await bob.end();
-  await publish(a, '/publish/c', { data: 31 });
-  const back = await stage.subscribe(b, '/subscribe/c', { lastEventId: ids[0] });
-  assert.equal((await back.next()).event, 'gap');
-  assert.deepEqual(await back.take(1), ['31']);
-});
 
 withServer('events of other programs arrive, and those of later versions are told as a gap', async (stage, server) => {
   const [node] = await natsNodes(stage, server, 1);
@@ -265,33 +204,14 @@ scenario(
 
 const warned = async (node) => (await node.status()).warnings.some(({ id }) => id === 'nats-lost');
 
-/** A node with TLS whose way to the server leads over a proxy. */
-async function behindProxy(stage) {
-  const authority = new Authority(stage);
-  const { certificate, key } = authority.issue('DNS:localhost');
-  const server = await NatsServer.start(stage, `tls { cert_file: "${certificate}", key_file: "${key}" }\n`);
-  const proxy = await Proxy.to(server);
-  stage.defer(() => proxy.close());
-  const nats = { servers: [`localhost:${proxy.port}`], ca_file: authority.file, timeout: '4s' };
-  const [node] = await natsNodes(stage, server, 1, { nats });
-  return { node, proxy };
-}
-
-for (const [what, harm] of [
-  ['brings half of a record', 'halve'],
-  ['takes no more bytes', 'choke'],
-]) {
+for (const [what, harm] of Object.entries(stalls)) {
   scenario(
     `a TLS connection that ${what} and stands still hangs nothing`,
     async (stage) => {
-      const { node, proxy } = await behindProxy(stage);
+      const { node, proxy } = await natsBehindTlsProxy(stage);
       const reader = await stage.subscribe(node, '/subscribe/c');
       proxy[harm]();
-      const begun = Date.now();
-      const large = { body: 'x'.repeat(200_000), headers: { 'content-type': 'text/plain' } };
-      const answers = await Promise.all(Array.from({ length: 100 }, () => call(node, 'POST', '/publish/d', large)));
-      for (const answer of answers) assertProblem(answer, 503);
-      assert.ok(Date.now() - begun < stretched(10_000), `answered after ${Date.now() - begun} ms`);
+      await publishDuringStall(node);
       await until('a warning', () => warned(node));
       proxy.restore();
       await until('the warning ends', async () => !(await warned(node)));

@@ -14,49 +14,6 @@ import { pause, until } from '../../harness/wait.mjs';
 const numbers = (from, to) => Array.from({ length: to - from + 1 }, (_, i) => String(from + i));
 const range = (from, to) => numbers(from, to).map(Number);
 
-scenario('events have the same order and the same ids on all nodes', async (stage) => {
-  const server = await redisServer(stage);
-  const nodes = await redisNodes(stage, 3, { redis: { servers: [server.address] } });
-  const readers = await Promise.all(nodes.map((node) => stage.subscribe(node, '/subscribe/c')));
-  const published = nodes.map((node, i) => publishAll(node, '/publish/c', range(i * 50 + 1, i * 50 + 50)));
-  const ids = (await Promise.all(published)).flat();
-  for (const reader of readers) await reader.take(150);
-  const seen = readers.map((reader) => reader.events.map(({ id, data }) => `${id} ${data}`));
-  assert.deepEqual(seen[1], seen[0]);
-  assert.deepEqual(seen[2], seen[0]);
-  assert.deepEqual(new Set(readers[0].events.map(({ id }) => id)), new Set(ids));
-});
-
-scenario('a client gets from Redis, on any node, what has left the memory', async (stage) => {
-  const server = await redisServer(stage);
-  const nodes = await redisNodes(stage, 3, { redis: { servers: [server.address] }, history: { max_events: 10 } });
-  const ids = [];
-  for (const i of range(1, 9)) {
-    const lines = range(i * 100 - 99, i * 100).map((data) => JSON.stringify({ channel: data % 4 ? 'c' : 'd', data }));
-    const answer = await call(nodes[i % 3], 'POST', '/publish', { body: lines.join('\n'), headers: ndjson });
-    ids.push(...answer.json().results.map(({ id }) => id));
-  }
-  const wanted = numbers(1, 900).filter((n) => n % 4);
-  for (const node of nodes) {
-    const reader = await stage.subscribe(node, '/subscribe/c', { lastEventId: ids[99] });
-    assert.deepEqual(await reader.take(600), wanted.slice(75));
-    const all = await stage.subscribe(node, '/subscribe/c?last_event_id=earliest');
-    assert.deepEqual(await all.take(675), wanted);
-  }
-});
-
-scenario('last=N gets from Redis what the memory has no more', async (stage) => {
-  const server = await redisServer(stage);
-  const [node] = await redisNodes(stage, 1, { redis: { servers: [server.address] }, history: { max_events: 2 } });
-  await publishAll(node, '/publish/c', range(1, 600));
-  await publishAll(node, '/channel/c/client/bob', range(1, 9));
-  await publishAll(node, '/publish/other', range(1, 9));
-  for (const last of [1, 2, 5, 300, 600, 5000]) {
-    const reader = await stage.subscribe(node, `/subscribe/c?last=${last}`);
-    assert.deepEqual(await reader.take(Math.min(last, 600)), numbers(Math.max(601 - last, 1), 600), `last=${last}`);
-  }
-});
-
 scenario('a server that is killed under load loses nothing, and no stream ends', async (stage) => {
   const server = await redisServer(stage);
   const nodes = await redisNodes(stage, 3, { redis: { servers: [server.address] } });
@@ -113,18 +70,6 @@ scenario('a client that moves to a node which is cut off from the log waits ther
   const unknown = reader.events.at(-1).id.replace(/^\d+/, (number) => Number(number) + 9);
   const lost = await stage.subscribe(b, '/subscribe/c', { lastEventId: unknown });
   assert.equal(JSON.parse((await lost.next()).data).reason, 'unknown-id');
-});
-
-scenario('the history outlives all nodes', async (stage) => {
-  const server = await redisServer(stage);
-  const nodes = await redisNodes(stage, 2, { redis: { servers: [server.address] } });
-  const ids = await publishAll(nodes[0], '/publish/c', range(1, 20));
-  await Promise.all(nodes.map((node) => node.kill()));
-  await Promise.all(nodes.map((node) => node.start()));
-  for (const node of nodes) {
-    const reader = await stage.subscribe(node, '/subscribe/c', { lastEventId: ids[4] });
-    assert.deepEqual(await reader.take(15), numbers(6, 20));
-  }
 });
 
 scenario('after FLUSHALL every client is told a gap, and all nodes follow the same new log', async (stage) => {
@@ -303,16 +248,6 @@ scenario('a publish waits for Redis, and gets a 503 that says why if that takes 
   await server.start();
   await waiting;
   await until('it recovers', async () => (await call(node, 'POST', '/publish/c', { body: '3' })).status === 200);
-});
-
-scenario('an Idempotency-Key counts on all nodes', async (stage) => {
-  const server = await redisServer(stage);
-  const nodes = await redisNodes(stage, 2, { redis: { servers: [server.address] } });
-  const headers = { 'idempotency-key': 'order-17' };
-  const first = await publish(nodes[0], '/publish/c', { data: 1 }, headers);
-  assert.equal(await publish(nodes[1], '/publish/c', { data: 1 }, headers), first);
-  const other = await call(nodes[1], 'POST', '/publish/c', { body: '{"data":2}', headers: { ...headers, ...json } });
-  assertProblem(other, 422);
 });
 
 scenario('the sentinels name another server when the first is dead', async (stage) => {

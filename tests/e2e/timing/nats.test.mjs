@@ -1,10 +1,11 @@
 // Outages of a real nats-server, many of them, and of the leader of three servers.
 import assert from 'node:assert/strict';
 import { leaderOf, missing, natsNodes, NatsServer, tooOld } from '../../harness/nats.mjs';
+import { natsBehindTlsProxy, publishDuringStall, stalls } from '../../harness/nats_stalls.mjs';
 import { makeHosts, missing as noHosts } from '../../harness/net.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { assertSame, finish, published, traffic } from '../../harness/traffic.mjs';
-import { pause, until } from '../../harness/wait.mjs';
+import { pause, stretched, until } from '../../harness/wait.mjs';
 
 const rounds = Number(process.env.SSE_NATS_ROUNDS ?? 100);
 const largeHistory = { history: { max_events: 100000, max_bytes: '256MiB' } };
@@ -104,3 +105,14 @@ scenario(
   },
   { skip: missing, seconds: 60 + rounds * 3 },
 );
+
+for (const [what, stall] of Object.entries(stalls)) {
+  const rejectsInTime = async (stage) => {
+    const { node, proxy } = await natsBehindTlsProxy(stage);
+    proxy[stall]();
+    const begun = Date.now();
+    await publishDuringStall(node);
+    assert.ok(Date.now() - begun < stretched(10_000), `rejected after ${Date.now() - begun} ms`);
+  };
+  scenario(`publishes time out promptly if a TLS connection ${what}`, rejectsInTime, { skip: missing, seconds: 60 });
+}
