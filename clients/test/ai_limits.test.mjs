@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { redisNodes, redisServer } from '../../tests/harness/redis.mjs';
+import { startCluster } from '../../tests/harness/cluster.mjs';
 import { scenario } from '../../tests/harness/stage.mjs';
+import { transports } from '../../tests/harness/transports.mjs';
 import { until } from '../../tests/harness/wait.mjs';
 import { ChatChannel } from '../js/src/ai/channel.mjs';
 import { ClusterTransport, writeAnswer } from '../js/src/ai/index.mjs';
@@ -128,7 +129,7 @@ scenario('with the relay, another node rejects a second continuation', async (st
 });
 
 scenario('with Redis, one of the simultaneous continuations at two nodes calls the model', async (stage) => {
-  const nodes = await redisNodes(stage, 2, { redis: { servers: [(await redisServer(stage)).address] } });
+  const { nodes } = await startCluster(stage, transports.redisBatches, { size: 2 });
   const calls = [];
   const outcomes = await Promise.all([0, 1, 2, 3].map((index) => continueAt(nodes[index % 2], index, calls)));
   assert.deepEqual(outcomes.sort(), ['done', 'stopped', 'stopped', 'stopped']);

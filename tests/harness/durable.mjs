@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { diskNode, folder } from './disk.mjs';
+import { startCluster } from './cluster.mjs';
+import { folder } from './disk.mjs';
 import { Front, missing as noNginx, nginxWith } from './fronts.mjs';
 import { call, text } from './http.mjs';
-import { NatsServer, missing as noNats } from './nats.mjs';
-import { freePort, merge } from './node.mjs';
+import { merge } from './node.mjs';
 import { root, run } from './process.mjs';
-import { redisServer } from './redis.mjs';
 import { scenario } from './stage.mjs';
+import { selectTransports } from './transports.mjs';
 
 export const durable = (config = {}) => merge({ protocol: ['durable'] }, config);
 export const closed = { 'stream-closed': 'true' };
@@ -17,31 +17,19 @@ export const producer = (id, seq, epoch = 0) => ({ 'producer-id': id, 'producer-
 export const forkOf = (name) => ({ 'stream-forked-from': `/v1/stream/${name}` });
 export const offsetOf = (answer) => answer.headers['stream-next-offset'];
 
-function three(stage, config, transport, log, server) {
-  const start = async (name) => {
-    const own = { node: { name }, http: { port: await freePort() }, transport };
-    return stage.node(merge(config, { ...own, [transport]: { ...log, servers: [server.address] } }));
-  };
-  return Promise.all(['a', 'b', 'c'].map(start));
-}
-
-/** By transport: starts three nodes, which in memory and with `disk` are the same one. `log`: the log's options. */
-const places = {
-  memory: async (stage, config) => Array(3).fill(await stage.node(config)),
-  disk: async (stage, config, log) => Array(3).fill(await diskNode(stage, { ...config, disk: log })),
-  nats: async (stage, config, log) => three(stage, config, 'nats', log, await NatsServer.start(stage)),
-  redis: async (stage, config, log) => three(stage, config, 'redis', log, await redisServer(stage)),
-};
-export const logs = ['disk', 'nats', 'redis'];
-export const shared = ['nats', 'redis'];
-
-/** A scenario for each transport, or for `only` some: `body(stage, nodes, transport)`. */
-export function everywhere(name, body, { config, log = {}, only = Object.keys(places), skip, ...options } = {}) {
-  for (const transport of only) {
-    const own = typeof log === 'function' ? log(transport) : log;
-    const start = async (stage) => body(stage, await places[transport](stage, durable(config), own), transport);
-    const reason = skip || (transport === 'nats' && noNats);
-    scenario(`${transport}: ${name}`, start, { seconds: 60, ...options, skip: reason });
+/**
+ * Like `onEachTransport`, with three nodes that serve Durable Streams. The protocol needs one order, so without an event
+ * log they are the same node, and `options` and `retain` do not apply.
+ */
+export function everywhere(name, body, { config, options, retain, where, skip, seconds = 60 } = {}) {
+  for (const transport of selectTransports(where)) {
+    const setup = transport.persistent ? { options, retain } : { size: 1 };
+    const start = async (stage) => {
+      const cluster = await startCluster(stage, transport, { ...setup, config: durable(config) });
+      const [a, b = a, c = a] = cluster.nodes;
+      await body(stage, [a, b, c], cluster);
+    };
+    scenario(`${transport.name}: ${name}`, start, { seconds, skip: skip || transport.skip });
   }
 }
 
@@ -108,10 +96,13 @@ export async function keptStreams(node) {
   };
 }
 
+/** The official suite is slow, so only these plugins run it on each push. The suite `timing` has the others. */
+export const pluginsOnEachPush = ['relay', 'redis'];
+
 /** Scenarios that run the official suite, with a balancer before several nodes. It has 6 tests of subscriptions. */
-export function officialSuite(only) {
-  const body = async (stage, nodes, transport) => {
-    const { port } = shared.includes(transport) ? await balancer(stage, nodes) : nodes[0];
+export function officialSuite(where) {
+  const body = async (stage, nodes, { transport }) => {
+    const { port } = transport.hasServer ? await balancer(stage, nodes) : nodes[0];
     const here = join(root, 'tests');
     const report = join(folder(stage), 'report.json');
     const vitest = [join(here, 'node_modules/vitest/vitest.mjs'), 'run', '--dir', 'harness', 'durable_official'];
@@ -130,5 +121,5 @@ export function officialSuite(only) {
   const limits = { idle_time: '1h' };
   const config = { http: { cors: { enabled: true } }, durable: { long_poll: '1500ms' }, limits };
   // The suite asks for a Stream-TTL of 99999 s.
-  everywhere('the official suite passes', body, { config, log: { max_age: '2d' }, only, skip: noNginx, seconds: 250 });
+  everywhere('the official suite passes', body, { config, options: { max_age: '2d' }, where, skip: noNginx, seconds: 250 });
 }

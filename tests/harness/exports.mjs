@@ -1,52 +1,45 @@
 // Runs the commands `export` and `delete` against every transport.
 import assert from 'node:assert/strict';
-import { folder } from './disk.mjs';
-import { NatsServer, missing as noNats } from './nats.mjs';
+import { startCluster } from './cluster.mjs';
 import { Program, run } from './process.mjs';
-import { redisServer } from './redis.mjs';
 import { scenario } from './stage.mjs';
+import { transports, withPacks } from './transports.mjs';
 import { until } from './wait.mjs';
 
 /** @import { Stage } from './stage.mjs' */
 /** @import { Node } from './node.mjs' */
+/** @import { Transport } from './transports.mjs' */
 /** @typedef {{ type: string, channels: string[], data?: string, [field: string]: unknown }} ExportRecord */
 
-/** @type {(options: object) => (stage: Stage) => Promise<object>} */
-const onRedis = (options) => async (stage) => ({
-  transport: 'redis',
-  redis: { servers: [(await redisServer(stage, [])).address], ...options },
-});
-
-/** @type {(options: object) => (stage: Stage) => Promise<object>} */
-const onNats = (options) => async (stage) => ({
-  transport: 'nats',
-  nats: { servers: [(await NatsServer.start(stage)).address], ...options },
-});
+/** Exports and imports depend on the stored format. */
+const formats = [...Object.values(transports), withPacks(transports.nats)];
+const serverSettings = { redis: [] };
 
 /**
  * By name: starts the storage, and returns the configuration of a node that uses it.
  * @type {Record<string, (stage: Stage) => Promise<object>>}
  */
-export const storages = {
-  relay: async () => ({}),
-  disk: async (stage) => ({ transport: 'disk', disk: { path: folder(stage) } }),
-  redis: onRedis({ batch: false }),
-  'redis with batches': onRedis({ batch: true }),
-  nats: onNats({ pack: false }),
-  'nats with packs': onNats({ pack: true }),
-};
+export const storages = Object.fromEntries(
+  formats.map((transport) => [
+    transport.name,
+    async (stage) => (await startCluster(stage, transport, { size: 0, serverSettings })).config,
+  ]),
+);
 
 /**
  * Defines a scenario for each kind of storage, with a running node.
  * @param {string} name
  * @param {(stage: Stage, node: Node) => Promise<void>} body
- * @param {{ config?: object, only?: string[] }} [options]
+ * @param {{ config?: object, only?: (transport: Transport) => boolean }} [options]
  */
-export function onEachStorage(name, body, { config = {}, only = Object.keys(storages) } = {}) {
-  for (const storage of only) {
+export function onEachStorage(name, body, { config = {}, only = () => true } = {}) {
+  for (const transport of formats.filter(only)) {
     /** @param {Stage} stage */
-    const play = async (stage) => body(stage, await stage.node({ ...config, ...(await storages[storage](stage)) }));
-    scenario(`${storage}: ${name}`, play, { seconds: 120, skip: storage.startsWith('nats') && noNats });
+    const play = async (stage) => {
+      const { nodes } = await startCluster(stage, transport, { size: 1, config, serverSettings });
+      await body(stage, nodes[0]);
+    };
+    scenario(`${transport.name}: ${name}`, play, { seconds: 120, skip: transport.skip });
   }
 }
 

@@ -5,11 +5,9 @@ import { chmodSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
-import { prepareDisk } from './disk.mjs';
+import { startCluster } from './cluster.mjs';
 import { freePort } from './node.mjs';
-import { engines, sharing } from './presence.mjs';
 import { Program, root, run } from './process.mjs';
-import { linked } from './stage.mjs';
 import { until } from './wait.mjs';
 
 export const schema = readFileSync(join(root, 'plugins/input/postgres/postgres.sql'), 'utf8');
@@ -168,10 +166,5 @@ export const sleeps = (database) =>
   until('the node sleeps', async () => (await database.query('TABLE sse_offset'))[0].asleep);
 
 /** Running nodes of a transport that read `database`: two, or one with `disk`. */
-export async function cluster(stage, transport, database) {
-  const config = reading(database);
-  if (transport === 'disk') return { nodes: [await (await prepareDisk(stage, config)).start()] };
-  if (transport !== 'relay') return sharing(stage, transport, await engines[transport].begin(stage), 2, {}, config);
-  const nodes = await stage.pair(config);
-  return { nodes, relinked: () => linked(nodes) };
-}
+export const cluster = (stage, transport, database) =>
+  startCluster(stage, transport, { size: 2, config: reading(database), proxied: true });

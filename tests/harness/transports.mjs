@@ -20,6 +20,7 @@ import { until } from './wait.mjs';
  * @property {boolean} clustered A cluster can have several nodes.
  * @property {boolean} hasServer The nodes connect to a storage server, which a test can kill or put behind a proxy.
  * @property {boolean} defaultFormat The row uses the plugin's default format, which earlier releases can read.
+ * @property {boolean} [canPack] The option `pack` changes how the row stores runs; see `withPacks`.
  * @property {string} [supersededBy] The row of the same plugin that the manual recommends instead.
  * @property {string | false} [skip] Why the row cannot run on this machine.
  * @property {(size: string) => object} retain Returns the node configuration that limits retention to `size`.
@@ -90,6 +91,7 @@ const nats = {
   clustered: true,
   hasServer: true,
   defaultFormat: true,
+  canPack: true,
   skip: noNats,
   retain: (size) => ({ nats: { max_bytes: size } }),
   async startStorage(stage, serverSettings) {
@@ -121,6 +123,7 @@ const redis = {
   clustered: true,
   hasServer: true,
   defaultFormat: true,
+  canPack: true,
   supersededBy: 'redis with batches',
   retain: (size) => ({ redis: { max_bytes: size } }),
   async startStorage(stage, serverSettings) {
@@ -145,10 +148,21 @@ const redisBatches = {
   name: 'redis with batches',
   options: { batch: true },
   defaultFormat: false,
+  canPack: false,
   supersededBy: undefined,
 };
 
 export const transports = { relay, disk, nats, redis, redisBatches };
+
+/**
+ * Returns a variant of a row that stores several chunks of a run in one entry.
+ * @param {Transport} row
+ * @returns {Transport}
+ */
+export function withPacks(row) {
+  const options = { ...row.options, pack: true };
+  return { ...row, name: `${row.name} with packs`, options, defaultFormat: false, canPack: false };
+}
 
 /**
  * Returns the rows that have the properties in `where`, such as `{ persistent: true }`. An array matches any of its

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { withEach } from '../../../tests/harness/runs.mjs';
+import { onEachTransport } from '../../../tests/harness/cluster.mjs';
 import { freePort } from '../../../tests/harness/node.mjs';
 import { Proxy } from '../../../tests/harness/proxy.mjs';
 import { lastBeforeValues, released } from '../../../tests/harness/released.mjs';
@@ -211,7 +211,7 @@ describe('values', { concurrency: 3 }, () => {
     await seen.becomes({});
   });
 
-  withEach(
+  onEachTransport(
     'after a kill the map gets what has changed, from the next node',
     async (stage, [first, second]) => {
       await put(second, many(500, 'a'));

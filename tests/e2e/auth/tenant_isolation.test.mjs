@@ -1,12 +1,13 @@
 // Tenant isolation: a tenant with ordinary permissions cannot disrupt another tenant.
 import assert from 'node:assert/strict';
+import { startCluster } from '../../harness/cluster.mjs';
 import { ask, closed, contentOf, everywhere, expect, forkOf, producer } from '../../harness/durable.mjs';
 import { Put, put } from '../../harness/runs.mjs';
 import { assertProblem, call, ndjson, publish, requestTo, text } from '../../harness/http.mjs';
 import { connect, request } from '../../harness/http2.mjs';
-import { engines, sharing } from '../../harness/presence.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { ann, bob, many, peakMemory, post, reached, secret, tenantNode, user } from '../../harness/tenants.mjs';
+import { transports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const countOf = (answers, status) => answers.filter((answer) => answer.status === status).length;
@@ -205,14 +206,13 @@ everywhere(
     // One that has just come back may have to make room again before its request goes on.
     await many(3000, (n) => expect(200, a, 'HEAD', `s${n % 600}`));
   },
-  { config: { grow: { state_budget: '256KiB' } }, only: ['disk', 'redis'] },
+  { config: { grow: { state_budget: '256KiB' } }, where: { plugin: ['disk', 'redis'] } },
 );
 
 scenario(
   'appends that wait in line for a log that is away get their 503 together',
   async (stage) => {
-    const server = await engines.redis.begin(stage);
-    const { nodes, proxies } = await sharing(stage, 'redis', server, 1, {}, { protocol: ['durable'] });
+    const { nodes, proxies } = await startCluster(stage, transports.redisBatches, { size: 1, proxied: true, config: { protocol: ['durable'] } });
     await expect(201, nodes[0], 'PUT', 's');
     proxies[0].cut();
     const answers = await many(8, () => ask(nodes[0], 'POST', 's', 'x'));
@@ -223,11 +223,10 @@ scenario(
 );
 
 scenario('appends that wait for the log have a limit, of which one tenant gets half', async (stage) => {
-  const server = await engines.redis.begin(stage);
   const limits = { body_time: '10m', unfinished_lines: '256MiB' };
   // One thread, because each event loop has a limit of its own.
   const config = { auth: ['jwt'], jwt: { secret }, protocol: ['durable'], http: { threads: 1 }, limits };
-  const { nodes, proxies } = await sharing(stage, 'redis', server, 1, { timeout: '25s' }, config);
+  const { nodes, proxies } = await startCluster(stage, transports.redisBatches, { size: 1, proxied: true, options: { timeout: '25s' }, config });
   const [node] = nodes;
   await expect(201, node, 'PUT', 'ann/s', '', ann);
   await expect(201, node, 'PUT', 'bob/s', '', bob);
@@ -279,7 +278,7 @@ everywhere(
     assert.deepEqual([...results.keys()].filter((n) => results[n].id), good);
     assert.deepEqual((await stream.take(good.length)).map(Number), good);
   },
-  { only: ['memory', 'disk', 'redis'] },
+  { where: { plugin: ['relay', 'disk', 'redis'] } },
 );
 
 scenario('batches that wait for their slices have a limit, also if their clients have gone', async (stage) => {

@@ -3,12 +3,11 @@
 import assert from 'node:assert/strict';
 import { after } from 'node:test';
 import { browsers } from '../../harness/clients.mjs';
-import { prepareDisk } from '../../harness/disk.mjs';
-import { hubConfig, hubNodes } from '../../harness/mercure.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
+import { hubConfig } from '../../harness/mercure.mjs';
 import { Application } from '../../harness/mercure_laravel.mjs';
-import { NatsServer, missing as noNats, natsNodes } from '../../harness/nats.mjs';
-import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 after(() => browsers.chromium.quit());
@@ -18,23 +17,19 @@ const rooms = ['room.1', uuids.join('.'), 'комната для перегов�
 
 /** By name: the nodes of a hub. */
 const hubs = {
-  'three nodes with relay': { nodes: (stage, config) => hubNodes(stage, 3, config) },
-  'a node with disk': { nodes: async (stage, config) => [await (await prepareDisk(stage, config)).start()] },
   'a node at a port of its own, as in development': {
     nodes: async (stage, config, application) => {
       application.apart = true;
       return [await stage.node({ ...config, http: { cors: { enabled: true, origins: [application.url] } } })];
     },
   },
-  'three nodes with nats': {
-    skip: noNats,
-    nodes: async (stage, config) => natsNodes(stage, await NatsServer.start(stage), 3, config),
-  },
-  'three nodes with redis': {
-    nodes: async (stage, config) =>
-      redisNodes(stage, 3, { ...config, redis: { servers: [(await redisServer(stage)).address] } }),
-  },
 };
+for (const transport of selectTransports()) {
+  hubs[`${transport.clustered ? 'three nodes' : 'a node'} with ${transport.name}`] = {
+    skip: transport.skip,
+    nodes: async (stage, config) => (await startCluster(stage, transport, { config })).nodes,
+  };
+}
 
 /** In a page: joins the channels, and notes in `seen` what each of them tells. */
 function join(host, guarded) {

@@ -1,5 +1,6 @@
 // Filters in operation: retries, runs that continue, clusters, inputs, reloads and shutdown.
 import assert from 'node:assert/strict';
+import { startCluster } from '../../harness/cluster.mjs';
 import { assertProblem, call, json, ndjson, publish, text } from '../../harness/http.mjs';
 import { mockTopic } from '../../harness/kafka.mjs';
 import { connected } from '../../harness/mixed.mjs';
@@ -7,16 +8,17 @@ import { OriginalNode } from '../../harness/original_node.mjs';
 import { Postgres, withReader } from '../../harness/postgres.mjs';
 import { described, useProbe } from '../../harness/probe_filter.mjs';
 import { reload } from '../../harness/reload.mjs';
-import { Put, assertRefused, clusters, has, key, put, readAll, relayNodes, shown } from '../../harness/runs.mjs';
+import { Put, assertRefused, has, key, put, readAll, relayNodes, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const post = (node, body, headers = {}) => call(node, 'POST', '/publish/c', { body, headers: { ...text, ...headers } });
 const withoutNumbers = (datas) => datas.map((data) => data.replaceAll(/@\d+/g, '@'));
 
-for (const transport of ['relay', 'redis']) {
-  scenario(`${transport}: retries are recognized although a filter stamps them differently`, async (stage) => {
-    const [a, b, c] = await clusters[transport](useProbe(stage), { publish: { wait: 'peers' } });
+for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
+  scenario(`${transport.name}: retries are recognized although a filter stamps them differently`, async (stage) => {
+    const [a, b, c] = (await startCluster(useProbe(stage), transport, { config: { publish: { wait: 'peers' } } })).nodes;
     const reader = await stage.subscribe(c, '/subscribe/c');
     const single = (node) => publish(node, '/publish/c', { data: 'stamp 1' }, key('single'));
     assert.equal(await single(a), await single(b));
@@ -42,9 +44,9 @@ for (const transport of ['relay', 'redis']) {
   }, { seconds: 60 });
 }
 
-for (const transport of ['relay', 'disk']) {
-  scenario(`${transport}: an upload stops at a line that does not pass, and can be resumed there`, async (stage) => {
-    const [node] = await clusters[transport](useProbe(stage), { probe: { explosions: 1 } });
+for (const transport of selectTransports({ hasServer: false })) {
+  scenario(`${transport.name}: an upload stops at a line that does not pass, and can be resumed there`, async (stage) => {
+    const [node] = (await startCluster(useProbe(stage), transport, { config: { probe: { explosions: 1 } } })).nodes;
     const headers = { ...ndjson, ...key() };
     const path = '/publish/run?writer_timeout=1h';
     const rejected = await new Put(stage, node, path, headers).write('1\n2\nforbidden\nnever\n').answer();

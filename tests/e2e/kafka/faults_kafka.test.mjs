@@ -3,11 +3,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe } from 'node:test';
+import { startCluster } from '../../harness/cluster.mjs';
 import { range } from '../../harness/disk.mjs';
 import { mockTopic, recordCount } from '../../harness/kafka.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
-import { linked, scenario } from '../../harness/stage.mjs';
+import { scenario } from '../../harness/stage.mjs';
 import { stopsWarning, warns } from '../../harness/told.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { have, latest } from '../../harness/values.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
@@ -39,11 +41,12 @@ async function onRedis(stage, count, config) {
 }
 
 describe('input/kafka', { concurrency: 6 }, () => {
-  for (const transport of ['relay', 'redis']) {
-    scenario(`${transport}: each record arrives once and in order, through a kill and a stop`, async (stage) => {
+  for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
+    scenario(`${transport.name}: each record arrives once and in order, through a kill and a stop`, async (stage) => {
       const topic = await mockTopic(stage, 4);
       const config = topic.config();
-      const [a, b] = transport === 'relay' ? await stage.pair(config) : (await onRedis(stage, 2, config)).nodes;
+      const cluster = await startCluster(stage, transport, { size: 2, config, serverSettings: { redis: [] } });
+      const [a, b] = cluster.nodes;
       await topic.assignedTo([a, b]);
       const finish = keepProducing(stage, topic);
       await publishesMore(a);
@@ -51,7 +54,7 @@ describe('input/kafka', { concurrency: 6 }, () => {
       await topic.assignedTo([b]);
       await a.start();
       await topic.assignedTo([a, b]);
-      if (transport === 'relay') await linked([a, b]);
+      await cluster.connected();
       await publishesMore(b);
       await b.stop();
       await publishesMore(a);

@@ -74,7 +74,7 @@ onEachStorage(
     assert.deepEqual(await listed(node, 'u/7/*', '--yes'), names.sort());
     assert.deepEqual(await listed(node, '*'), ['u/8/a']);
   },
-  { config: { limits: { channels: 50 } }, only: ['disk', 'redis with batches', 'nats with packs'] },
+  { config: { limits: { channels: 50 } }, only: ({ persistent, canPack }) => persistent && !canPack },
 );
 
 withLogs(
@@ -90,7 +90,7 @@ withLogs(
     assert.deepEqual(await listed(node, '*/7', '--yes'), ['s/7']);
     assert.deepEqual(await valuesOf(node), {});
   },
-  ['redis'],
+  { plugin: 'redis' },
 );
 
 scenario('it fails while a fork outside the pattern needs the events of a Durable Stream', async (stage) => {

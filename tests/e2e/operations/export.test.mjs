@@ -142,8 +142,8 @@ onEachStorage(
   { config: { ...roomy, channels: [...latest.channels, { match: 'busy', history: { max_events: 5 } }] } },
 );
 
-withLogs('a full log can be exported, unless retention overtakes the export', async (stage, start, engine) => {
-  const node = await start('path' in engine.options ? { max_size: '5MiB' } : { max_bytes: '5MiB' }, {});
+withLogs('a full log can be exported, unless retention overtakes the export', async (stage, start, _storage, transport) => {
+  const node = await start({}, transport.retain('5MiB'));
   await publishLarge(node, ['first'], 600);
   const kept = eventsIn((await exported(node)).records, 'first');
   assert.ok(kept.length > 200 && kept.length < 600, `${kept.length} events`);
@@ -156,7 +156,7 @@ withLogs('a full log can be exported, unless retention overtakes the export', as
   assert.match(stderr, /retention evicted events before the export reached them/);
   assert.doesNotMatch(stdout, /"trailer"/);
   assert.equal(await node.metric('sse_api_exports'), 0);
-});
+}, {}, { allFormats: true });
 
 withLogs(
   'an export fails if the values are incomplete, unless that is accepted',
@@ -173,7 +173,7 @@ withLogs(
     const { records } = await exported(node, '--accept-incomplete-values');
     assert.deepEqual(records.map(summaryOf), ['value s/1 saved']);
   },
-  ['disk'],
+  { plugin: 'disk' },
 );
 
 scenario('an export fails when its node dies or restarts', async (stage) => {

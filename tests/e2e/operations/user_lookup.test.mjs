@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
+import { onEachTransport, startCluster } from '../../harness/cluster.mjs';
 import { assertProblem, call, publish } from '../../harness/http.mjs';
-import { NatsServer, missing } from '../../harness/nats.mjs';
-import { engines, sharing } from '../../harness/presence.mjs';
-import { redisServer } from '../../harness/redis.mjs';
+import { missing } from '../../harness/nats.mjs';
 import { released } from '../../harness/released.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { TokenFile, bearer, newToken, timeIn } from '../../harness/tokens.mjs';
+import { transports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const lookUp = async (node, user) => (await call(node, 'GET', `/users/${user}`)).json();
@@ -99,25 +99,19 @@ scenario('a client that does not read has a backlog, and long lists are cut', as
   assert.deepEqual([row.streams.length, row.streams_total], [50, 55]);
 });
 
-for (const [transport, { skip, begin }] of Object.entries(engines)) {
-  scenario(
-    `${transport}: all nodes answer, and one that has gone is named`,
-    async (stage) => {
-      const { nodes } = await sharing(stage, transport, await begin(stage), 2, {}, {});
-      await stage.subscribe(nodes[1], '/channel/c/client/ann');
-      await finds(nodes[0], 'ann', ['n0 0', 'n1 1'], 'listeners');
-      await nodes[1].kill();
-      await finds(nodes[0], 'ann', ['n0 0', 'n1 silent'], 'listeners');
-    },
-    { skip },
-  );
-}
+onEachTransport('all nodes answer, and one that has gone is named', async (stage, [a, b]) => {
+  await stage.subscribe(b, '/channel/c/client/ann');
+  await finds(a, 'ann', ['a 0', 'b 1'], 'listeners');
+  await b.kill();
+  await finds(a, 'ann', ['a 0', 'b silent'], 'listeners');
+}, { where: { hasServer: true }, size: 2 });
 
-async function servesWithoutReach(stage, transport, server) {
-  const { nodes } = await sharing(stage, transport, server, 2, { user: 'sse', password: 'p' }, {});
+async function servesWithoutReach(stage, cluster) {
+  const options = { user: 'sse', password: 'p' };
+  const nodes = [await cluster.addNode({ options }), await cluster.addNode({ options })];
   const reader = await stage.subscribe(nodes[0], '/channel/c/client/ann');
   const found = await lookUp(nodes[0], 'ann');
-  assert.deepEqual([found.reach, ...brief(found)], ['none', 'n0 1']);
+  assert.deepEqual([found.reach, ...brief(found)], ['none', 'a 1']);
   await publish(nodes[1], '/publish/c', { data: 1 });
   assert.equal((await reader.next()).data, '1');
   const withoutAudit = nodes[0].log.replace(/^.*"audit-look-up-user".*$/gm, '');
@@ -129,15 +123,16 @@ scenario(
   async (stage) => {
     const rights = `authorization { users: [{ user: sse, password: p, permissions: {
     publish: ["sse.>", "$JS.API.>", "$JS.FC.>"], subscribe: ["_INBOX.>"] } }] }`;
-    await servesWithoutReach(stage, 'nats', await NatsServer.start(stage, rights));
+    const cluster = await startCluster(stage, transports.nats, { size: 0, serverSettings: { nats: rights } });
+    await servesWithoutReach(stage, cluster);
   },
   { skip: missing },
 );
 
 scenario('redis: a login without the key serves events, and the look-up says so', async (stage) => {
-  const server = await redisServer(stage);
-  await server.cli('acl', 'setuser', 'sse', 'on', '>p', '~{sse}:log', '~{sse}:head', '~{sse}:*:*', '+@all');
-  await servesWithoutReach(stage, 'redis', server);
+  const cluster = await startCluster(stage, transports.redis, { size: 0 });
+  await cluster.server.cli('acl', 'setuser', 'sse', 'on', '>p', '~{sse}:log', '~{sse}:head', '~{sse}:*:*', '+@all');
+  await servesWithoutReach(stage, cluster);
 });
 
 released('a released node is named as silent, and stays linked', async (stage, release) => {

@@ -11,6 +11,7 @@ import { schema, withReader } from '../../harness/postgres.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
 import { stopsWarning, warns } from '../../harness/told.mjs';
+import { selectTransports, transports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 // Each row counts its committed changes, and publishes the count. So the table says what has to arrive.
@@ -122,9 +123,9 @@ async function cuttable(stage, count, config) {
 }
 
 describe('input/postgres', { concurrency: 5 }, () => {
-  for (const transport of ['relay', 'disk', 'nats', 'redis']) {
+  for (const transport of selectTransports()) {
     scenario(
-      `${transport}: the reading node is killed between a page and its deletion`,
+      `${transport.name}: the reading node is killed between a page and its deletion`,
       async (stage) => {
         const all = await scene(stage, transport);
         const finishLoad = all.load();
@@ -134,7 +135,7 @@ describe('input/postgres', { concurrency: 5 }, () => {
         await unblock();
         await reader.start();
         await finishLoad();
-        await all.relinked?.();
+        if (!transport.persistent) await linked(all.nodes);
         await assertWhole(stage, all);
       },
       { seconds: 90 },
@@ -144,7 +145,7 @@ describe('input/postgres', { concurrency: 5 }, () => {
   scenario(
     'redis: the link to the log breaks under a large page, and no row overtakes another',
     async (stage) => {
-      const all = await scene(stage, 'redis');
+      const all = await scene(stage, transports.redis);
       const reader = await readerOf(all.nodes);
       const proxy = all.proxies[all.nodes.indexOf(reader)];
       proxy.hold();
@@ -161,7 +162,7 @@ describe('input/postgres', { concurrency: 5 }, () => {
   scenario(
     'the database is killed: streams go on, /status says so, and nothing is missing',
     async (stage) => {
-      const all = await scene(stage, 'relay');
+      const all = await scene(stage, transports.relay);
       const { server, database, nodes, pgbench, load } = all;
       const finishLoad = load();
       await busyReader(nodes);
@@ -183,9 +184,9 @@ describe('input/postgres', { concurrency: 5 }, () => {
     { seconds: 90 },
   );
 
-  for (const transport of ['relay', 'redis']) {
+  for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
   scenario(
-    `${transport}: a node that stood still for longer than its lease publishes nothing twice`,
+    `${transport.name}: a node that stood still for longer than its lease publishes nothing twice`,
     async (stage) => {
       const all = await scene(stage, transport);
       const finishLoad = all.load();
@@ -209,7 +210,7 @@ describe('input/postgres', { concurrency: 5 }, () => {
     scenario(
       `relay of ${count}: the reading node loses its peers, and is then stopped`,
       async (stage) => {
-        const all = await scene(stage, 'relay', count);
+        const all = await scene(stage, transports.relay, count);
         const finishLoad = all.load();
         const first = await busyReader(all.nodes);
         all.cutOff(first);
@@ -223,7 +224,7 @@ describe('input/postgres', { concurrency: 5 }, () => {
     scenario(
       `relay of ${count}: the reading node loses its peers, and finds them again`,
       async (stage) => {
-        const all = await scene(stage, 'relay', count);
+        const all = await scene(stage, transports.relay, count);
         const finishLoad = all.load();
         const first = await busyReader(all.nodes);
         const mend = all.cutOff(first);
@@ -259,9 +260,9 @@ describe('input/postgres', { concurrency: 5 }, () => {
     await database.emptied();
   }, { seconds: 90 });
 
-  for (const transport of ['nats', 'redis']) {
+  for (const transport of selectTransports({ hasServer: true })) {
     scenario(
-      `${transport}: a reading node that has lost its log yields to one that has it`,
+      `${transport.name}: a reading node that has lost its log yields to one that has it`,
       async (stage) => {
         const all = await scene(stage, transport);
         const finishLoad = all.load();

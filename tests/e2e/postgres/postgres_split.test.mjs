@@ -1,12 +1,12 @@
 // Nodes that use one outbox without being connected to each other receive only some of its events, and warn about that.
 import assert from 'node:assert/strict';
 import { after, before, describe } from 'node:test';
-import { diskNode } from '../../harness/disk.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
 import { Postgres, cluster, readerOf, reading } from '../../harness/postgres.mjs';
-import { engines } from '../../harness/presence.mjs';
 import { redisServer } from '../../harness/redis.mjs';
 import { released } from '../../harness/released.mjs';
 import { Stage, scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
 /** @typedef {import('../../harness/node.mjs').Node} Node */
@@ -35,13 +35,10 @@ async function assertNoWarning(nodes) {
   for (const node of nodes) assert.doesNotMatch(node.log, /postgres-split/);
 }
 
-/** @param {Stage} stage @param {object} config */
-async function nodeWithOwnRedis(stage, config) {
-  return stage.node({ ...config, transport: 'redis', redis: { servers: [(await redisServer(stage)).address] } });
+/** Starts a node that has its own storage. @param {Stage} stage @param {object} config */
+async function separateNode(stage, transport, config) {
+  return (await startCluster(stage, transport, { size: 0 })).addNode({ config });
 }
-
-/** @type {Record<string, (stage: Stage, config: object) => Promise<Node>>} */
-const separateNodes = { disk: diskNode, relay: (stage, config) => stage.node(config), redis: nodeWithOwnRedis };
 
 describe('nodes that share an outbox', { concurrency: true }, () => {
   before(async () => {
@@ -49,12 +46,12 @@ describe('nodes that share an outbox', { concurrency: true }, () => {
   });
   after(() => shared.close());
 
-  for (const [transport, start] of Object.entries(separateNodes)) {
+  for (const transport of selectTransports({ plugin: ['relay', 'disk', 'redis'] })) {
     const unconnected = async (/** @type {Stage} */ stage) => {
       const database = await server.database();
-      const first = await start(stage, reading(database, { node: { name: 'first' } }));
+      const first = await separateNode(stage, transport, reading(database, { node: { name: 'first' } }));
       await readerOf([first]);
-      const second = await start(stage, reading(database, { node: { name: 'second' } }));
+      const second = await separateNode(stage, transport, reading(database, { node: { name: 'second' } }));
       await assertWarns(second, /^node "first" .* this node/);
       await assertWarns(first, /^node "first" .* another node/);
       await database.query("SELECT sse_publish('c', 'still read')");
@@ -65,10 +62,10 @@ describe('nodes that share an outbox', { concurrency: true }, () => {
       assert.equal(await second.metric('sse_postgres_split'), 0);
       assert.doesNotMatch(second.log, /postgres-restored|postgres-away/);
     };
-    scenario(`${transport}: two unconnected nodes both warn until one of them stops`, unconnected, limit);
+    scenario(`${transport.name}: two unconnected nodes both warn until one of them stops`, unconnected, limit);
   }
 
-  for (const transport of ['relay', 'redis', 'nats']) {
+  for (const transport of selectTransports({ clustered: true })) {
     const connected = async (/** @type {Stage} */ stage) => {
       const { nodes } = await cluster(stage, transport, await server.database());
       await (await readerOf(nodes)).restart();
@@ -79,8 +76,8 @@ describe('nodes that share an outbox', { concurrency: true }, () => {
       await readerOf(nodes, 30_000);
       await assertNoWarning(nodes);
     };
-    const options = { ...limit, skip: engines[transport]?.skip };
-    scenario(`${transport}: a cluster does not warn when its reader restarts or crashes`, connected, options);
+    const options = { ...limit, skip: transport.skip };
+    scenario(`${transport.name}: a cluster does not warn when its reader restarts or crashes`, connected, options);
   }
 
   const withValues = { ...limit, only: (release) => release.supports('values') };

@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { describe } from 'node:test';
 import Pusher from 'pusher';
-import { freePort } from '../../harness/node.mjs';
-import { agree, as, config, engines, sharing } from '../../harness/presence.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
+import { agree, as, config } from '../../harness/presence.mjs';
 import { run } from '../../harness/process.mjs';
-import { linked, scenario } from '../../harness/stage.mjs';
+import { scenario } from '../../harness/stage.mjs';
 import { stopsWarning, warns } from '../../harness/told.mjs';
+import { selectTransports, transports } from '../../harness/transports.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
 const credentials = { key: 'my-key', secret: 'my-secret' };
@@ -49,17 +50,7 @@ function present(told) {
   return [...here].sort();
 }
 
-async function three(stage, transport, settings) {
-  if (transport !== 'relay')
-    return (await sharing(stage, transport, await engines[transport].begin(stage), 3, {}, settings)).nodes;
-  const ports = [await freePort(), await freePort(), await freePort()];
-  const hosts = { peers: ports.map((port) => `127.0.0.1:${port}`) };
-  const nodes = await Promise.all(
-    ports.map((port, i) => stage.node({ ...settings, hosts, node: { name: `n${i}` }, http: { port } })),
-  );
-  await linked(nodes);
-  return nodes;
-}
+const three = async (stage, transport, config) => (await startCluster(stage, transport, { config })).nodes;
 
 /** The node with the lowest tag comes first. */
 const byTag = (nodes) => nodes.toSorted((a, b) => (tagOf(a) < tagOf(b) ? -1 : 1));
@@ -129,9 +120,9 @@ describe('presence.hook', { concurrency: 8 }, () => {
     { seconds: 60 },
   );
 
-  for (const transport of ['relay', 'redis']) {
+  for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
     scenario(
-      `${transport}: one node sends, and the next one repeats when it is killed`,
+      `${transport.name}: one node sends, and the next one repeats when it is killed`,
       async (stage) => {
         const hook = await endpoint(stage);
         const nodes = byTag(await three(stage, transport, hook.config()));
@@ -160,7 +151,7 @@ describe('presence.hook', { concurrency: 8 }, () => {
     'the clients of a killed node are told as gone, whichever tag its successor has',
     async (stage) => {
       const hook = await endpoint(stage);
-      const nodes = byTag(await three(stage, 'relay', hook.config()));
+      const nodes = byTag(await three(stage, transports.relay, hook.config()));
       await stage.subscribe(nodes[2], as('ann'));
       await agree(nodes, ['ann']);
       await nodes[2].kill();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { diskNode, folder, prepareDisk, range } from '../../harness/disk.mjs';
 import { ask, closed, contentOf, durable, everywhere, expect, forkOf, keptStreams } from '../../harness/durable.mjs';
-import { logs, offsetOf, producer } from '../../harness/durable.mjs';
+import { offsetOf, producer } from '../../harness/durable.mjs';
 import { put, readAll, shown } from '../../harness/runs.mjs';
 import { call, json, publish, text } from '../../harness/http.mjs';
 import { connect, request } from '../../harness/http2.mjs';
@@ -111,36 +111,36 @@ everywhere('what is dropped is 410 and a gap, but not for a reader at the end', 
   assert.deepEqual(shown(await readAll(stage, b, '/subscribe/s')), ['gap', 'third', '[done]']);
 }, {
   config: { history: { budget: '1MiB' }, stream: { backlog_bytes: '1KiB' }, durable: { long_poll: '2s' } },
-  log: (transport) => ({ [transport === 'disk' ? 'max_size' : 'max_bytes']: '2MiB' }),
+  retain: '2MiB',
 });
 
-everywhere('what has left the memory is read from the log', async (stage, [a, b], transport) => {
+everywhere('what has left the memory is read from the log', async (stage, [a, b], { transport }) => {
   const assertKept = await keptStreams(a);
   const parts = range(1, 30).map((n) => `${n}`.padEnd(100_000, 'x'));
   await expect(201, a, 'PUT', 'big');
   for (const part of parts) await expect(204, a, 'POST', 'big', part);
   const pages = await b.metric('sse_log_pages_total');
   assert.ok((await contentOf(b, 'big')) === parts.join(''));
-  if (transport === 'disk') assert.ok((await b.metric('sse_log_pages_total')) > pages);
+  if (!transport.clustered) assert.ok((await b.metric('sse_log_pages_total')) > pages);
   await expect(204, a, 'POST', 'big', '', closed);
   const { blocks } = await readAll(stage, b, '/v1/stream/big?offset=-1&live=sse', { raw: true });
   assert.ok(datasOf(blocks).join('') === parts.join(''));
   await assertKept(b);
-}, { only: logs, config: { history: { budget: '1MiB' }, grow: { max_bytes: '1KiB' } } });
+}, { where: { persistent: true }, config: { history: { budget: '1MiB' }, grow: { max_bytes: '1KiB' } } });
 
 everywhere('producers, ends, times and forks outlive a restart', async (stage, [node]) => {
   const assertKept = await keptStreams(node);
   await node.kill();
   await assertKept(await node.start());
-}, { only: logs });
+}, { where: { persistent: true } });
 
-everywhere('the start names how long streams live, and none is promised more', async (stage, [node], transport) => {
-  const limit = transport === 'memory' ? 'only in memory' : `transport ${transport} .* after 1h`;
+everywhere('the start names how long streams live, and none is promised more', async (stage, [node], { transport }) => {
+  const limit = transport.persistent ? `transport ${transport.plugin} .* after 1h` : 'only in memory';
   await node.logged(new RegExp(`protocol-keeps.*${limit}`));
   assert.match((await expect(400, node, 'PUT', 's', '', { 'stream-ttl': 3601 })).body, /at most 3600 s/);
   await expect(400, node, 'PUT', 's', '', { 'stream-expires-at': timeIn(3700) });
   await expect(201, node, 'PUT', 's', '', { 'stream-ttl': 3600 });
-}, { config: { durable: { max_age: '1h' } }, log: { max_age: '1h' } });
+}, { config: { durable: { max_age: '1h' } }, options: { max_age: '1h' } });
 
 scenario('without a log, durable.max_age and grow.max_bytes limit a stream', async (stage) => {
   const limits = { durable: { max_age: '5s' }, grow: { max_bytes: '4KiB' }, stream: { backlog_bytes: '1KiB' } };
@@ -223,7 +223,7 @@ everywhere('a slow reader holds up nobody, and gets all', async (stage, [node]) 
     reader = await live(stage, node, 's', streamNextOffset);
   }
   assert.deepEqual(got.map((data) => parseInt(data, 10)), range(1, 80));
-}, { only: ['memory', 'disk'] });
+}, { where: { hasServer: false } });
 
 scenario('a node that drains lets its readers go with their offsets', async (stage) => {
   const node = await diskNode(stage, durable());

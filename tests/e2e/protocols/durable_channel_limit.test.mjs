@@ -1,7 +1,7 @@
 // Durable Streams at `limits.channels`, where a node can evict a stream while an append to it is in flight.
 import assert from 'node:assert/strict';
 import { range } from '../../harness/disk.mjs';
-import { ask, contentOf, everywhere, expect, logs } from '../../harness/durable.mjs';
+import { ask, contentOf, everywhere, expect } from '../../harness/durable.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 
 const channelLimit = 20;
@@ -29,4 +29,4 @@ everywhere('an append is stored once, even if its stream is evicted before the r
     assert.notEqual(acknowledged, '');
     assert.equal(await contentOf(node, name), acknowledged, name);
   }
-}, { config: { limits: { channels: channelLimit } }, only: logs });
+}, { config: { limits: { channels: channelLimit } }, where: { persistent: true } });

@@ -22,7 +22,7 @@ async function storesFullBatches(_stage, [a, b]) {
 }
 
 everywhere("a producer's full batches are stored, and `live: false` reads all of them", storesFullBatches, {
-  only: ['memory', 'disk', 'redis'],
+  where: { plugin: ['relay', 'disk', 'redis'] },
 });
 
 scenario(
@@ -156,7 +156,7 @@ everywhere(
     await expect(204, b, 'POST', 's', 'new');
     assert.equal(await contentOf(b, 's', end), 'new');
   },
-  { only: ['nats', 'redis'], log: { max_bytes: '4MiB' } },
+  { where: { hasServer: true }, retain: '4MiB' },
 );
 
 scenario('each kind of line break begins a line of data, and a blank behind it stays', async (stage) => {

@@ -1,17 +1,16 @@
 // Durable Streams where many things happen at once: nodes die under the official client, and requests compete.
 import assert from 'node:assert/strict';
 import { DurableStream, IdempotentProducer, createFetchWithBackoff, stream } from '@durable-streams/client';
+import { startWithCutOff } from '../../harness/cut_off.mjs';
 import { range } from '../../harness/disk.mjs';
-import { ask, balancer, contentOf, durable, everywhere, expect, forkOf, logs } from '../../harness/durable.mjs';
-import { offsetOf, shared } from '../../harness/durable.mjs';
+import { ask, balancer, contentOf, durable, everywhere, expect, forkOf } from '../../harness/durable.mjs';
+import { offsetOf } from '../../harness/durable.mjs';
 import { readAll, shown } from '../../harness/runs.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
-import { NatsServer, missing as noNats } from '../../harness/nats.mjs';
 import { missing as noNginx } from '../../harness/fronts.mjs';
-import { Proxy } from '../../harness/proxy.mjs';
-import { redisServer } from '../../harness/redis.mjs';
 import { sendUntilRead } from '../../harness/metrics.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
 const backoff = { initialDelay: 20, maxDelay: 200, multiplier: 1.3 };
@@ -74,7 +73,7 @@ everywhere('nodes are killed under the official client: nothing is lost, nothing
   const all = await (await stream({ url, live: false })).json();
   for (const by of [0, 1]) assert.deepEqual(all.filter((item) => item.by === by).map(({ n }) => n), range(1, count));
   for (const reader of readers) assert.deepEqual(reader.items, all);
-}, { only: logs, skip: noNginx, seconds: 90 });
+}, { where: { persistent: true }, skip: noNginx, seconds: 90 });
 
 everywhere('many append to one stream: each append once, one order, and all get their turn', async (stage, nodes) => {
   await expect(201, nodes[0], 'PUT', 's');
@@ -147,22 +146,18 @@ everywhere('reads on one node keep a stream with a TTL alive on all', async (sta
   await expect(200, c, 'HEAD', 's');
   await until('it expires', async () => (await ask(c, 'HEAD', 's')).status === 404);
   for (const node of [a, b]) await expect(404, node, 'GET', 's');
-}, { only: shared });
+}, { where: { hasServer: true } });
 
 /** Two nodes. The second one reaches the log by `way`. */
 async function nearAndFar(stage, transport) {
-  const server = await (transport === 'nats' ? NatsServer.start(stage) : redisServer(stage, []));
-  const way = await Proxy.to(server);
-  stage.defer(() => way.close());
-  const at = (name, port) =>
-    stage.node(durable({ node: { name }, transport, [transport]: { servers: [`127.0.0.1:${port}`] } }));
-  return { near: await at('near', server.port), far: await at('far', way.port), way };
+  const { nodes, proxy } = await startWithCutOff(stage, transport, { config: durable(), serverSettings: { redis: [] } });
+  return { near: nodes[0], far: nodes[1], way: proxy };
 }
 
-for (const transport of shared) {
-  const skip = transport === 'nats' && noNats;
+for (const transport of selectTransports({ hasServer: true })) {
+  const { skip } = transport;
 
-  scenario(`${transport}: a node that lags answers with all that was stored before`, async (stage) => {
+  scenario(`${transport.name}: a node that lags answers with all that was stored before`, async (stage) => {
     const { near, far, way } = await nearAndFar(stage, transport);
     for (const [name, others] of [['first', 0], ['later', 1000]]) {
       const release = way.delay();
@@ -175,7 +170,7 @@ for (const transport of shared) {
     }
   }, { skip });
 
-  scenario(`${transport}: a node that is far from a busy log answers reads`, async (stage) => {
+  scenario(`${transport.name}: a node that is far from a busy log answers reads`, async (stage) => {
     const { near, far, way } = await nearAndFar(stage, transport);
     await expect(201, near, 'PUT', 's');
     let busy = true;
@@ -199,7 +194,7 @@ for (const transport of shared) {
     await load;
   }, { skip });
 
-  scenario(`${transport}: a node that is far from the log gets its turn at a busy stream`, async (stage) => {
+  scenario(`${transport.name}: a node that is far from the log gets its turn at a busy stream`, async (stage) => {
     const { near, far, way } = await nearAndFar(stage, transport);
     await expect(201, near, 'PUT', 's');
     let [busy, count] = [true, 0];

@@ -4,12 +4,11 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { libraries } from '../../harness/clients.mjs';
 import { call } from '../../harness/http.mjs';
-import { NatsServer, missing } from '../../harness/nats.mjs';
 import { freePort } from '../../harness/node.mjs';
 import { root } from '../../harness/process.mjs';
-import { redisServer } from '../../harness/redis.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { Desk, codeOf } from '../../harness/streams_page.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { until, within } from '../../harness/wait.mjs';
 
 const code = codeOf('docs/durable-streams.md');
@@ -83,14 +82,14 @@ scenario('a stream outlives its node on the disk, and not in memory', async (sta
   assert.deepEqual([memory.status, disk.body], [404, hello]);
 });
 
-for (const [transport, serve, skip] of [['nats', NatsServer.start, missing], ['redis', redisServer, false]]) {
-  scenario(`with ${transport} a node serves the stream that another one has made`, async (stage) => {
-    const { port } = await serve(stage);
-    const flags = code(`--transport ${transport}`).replace(/\d+$/, port);
+for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
+  scenario(`with ${transport.name} a node serves the stream that another one has made`, async (stage) => {
+    const { port } = (await transport.startStorage(stage)).server;
+    const flags = code(`--transport ${transport.plugin}`).replace(/\d+$/, port);
     const [one, other] = await Promise.all([start(stage, flags), start(stage, flags)]);
     await type(one, '# create');
     assert.equal((await read(other)).body, hello);
-  }, { skip });
+  }, { skip: transport.skip });
 }
 
 scenario('the TypeScript client reads what its producer writes, and ends with the stream', async (stage) => {
@@ -118,7 +117,6 @@ export const model = new MockLanguageModelV3({ doStream: async () => ({ stream }
 
 /** What a framework and useChat would do. Then it tries what the page's token does not allow. */
 const chat = `
-import { createDurableChatTransport } from '@durable-streams/aisdk-transport';
 import { goOn } from './app.js';
 import { POST } from './route.js';
 

@@ -1,4 +1,4 @@
 // The official suite of Durable Streams on one node and on a cluster. timing/durable.test.mjs has the other transports.
-import { officialSuite } from '../../harness/durable.mjs';
+import { officialSuite, pluginsOnEachPush } from '../../harness/durable.mjs';
 
-officialSuite(['memory', 'redis']);
+officialSuite({ plugin: pluginsOnEachPush });

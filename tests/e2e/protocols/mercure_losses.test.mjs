@@ -1,10 +1,9 @@
 // Mercure has no `gap` event. A response header tells a client that resumes whether it has missed updates.
 import assert from 'node:assert/strict';
-import { diskNode } from '../../harness/disk.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
 import { hubConfig, legacyToken, listen, post } from '../../harness/mercure.mjs';
-import { missing as noNats, natsNodes, NatsServer } from '../../harness/nats.mjs';
-import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports, transports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const publisher = legacyToken(['*'], []);
@@ -30,25 +29,13 @@ async function resume(stage, node, topic, id) {
 }
 
 /** A node keeps two updates in memory, and about twenty in its event log. */
-const smallHub = (transport) => hubConfig({ history: { max_events: 2 }, ...transport });
+const smallHub = { size: 1, config: hubConfig({ history: { max_events: 2 } }), retain: '1MiB' };
 
-const startNode = {
-  disk: (stage) => diskNode(stage, smallHub({ disk: { max_size: '1MiB' } })),
-  async redis(stage) {
-    const { address } = await redisServer(stage);
-    return (await redisNodes(stage, 1, smallHub({ redis: { servers: [address], max_bytes: '1MiB' } })))[0];
-  },
-  async nats(stage) {
-    const server = await NatsServer.start(stage);
-    return (await natsNodes(stage, server, 1, smallHub({ nats: { max_bytes: '1MiB' } })))[0];
-  },
-};
-
-for (const [transport, start] of Object.entries(startNode)) {
+for (const transport of selectTransports({ persistent: true })) {
   scenario(
-    `${transport}: the header is \`earliest\` if the event log has evicted an update that the client needs`,
+    `${transport.name}: the header is \`earliest\` if the event log has evicted an update that the client needs`,
     async (stage) => {
-      const node = await start(stage);
+      const [node] = (await startCluster(stage, transport, smallHub)).nodes;
       const ids = await publishUpdates(node, 0, 5);
       assert.deepEqual(await resume(stage, node, 'a', ids[0]), { header: ids[0], first: 1 });
 
@@ -66,13 +53,12 @@ for (const [transport, start] of Object.entries(startNode)) {
         await node.start();
       }
     },
-    { seconds: 120, skip: transport === 'nats' && noNats },
+    { seconds: 120, skip: transport.skip },
   );
 }
 
 scenario('the header is `earliest` if the event log is needed and cannot be read', async (stage) => {
-  const server = await redisServer(stage);
-  const [node] = await redisNodes(stage, 1, smallHub({ redis: { servers: [server.address] } }));
+  const { nodes: [node], server } = await startCluster(stage, transports.redis, smallHub);
   const ids = await publishUpdates(node, 0, 5);
   await server.kill();
   const headerAfter = async (id) => (await listen(stage, node, ['a'], { lastEventId: id })).headers;

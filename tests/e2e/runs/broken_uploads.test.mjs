@@ -1,6 +1,7 @@
 // An interrupted upload never ends as `done`, and a stop request that arrives before its run still applies.
 import assert from 'node:assert/strict';
-import { Put, assertRefused, has, isIn, key, put, readAll, shown, stop, withEach } from '../../harness/runs.mjs';
+import { onEachTransport } from '../../harness/cluster.mjs';
+import { Put, assertRefused, has, isIn, key, put, readAll, shown, stop } from '../../harness/runs.mjs';
 import { call } from '../../harness/http.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { Desk } from '../../harness/streams_page.mjs';
@@ -10,7 +11,7 @@ import { until, within } from '../../harness/wait.mjs';
 const writerState = async (node) =>
   (await call(node, 'HEAD', '/publish/c', { headers: key() })).headers['writer-state'];
 
-withEach('a writer ends its run as lost at once and for good, with a text', async (stage, [a, b, c], transport) => {
+onEachTransport('a writer ends its run as lost at once and for good, with a text', async (stage, [a, b, c], { transport }) => {
   const writer = new Put(stage, a, '/publish/c?writer_timeout=1h', key()).write('one');
   await has(b, 'c', 3);
   assert.equal(await writerState(b), 'connected');
@@ -18,7 +19,7 @@ withEach('a writer ends its run as lost at once and for good, with a text', asyn
   assert.equal((await stop(b, 'c', `lost&detail=${encodeURIComponent(detail)}`)).status, 200);
   assert.equal((await writer.answer()).ended, 'lost');
   await isIn(c, 'c', 'lost');
-  if (transport === 'disk') await c.restart();
+  if (!transport.clustered) await c.restart();
   assert.equal((await put(c, '/publish/c', 'one two', key())).ended, 'lost');
   assert.equal((await stop(c, 'c', 'lost')).status, 200);
   assert.equal(await writerState(c), 'lost');
@@ -27,7 +28,7 @@ withEach('a writer ends its run as lost at once and for good, with a text', asyn
   assert.deepEqual(JSON.parse(reader.datas[1]), { channel: 'c', reason: 'lost', detail });
 });
 
-withEach(
+onEachTransport(
   'a stop that names its run stops that one alone, also if it begins later at another node',
   async (stage, [a, b]) => {
     assert.equal((await stop(a, 'c')).status, 409);

@@ -1,11 +1,12 @@
 // At `limits.channels`, a node evicts other channels before a run whose writer can still send a request. With an event
 // log, it reads an evicted run again.
 import assert from 'node:assert/strict';
-import { transports } from '../../harness/cut_off.mjs';
+import { startWithCutOff } from '../../harness/cut_off.mjs';
 import { diskNode } from '../../harness/disk.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 import { Follower, has, key, put, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { transports } from '../../harness/transports.mjs';
 import { until, within } from '../../harness/wait.mjs';
 
 const config = { limits: { channels: 40 } };
@@ -49,7 +50,7 @@ scenario('runs cannot exceed the limit, or keep other channels out', async (stag
 });
 
 scenario('redis: a stream receives a run that is evicted again while the node reads another one', async (stage) => {
-  const { nodes: [writing, reading], proxy } = await transports.redis(stage, {}, undefined, config);
+  const { nodes: [writing, reading], proxy } = await startWithCutOff(stage, transports.redis, { config });
   const lines = 3000;
   assert.equal((await put(writing, '/publish/short', 'text')).status, 200);
   assert.equal((await put(writing, '/publish/long', '1\n'.repeat(lines), ndjson)).status, 200);

@@ -1,14 +1,15 @@
 // Runs in a cluster, on every transport: writers change nodes, nodes lag or crash, and released versions read along.
 import assert from 'node:assert/strict';
+import { onEachTransport, startCluster } from '../../harness/cluster.mjs';
 import { Put, assertRefused, has, isIn, key, put, readAll, relayNodes, shown } from '../../harness/runs.mjs';
 import { runStateOf } from '../../harness/runs.mjs';
-import { stop, withEach } from '../../harness/runs.mjs';
+import { stop } from '../../harness/runs.mjs';
 import { diskNode, folder, prepareDisk } from '../../harness/disk.mjs';
 import { call, ndjson, publish, text } from '../../harness/http.mjs';
-import { NatsServer, missing as noNats } from '../../harness/nats.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { released } from '../../harness/released.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
 const late = async (stage, node, options) => shown(await readAll(stage, node, '/subscribe/run', options));
@@ -22,7 +23,7 @@ async function assertEach(readers, expected) {
   }
 }
 
-withEach('a writer moves with its key: nothing twice, nothing missing', async (stage, nodes) => {
+onEachTransport('a writer moves with its key: nothing twice, nothing missing', async (stage, nodes) => {
   const [a, b, c] = nodes;
   const readers = await readersAt(stage, nodes);
   const first = new Put(stage, a, '/publish/run', key()).write('one ');
@@ -50,7 +51,7 @@ withEach('a writer moves with its key: nothing twice, nothing missing', async (s
   }
 });
 
-withEach('a stop at any node ends the writer, and one channel serves a whole chat', async (stage, nodes) => {
+onEachTransport('a stop at any node ends the writer, and one channel serves a whole chat', async (stage, nodes) => {
   const [a, b, c] = nodes;
   let readers = await readersAt(stage, nodes);
   const first = new Put(stage, a, '/publish/run?new=true', key('1')).write('one');
@@ -77,46 +78,46 @@ withEach('a stop at any node ends the writer, and one channel serves a whole cha
   await until('the runs before go', async () => (await call(a, 'GET', '/channels/run')).json().events === 2);
 });
 
-withEach('a writer goes on after kill -9 of its node, or is told as lost', async (stage, [a, b, c], transport) => {
+onEachTransport('a writer goes on after kill -9 of its node, or is told as lost', async (stage, [a, b, c], { transport }) => {
   new Put(stage, a, '/publish/run', key()).write('one ');
   new Put(stage, a, '/publish/left?writer_timeout=1s').write('x');
   await Promise.all([has(b, 'run', 4), has(c, 'left', 1)]);
   await a.kill();
-  if (transport === 'disk') await a.start();
+  if (!transport.clustered) await a.start();
   assert.equal((await put(b, '/publish/run', 'one two', key())).status, 200);
   assert.deepEqual(await late(stage, c), ['one ', 'two', '[done]']);
   for (const node of [b, c]) assert.deepEqual(shown(await readAll(stage, node, '/subscribe/left')), ['x', '[lost]']);
-  if (transport !== 'disk') await a.start();
+  if (transport.clustered) await a.start();
   assert.deepEqual(await late(stage, a), ['one ', 'two', '[done]']);
   assert.equal((await put(a, '/publish/left', 'y')).status, 409);
 });
 
-withEach('a POST from before the end may be repeated after it', async (stage, [node]) => {
+onEachTransport('a POST from before the end may be repeated after it', async (stage, [node]) => {
   await put(node, '/publish/run?end=false', 'a');
   const id = await publish(node, '/publish/run', { data: 1 }, key());
   await stop(node, 'run');
   assert.equal(await publish(node, '/publish/run', { data: 1 }, key()), id);
 });
 
-withEach('of writers that begin at the same time, all nodes show the same one', async (stage, nodes, transport) => {
+onEachTransport('of writers that begin at the same time, all nodes show the same one', async (stage, nodes, { transport }) => {
   const writers = nodes.map((node, i) => new Put(stage, node, '/publish/run').write(`w${i}`));
   await until('two are refused', () => writers.filter(({ answered }) => answered?.status === 409).length === 2);
   const winner = writers.findIndex(({ answered }) => !answered);
   assert.equal((await writers[winner].end()).status, 200);
   for (const node of nodes) {
     // A node of the relay that has shown another writer first tells a gap.
-    const events = (await late(stage, node)).filter((event, i) => transport !== 'relay' || i > 0 || event !== 'gap');
+    const events = (await late(stage, node)).filter((event, i) => transport.persistent || i > 0 || event !== 'gap');
     assert.deepEqual(events, [`w${winner}`, '[done]']);
   }
 });
 
-withEach('a run that has left the memory is read from the log', async (stage, [a, b]) => {
+onEachTransport('a run that has left the memory is read from the log', async (stage, [a, b]) => {
   const body = Array.from({ length: 3000 }, (_, i) => `${i}\n`).join('');
   await put(a, '/publish/run', 'the run before');
   assert.equal((await put(a, '/publish/run?new=true', body, ndjson)).events, 3000);
   await has(b, 'run', body.length);
   assert.equal((await late(stage, b)).join('\n'), `${body}[done]`);
-}, { config: { grow: { max_bytes: '10KiB' } }, only: ['disk', 'nats', 'redis'] });
+}, { config: { grow: { max_bytes: '10KiB' } }, where: { persistent: true } });
 
 scenario('disk: a node asks the log for channels that are older than what it read at its start', async (stage) => {
   const node = await diskNode(stage);
@@ -258,12 +259,11 @@ released('relay: it shows every piece and a plain end', async (stage, release) =
   await assertPlain(stage, ...(await stage.pair({}, release.options)));
 });
 
-for (const transport of ['nats', 'redis']) {
-  released(`${transport}: it shows every piece and a plain end`, async (stage, release) => {
-    const server = await (transport === 'nats' ? NatsServer.start(stage) : redisServer(stage));
-    const config = { transport, [transport]: { servers: [server.address] } };
-    await assertPlain(stage, await stage.node(config), await stage.node(config, release.options));
-  }, { only: hasLogs, skip: transport === 'nats' && noNats });
+for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
+  released(`${transport.name}: it shows every piece and a plain end`, async (stage, release) => {
+    const cluster = await startCluster(stage, transport, { size: 1 });
+    await assertPlain(stage, cluster.nodes[0], await cluster.addNode({ process: release.options }));
+  }, { only: (release) => release.has(`transport-${transport.plugin}`), skip: transport.skip });
 }
 
 released('disk: it opens a file with a run', async (stage, release) => {

@@ -1,32 +1,14 @@
 // A stop that was accepted with 202 before its run began is retried until the run has ended.
 import assert from 'node:assert/strict';
-import { NatsServer, missing as noNats, prepareNode } from '../../harness/nats.mjs';
-import { Proxy } from '../../harness/proxy.mjs';
-import { redisNodes, redisServer } from '../../harness/redis.mjs';
+import { startWithCutOff } from '../../harness/cut_off.mjs';
 import { Put, isIn, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
-/** By transport: the storage server, and how to start a node that reaches it at `address`. */
-const transports = {
-  redis: {
-    server: redisServer,
-    node: async (stage, address) => (await redisNodes(stage, 1, { redis: { servers: [address] } }))[0],
-  },
-  nats: {
-    skip: noNats,
-    server: (stage) => NatsServer.start(stage),
-    node: async (stage, address, name) => (await prepareNode(stage, { address }, name)).start(),
-  },
-};
-
-for (const [name, transport] of Object.entries(transports)) {
-  scenario(`${name}: an early stop is retried if storage fails as the run begins`, async (stage) => {
-    const server = await transport.server(stage);
-    const proxy = await Proxy.to(server);
-    stage.defer(() => proxy.close());
-    const a = await transport.node(stage, `127.0.0.1:${proxy.port}`, 'a');
-    const b = await transport.node(stage, server.address, 'b');
+for (const transport of selectTransports({ hasServer: true }, { allFormats: true })) {
+  scenario(`${transport.name}: an early stop is retried if storage fails as the run begins`, async (stage) => {
+    const { nodes: [b, a], proxy } = await startWithCutOff(stage, transport);
     assert.equal((await stop(a, 'c', 'stopped&run=r')).status, 202);
 
     proxy.delayRequests();

@@ -2,17 +2,17 @@
 // stream among all subscriptions, so each of its runs depends on its own `end` event.
 import assert from 'node:assert/strict';
 import { subscribe } from '../../../clients/js/src/index.mjs';
+import { onEachTransport } from '../../harness/cluster.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
-import { Put, has, isIn, key, put, reasonOf, relayNodes, shown, stop, withEach } from '../../harness/runs.mjs';
+import { Put, has, isIn, key, put, reasonOf, relayNodes, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until, within } from '../../harness/wait.mjs';
 
 const path = '/subscribe?channel=done&channel=stopped&channel=news';
 const unknownId = '7-aaaaaaaa';
 const smallBudget = { config: { history: { budget: '1MiB' } } };
-const withLog = ['disk', 'nats', 'redis'];
-const fewChannels = { config: { limits: { channels: 100 } }, only: withLog };
+const fewChannels = { config: { limits: { channels: 100 } }, where: { persistent: true } };
 
 /** Returns the event's ID. */
 async function publish(node, channel, body) {
@@ -53,19 +53,19 @@ async function expectEachEndOnce(stage, node) {
   assert.deepEqual(outcomesOf(resumed), ['stopped']);
 }
 
-withEach('each run ends after history.budget has evicted its events', async (stage, [node]) => {
+onEachTransport('each run ends after history.budget has evicted its events', async (stage, [node]) => {
   await finishRuns(node);
   await fillBudget(node);
   await expectEachEndOnce(stage, node);
 }, smallBudget);
 
-withEach('each run ends after limits.channels has evicted its channel', async (stage, [node]) => {
+onEachTransport('each run ends after limits.channels has evicted its channel', async (stage, [node]) => {
   await finishRuns(node);
   await fillChannels(node);
   await expectEachEndOnce(stage, node);
 }, fewChannels);
 
-withEach('the browser client reports the outcome of each evicted run', async (stage, [node]) => {
+onEachTransport('the browser client reports the outcome of each evicted run', async (stage, [node]) => {
   await finishRuns(node);
   await fillBudget(node);
   const load = () => ({ lastEventId: unknownId });
@@ -77,7 +77,7 @@ withEach('the browser client reports the outcome of each evicted run', async (st
   assert.deepEqual(ended, ['done: done', 'stopped: stopped']);
 }, smallBudget);
 
-withEach('a client that has the ends does not receive them again at another node', async (stage, [first, second]) => {
+onEachTransport('a client that has the ends does not receive them again at another node', async (stage, [first, second]) => {
   const reader = await stage.subscribe(first, path);
   await finishRuns(first);
   await fillBudget(first);
@@ -86,7 +86,7 @@ withEach('a client that has the ends does not receive them again at another node
   assert.deepEqual(outcomesOf(reader), ['done', 'stopped']);
   const resumed = await readUntilLive(stage, second, reader.events.at(-1).id);
   assert.deepEqual(shown(resumed), ['live']);
-}, { ...smallBudget, only: withLog });
+}, { ...smallBudget, where: { persistent: true } });
 
 scenario('redis: each run ends after the event log has dropped it too', async (stage) => {
   const redis = { servers: [(await redisServer(stage)).address], max_bytes: '1MiB' };
@@ -102,7 +102,7 @@ scenario('redis: each run ends after the event log has dropped it too', async (s
   assert.deepEqual(outcomesOf(reader), ['done', 'stopped']);
 });
 
-withEach('polls that alternate between nodes do not go back to the ID of a lost run', async (stage, nodes) => {
+onEachTransport('polls that alternate between nodes do not go back to the ID of a lost run', async (stage, nodes) => {
   const [first] = nodes;
   const reader = await stage.subscribe(first, '/subscribe?channel=run&channel=news');
   await put(first, '/publish/run?end=pause&writer_timeout=1s', 'text', key());
@@ -118,9 +118,9 @@ withEach('polls that alternate between nodes do not go back to the ID of a lost 
     id = page.last_event_id;
   }
   assert.ok(!polled.includes('before'), polled.join(' '));
-}, { ...smallBudget, only: ['relay'] });
+}, { ...smallBudget, where: { persistent: false } });
 
-withEach('polls that alternate between nodes wait, although each one repeats a gap', async (stage, nodes) => {
+onEachTransport('polls that alternate between nodes wait, although each one repeats a gap', async (stage, nodes) => {
   const [first] = nodes;
   await finishRuns(first);
   await put(first, '/publish/open?end=false', 'text');
@@ -137,7 +137,7 @@ withEach('polls that alternate between nodes wait, although each one repeats a g
     assert.ok(elapsedMs > 900, `two polls of ${channels} took ${elapsedMs} ms`);
   };
   await Promise.all(['channel=done&channel=news', 'channel=done&channel=stopped', 'channel=open'].map(pollInTurn));
-}, { ...smallBudget, only: ['relay'] });
+}, { ...smallBudget, where: { persistent: false } });
 
 const bothRuns = 'channel=older&channel=newer';
 
@@ -180,7 +180,7 @@ const olderRuns = {
 };
 
 for (const [olderRun, prepare] of Object.entries(olderRuns)) {
-  withEach(`${olderRun} does not make a client that changes nodes read a newer run again`, async (stage, nodes) => {
+  onEachTransport(`${olderRun} does not make a client that changes nodes read a newer run again`, async (stage, nodes) => {
     const firstId = await publish(nodes[0], 'news', 'first');
     await prepare(nodes);
     // A node reads that many chunks in several rounds.
@@ -196,7 +196,7 @@ for (const [olderRun, prepare] of Object.entries(olderRuns)) {
       }
       assert.equal(await request(nodes.at(-1), response.id), undefined, `${client}: the same node returns 204`);
     }
-  }, { ...smallBudget, only: ['relay'] });
+  }, { ...smallBudget, where: { persistent: false } });
 }
 
 scenario('relay: a partitioned node sends a gap, not 204, for a run that only it considers lost', async (stage) => {

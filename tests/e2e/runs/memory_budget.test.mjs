@@ -1,6 +1,7 @@
 // How runs count against history.budget, and what is evicted when the budget is exhausted.
 import assert from 'node:assert/strict';
-import { Put, has, isIn, put, readAll, shown, withEach } from '../../harness/runs.mjs';
+import { onEachTransport } from '../../harness/cluster.mjs';
+import { Put, has, isIn, put, readAll, shown } from '../../harness/runs.mjs';
 import { call, ndjson, publish, text } from '../../harness/http.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { pause, until } from '../../harness/wait.mjs';
@@ -12,7 +13,7 @@ const kept = async (node, channel) => (await call(node, 'GET', `/channels/${chan
 const answer = (node, name) => put(node, `/publish/${name}`, line.repeat(280), ndjson);
 const warnings = async (node) => (await node.status()).warnings.map(({ id }) => id);
 
-withEach(
+onEachTransport(
   'ten budgets of ended runs leave older events, and a run that grows, alone',
   async (stage, nodes) => {
     await publish(nodes[0], '/publish/news', { data: 'old' });
@@ -59,26 +60,26 @@ scenario('while runs hold less than half, the oldest event goes; Durable Streams
   assert.equal(await node.metric('sse_channel_runs_cut_total'), 0);
 });
 
-withEach(
+onEachTransport(
   'a run that is cut while it grows is a warning, unless a log has it',
-  async (stage, [node], transport) => {
+  async (stage, [node], { transport }) => {
     await put(node, '/publish/run?end=false', line.repeat(4000), ndjson);
     await until('it is counted', async () => (await node.metric('sse_channel_evicted_total')) > 0);
-    if (transport === 'disk') return assert.equal(await node.metric('sse_channel_runs_cut_total'), 0);
+    if (transport.persistent) return assert.equal(await node.metric('sse_channel_runs_cut_total'), 0);
     await until('it warns', async () => (await warnings(node)).includes('runs-cut'));
     await node.logged(/runs-cut.*history\.budget.*ttl/);
     assert.ok((await node.metric('sse_channel_runs_cut_total')) > 0);
   },
-  { config, only: ['relay', 'disk'] },
+  { config, where: { hasServer: false } },
 );
 
-withEach('a piece takes as much memory as docs/sizing.md says', async (stage, nodes, transport) => {
+onEachTransport('a piece takes as much memory as docs/sizing.md says', async (stage, nodes, { transport }) => {
   await put(nodes[0], '/publish/chat/42', line.repeat(2000), ndjson);
   for (const [i, node] of nodes.slice(0, 2).entries()) {
     await until('all is counted', async () => (await node.metric('sse_channel_events')) === 2002);
     const beside = Math.round((await node.metric('sse_channel_bytes')) / 2002) - 150;
-    console.log(`note: ${transport}, node ${i + 1}: ${beside} bytes beside a piece's data`);
-    assert.ok(beside <= (transport === 'relay' && i > 0 ? 230 : 220));
+    console.log(`note: ${transport.name}, node ${i + 1}: ${beside} bytes beside a piece's data`);
+    assert.ok(beside <= (!transport.persistent && i > 0 ? 230 : 220));
   }
 });
 

@@ -1,18 +1,28 @@
 // Redis goes back to a snapshot while runs are open. The event log gets a new epoch, and nodes forget their runs.
 import assert from 'node:assert/strict';
-import { hasGap, transports } from '../../harness/cut_off.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
+import { hasGap, startWithCutOff } from '../../harness/cut_off.mjs';
 import { ask, contentOf, durable, expect, offsetOf, producer } from '../../harness/durable.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { has, key, Put, put, readAll, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 /** More than the node reads from the event log at once. */
 const runCount = 200;
 /** The maximum, so that a write still waits in its node when the node reconnects. */
 const longTimeout = { timeout: '25s' };
+/** Without an append-only file, Redis restarts from its last snapshot. */
+const serverSettings = { redis: [] };
+
+function onRedis(name, body, options) {
+  for (const transport of selectTransports({ plugin: 'redis' }, { allFormats: true })) {
+    scenario(`${transport.name}: ${name}`, (stage) => body(stage, transport), options);
+  }
+}
 
 /** Once the node has noticed, it queues its writes. A write to the broken connection would fail instead. */
 async function disconnect(node, proxy) {
@@ -20,9 +30,8 @@ async function disconnect(node, proxy) {
   await until('the node has lost its connection', async () => (await node.metric('sse_redis_up')) === 0);
 }
 
-scenario('redis: readers that stay connected see the runs of a crashed node end', async (stage) => {
-  const server = await redisServer(stage, []);
-  const [node, crashing] = await redisNodes(stage, 2, { redis: { servers: [server.address] } });
+onRedis('readers that stay connected see the runs of a crashed node end', async (stage, transport) => {
+  const { nodes: [node, crashing], server } = await startCluster(stage, transport, { serverSettings, size: 2 });
   const readers = [];
   for (let i = 0; i < runCount; i += 1) {
     readers.push(await stage.subscribe(node, `/subscribe/run/${i}`));
@@ -43,8 +52,8 @@ scenario('redis: readers that stay connected see the runs of a crashed node end'
   }
 }, { seconds: 90 });
 
-scenario('redis: all nodes reject a chunk that arrives in the new epoch and follows a lost one', async (stage) => {
-  const { nodes, server, proxy } = await transports.redis(stage, {}, []);
+onRedis('all nodes reject a chunk that arrives in the new epoch and follows a lost one', async (stage, transport) => {
+  const { nodes, server, proxy } = await startWithCutOff(stage, transport, { serverSettings });
   const [early, late] = nodes;
   const stayed = await stage.subscribe(early, '/subscribe/run');
   const writer = new Put(stage, late, '/publish/run', key()).write('one,');
@@ -69,8 +78,8 @@ scenario('redis: all nodes reject a chunk that arrives in the new epoch and foll
   }
 }, { seconds: 90 });
 
-scenario('redis: readers receive a gap if the new epoch continues a run whose beginning is lost', async (stage) => {
-  const { nodes: [early, late], server, proxy } = await transports.redis(stage, longTimeout, []);
+onRedis('readers receive a gap if the new epoch continues a run whose beginning is lost', async (stage, transport) => {
+  const { nodes: [early, late], server, proxy } = await startWithCutOff(stage, transport, { serverSettings, options: longTimeout });
   const stayed = await stage.subscribe(early, '/subscribe/other');
   assert.equal((await call(early, 'POST', '/publish/other', { body: 'in the snapshot' })).status, 200);
   await server.cli('save');
@@ -98,8 +107,8 @@ scenario('redis: readers receive a gap if the new epoch continues a run whose be
   }
 }, { seconds: 90 });
 
-scenario('redis: a request that waits for the new epoch cannot continue after lost bytes', async (stage) => {
-  const { nodes: [early, late], server, proxy } = await transports.redis(stage, {}, []);
+onRedis('a request that waits for the new epoch cannot continue after lost bytes', async (stage, transport) => {
+  const { nodes: [early, late], server, proxy } = await startWithCutOff(stage, transport, { serverSettings });
   const channels = Array.from({ length: 20 }, (_, i) => `run/${i}`);
   const sendAll = (body, offset, end = 'pause') => {
     const headers = { ...key(), 'upload-offset': String(offset) };
@@ -128,12 +137,12 @@ scenario('redis: a request that waits for the new epoch cannot continue after lo
   }
 }, { seconds: 90 });
 
-scenario('redis: nodes agree about a run whose snapshot ends with the gap of a failover', async (stage) => {
+onRedis('nodes agree about a run whose snapshot ends with the gap of a failover', async (stage, transport) => {
   const master = await redisServer(stage, ['--repl-diskless-sync-delay', '0']);
   const server = await redisServer(stage, ['--replicaof', '127.0.0.1', String(master.port)]);
   const proxy = await Proxy.to(server);
   stage.defer(() => proxy.close());
-  const redis = [server.port, proxy.port].map((port) => ({ servers: [master.address, `127.0.0.1:${port}`] }));
+  const redis = [server.port, proxy.port].map((port) => ({ ...transport.options, servers: [master.address, `127.0.0.1:${port}`] }));
   const [early, late] = await redisNodes(stage, 2, { redis });
   const stayed = await stage.subscribe(early, '/subscribe/run');
   const gaps = () => shown(stayed).filter((each) => each === 'gap').length;
@@ -168,9 +177,8 @@ scenario('redis: nodes agree about a run whose snapshot ends with the gap of a f
   assert.equal(await textAt(late), text);
 }, { seconds: 120 });
 
-scenario('redis: a live reader of a Durable Stream is disconnected, and then receives 410', async (stage) => {
-  const server = await redisServer(stage, []);
-  const [node] = await redisNodes(stage, 1, durable({ redis: { servers: [server.address] } }));
+onRedis('a live reader of a Durable Stream is disconnected, and then receives 410', async (stage, transport) => {
+  const { nodes: [node], server } = await startCluster(stage, transport, { serverSettings, size: 1, config: durable() });
   await expect(201, node, 'PUT', 'story', 'one,');
   await server.cli('save');
   const lost = await expect(204, node, 'POST', 'story', 'two,');
@@ -185,9 +193,9 @@ scenario('redis: a live reader of a Durable Stream is disconnected, and then rec
   await until('the offset is gone', async () => (await resume()).status === 410);
 }, { seconds: 60 });
 
-scenario('redis: an append from the old epoch to an evicted Durable Stream is not lost', async (stage) => {
+onRedis('an append from the old epoch to an evicted Durable Stream is not lost', async (stage, transport) => {
   const config = durable({ limits: { channels: 20 } });
-  const { nodes: [early, late], server, proxy } = await transports.redis(stage, longTimeout, [], config);
+  const { nodes: [early, late], server, proxy } = await startWithCutOff(stage, transport, { serverSettings, options: longTimeout, config });
   const stayed = await stage.subscribe(early, '/subscribe/other');
   const flood = async () => {
     const body = Array.from({ length: 200 }, (_, i) => JSON.stringify({ channel: `flood/${i}`, text: 'x' })).join('\n');

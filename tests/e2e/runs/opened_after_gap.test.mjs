@@ -1,11 +1,11 @@
 // A node misses a chunk of a run, and sends a gap for all channels. A reader arrives before the run's next chunk.
 import assert from 'node:assert/strict';
-import { hasGap, transports } from '../../harness/cut_off.mjs';
+import { hasGap, startWithCutOff } from '../../harness/cut_off.mjs';
 import { call } from '../../harness/http.mjs';
-import { missing as noNats } from '../../harness/nats.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { put, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 async function append(node, body, channel = 'run') {
@@ -21,9 +21,9 @@ async function expectGapAt(stage, node) {
   assert.deepEqual(shown(reader).slice(-3), ['gap', 'third', '[done]']);
 }
 
-for (const [transport, start] of Object.entries(transports)) {
+for (const transport of selectTransports({ hasServer: true }, { allFormats: true })) {
   const play = async (stage) => {
-    const { nodes: [current, behind], proxy } = await start(stage, { max_bytes: '16MiB' });
+    const { nodes: [current, behind], proxy } = await startWithCutOff(stage, transport, { retain: '16MiB' });
     const stayed = await stage.subscribe(behind, '/subscribe/run');
     await put(current, '/publish/run?end=false&writer_timeout=5m', 'first');
     await stayed.take(1);
@@ -34,8 +34,8 @@ for (const [transport, start] of Object.entries(transports)) {
     await until('the gap for all channels', () => hasGap(stayed), 30_000);
     await expectGapAt(stage, behind);
   };
-  const skip = transport === 'nats' && noNats;
-  scenario(`${transport}: the reader receives a gap if the log evicted the chunk`, play, { seconds: 90, skip });
+  const { skip } = transport;
+  scenario(`${transport.name}: the reader receives a gap if the log evicted the chunk`, play, { seconds: 90, skip });
 }
 
 scenario('redis: the reader receives a gap at a node that started after a failover lost the chunk', async (stage) => {

@@ -1,25 +1,25 @@
 // redis.pack and nats.pack: a reader cannot tell whether pieces were stored one by one.
 import assert from 'node:assert/strict';
+import { startCluster } from '../../harness/cluster.mjs';
 import { Put, isIn, put, readAll, shown } from '../../harness/runs.mjs';
 import { call, ndjson, publish } from '../../harness/http.mjs';
-import { NatsServer, missing as noNats } from '../../harness/nats.mjs';
+import { missing as noNats } from '../../harness/nats.mjs';
 import { merge } from '../../harness/node.mjs';
-import { redisServer } from '../../harness/redis.mjs';
 import { released } from '../../harness/released.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports, transports, withPacks } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const linesOf = (count, size = 0) => Array.from({ length: count }, (_, i) => `"${String(i).padEnd(size, 'x')}"`);
 const bodyOf = (lines) => lines.map((line) => `${line}\n`).join('');
 const smallMemory = { history: { budget: '1MiB', max_bytes: '2MiB' } };
-const withoutPacks = (transport) => (release) =>
-  release.has(`transport-${transport}`) && !release.supports(`${transport}-packs`);
+const withoutPacks = (plugin) => (release) =>
+  release.has(`transport-${plugin}`) && !release.supports(`${plugin}-packs`);
 
 /** A server, and `config(more)` for a node that packs there. */
 async function engineOf(stage, transport) {
-  const server = await (transport === 'nats' ? NatsServer.start(stage) : redisServer(stage, []));
-  const own = { transport, [transport]: { servers: [server.address], pack: true } };
-  return { server, config: (more = {}) => merge(own, more) };
+  const { server, config } = await startCluster(stage, withPacks(transport), { size: 0, serverSettings: { redis: [] } });
+  return { server, config: (more = {}) => merge(config, more) };
 }
 
 /** Writes `lines` as one run, `together` at a time. Gives the events of a live reader. */
@@ -45,16 +45,17 @@ async function pushOut(node, bytes) {
   return kept();
 }
 
-for (const transport of ['redis', 'nats']) {
-  const options = { skip: transport === 'nats' && noNats, seconds: 120 };
+for (const transport of selectTransports({ canPack: true })) {
+  const { plugin } = transport;
+  const options = { skip: transport.skip, seconds: 120 };
   const check = (name, body) =>
-    scenario(`${transport}: ${name}`, async (stage) => body(stage, await engineOf(stage, transport)), options);
+    scenario(`${plugin}: ${name}`, async (stage) => body(stage, await engineOf(stage, transport)), options);
 
   check('a reader resumes at every place of a pack, wherever the memory begins', async (stage, { server, config }) => {
     const node = await stage.node(config(smallMemory));
     const events = await write(stage, node, linesOf(9, 6000), 4);
-    if (transport === 'redis') assert.equal(await server.cli('xlen', '{sse}:log'), '5');
-    if (transport === 'nats') assert.equal(parseInt(events.at(-1).id), 5 * 256);
+    if (plugin === 'redis') assert.equal(await server.cli('xlen', '{sse}:log'), '5');
+    if (plugin === 'nats') assert.equal(parseInt(events.at(-1).id), 5 * 256);
     const raw = (some) => some.map((event) => event.raw);
     const borders = new Set();
     for (let kept = Infinity; kept > 1; borders.add(kept)) {
@@ -89,7 +90,7 @@ for (const transport of ['redis', 'nats']) {
   });
 
   check('packs that the log has dropped are a gap, and the rest is whole', async (stage, { config }) => {
-    const small = config({ [transport]: { max_bytes: '1MiB' } });
+    const small = config({ [plugin]: { max_bytes: '1MiB' } });
     const lines = linesOf(1500, 1000);
     await write(stage, await stage.node(small), lines, 50);
     const [gap, ...rest] = shown(await readAll(stage, await stage.node(small), '/subscribe/run'));
@@ -99,21 +100,21 @@ for (const transport of ['redis', 'nats']) {
   });
 
   released(
-    `${transport}: it refuses a log with packs`,
+    `${plugin}: it refuses a log with packs`,
     async (stage, release) => {
       const { config } = await engineOf(stage, transport);
       await write(stage, await stage.node(config()), linesOf(4), 4);
-      const old = stage.prepare(config({ [transport]: { pack: undefined } }), release.options);
+      const old = stage.prepare(config({ [plugin]: { pack: undefined } }), release.options);
       old.spawn();
       await old.logged(/NEWER format 2|subjects overlap/);
       await until('it names its port', () => old.findPort());
       assert.equal(await old.probe('/readyz'), 503);
     },
-    { ...options, only: withoutPacks(transport) },
+    { ...options, only: withoutPacks(plugin) },
   );
 
   released(
-    `${transport}: it shares a log with packs, and both versions read what the other one wrote`,
+    `${plugin}: it shares a log with packs, and both versions read what the other one wrote`,
     async (stage, release) => {
       const { config } = await engineOf(stage, transport);
       const nodes = [await stage.node(config()), await stage.node(config(), release.options)];
@@ -125,14 +126,14 @@ for (const transport of ['redis', 'nats']) {
         assert.deepEqual(other.events.map(({ raw }) => raw), own.events.map(({ raw }) => raw));
       }
     },
-    { ...options, only: (release) => release.supports(`${transport}-packs`) },
+    { ...options, only: (release) => release.supports(`${plugin}-packs`) },
   );
 }
 
 released(
   'redis: it works until the first pack, and shows nothing from there on',
   async (stage, release) => {
-    const { config } = await engineOf(stage, 'redis');
+    const { config } = await engineOf(stage, transports.redis);
     const node = await stage.node(config());
     const old = await stage.node(config({ redis: { pack: undefined, timeout: '1s' } }), release.options);
     const reader = await stage.subscribe(old, '/subscribe?channel=run&channel=news');
@@ -146,7 +147,7 @@ released(
 );
 
 scenario('redis: a node without the option reads packs, and stores none', async (stage) => {
-  const { server, config } = await engineOf(stage, 'redis');
+  const { server, config } = await engineOf(stage, transports.redis);
   const plain = await stage.node(config({ redis: { pack: undefined } }));
   await put(plain, '/publish/first', bodyOf(linesOf(4)), ndjson);
   assert.equal(await server.cli('hget', '{sse}:head', 'format'), '1');
@@ -159,7 +160,7 @@ for (const pack of [true, false]) {
   scenario(
     `nats: a node with pack ${pack} refuses a stream of the other kind`,
     async (stage) => {
-      const { config } = await engineOf(stage, 'nats');
+      const { config } = await engineOf(stage, transports.nats);
       await stage.node(config({ nats: { pack: !pack } }));
       const other = stage.prepare(config({ nats: { pack } }));
       other.spawn();

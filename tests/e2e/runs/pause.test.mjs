@@ -1,9 +1,10 @@
 // `PUT ?end=pause` appends to a run at an offset and leaves the run open, so only an explicit request completes it.
 import assert from 'node:assert/strict';
+import { onEachTransport } from '../../harness/cluster.mjs';
 import { call, ndjson, stream } from '../../harness/http.mjs';
 import { connect, request } from '../../harness/http2.mjs';
 import { released } from '../../harness/released.mjs';
-import { Put, has, isIn, key, put, readAll, relayNodes, shown, stop, withEach } from '../../harness/runs.mjs';
+import { Put, has, isIn, key, put, readAll, relayNodes, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -87,7 +88,7 @@ async function losesSilentWriter(stage, [a, b]) {
   assertFields(await writer.complete(b, 0), { status: 409, code: 'run-ended', ended: 'lost' });
 }
 
-withEach('pauses continue a run on any node, survive retries, and report how it ended', async (stage, nodes) => {
+onEachTransport('pauses continue a run on any node, survive retries, and report how it ended', async (stage, nodes) => {
   const cases = [writesAcrossNodes, takesOverOnlyWithNewBytes, reportsStopAndReplacement, losesSilentWriter];
   await Promise.all(cases.map((each) => each(stage, nodes)));
 });

@@ -1,8 +1,9 @@
 // Runs lose no data silently under late requests, outages, slow links, and readers that change nodes. Each scenario
 // reproduces with real processes a case that the simulator generates at random.
 import assert from 'node:assert/strict';
+import { onEachTransport } from '../../harness/cluster.mjs';
 import { Put, assertRefused, has, isIn, key, put, readAll, relayNodes, shown } from '../../harness/runs.mjs';
-import { runStateOf, stop, withEach } from '../../harness/runs.mjs';
+import { runStateOf, stop } from '../../harness/runs.mjs';
 import { call, ndjson, publish } from '../../harness/http.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
@@ -36,7 +37,7 @@ async function whileBehind(node, way, change, request) {
   return response;
 }
 
-withEach('a dead request that a frozen node wakes does not end the living writer', async (stage, [a, b]) => {
+onEachTransport('a dead request that a frozen node wakes does not end the living writer', async (stage, [a, b]) => {
   await a.program.freeze();
   const dead = new Put(stage, a, '/publish/run', key()).write('one ');
   const living = new Put(stage, b, '/publish/run', key()).write('one two ');
@@ -46,7 +47,7 @@ withEach('a dead request that a frozen node wakes does not end the living writer
   assertRefused(living.answered ?? dead.answered, 503, /taken over/);
   assert.equal((await put(b, '/publish/run', 'one two three', key())).status, 200);
   assert.equal((await late(stage, b)).join(''), 'one two three[done]');
-}, { only: ['relay', 'nats', 'redis'] });
+}, { where: { clustered: true } });
 
 scenario('redis: a Begin that is stored after its retry has finished wipes nothing', async (stage) => {
   const { a, b, way } = await farAndNear(stage);

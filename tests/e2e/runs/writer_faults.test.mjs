@@ -6,9 +6,9 @@ import { cut, freeze, kill, node, server } from '../../harness/faults.mjs';
 import { Follower, Put, key, shown } from '../../harness/runs.mjs';
 import { stream } from '../../harness/http.mjs';
 import { Lab } from '../../harness/lab.mjs';
-import { missing as noNats } from '../../harness/nats.mjs';
 import { missing } from '../../harness/net.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports, withPacks } from '../../harness/transports.mjs';
 import { pause, within } from '../../harness/wait.mjs';
 
 /** Writes words until `stop()`. After a refusal, or by `move()`, it sends all of them again to the next node. */
@@ -75,16 +75,20 @@ const ofNodes = [kill(itsNode, 300), ...[cut(itsNode, 1500), freeze(itsNode, 120
 
 const ofLogs = [...ofNodes, kill(server(0), 300)];
 
-for (const { engine, faults, pack } of [
-  { engine: 'disk', faults: [kill(node(0), 300), moving(freeze(node(0), 1200)), kill(node(0), 300)] },
-  { engine: 'relay', faults: ofNodes },
-  { engine: 'nats', faults: ofLogs },
-  { engine: 'redis', faults: ofLogs },
-  { engine: 'nats', faults: ofLogs, pack: true },
-  { engine: 'redis', faults: ofLogs, pack: true },
-]) {
-  scenario(`${engine}${pack ? ' with packs' : ''}: a writer moves through kills, stops and cuts`, async (stage) => {
-    const lab = new Lab(stage, { engine, config: pack && { [engine]: { pack }, history: { budget: '1MiB' } } });
+const ofSingleNode = [kill(node(0), 300), moving(freeze(node(0), 1200)), kill(node(0), 300)];
+
+function faultsFor({ hasServer, clustered }) {
+  if (hasServer) return ofLogs;
+  return clustered ? ofNodes : ofSingleNode;
+}
+
+for (const transport of [...selectTransports(), ...selectTransports({ canPack: true }).map(withPacks)]) {
+  const { plugin: engine, options } = transport;
+  const faults = faultsFor(transport);
+  // The other formats store several chunks together, so the writer sends bursts, which readers get from the log.
+  const pack = !transport.defaultFormat;
+  scenario(`${transport.name}: a writer moves through kills, stops and cuts`, async (stage) => {
+    const lab = new Lab(stage, { engine, config: pack ? { [engine]: options, history: { budget: '1MiB' } } : {} });
     await lab.start();
     const follow = (at) => new Follower(stage, '/subscribe/run', () => at);
     const staying = lab.nodes.map(follow);
@@ -106,5 +110,5 @@ for (const { engine, faults, pack } of [
       assertWholeBetweenGaps(reader, lab.writer.text);
       if (lab.oneLog || late.includes(reader)) assert.ok(!shown(reader).includes('gap'), `reader ${i} has a gap`);
     }
-  }, { seconds: 180, skip: missing() ?? (engine === 'nats' && noNats) });
+  }, { seconds: 180, skip: missing() ?? transport.skip });
 }

@@ -5,7 +5,6 @@ import { withLogs } from '../../harness/small_logs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
-const withServer = ['redis', 'nats'];
 const gaugeBecomes = (node, value) =>
   until(`sse_log_up is ${value}`, async () => (await node.metric('sse_log_up')) === value, 20_000);
 
@@ -19,7 +18,8 @@ withLogs(
     await server.start();
     await gaugeBecomes(node, 1);
   },
-  withServer,
+  { hasServer: true },
+  { allFormats: true },
 );
 
 scenario(
@@ -56,6 +56,7 @@ for (const [name, begin] of Object.entries(outages)) {
       assert.equal((await node.stop()).code, 0);
       assert.equal((await response).status, 503);
     },
-    withServer,
+    { hasServer: true },
+    { allFormats: true },
   );
 }

@@ -2,40 +2,27 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { diskNode, sql } from '../../harness/disk.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
 import { call, ndjson, text } from '../../harness/http.mjs';
 import { hub, hubConfig, legacyToken, withToken } from '../../harness/mercure.mjs';
 import { NatsServer, missing as noNats, natsNodes, prepareNode } from '../../harness/nats.mjs';
 import { NatsProxy } from '../../harness/nats_proxy.mjs';
-import { freePort } from '../../harness/node.mjs';
 import { root } from '../../harness/process.mjs';
-import { redisNodes, redisServer } from '../../harness/redis.mjs';
-import { countStored as countStoredInRedis } from '../../harness/redis_batches.mjs';
 import { released } from '../../harness/released.mjs';
-import { put, relayNodes } from '../../harness/runs.mjs';
+import { put } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports, transports, withPacks } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
-const onRedis = (options) => async (stage, config) => {
-  const server = await redisServer(stage, []);
-  const nodes = await redisNodes(stage, 2, { ...config, redis: { servers: [server.address], ...options } });
-  return { nodes, countStored: () => countStoredInRedis(server, 'gone') };
-};
+const formats = Object.values(transports).map((row) => (row.canPack ? withPacks(row) : row));
+const serverSettings = { redis: [] };
 
-/** By transport: starts the nodes. `countStored` returns how many stored events contain the word "gone". */
-const transports = {
-  relay: async (stage, config, count = 2) => ({ nodes: (await relayNodes(stage, count, config)).nodes }),
-  async disk(stage, config) {
-    const node = await diskNode(stage, config);
-    const countStored = () => sql(node.events, "SELECT count(*) FROM event WHERE body LIKE '%gone%'")[0];
-    return { nodes: [node], countStored };
-  },
-  redis: onRedis({ pack: true }),
-  'redis with batches': onRedis({ batch: true, index_span: 4 }),
-  nats: async (stage, config) => ({
-    nodes: await natsNodes(stage, await NatsServer.start(stage), 2, { ...config, nats: { pack: true } }),
-  }),
-};
+/** Starts the nodes. If the storage supports it, `countStored` returns how many events contain the word "gone". */
+async function start(stage, transport, config, size = 2) {
+  const options = transport.options.batch ? { index_span: 4 } : {};
+  const { nodes, storage } = await startCluster(stage, transport, { size, config, options, serverSettings });
+  return { nodes, countStored: storage.countStored && (() => storage.countStored('gone')) };
+}
 
 const withMercure = (history) => hubConfig({ history, open: { admin: ['*'], publish: ['*'], subscribe: ['*'] } });
 
@@ -129,15 +116,16 @@ async function assertSubscriptions(stage, node, when, rows = subscriptions) {
 /** A deletion reaches other nodes like any event, so a node has it once it has a later one. */
 const caughtUp = (stage, node) => readToEnd(stage, node, '/subscribe?channel=u/8/a');
 
-for (const [name, start] of Object.entries(transports)) {
-  const options = { skip: name === 'nats' && noNats, seconds: 90 };
+for (const transport of formats) {
+  const { name, persistent, skip } = transport;
+  const options = { skip, seconds: 90 };
 
-  for (const source of name === 'relay' ? ['memory'] : ['memory', 'storage']) {
+  for (const source of persistent ? ['memory', 'storage'] : ['memory']) {
     const history = source === 'storage' ? { max_events: 1 } : {};
     scenario(
       `${name}: no subscription receives deleted events from ${source}`,
       async (stage) => {
-        const { nodes, countStored } = await start(stage, withMercure(history));
+        const { nodes, countStored } = await start(stage, transport, withMercure(history));
         // These patterns collect the events as they arrive. The others look for them after the deletion.
         for (const pattern of ['u/7/*', '*']) await stage.subscribe(nodes[0], `/subscribe?match=${pattern}`);
         await publishAndDelete(nodes[0]);
@@ -157,7 +145,7 @@ for (const [name, start] of Object.entries(transports)) {
     `${name}: a pattern loses the deleted events that it has kept for longer than their channel`,
     async (stage) => {
       // A relay node with peers would keep the events for them.
-      const { nodes } = await start(stage, { channels: [{ match: 'u/short-*', history: { max_events: 1 } }] }, 1);
+      const { nodes } = await start(stage, transport, { channels: [{ match: 'u/short-*', history: { max_events: 1 } }] }, 1);
       await stage.subscribe(nodes[0], '/subscribe?match=u/*');
       await publishLines(nodes[0], [
         { channels: ['u/short-1', 'u/long'], text: 'shared' },
@@ -175,8 +163,8 @@ for (const [name, start] of Object.entries(transports)) {
   scenario(
     `${name}: a reader in the middle of the history stops receiving a channel that is deleted`,
     async (stage) => {
-      const history = name === 'relay' ? { max_bytes: '64MiB' } : { max_events: 1 };
-      const [node] = (await start(stage, { history })).nodes;
+      const history = persistent ? { max_events: 1 } : { max_bytes: '64MiB' };
+      const [node] = (await start(stage, transport, { history })).nodes;
       // This is more than the sockets buffer, so the reader cannot get past it while it is paused.
       const filler = { channel: 'u/filler', text: 'x'.repeat(400_000) };
       for (let i = 0; i < 40; i++) await publishLines(node, [filler]);
@@ -198,40 +186,29 @@ for (const [name, start] of Object.entries(transports)) {
   );
 }
 
-/** By transport: starts a released node and one of this version on the same storage. */
-const mixedClusters = {
-  async redis(stage, config, release) {
-    const redis = { servers: [(await redisServer(stage, [])).address] };
-    const http = { port: await freePort() };
-    const old = stage.prepare({ ...config, http, transport: 'redis', redis }, release.options);
-    return [await old.start(), ...(await redisNodes(stage, 1, { ...config, redis }))];
-  },
-  async nats(stage, config, release) {
-    const server = await NatsServer.start(stage);
-    const old = await prepareNode(stage, server, 'old', config, release.options);
-    return [await old.start(), ...(await natsNodes(stage, server, 1, config))];
-  },
-};
-
-for (const [name, start] of Object.entries(mixedClusters)) {
+for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
+  const { name, skip } = transport;
   released(
     `${name}: the deletions of a released node apply here, and that node still reads the log`,
     async (stage, release) => {
-      const [old, node] = await start(stage, withMercure({ max_events: 1 }), release);
+      const config = withMercure({ max_events: 1 });
+      const cluster = await startCluster(stage, transport, { size: 0, config, serverSettings });
+      const old = await cluster.addNode({ process: release.options });
+      const node = await cluster.addNode();
       await publishAndDelete(old);
       await caughtUp(stage, node);
       await assertSubscriptions(stage, node, 'beside a released node');
       const byName = subscriptions.filter(([path]) => !/match|last|mercure/.test(path));
       await assertSubscriptions(stage, old, 'on the released node', byName);
     },
-    { only: (release) => release.supports('values'), skip: name === 'nats' && noNats, seconds: 60 },
+    { only: (release) => release.supports('values'), skip, seconds: 60 },
   );
 }
 
 // With `disk`, the key is stored in the event's row, and is deleted with it.
-for (const transport of ['relay', 'redis', 'redis with batches', 'nats']) {
+for (const transport of formats.filter(({ plugin }) => plugin !== 'disk')) {
   const retryAfterDeletion = async (stage) => {
-    const { nodes, countStored } = await transports[transport](stage, {});
+    const { nodes, countStored } = await start(stage, transport, {});
     const request = { body: 'gone', headers: { ...text, 'idempotency-key': 'once' } };
     const publish = async () => (await call(nodes[0], 'POST', '/publish/c', request)).json().id;
     const id = await publish();
@@ -240,8 +217,8 @@ for (const transport of ['relay', 'redis', 'redis with batches', 'nats']) {
     assert.equal(await publish(), id);
     assert.deepEqual((await call(nodes[0], 'GET', '/events?channel=c&last_event_id=earliest')).json().events, []);
   };
-  const skip = transport === 'nats' && noNats;
-  scenario(`${transport}: a retry does not bring back a deleted event`, retryAfterDeletion, { skip });
+  const { skip } = transport;
+  scenario(`${transport.name}: a retry does not bring back a deleted event`, retryAfterDeletion, { skip });
 }
 
 // NATS 2.9 moves a consumer that is behind ahead to the deletion.

@@ -1,9 +1,9 @@
 // Events as streams get them from a log: its pages, and its numbers.
 import assert from 'node:assert/strict';
-import { withEach } from '../../harness/runs.mjs';
+import { onEachTransport } from '../../harness/cluster.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 
-withEach(
+onEachTransport(
   'a second reader of a pattern gets what the first one has found, also if that is more than one write takes',
   async (stage, [node]) => {
     const numbers = Array.from({ length: 3000 }, (_, i) => String(i));
@@ -18,10 +18,10 @@ withEach(
       );
     }
   },
-  { config: { history: { max_events: 10 } }, only: ['disk'] },
+  { config: { history: { max_events: 10 } }, where: { plugin: 'disk' } },
 );
 
-withEach(
+onEachTransport(
   'ids stay those of the log after events for whose channel there was no room',
   async (stage, [node]) => {
     const pattern = await stage.subscribe(node, '/subscribe?match=new/*');
@@ -35,5 +35,5 @@ withEach(
     const resumed = await stage.subscribe(node, '/subscribe/c0', { lastEventId: id });
     assert.equal((await resumed.next()).data, 'b');
   },
-  { config: { limits: { channels: 16 } }, only: ['disk', 'nats', 'redis'] },
+  { config: { limits: { channels: 16 } }, where: { persistent: true }, allFormats: true },
 );

@@ -1,18 +1,11 @@
 // Publishing one event to several channels behaves the same on every persistent transport.
 import assert from 'node:assert/strict';
-import { diskNode, numbers, range } from '../../harness/disk.mjs';
+import { onEachTransport } from '../../harness/cluster.mjs';
+import { numbers, range } from '../../harness/disk.mjs';
 import { call, json, publish, publishAll } from '../../harness/http.mjs';
 import { missing as noNats, natsNodes, NatsServer, prepareNode } from '../../harness/nats.mjs';
-import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { released } from '../../harness/released.mjs';
 import { scenario } from '../../harness/stage.mjs';
-
-const engines = {
-  disk: async (stage, config) => [await diskNode(stage, config)],
-  redis: async (stage, config) =>
-    redisNodes(stage, 2, { ...config, redis: { servers: [(await redisServer(stage)).address] } }),
-  nats: async (stage, config) => natsNodes(stage, await NatsServer.start(stage), 2, config),
-};
 
 /** Publishes one event for several channels, and gives its line of the answer. */
 async function publishTo(node, channels, data, { headers = {}, ...more } = {}) {
@@ -23,59 +16,55 @@ async function publishTo(node, channels, data, { headers = {}, ...more } = {}) {
 
 const path = (...channels) => `/subscribe?${channels.map((name) => `channel=${encodeURIComponent(name)}`).join('&')}`;
 
-for (const [name, start] of Object.entries(engines)) {
-  const withEngine = (text, body, config = {}) =>
-    scenario(`${name}: ${text}`, async (stage) => body(stage, await start(stage, config)), {
-      skip: name === 'nats' && noNats,
-    });
+const withEngine = (name, body, config) =>
+  onEachTransport(name, body, { where: { persistent: true }, allFormats: true, size: 2, config });
 
-  withEngine('an event of several channels comes once, live and from the log', async (stage, nodes) => {
-    const [first, last] = [nodes[0], nodes.at(-1)];
-    const live = await stage.subscribe(last, path('a b', 'c'));
-    const start = await publish(first, '/publish/c', { data: 0 });
-    for (const data of range(1, 40)) {
-      const { id } = await publishTo(first, data % 2 ? ['a b', 'c', 'd'] : ['d', 'c'], data);
-      assert.ok(id);
-    }
-    await publishAll(first, '/publish/other', range(1, 20));
-    await publish(first, '/publish/c', { data: 41 });
-    assert.deepEqual(await live.take(42), numbers(0, 41));
-    const odd = numbers(1, 40).filter((_, i) => i % 2 === 0);
-    for (const [channels, expected] of [
-      [['c'], numbers(1, 41)],
-      [['c', 'a b', 'd'], numbers(1, 41)],
-      [['a b'], odd],
-    ]) {
-      const reader = await stage.subscribe(last, path(...channels), { lastEventId: start });
-      assert.deepEqual(await reader.take(expected.length), expected);
-    }
-    const pattern = await stage.subscribe(last, '/subscribe?match=a*', { lastEventId: start });
-    assert.deepEqual(await pattern.take(20), odd);
-    const newest = await stage.subscribe(last, `${path('a b')}&last=8`);
-    assert.deepEqual(await newest.take(8), odd.slice(-8));
-  }, { history: { max_events: 5 } });
+withEngine('an event of several channels comes once, live and from the log', async (stage, nodes) => {
+  const [first, last] = [nodes[0], nodes.at(-1)];
+  const live = await stage.subscribe(last, path('a b', 'c'));
+  const start = await publish(first, '/publish/c', { data: 0 });
+  for (const data of range(1, 40)) {
+    const { id } = await publishTo(first, data % 2 ? ['a b', 'c', 'd'] : ['d', 'c'], data);
+    assert.ok(id);
+  }
+  await publishAll(first, '/publish/other', range(1, 20));
+  await publish(first, '/publish/c', { data: 41 });
+  assert.deepEqual(await live.take(42), numbers(0, 41));
+  const odd = numbers(1, 40).filter((_, i) => i % 2 === 0);
+  for (const [channels, expected] of [
+    [['c'], numbers(1, 41)],
+    [['c', 'a b', 'd'], numbers(1, 41)],
+    [['a b'], odd],
+  ]) {
+    const reader = await stage.subscribe(last, path(...channels), { lastEventId: start });
+    assert.deepEqual(await reader.take(expected.length), expected);
+  }
+  const pattern = await stage.subscribe(last, '/subscribe?match=a*', { lastEventId: start });
+  assert.deepEqual(await pattern.take(20), odd);
+  const newest = await stage.subscribe(last, `${path('a b')}&last=8`);
+  assert.deepEqual(await newest.take(8), odd.slice(-8));
+}, { history: { max_events: 5 } });
 
-  withEngine('a deleted channel loses such events, and the others keep them', async (stage, nodes) => {
-    const [first, last] = [nodes[0], nodes.at(-1)];
-    const start = await publish(first, '/publish/a', { data: 0 });
-    await publish(first, '/publish/b', { data: 0 });
-    for (const data of range(1, 20)) await publishTo(first, ['a', 'b'], data);
-    assert.equal((await call(first, 'DELETE', '/channel/a')).status, 204);
-    for (const data of range(21, 40)) await publishTo(first, ['b', 'a'], data);
-    const b = await stage.subscribe(last, path('b'), { lastEventId: start });
-    assert.deepEqual(await b.take(41), numbers(0, 40));
-    const a = await stage.subscribe(last, path('a'), { lastEventId: start });
-    assert.equal((await a.next()).event, 'gap');
-    assert.deepEqual(await a.take(20), numbers(21, 40));
-  }, { history: { max_events: 5 } });
+withEngine('a deleted channel loses such events, and the others keep them', async (stage, nodes) => {
+  const [first, last] = [nodes[0], nodes.at(-1)];
+  const start = await publish(first, '/publish/a', { data: 0 });
+  await publish(first, '/publish/b', { data: 0 });
+  for (const data of range(1, 20)) await publishTo(first, ['a', 'b'], data);
+  assert.equal((await call(first, 'DELETE', '/channel/a')).status, 204);
+  for (const data of range(21, 40)) await publishTo(first, ['b', 'a'], data);
+  const b = await stage.subscribe(last, path('b'), { lastEventId: start });
+  assert.deepEqual(await b.take(41), numbers(0, 40));
+  const a = await stage.subscribe(last, path('a'), { lastEventId: start });
+  assert.equal((await a.next()).event, 'gap');
+  assert.deepEqual(await a.take(20), numbers(21, 40));
+}, { history: { max_events: 5 } });
 
-  withEngine('an Idempotency-Key counts for such an event, too', async (stage, nodes) => {
-    const headers = { 'idempotency-key': 'order-17' };
-    const { id } = await publishTo(nodes[0], ['a', 'b'], 1, { headers });
-    assert.equal((await publishTo(nodes.at(-1), ['a', 'b'], 1, { headers })).id, id);
-    assert.equal((await publishTo(nodes.at(-1), ['a', 'b'], 2, { headers })).status, 422);
-  });
-}
+withEngine('an Idempotency-Key counts for such an event, too', async (stage, nodes) => {
+  const headers = { 'idempotency-key': 'order-17' };
+  const { id } = await publishTo(nodes[0], ['a', 'b'], 1, { headers });
+  assert.equal((await publishTo(nodes.at(-1), ['a', 'b'], 1, { headers })).id, id);
+  assert.equal((await publishTo(nodes.at(-1), ['a', 'b'], 2, { headers })).status, 422);
+});
 
 scenario(
   'nats: names that do not fit into a header are refused with 413, the longest usual ones are taken',

@@ -2,39 +2,22 @@
 import assert from 'node:assert/strict';
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { folder, prepareDisk, sql } from '../../harness/disk.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
+import { folder } from '../../harness/disk.mjs';
 import { closed, contentOf, durable, expect, forkOf, offsetOf, producer } from '../../harness/durable.mjs';
 import { publish } from '../../harness/http.mjs';
-import { NatsServer, missing as noNats, prepareNode, tooOld } from '../../harness/nats.mjs';
-import { redisNodes, redisServer } from '../../harness/redis.mjs';
+import { tooOld } from '../../harness/nats.mjs';
 import { Put, has, key, put, readAll, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { have, latest, set } from '../../harness/values.mjs';
 import { until } from '../../harness/wait.mjs';
 
-/** By transport: starts a node, and returns it with its storage folder, its server, and the step that sets an epoch. */
-const setups = {
-  async disk(stage, config) {
-    const node = await (await prepareDisk(stage, config)).start();
-    const newEpoch = () => sql(node.events, 'UPDATE log SET tag = lower(hex(randomblob(4)))');
-    return { node, store: node.config.disk.path, newEpoch };
-  },
-  async redis(stage, config) {
-    const server = await redisServer(stage);
-    const [node] = await redisNodes(stage, 1, { ...config, redis: { servers: [server.address] } });
-    return { node, server, store: server.store, newEpoch: () => server.cli('hset', '{sse}:head', 'tag', 'a1b2c3d4') };
-  },
-  async nats(stage, config) {
-    const server = await NatsServer.start(stage);
-    const node = await (await prepareNode(stage, server, 'a', config)).start();
-    const api = async (subject, body) => JSON.parse(await server.request(`$JS.API.STREAM.${subject}.sse`, body));
-    const newEpoch = async () => {
-      const stream = await until('the stream is loaded', async () => (await api('INFO')).config);
-      assert.equal((await api('UPDATE', JSON.stringify({ ...stream, description: 'log 2' }))).error, undefined);
-    };
-    return { node, server, store: server.store, newEpoch };
-  },
-};
+/** Starts one node, and returns it together with its storage. */
+async function setup(stage, transport, config) {
+  const { nodes, storage } = await startCluster(stage, transport, { size: 1, config });
+  return { ...storage, node: nodes[0] };
+}
 
 async function storeData(stage, node) {
   for (const name of ['done/1', 'done/2', 'done/3']) await put(node, `/publish/${name}`, name);
@@ -89,14 +72,14 @@ async function whileStopped({ node, server }, change) {
   await server?.start();
 }
 
-for (const [transport, setup] of Object.entries(setups)) {
-  const options = { seconds: 60, skip: transport === 'nats' && noNats };
-  const keepsValues = transport !== 'nats' || !tooOld;
+for (const transport of selectTransports({ persistent: true }, { allFormats: true })) {
+  const options = { seconds: 60, skip: transport.skip };
+  const keepsValues = transport.plugin !== 'nats' || !tooOld;
   const config = durable(keepsValues ? latest : {});
 
-  scenario(`${transport}: a restored backup serves its runs, Durable Streams and values at once`, async (stage) => {
-    const storage = await setup(stage, config);
-    const { node, store } = storage;
+  scenario(`${transport.name}: a restored backup serves its runs, Durable Streams and values at once`, async (stage) => {
+    const storage = await setup(stage, transport, config);
+    const { node, path: store } = storage;
     const backup = join(folder(stage), 'backup');
     await storeData(stage, node);
     await set(node, 's/1', 'saved');
@@ -120,10 +103,10 @@ for (const [transport, setup] of Object.entries(setups)) {
     if (keepsValues) await have(node, { 's/1': 'saved', 's/2': 'new' });
   }, options);
 
-  if (transport === 'disk') continue;
+  if (!transport.hasServer) continue;
 
-  scenario(`${transport}: a running node keeps its runs and Durable Streams across a new epoch`, async (stage) => {
-    const { node, server, newEpoch } = await setup(stage, durable());
+  scenario(`${transport.name}: a running node keeps its runs and Durable Streams across a new epoch`, async (stage) => {
+    const { node, server, newEpoch } = await setup(stage, transport, durable());
     await storeData(stage, node);
     const { tag } = (await node.status()).log;
     await newEpoch();

@@ -1,15 +1,15 @@
 // A client resumes at a node that is cut off from the event log, from an event that this node has not read yet.
 import assert from 'node:assert/strict';
-import { hasGap, transports } from '../../harness/cut_off.mjs';
+import { hasGap, startWithCutOff } from '../../harness/cut_off.mjs';
 import { call, publish } from '../../harness/http.mjs';
-import { missing as noNats } from '../../harness/nats.mjs';
 import { put, readAll, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
-for (const [transport, start] of Object.entries(transports)) {
+for (const transport of selectTransports({ hasServer: true }, { allFormats: true })) {
   const play = async (stage) => {
-    const { nodes: [current, behind], proxy, deleteLog } = await start(stage);
+    const { nodes: [current, behind], proxy, storage } = await startWithCutOff(stage, transport);
     const send = (data) => publish(current, '/publish/news', { data });
     const first = await stage.subscribe(current, '/subscribe/news');
     const stayed = await stage.subscribe(behind, '/subscribe/news');
@@ -25,7 +25,7 @@ for (const [transport, start] of Object.entries(transports)) {
     assert.equal(await behind.metric('sse_log_resumes_implausible_total'), 1);
 
     await send(7);
-    await deleteLog();
+    await storage.dropLog();
     await until('the first node notices', () => hasGap(first), 20_000);
     proxy.restore();
     await until('the second node notices', () => hasGap(stayed), 20_000);
@@ -35,12 +35,13 @@ for (const [transport, start] of Object.entries(transports)) {
     assert.equal(moved.events[0].event, 'gap');
     assert.deepEqual(moved.events.filter(({ event }) => event !== 'gap').map(({ data }) => Number(data)), later);
   };
-  const skip = transport === 'nats' && noNats;
-  scenario(`${transport}: the client receives a gap if the log is then replaced`, play, { seconds: 90, skip });
+  const { skip } = transport;
+  scenario(`${transport.name}: the client receives a gap if the log is then replaced`, play, { seconds: 90, skip });
 }
 
-async function resumeFromLostEvent(stage) {
-  const { nodes: [current, behind], server, proxy } = await transports.redis(stage, {}, ['--appendonly', 'no']);
+async function resumeFromLostEvent(stage, transport) {
+  const serverSettings = { redis: ['--appendonly', 'no'] };
+  const { nodes: [current, behind], server, proxy } = await startWithCutOff(stage, transport, { serverSettings });
   const stayed = await stage.subscribe(behind, '/subscribe/news');
   await publish(current, '/publish/private', { data: 'secret' });
   await put(current, '/publish/run?end=false', 'first');
@@ -70,6 +71,7 @@ async function resumeFromLostEvent(stage) {
   assert.doesNotMatch(deleted.datas.join(), /secret/);
 }
 
-scenario('redis: if that event is lost, the node reads the surviving events before the gap', resumeFromLostEvent, {
-  seconds: 90,
-});
+for (const transport of selectTransports({ plugin: 'redis' }, { allFormats: true })) {
+  const name = `${transport.name}: if that event is lost, the node reads the surviving events before the gap`;
+  scenario(name, (stage) => resumeFromLostEvent(stage, transport), { seconds: 90 });
+}

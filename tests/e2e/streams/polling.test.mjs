@@ -1,6 +1,7 @@
 // GET /events: what a stream gives, for clients that ask again and again.
 import assert from 'node:assert/strict';
-import { put, withEach } from '../../harness/runs.mjs';
+import { onEachTransport } from '../../harness/cluster.mjs';
+import { put } from '../../harness/runs.mjs';
 import { assertProblem, call, ndjson, publish, publishAll } from '../../harness/http.mjs';
 import * as http2 from '../../harness/http2.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -126,7 +127,7 @@ scenario('a poll with presence gets the list, is not on it, and waits for a chan
   assert.deepEqual([joined.event, joined.channels, JSON.parse(joined.data).client], ['client-joined', ['room'], 'ann']);
 });
 
-withEach('a client that asks the nodes in turn gets each event once', async (stage, nodes, transport) => {
+onEachTransport('a client that asks the nodes in turn gets each event once', async (stage, nodes, { transport }) => {
   let answer = await poll(nodes[0], 'channel=a');
   const sent = Array.from({ length: 600 }, (_, n) => `${n}${'x'.repeat(4000)}`);
   const publishing = (async () => {
@@ -135,7 +136,7 @@ withEach('a client that asks the nodes in turn gets each event once', async (sta
       assert.equal((await call(nodes[0], 'POST', '/publish', { body, headers: ndjson })).status, 200);
     }
   })();
-  if (transport !== 'relay') await publishing;
+  if (transport.persistent) await publishing;
   const got = [];
   for (let turn = 1; got.length < sent.length; turn += 1) {
     answer = await poll(nodes[turn % 3], `channel=a&wait=5s&${after(answer)}`);

@@ -1,21 +1,18 @@
 // Patterns that take long to match get a share of the time. Beyond it their readers are told, and nobody else notices.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { startCluster } from '../../harness/cluster.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
-import { engines, sharing } from '../../harness/presence.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { longNames, many, slowPatterns } from '../../harness/tenants.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const fitting = `/s/${'1'.repeat(201)}x39`;
-const clusters = {
-  relay: (stage) => stage.pair(),
-  redis: async (stage) => (await sharing(stage, 'redis', await engines.redis.begin(stage), 2)).nodes,
-};
 
-for (const [name, start] of Object.entries(clusters)) {
-  scenario(`a reader by slow patterns gets an event or a gap, and others get the event: ${name}`, async (stage) => {
-    const nodes = await start(stage);
+for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
+  scenario(`a reader by slow patterns gets an event or a gap, and others get the event: ${transport.name}`, async (stage) => {
+    const { nodes } = await startCluster(stage, transport, { size: 2 });
     const path = `/subscribe?${slowPatterns('/s')}`;
     const [slow] = await Promise.all(nodes.map((node) => stage.subscribe(node, path)));
     const usual = await stage.subscribe(nodes[0], '/subscribe?match_urlpattern=/s/*x39');

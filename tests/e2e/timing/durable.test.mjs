@@ -1,10 +1,12 @@
 // Durable Streams: what takes too long for the short run.
 import assert from 'node:assert/strict';
-import { everywhere, keptStreams, logs, officialSuite } from '../../harness/durable.mjs';
+import { everywhere, keptStreams, officialSuite, pluginsOnEachPush } from '../../harness/durable.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
-officialSuite(['disk', 'nats']);
+const plugins = selectTransports().map(({ plugin }) => plugin);
+officialSuite({ plugin: plugins.filter((plugin) => !pluginsOnEachPush.includes(plugin)) });
 
 everywhere('streams keep their state behind more events than a node reads at its start', async (stage, nodes) => {
   const [node] = nodes;
@@ -16,4 +18,4 @@ everywhere('streams keep their state behind more events than a node reads at its
   await node.restart();
   assert.equal((await call(node, 'GET', '/channels/closed')).status, 404, 'the node has not read the stream');
   await assertKept(node);
-}, { only: logs, seconds: 300 });
+}, { where: { persistent: true }, seconds: 300 });

@@ -1,25 +1,15 @@
 // Clients that are very many events behind, with each transport that keeps a log.
 import assert from 'node:assert/strict';
-import { prepareDisk } from '../../harness/disk.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
 import { call, ndjson, publish, requestTo, stream } from '../../harness/http.mjs';
-import { missing, NatsServer, prepareNode } from '../../harness/nats.mjs';
-import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { patience, until, within } from '../../harness/wait.mjs';
 
 /** A node that starts takes some 200,000 of them into its memory. */
 const events = 400_000;
 const config = { stream: { heartbeat: '1s' } };
-
-/** A node that runs, by transport. */
-const nodes = {
-  disk: async (stage) => (await prepareDisk(stage, config)).start(),
-  nats: async (stage) => (await prepareNode(stage, await NatsServer.start(stage), 'a', config)).start(),
-  redis: async (stage) => {
-    const { address } = await redisServer(stage, ['--appendonly', 'yes']);
-    return (await redisNodes(stage, 1, { ...config, redis: { servers: [address], max_bytes: '1GiB' } }))[0];
-  },
-};
+const serverSettings = { redis: ['--appendonly', 'yes'] };
 
 /** Fills the log: half of the events are in the channel `big`, and the others in 500 small ones. */
 async function fill(node) {
@@ -62,11 +52,11 @@ function caughtUp(node, path, lastEventId) {
   return within(`${path} has caught up`, read, 100_000);
 }
 
-for (const [transport, start] of Object.entries(nodes))
+for (const transport of selectTransports({ persistent: true }, { allFormats: true }))
   scenario(
-    `${transport}: ${events} events are caught up quickly, and a search among them is never silent`,
+    `${transport.name}: ${events} events are caught up quickly, and a search among them is never silent`,
     async (stage) => {
-      const node = await start(stage);
+      const [node] = (await startCluster(stage, transport, { size: 1, config, retain: '1GiB', serverSettings })).nodes;
       const oldest = await publish(node, '/publish/rare%2F1', { data: 'oldest' });
       await fill(node);
       await node.restart();
@@ -76,8 +66,8 @@ for (const [transport, start] of Object.entries(nodes))
       const searches = Array.from({ length: 10 }, () => caughtUp(node, '/subscribe?match=rare/*', oldest));
       const silence = Math.max(...(await Promise.all(searches)).map((one) => one.silence));
       const figures = `${Math.round(speed)} old events/s, 10 searches silent for ${Math.round(silence)} ms at most`;
-      console.log(`note: ${transport}: ${figures}`);
+      console.log(`note: ${transport.name}: ${figures}`);
       assert.ok(speed > 5000 / patience && silence < 3000 * patience, figures);
     },
-    { seconds: 200 * patience, skip: transport === 'nats' && missing },
+    { seconds: 200 * patience, skip: transport.skip },
   );

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { folder } from '../../harness/disk.mjs';
 import { Postgres, cluster, readerOf } from '../../harness/postgres.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
 /** Milliseconds from the end of each commit to its event at `reader`, sorted. */
@@ -20,9 +21,9 @@ async function latencies(session, reader, count, pauseMs) {
   return times.sort((a, b) => a - b);
 }
 
-for (const transport of ['relay', 'disk', 'nats', 'redis']) {
+for (const transport of selectTransports()) {
   scenario(
-    `${transport}: an event comes within 10 ms at p50, and 5,000 a second pass`,
+    `${transport.name}: an event comes within 10 ms at p50, and 5,000 a second pass`,
     async (stage) => {
       const database = await (await Postgres.begin(stage)).database();
       const { nodes } = await cluster(stage, transport, database);
@@ -41,7 +42,7 @@ for (const transport of ['relay', 'disk', 'nats', 'redis']) {
 
       const figures = { p50_ms: busy[100], p99_ms: busy[198], asleep_ms: asleep, events_per_s: rate };
       console.log(
-        `note: postgres, ${transport}: ${JSON.stringify(figures, (_, v) => (v.toFixed ? +v.toFixed(1) : v))}`,
+        `note: postgres, ${transport.name}: ${JSON.stringify(figures, (_, v) => (v.toFixed ? +v.toFixed(1) : v))}`,
       );
       assert.equal(await reading.metric('sse_postgres_rows_total'), 50203);
       assert.ok(figures.p50_ms <= 10 && rate >= 5000);
@@ -50,9 +51,9 @@ for (const transport of ['relay', 'disk', 'nats', 'redis']) {
   );
 }
 
-for (const transport of ['nats', 'redis']) {
+for (const transport of selectTransports({ hasServer: true })) {
   scenario(
-    `${transport}: a page whose answer was lost comes once, after an outage that is longer than the life of a key`,
+    `${transport.name}: a page whose answer was lost comes once, after an outage that is longer than the life of a key`,
     async (stage) => {
       const database = await (await Postgres.begin(stage)).database();
       const { nodes, proxies } = await cluster(stage, transport, database);

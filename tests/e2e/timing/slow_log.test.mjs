@@ -1,10 +1,9 @@
 // A log that answers, but slowly, slows writers down and refuses none.
 import assert from 'node:assert/strict';
+import { startCluster } from '../../harness/cluster.mjs';
 import { call, ndjson, publish, text } from '../../harness/http.mjs';
-import { NatsServer } from '../../harness/nats.mjs';
-import { sharing } from '../../harness/presence.mjs';
-import { redisServer } from '../../harness/redis.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports, transports } from '../../harness/transports.mjs';
 import { pause } from '../../harness/wait.mjs';
 
 async function writeAll(node, name, count, request) {
@@ -14,22 +13,24 @@ async function writeAll(node, name, count, request) {
   assert.equal(refused.length, 0, `${refused.length} of ${count} are refused: ${refused[0]?.body}`);
 }
 
-for (const [transport, begin] of Object.entries({ redis: redisServer, nats: NatsServer.start })) {
+const oneProxiedNode = { size: 1, proxied: true };
+
+for (const transport of selectTransports({ hasServer: true }, { allFormats: true })) {
   const play = async (stage) => {
-    const { nodes, proxies } = await sharing(stage, transport, await begin(stage), 1, {}, {});
+    const { nodes, proxies } = await startCluster(stage, transport, oneProxiedNode);
     proxies[0].throttle((bytes) => bytes / 1000);
     await Promise.all([
       writeAll(nodes[0], 'text', 100, { body: 'x'.repeat(200_000), headers: text }),
       pause(2000).then(() => publish(nodes[0], '/publish/news', { data: 1 })),
     ]);
   };
-  scenario(`${transport}: 100 writers of text share a megabyte a second`, play, { seconds: 90 });
+  scenario(`${transport.name}: 100 writers of text share a megabyte a second`, play, { seconds: 90 });
 }
 
 scenario(
   'redis: 300 runs begin at a node that has to ask a slow log about each',
   async (stage) => {
-    const { nodes, proxies } = await sharing(stage, 'redis', await redisServer(stage), 1, {}, {});
+    const { nodes, proxies } = await startCluster(stage, transports.redis, oneProxiedNode);
     for (let i = 0; i < 40; i++) await publish(nodes[0], '/channel', { data: 'for all' });
     // More than a node reads at its start.
     await writeAll(nodes[0], 'old', 21, { body: '1\n'.repeat(10_000), headers: ndjson });
@@ -44,8 +45,7 @@ scenario(
 scenario(
   'redis: readers of 40 large runs make Redis send few pages at a time, also behind a new run',
   async (stage) => {
-    const server = await redisServer(stage);
-    const { nodes, proxies } = await sharing(stage, 'redis', server, 1, {}, {});
+    const { nodes, proxies, server } = await startCluster(stage, transports.redis, oneProxiedNode);
     await writeAll(nodes[0], 'large', 40, { body: `"${'x'.repeat(5000)}"\n`.repeat(200), headers: ndjson });
     await writeAll(nodes[0], 'old', 21, { body: '1\n'.repeat(10_000), headers: ndjson });
     await nodes[0].restart();

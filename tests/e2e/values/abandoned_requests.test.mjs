@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { Client } from '../../../clients/js/src/server/index.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
 import { assertProblem, call, ndjson, text } from '../../harness/http.mjs';
 import { connect, request } from '../../harness/http2.mjs';
 import { assertCounter } from '../../harness/metrics.mjs';
-import { clusters } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { tlsNode } from '../../harness/tls_node.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { batch, have, latest, post, set, valuesOf } from '../../harness/values.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 import { WebhookServer } from '../../harness/webhook.mjs';
@@ -39,13 +40,10 @@ function assertPaused({ status, body }) {
   assert.match(body, /paused/);
 }
 
-const nodeOf = {
-  relay: (stage) => stage.node(latest),
-  disk: async (stage) => (await clusters.disk(stage, latest))[0],
-};
+for (const transport of selectTransports({ hasServer: false })) {
+  const start = async (stage) => (await startCluster(stage, transport, { size: 1, config: latest })).nodes[0];
 
-for (const [transport, start] of Object.entries(nodeOf)) {
-  scenario(`${transport}: a change after its Publish-Deadline gets 503 with the node's time`, async (stage) => {
+  scenario(`${transport.name}: a change after its Publish-Deadline gets 503 with the node's time`, async (stage) => {
     const node = await start(stage);
     const key = { 'idempotency-key': 'k' };
     const stored = await post(node, 's/1', 'new', { ...key, ...deadlineIn(60_000) });
@@ -61,7 +59,7 @@ for (const [transport, start] of Object.entries(nodeOf)) {
     assert.deepEqual([retry.status, retry.body], [200, stored.body]);
   });
 
-  scenario(`${transport}: after a pause, only the value changes that waited get 503`, async (stage) => {
+  scenario(`${transport.name}: after a pause, only the value changes that waited get 503`, async (stage) => {
     const node = await start(stage);
     await set(node, 's/1', 'new');
     const session = await connect(stage, node);

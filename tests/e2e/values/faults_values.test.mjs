@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { misfortunes, pick, randomOf } from '../../harness/chaos.mjs';
 import { cut, freeze, kill, lag, leader, node } from '../../harness/faults.mjs';
 import { Lab } from '../../harness/lab.mjs';
-import { missing as noNats } from '../../harness/nats.mjs';
 import { missing } from '../../harness/net.mjs';
 import { lastBeforeValues, released } from '../../harness/released.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
+import { selectTransports, transports } from '../../harness/transports.mjs';
 import { ValueChecker, latest } from '../../harness/values.mjs';
 import { pause } from '../../harness/wait.mjs';
 
@@ -37,7 +37,7 @@ async function suffer(lab, faults) {
   }
 }
 
-const optionsOf = (engine) => ({ seconds: 150, skip: missing() ?? (engine === 'nats' && noNats) });
+const optionsOf = (engine) => ({ seconds: 150, skip: missing() ?? transports[engine].skip });
 
 for (const [name, scene] of Object.entries(table)) {
   const play = async (stage) => {
@@ -52,7 +52,7 @@ for (const [name, scene] of Object.entries(table)) {
   scenario(`${name}: readers have their node's values, and nodes agree`, play, optionsOf(scene.engine));
 }
 
-for (const engine of ['relay', 'nats', 'redis']) {
+for (const { plugin: engine } of selectTransports({ clustered: true, defaultFormat: true })) {
   const play = async (stage, release) => {
     const lab = await labOf(stage, { engine });
     const last = lab.nodes.pop();

@@ -1,6 +1,7 @@
 // Groups with `latest`: what readers get, and what publishers may do.
 import assert from 'node:assert/strict';
-import { key, put, relayNodes, withEach } from '../../harness/runs.mjs';
+import { onEachTransport } from '../../harness/cluster.mjs';
+import { key, put, relayNodes } from '../../harness/runs.mjs';
 import { call, publish, text } from '../../harness/http.mjs';
 import { hubConfig, legacyToken, post as postToHub } from '../../harness/mercure.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
@@ -12,9 +13,9 @@ const removal = { event: 'sse-cluster-removed', data: {} };
 const lastId = (reader) => reader.events.at(-1).id;
 const reaches = (node, metric, least) => until(metric, async () => (await node.metric(metric)) >= least);
 
-withEach(
+onEachTransport(
   'a late reader gets the newest value of each channel, then the changes; one that returns only those',
-  async (stage, [a, b, c], transport) => {
+  async (stage, [a, b, c], { transport }) => {
     await set(a, 's/1', 'old');
     await set(a, 's/2', 'two\nlines');
     await set(a, 's/3', 'gone');
@@ -37,7 +38,7 @@ withEach(
 
     await have(c, { 's/1': '1', 's/4': '4' });
     assert.deepEqual(shown(await current(stage, b, reader.events[1].id)), ['s/1=1', 's/4=4', '-s/2', 'current']);
-    const elsewhere = transport === 'relay' ? ['reset', 's/1=1', 's/4=4', 'current'] : ['s/4=4', '-s/2', 'current'];
+    const elsewhere = transport.persistent ? ['s/4=4', '-s/2', 'current'] : ['reset', 's/1=1', 's/4=4', 'current'];
     assert.deepEqual(shown(await current(stage, c, reader.events[3].id)), elsewhere);
     const changed = await answerOf(b, `match=s/*&last_event_id=${reader.events[3].id}`);
     assert.deepEqual([changed.reset, changed.values], [false, { 's/4': '4', 's/2': null }]);
@@ -48,7 +49,7 @@ withEach(
   { config: latest },
 );
 
-withEach(
+onEachTransport(
   'a removal ends no stream and drops no history, and a repeat brings no old value back',
   async (stage, [a, b]) => {
     const ordinary = await stage.subscribe(b, '/subscribe/s/1');
@@ -66,7 +67,7 @@ withEach(
   { config: latest },
 );
 
-withEach(
+onEachTransport(
   'what cannot be a value is refused, and so is a reader outside the groups',
   async (stage, [node]) => {
     const lines = [
@@ -93,10 +94,10 @@ withEach(
     }
     assert.deepEqual(await valuesOf(node), {});
   },
-  { config: { ...latest, protocol: ['durable'] }, only: ['disk'] },
+  { config: { ...latest, protocol: ['durable'] }, where: { plugin: 'disk' } },
 );
 
-withEach(
+onEachTransport(
   'at latest.budget only what enlarges the table gets 507, and a removal makes room',
   async (stage, [node]) => {
     await set(node, 's/1', 'aa');
@@ -112,10 +113,10 @@ withEach(
     await have(node, { 's/1': 'bb', 's/3': '3' });
     await reaches(node, 'sse_channel_latest_refused_total', 2);
   },
-  { config: { ...latest, latest: { budget: '1KiB' } }, only: ['relay', 'disk'] },
+  { config: { ...latest, latest: { budget: '1KiB' } }, where: { hasServer: false } },
 );
 
-withEach(
+onEachTransport(
   'a burst of removals refuses no value for good',
   async (stage, nodes) => {
     const removals = (round) => Array.from({ length: 500 }, (_, i) => ({ channel: `s/${round}-${i}`, ...removal }));
@@ -129,7 +130,7 @@ withEach(
     }
     await have(nodes, { 's/0': '1', 's/1': '1', 's/2': '1', 's/3': '1', 's/4': '1' });
   },
-  { config: { ...latest, latest: { budget: '64KiB' } }, only: ['relay', 'disk'] },
+  { config: { ...latest, latest: { budget: '64KiB' } }, where: { hasServer: false } },
 );
 
 scenario('a Mercure update that cannot be a value gets 400, as another try would not help', async (stage) => {
@@ -246,7 +247,7 @@ scenario('without latest, a pattern from earliest is told a gap if its channels 
   assert.deepEqual(await polled(node, 'match=s/one*&last_event_id=earliest'), ['message']);
 });
 
-withEach(
+onEachTransport(
   'with a log such a pattern gets all events, and a gap once the log has fewer than the channels',
   async (stage, [node]) => {
     await setMany(node, 100);
@@ -254,5 +255,5 @@ withEach(
     for (let i = 0; i < 20; i += 1) await set(node, 'large', 'x'.repeat(100_000));
     assert.deepEqual(await polled(node, 'match=s/*&last_event_id=earliest'), ['gap', 'message']);
   },
-  { config: { history: { max_events: 1 }, disk: { max_size: '1MiB' } }, only: ['disk'] },
+  { config: { history: { max_events: 1 }, disk: { max_size: '1MiB' } }, where: { plugin: 'disk' } },
 );

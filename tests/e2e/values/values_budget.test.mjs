@@ -1,28 +1,19 @@
 // Lowering latest.budget below what is stored rejects growth, and never discards a value.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { diskNode } from '../../harness/disk.mjs';
-import { engines, sharing } from '../../harness/presence.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
 import { reload } from '../../harness/reload.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { have, latest, post, remove, set, setMany } from '../../harness/values.mjs';
 import { until } from '../../harness/wait.mjs';
 
 /** @typedef {import('../../harness/node.mjs').Node} Node */
-/** @typedef {import('../../harness/stage.mjs').Stage} Stage */
 
 const count = 600;
 const size = 2000;
 // The history is too small for the values, so a restarted node must get them from a peer's table or the saved copy.
 const config = { ...latest, history: { budget: '1MiB', max_events: 1 }, limits: { channels: 50 } };
-
-/** @param {Stage} stage @param {string} transport @returns {Promise<Node[]>} */
-async function startNodes(stage, transport) {
-  if (transport === 'relay') return stage.pair(config);
-  if (transport === 'disk') return [await diskNode(stage, { ...config, disk: { max_size: '1MiB' } })];
-  const server = await engines[transport].begin(stage);
-  return (await sharing(stage, transport, server, 2, { max_bytes: '1MiB' }, config)).nodes;
-}
 
 /** The server SDKs send a key with every publish. */
 const withKey = () => ({ 'idempotency-key': randomUUID() });
@@ -42,11 +33,11 @@ async function assertOnlyGrowthFails(node, values, first) {
   assert.equal((await post(node, 's/new', 'y')).status, 507);
 }
 
-for (const transport of ['relay', 'disk', 'redis', 'nats']) {
+for (const transport of selectTransports()) {
   scenario(
-    `${transport}: a budget below what is stored keeps all values through a reload and a restart`,
+    `${transport.name}: a budget below what is stored keeps all values through a reload and a restart`,
     async (stage) => {
-      const nodes = await startNodes(stage, transport);
+      const { nodes } = await startCluster(stage, transport, { size: 2, config, retain: '1MiB' });
       const values = Object.fromEntries(Array.from({ length: count }, (_, i) => [`s/${i}`, 'x'.repeat(size)]));
       await setMany(nodes[0], count, { text: 'x'.repeat(size) });
       await have(nodes, values);
@@ -64,6 +55,6 @@ for (const transport of ['relay', 'disk', 'redis', 'nats']) {
       await assertOnlyGrowthFails(nodes[0], values, 200);
       await have(nodes, values);
     },
-    { seconds: 60, skip: engines[transport]?.skip },
+    { seconds: 60, skip: transport.skip },
   );
 }

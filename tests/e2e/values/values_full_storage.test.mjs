@@ -40,7 +40,8 @@ withLogs(
     await have([first, second], { ...accepted, 's/new': '1' });
     assert.deepEqual([await warningsOf(first), await warningsOf(second)], [[], []]);
   },
-  ['redis'],
+  { plugin: 'redis' },
+  { allFormats: true },
 );
 
 withLogs(
@@ -56,7 +57,8 @@ withLogs(
     await node.restart();
     assert.deepEqual(await valuesOf(node, 'channel=s/kept&channel=s/new'), { 's/kept': '1', 's/new': '1' });
   },
-  ['redis'],
+  { plugin: 'redis' },
+  { allFormats: true },
 );
 
 scenario(
@@ -112,7 +114,8 @@ withLogs(
     await node.logged(/values-rewritten/, 20_000);
     await have([node, await start()], { 's/1': 'new', 's/2': '1' });
   },
-  ['redis'],
+  { plugin: 'redis' },
+  { allFormats: true },
 );
 
 withLogs(
@@ -141,5 +144,6 @@ withLogs(
     await have([first, second], { 's/unsaved': '1' });
     assert.equal(await second.metric('sse_log_values_rewritten_total'), 0);
   },
-  ['redis'],
+  { plugin: 'redis' },
+  { allFormats: true },
 );

@@ -45,7 +45,8 @@ withLogs(
     const kept = async () => (await call(next, 'GET', '/events?channel=s/0&last_event_id=earliest')).json().events;
     await until('the log drops it then', async () => (await kept()).length === 0);
   },
-  ['disk', 'redis'],
+  { plugin: ['disk', 'redis'] },
+  { allFormats: true },
 );
 
 withLogs(
@@ -62,7 +63,7 @@ withLogs(
     await node.stop();
     assert.match(node.log, /values-unsaved.*stopping before/);
   },
-  ['redis'],
+  { plugin: 'redis' },
 );
 
 withLogs(
@@ -82,7 +83,7 @@ withLogs(
     assert.equal(Number(await server.cli('hlen', '{sse}:values')), 25_001);
     assert.doesNotMatch(node.log, /values-unsaved/);
   },
-  ['redis'],
+  { plugin: 'redis' },
 );
 
 withLogs('a new group takes what the log has; changes that nobody has saved are told as lost', async (stage, start) => {
@@ -152,7 +153,7 @@ withLogs(
       return outcomes.some((outcome) => all.every((values) => isDeepStrictEqual(values, outcome)));
     });
   },
-  ['redis', 'nats'],
+  { hasServer: true },
 );
 
 withLogs(
@@ -175,7 +176,7 @@ withLogs(
     assert.match((await warns(await node.start(), 'values-unsaved')).text, /restore it/);
     assert.equal((await call(node, 'GET', '/values?match=s/*')).status, 503);
   },
-  ['disk'],
+  { plugin: 'disk' },
 );
 
 withLogs(
@@ -189,7 +190,7 @@ withLogs(
     await server.cli('hset', '{sse}:values', '', `1 ${state}`);
     await have(node, { 's/1': '7' });
   },
-  ['redis'],
+  { plugin: 'redis' },
 );
 
 withLogs(
@@ -203,7 +204,7 @@ withLogs(
     await fewer.stop();
     assert.deepEqual(await valuesOf(await more.start(), 'match=s/*&match=t/*'), { 't/1': '1', 's/1': '1' });
   },
-  ['redis', 'nats'],
+  { hasServer: true },
 );
 
 withLogs(
@@ -217,7 +218,7 @@ withLogs(
     await partly.stop();
     assert.deepEqual(await valuesOf(await whole.start(), `match=s/*&last_event_id=${id}`), { 's/no/1': '1' });
   },
-  ['redis'],
+  { plugin: 'redis' },
 );
 
 withLogs(
@@ -238,7 +239,7 @@ withLogs(
     await have([first, second], { 's/kept': '1' });
     assert.deepEqual([await warningsOf(first), await warningsOf(second)], [[], []]);
   },
-  ['redis', 'nats'],
+  { hasServer: true },
 );
 
 withLogs(
@@ -254,7 +255,7 @@ withLogs(
     await node.restart();
     assert.deepEqual(await valuesOf(node), { 's/other': 'hello', 's/1': 'x'.repeat(size) });
   },
-  ['nats'],
+  { plugin: 'nats' },
 );
 
 scenario(
