@@ -142,7 +142,7 @@ const uses = {
     writeFileSync(file, JSON.stringify({ rules: [{ channels: ['c'], schema: { type: 'number' } }] }));
     const node = await start({ filter: ['schema'], schema: { file } });
     const reader = await stage.subscribe(node, '/subscribe/c');
-    assert.equal((await call(node, 'POST', '/publish/c', { body: '{"data":"text"}', headers: json })).status, 422);
+    assert.equal((await call(node, 'POST', '/publish/c', { body: '{"data":"text"}', headers: json })).status, 400);
     await publish(node, '/publish/c', { data: 1 });
     assert.deepEqual(await reader.take(1), ['1']);
   },
