@@ -6,7 +6,8 @@ FROM ${BASE} AS build
 COPY scripts/packages /packages
 COPY scripts/tools/unpack-headers /unpack-headers
 RUN apt-get update -qq && \
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(sed -n 's/^build: *//p' /packages) && \
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
+      $(sed -n 's/^build\.[a-z]*: *//p' /packages) && \
     bash /unpack-headers /usr/local $(sed -n 's/^headers: *//p' /packages)
 WORKDIR /source
 ENV CCACHE_DIR=/ccache

@@ -191,7 +191,7 @@ test('pages that code, alerts and scripts name are there, with their anchors', (
 });
 
 test('scripts and Dockerfile read the packages from one file', () => {
-  const row = /^(#.*|[a-z0-9-]+: [a-z0-9.+ -]+)$/;
+  const row = /^(#.*|[a-z0-9.-]+: [a-z0-9.+ -]+)$/;
   for (const line of read('scripts/packages').trim().split('\n')) assert.match(line, row);
   for (const path of ['scripts/build', 'scripts/test']) assert.match(read(path), /scripts\/install-packages/);
   if (exists('Dockerfile')) assert.match(read('Dockerfile'), /scripts\/(packages|install-packages)/);

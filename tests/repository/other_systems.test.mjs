@@ -108,6 +108,23 @@ test('without apt and without the library of a plugin it goes on', async (t) => 
   });
 });
 
+test('scripts/build names the packages that its configuration needs, and no others', (t) => {
+  const folder = checkout(t);
+  // An ordinary user without sudo, on a Debian with no packages.
+  const instead = { 'apt-get': 'exit 1', 'dpkg-query': 'exit 1', id: 'echo 1000' };
+  const PATH = programs(t, { without: ['sudo'], instead });
+  const packagesFor = (config) => {
+    const { status, output } = run(folder, ['scripts/build', config], { PATH });
+    assert.equal(status, 1);
+    return output.match(/Run this as root.*\n +scripts\/tools\/apt-install (.*)/)[1].split(' ');
+  };
+  const single = packagesFor('config/single.json');
+  assert.ok(single.includes('libpoco-dev'));
+  assert.doesNotMatch(single.join(' '), /kafka|nats|redis|sqlite|libpq|ares/);
+  const added = packagesFor('config/redis.json').filter((name) => !single.includes(name));
+  assert.deepEqual(added, ['libhiredis-dev']);
+});
+
 test('a clone on Windows keeps its line ends', (t) => {
   const folder = folderOf(t);
   const paths = ['scripts/run', 'scripts/packages', 'Dockerfile'];

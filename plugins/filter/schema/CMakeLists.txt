@@ -1,6 +1,6 @@
 # valijson consists only of headers, so a cross build uses this system's copy.
 find_path(VALIJSON_INCLUDE_DIR valijson/validator.hpp NO_CMAKE_FIND_ROOT_PATH
-  PATHS /usr/local/include /usr/include)
+  PATHS ${CMAKE_SOURCE_DIR}/build/headers/include /usr/local/include /usr/include)
 sse_plugin_needs(VALIJSON_INCLUDE_DIR valijson)
 # The link exposes valijson without the headers next to it, which may be for another processor.
 set(headers ${CMAKE_CURRENT_BINARY_DIR}/include)
