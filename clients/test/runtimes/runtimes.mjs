@@ -16,8 +16,8 @@ import { here, python } from '../library.mjs';
 export const modules = join(import.meta.dirname, 'node_modules');
 
 /** @returns {Runtime} */
-function javascript(name, run, skip = false) {
-  return { name, skip, run, startJob: (file, ca) => run([join(here, 'main.mjs'), file], ca) };
+function javascript(name, run) {
+  return { name, skip: false, run, startJob: (file, ca) => run([join(here, 'main.mjs'), file], ca) };
 }
 
 /**
@@ -27,10 +27,10 @@ function javascript(name, run, skip = false) {
  */
 export function nodeJs(major) {
   const found = spawnSync(join(root, 'scripts/tools/find-node-major'), [String(major)], { encoding: 'utf8' });
-  if (found.status !== 0 && found.status !== 77) throw new Error(`cannot get Node.js ${major}: ${found.stderr}`);
+  if (found.status !== 0) throw new Error(`cannot get Node.js ${major}: ${found.stderr}`);
   const executable = found.stdout.trim();
   const run = (args, ca) => new Program(args, { program: executable, env: { NODE_EXTRA_CA_CERTS: ca } });
-  return { ...javascript(`Node ${major}`, run, found.status === 77 && found.stderr.trim()), executable };
+  return { ...javascript(`Node ${major}`, run), executable };
 }
 
 export const bun = javascript('Bun', (args, ca) => {
