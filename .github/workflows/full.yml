@@ -32,7 +32,7 @@ jobs:
           - { suite: packages, runner: ubuntu-24.04-arm }
           - { suite: tsan, runner: ubuntu-24.04-arm }
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 120
+    timeout-minutes: 200
     container:
       image: debian:12
       # Some tests make networks, containers and systems of their own, whose layers cannot lie on Docker's.
@@ -40,20 +40,20 @@ jobs:
     env:
       LANG: C.UTF-8
       XDG_CACHE_HOME: /cache
+      # `releases` compiles every release.
+      SSE_SUITE_SECONDS: ${{ matrix.suite == 'releases' && 10800 || 5400 }}
     steps:
       - name: Install git
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      # Debian 12's is too old for NATS servers that are partitioned or killed.
-      - if: contains(fromJSON('["long", "timing", "chaos"]'), matrix.suite)
-        uses: actions/setup-go@v6
+      # With a current Go, the tests use a newer NATS server than on each push. `long` also generates a Go client.
+      - uses: actions/setup-go@v6
         with:
           go-version: stable
           cache: false
-      - if: contains(fromJSON('["clients", "long", "timing", "kubernetes", "packages", "arm64"]'), matrix.suite)
-        uses: mamba-org/setup-micromamba@v3
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -88,10 +88,8 @@ jobs:
       - name: Install git
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git
       - uses: actions/checkout@v7
-      - uses: mamba-org/setup-micromamba@v3
         with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
+          fetch-depth: 0
       - name: Test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -1,5 +1,5 @@
-# Runs .ci/run and the unit tests with sanitizers on both systems, and the node's tests on Arm, for each push and for
-# pull requests from forks. release.yml calls it for tags.
+# For each push, and for pull requests from forks: .ci/run and the unit tests with sanitizers on both Debian versions, the
+# node's tests on Arm, and the README's commands on Ubuntu. release.yml calls it for tags.
 name: test
 on:
   push:
@@ -21,7 +21,10 @@ jobs:
         runner: [ubuntu-24.04]
         command: [.ci/run, scripts/test checked]
         include:
-          - { debian: 12, runner: ubuntu-24.04-arm, command: scripts/test unit repository clients e2e checked }
+          - debian: 12
+            runner: ubuntu-24.04-arm
+            command: scripts/test --ci essentials unit repository clients e2e
+          - { debian: 12, runner: ubuntu-24.04-arm, command: scripts/test checked }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     container:
@@ -34,22 +37,28 @@ jobs:
       CCACHE_MAXSIZE: 2G
     steps:
       - name: Install git
-        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git zstd
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v7
         with:
-          # scripts/lint compares with older commits.
+          # The compatibility tests build the latest release from the history.
           fetch-depth: 0
       - uses: actions/cache@v6
         with:
-          path: /ccache
+          path: |
+            /ccache
+            ~/.cache/sse-cluster-tests/releases
           key: ccache-${{ runner.arch }}-${{ strategy.job-index }}-${{ github.sha }}-${{ github.run_attempt }}
           restore-keys: ccache-${{ runner.arch }}-${{ strategy.job-index }}-
-      # The tests of the SDKs download Node.js 26 from conda-forge.
-      - uses: mamba-org/setup-micromamba@v3
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
       - name: Test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           ${{ matrix.command }}
+
+  # As a new user would: a shallow clone, an account with sudo, systemd, and no caches.
+  readme:
+    if: github.event_name == 'push' || github.event.pull_request.head.repo.full_name != github.repository
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+      - run: tests/machines/readme

@@ -50,7 +50,7 @@ step() {
 
 # each_line CONCURRENCY COMMAND...: runs COMMAND, which calls run_file, with each line of the input, in their order.
 each_line() {
-  xargs -P "$1" -n 1 bash -c '"$@"' bash "${@:2}"
+  xargs --no-run-if-empty -P "$1" -n 1 bash -c '"$@"' bash "${@:2}"
   # 123: a file has failed, and has said so itself.
   case $? in 0 | 123) ;; *) step false "some files did not run" ;; esac
 }

@@ -1,17 +1,27 @@
 # shellcheck shell=bash
 # The suites of scripts/test: `suite_NAME` builds what the suite needs, and runs its tests by `run_file` of
-# scripts/lib/results.sh. Sourced by scripts/test, which sets $jobs and $logs.
+# scripts/lib/results.sh. Sourced by scripts/test, which sets $jobs and $logs, and $ci_only for --ci.
 
-: "${jobs:?}" "${logs:?}"
+: "${jobs:?}" "${logs:?}" "${ci_only?}"
+# shellcheck source=scripts/lib/runners.sh
+. scripts/lib/runners.sh
 
 # packages_of SUITE: its groups of scripts/packages.
 packages_of() {
-  [ "$1" = lint ] || [ "$1" = machines ] || echo build unit
   case $1 in
+    essentials | lint | machines) ;;
+    *) echo build unit ;;
+  esac
+  case $1 in
+    e2e | releases | packages | asan | tsan | coverage) [ -n "$ci_only" ] || echo other-browsers ;;
+  esac
+  case $1 in
+    essentials) echo build.node build.disk build.nats build.redis try unit node nats redis ;;
     lint) echo lint node ;;
     unit) echo nats redis postgres ;;
     repository | simulations) echo node ;;
     clients | e2e | released-plugins | long | chaos) echo node e2e ;;
+    releases) echo node e2e helm kubernetes ;;
     helm | image | kubernetes) echo node helm nats redis "$1" ;;
     checked) echo clang nats redis postgres ;;
     tidy) echo clang tidy node ;;
@@ -26,113 +36,32 @@ packages_of() {
   esac
 }
 
-# configure PRESET: the tests of a plugin that is left out are skipped.
-configure() {
-  local plugin reason
-  cmake --preset "$1" | tee "$logs/configure.log" || return 1
-  while read -r plugin reason; do
-    skip_file "$plugin" "$reason"
-  done < <(sed -n 's/^-- The plugin \(.*\) is left out:/\1/p' "$logs/configure.log")
-}
-
-# build PRESET [TARGET...]
-build() {
-  local preset=$1 targets=() begin=$SECONDS
-  shift
-  [ $# -eq 0 ] || targets=(--target "$@")
-  step configure "$preset" && step cmake --build --preset "$preset" -j "$jobs" "${targets[@]}" -- -k 0 || return 1
-  [ $((SECONDS - begin)) -lt 10 ] || echo "   built in build/$preset: ${*:-all} ($((SECONDS - begin)) s)" >&3
-}
-
-# The node, its plugins and the programs of the end-to-end tests.
-build_node() { build "${1:-test}" node; }
-
-# ctest_entry BUILD NAME: the timeout only catches a hang. In `checked`, runs_simulator takes about 700 s.
-ctest_entry() { run_file "$2" ctest --test-dir "build/$1" -R "^$2\$" --verbose --no-tests=error --timeout 1800; }
-export -f ctest_entry
-
-# ctest_suite BUILD CONCURRENCY OPTION...: runs the entries that these ctest options select, the longest first.
-ctest_suite() {
-  local names longest='conformance|gossip|simulator|core_channel'
-  names=$(ctest --test-dir "build/$1" --show-only "${@:3}" | sed -n 's/^ *Test *#[0-9]*: //p')
-  [ -n "$names" ] || step false "build/$1 has no test for ${*:3}" || return 1
-  { grep -E "$longest" <<<"$names"; grep -vE "$longest" <<<"$names"; } | each_line "$2" ctest_entry "$1"
-}
-
-# unit_of PRESET: many wait for more than they compute. The examples are built by the tests that use them.
-unit_of() { build "$1" unit && ctest_suite "$1" $((4 * jobs)) -E '^example_|_simulation$'; }
-
-# node_packages [FOLDER]: also puts Node into PATH.
-node_packages() {
-  local folder=${1:-tests}
-  local stamp=$folder/node_modules/.lock-hash hash
-  PATH=$(scripts/tools/find-node):$PATH || return 1
-  hash=$(sha256sum <"$folder/package-lock.json")
-  [ "$(cat "$stamp" 2>/dev/null)" = "$hash" ] && return
-  (cd "$folder" && npm ci --no-audit --no-fund) && echo "$hash" >"$stamp"
-}
-
-# node_file FILE [COMMAND...]: a file that does not end in time has failed. COMMAND gives it its surroundings.
-# The limit only catches a hang, as each case has its own deadline. The longest files take 400 s beside nine others.
-node_file() {
-  local name=${1#tests/}
-  NODE_COMPILE_CACHE=$PWD/build/node-cache run_file "${name%.test.mjs}" "${@:2}" \
-    node --import ./scripts/lib/no-early-exit.mjs --test --test-reporter=tap \
-    --test-timeout=$((1200000 * ${SSE_PATIENCE:-1})) "$1"
-}
-export -f node_file
-
-# node_suite BUILD CONCURRENCY PATIENCE FILE...: begins with them in this order, which node alone would not keep.
-node_suite() {
-  local build=$1 concurrency=$2 patience=$3
-  shift 3
-  printf '%s\n' "$@" | SSE_BINARY=$PWD/build/$build/bin/sse-cluster SSE_PATIENCE=$patience \
-    each_line "$concurrency" node_file
-}
-
-# e2e_files [AREA[/FILE]]: the longest come first, so that the suite does not end with one of them running alone.
-e2e_files() {
-  local files longest
-  files=$(find tests/e2e -name '*.test.mjs' | grep -E "^tests/e2e/${1:-[^/]+}(/|\.test\.mjs$)" | sort)
-  [ -n "${1:-}" ] || files=$(grep -v /timing/ <<<"$files")
-  longest=$(sed -e '/^#/d' -e 's|.*|tests/e2e/&.test.mjs|' tests/e2e/longest.txt)
-  grep -xF "$files" <<<"$longest"
-  grep -vxF "$longest" <<<"$files"
-}
-
-# e2e_file FILE: Chromium aborts its requests whenever a network interface appears or disappears. So the files that
-# create interfaces get a network namespace of their own, where they cannot download anything.
-e2e_file() {
-  if grep -qE 'harness/(net|lab|traffic|hosts_cases|chaos_cases)\.mjs' "$1" && unshare --net true 2>/dev/null; then
-    node_file "$1" unshare --net sh -c 'ip link set lo up && exec "$@"' sh
-  else
-    node_file "$1"
-  fi
-}
-export -f e2e_file
-
-# e2e_of BUILD CONCURRENCY PATIENCE [PATTERN [AREA[/FILE]]]: the files that match PATTERN are skipped.
-e2e_of() {
-  local without=${4:-^$} file files=()
-  for file in $(e2e_files "${5:-}"); do
-    if [[ $file =~ $without ]]; then
-      file=${file#tests/}
-      skip_file "${file%.test.mjs}" "another suite runs it, with another build"
-    else
-      files+=("$file")
-    fi
-  done
-  if grep -q find-nats "${files[@]}"; then scripts/tools/find-nats; fi # it may have to compile one
-  printf '%s\n' "${files[@]}" | SSE_BINARY=$PWD/build/$1/bin/sse-cluster SSE_PATIENCE=$3 each_line "$2" e2e_file
-}
-
 helm_tools() {
   build_node && node_packages && node_packages tests/helm && SSE_HELM=$(scripts/tools/find-helm) && export SSE_HELM
 }
 
+# What tests/essentials.txt lists, in the build that scripts/run uses.
+suite_essentials() {
+  local ci_only='' name files targets=(sse-cluster)
+  # A node opens every plugin that it finds, so those of an earlier build must be up to date too.
+  for name in $(essentials plugin) build/test/plugins/*.so; do
+    name=$(basename "$name" .so)
+    [ ! -d "plugins/${name/-//}" ] || targets+=("sse_plugin_${name/-/_}")
+  done
+  for name in $(essentials unit); do targets+=("test_$name"); done
+  mapfile -t files < <(essentials file)
+
+  # The downloads come first, so that a network problem does not show only after the build.
+  PATH=$(scripts/tools/find-node):$PATH || return 1
+  step scripts/tools/find-python clients/test/round_trip/requirements.txt || return 1
+  step cmake --preset test && step compile test "${targets[@]}" || return 1
+  essentials unit | each_line "$jobs" ctest_entry test
+  node_suite test $((jobs < 8 ? jobs + 1 : 8)) 1 "${files[@]}"
+}
+
 suite_lint() {
   local check
-  for check in clang-format actionlint shellcheck eslint tsc ruff mypy; do
+  for check in $(scripts/lint --list | grep -vx clang-tidy); do
     run_file "lint/$check" scripts/lint "$check"
   done
 }
@@ -143,12 +72,14 @@ suite_repository() {
   node_suite test 2 1 tests/repository/*.test.mjs
 }
 suite_clients() {
-  build_node && node_packages && node_packages clients/test || return 1
+  build_node && node_packages && node_packages clients/test && released_builds || return 1
+  [ -n "$ci_only" ] || export SSE_ALL_TRANSPORTS=1
   node_suite test $((2 * jobs)) 1 clients/test/*.test.mjs clients/js/test/*.test.mjs
 }
 # suite_e2e [AREA[/FILE]]: most files wait for most of their time. Those in timing/ need the machine for themselves.
 suite_e2e() {
   build_node && node_packages || return 1
+  [ -n "$ci_only" ] || export SSE_ALL_TRANSPORTS=1
   case ${1:-} in
     timing*) SSE_NATS_SERVER=$(scripts/tools/find-nats) e2e_of test 1 1 '' "$1" ;;
     *) e2e_of test $((jobs < 8 ? jobs + 8 : 16)) 1 '' "${1:-}" ;;
@@ -163,6 +94,24 @@ suite_tidy-new() {
 }
 suite_released-plugins() { build_node && node_packages && node_suite test 1 2 tests/released_plugins/*.test.mjs; }
 
+# Every test that starts a released build, with all releases instead of only the latest.
+suite_releases() {
+  local files file e2e=()
+  export SSE_RELEASES=all
+  helm_tools && node_packages clients/test && node_packages clients/test/runtimes && released_builds || return 1
+  files=$(node tests/releases/test_files.mjs) || return 1
+  for file in $files; do
+    case $file in
+      tests/e2e/timing/*) e2e_pools test 1 1 "$file" ;;
+      tests/e2e/*) e2e+=("$file") ;;
+      tests/kubernetes/*) node_file "$file" tests/kubernetes/cluster ;;
+      *) node_suite test 1 2 "$file" ;;
+    esac
+  done
+  e2e_pools test $((2 * jobs)) 1 "${e2e[@]}"
+  run_file chaos/seeds scripts/chaos --seeds 5 --released 5
+}
+
 suite_simulations() {
   build test unit && node_packages || return 1
   ctest_suite test "$jobs" -R _simulation
@@ -171,23 +120,22 @@ suite_simulations() {
 
 # The long forms of some tests.
 suite_long() {
-  build_node && build test unit && node_packages || return 1
+  build_node && build test unit && node_packages && released_builds || return 1
   node_suite test 1 2 tests/openapi/*.test.mjs tests/plugin_projects/*.test.mjs tests/released_plugins/long/*.test.mjs
   node_packages clients/test/runtimes && node_suite test 3 1 clients/test/runtimes/*.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{cluster/gossip,http/framing,streams/client_ids}.test.mjs
-  SSE_REDIS_BATCH=1 node_suite test 2 1 tests/e2e/storage/{redis,redis_failover,redis_limits}.test.mjs
+  SSE_REDIS_BATCH=1 node_suite test 2 1 tests/e2e/{contract/*,storage/{redis,redis_failover,redis_limits}}.test.mjs
   run_file soak/relay scripts/soak --minutes 0.1 relay
   run_file soak/redis scripts/soak --minutes 0.1 redis
 }
 
-suite_timing() { SSE_GOSSIP_SECONDS=60 suite_e2e timing; }
+suite_timing() {
+  build test unit && ctest_suite test 1 -R '_timing$'
+  SSE_GOSSIP_SECONDS=60 suite_e2e timing
+}
 
 # Fresh seeds of the chaos test. Its log names each failed seed, and build/logs/chaos has the evidence.
-suite_chaos() {
-  local released=0
-  [ -z "${SSE_RELEASED:-}" ] || released=5
-  build_node && run_file chaos/seeds scripts/chaos --seeds 25 --released "$released"
-}
+suite_chaos() { build_node && released_builds && run_file chaos/seeds scripts/chaos --seeds 25 --released 5; }
 
 suite_machines() { node_packages && node_suite test 1 6 tests/machines/*.test.mjs; }
 
@@ -213,7 +161,7 @@ suite_image() {
 
 suite_kubernetes() {
   local file
-  helm_tools || return 1
+  helm_tools && released_builds || return 1
   for file in tests/kubernetes/*.test.mjs; do node_file "$file" tests/kubernetes/cluster; done
 }
 
@@ -233,8 +181,8 @@ suite_arm64() {
     tests/e2e/protocols/{durable,mercure}.test.mjs tests/e2e/http/{http,http2_tls,gzip}.test.mjs
     tests/e2e/streams/{resume,patterns}.test.mjs tests/e2e/auth/{jwt,webhook}.test.mjs
     tests/e2e/cli/{commands,config_encodings,dev}.test.mjs tests/e2e/{kafka/kafka,postgres/postgres,runs/single_node}.test.mjs
-    tests/arm64/*.test.mjs)
-  build_node && build arm64 && node_packages && step tests/arm64/prepare || return 1
+    tests/e2e/contract/*.test.mjs tests/arm64/*.test.mjs)
+  build_node && build arm64 && node_packages && released_builds && step tests/arm64/prepare || return 1
   SSE_LINKED_IN=1 node_suite qemu $((2 * jobs)) 4 "${files[@]}"
 }
 

@@ -49,9 +49,13 @@ test('in CI a test that is skipped for a missing tool has failed', (t) => {
   assert.equal(last, '2 passed, 2 failed, 0 skipped');
 });
 
-test('in CI a test without the released builds is skipped', (t) => {
-  const { status, last } = run(t, { ...skipping('SSE_RELEASED is not set: the folder'), env: { CI: 'true' } });
+test('in CI a test without the public test data is skipped', (t) => {
+  const { status, last } = run(t, { ...skipping('SSE_VECTORS is not set: the folder'), env: { CI: 'true' } });
   assert.deepEqual([status, last], [0, '2 passed, 0 failed, 2 skipped']);
+});
+
+test('in CI a test may not be skipped for a missing release', (t) => {
+  assert.equal(run(t, { ...skipping('SSE_RELEASED is not set: the folder'), env: { CI: 'true' } }).status, 1);
 });
 
 test('a failed test is named, and later suites still run', (t) => {

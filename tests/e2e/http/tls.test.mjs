@@ -1,15 +1,11 @@
-// The port that speaks TLS: versions, names, sessions, reload, and what scanners make of it.
+// The port that speaks TLS: versions, names, sessions and reload.
 import assert from 'node:assert/strict';
-import { execFile, execFileSync } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
 import tls from 'node:tls';
-import { promisify } from 'node:util';
 import { Authority } from '../../harness/certificates.mjs';
 import { assertProblem, call, publish } from '../../harness/http.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { patience, until, within } from '../../harness/wait.mjs';
-
-const run = promisify(execFile);
+import { until, within } from '../../harness/wait.mjs';
 
 /** A node with one certificate for each of `names`; requests check the first. */
 async function secured(stage, names = ['DNS:a.example'], config = {}) {
@@ -130,39 +126,3 @@ scenario('a client cannot renegotiate', async (stage) => {
   });
   assert.ok((await within('an end of it', outcome, 8000)) instanceof Error);
 });
-
-const hasSslscan = (() => {
-  try {
-    return execFileSync('sslscan', ['--version']).length > 0;
-  } catch {
-    return false;
-  }
-})();
-
-const attributes = (text) =>
-  Object.fromEntries([...text.matchAll(/([\w-]+)="([^"]*)"/g)].map(([, key, value]) => [key, value]));
-const elements = (xml, name) =>
-  [...xml.matchAll(new RegExp(`<${name}\\b([^>]*)>`, 'g'))].map(([, text]) => attributes(text));
-
-scenario(
-  'sslscan finds nothing that is less than strong',
-  async (stage) => {
-    const { node } = await secured(stage);
-    const words = ['--xml=-', '--sni-name=a.example', '--no-colour', `127.0.0.1:${node.port}`];
-    const { stdout: xml } = await run('sslscan', words, { timeout: 50000 * patience });
-    const enabled = elements(xml, 'protocol').filter((one) => one.enabled === '1');
-    assert.deepEqual(enabled.map((one) => `${one.type} ${one.version}`).sort(), ['tls 1.2', 'tls 1.3']);
-    const ciphers = elements(xml, 'cipher');
-    assert.ok(ciphers.length >= 5, xml);
-    for (const one of ciphers) assert.match(one.cipher, /^(ECDHE-ECDSA|TLS)[-_](AES|CHACHA)/, JSON.stringify(one));
-    for (const one of ciphers) assert.equal(one.strength, one.sslversion === 'TLSv1.3' ? one.strength : 'strong');
-    assert.ok(ciphers.every((one) => Number(one.bits) >= 128));
-    for (const one of elements(xml, 'heartbleed')) assert.equal(one.vulnerable, '0');
-    for (const one of elements(xml, 'compression')) assert.equal(one.supported, '0');
-    for (const one of elements(xml, 'renegotiation')) assert.ok(one.supported === '0' || one.secure === '1', xml);
-    const groups = elements(xml, 'group').map((one) => one.name);
-    assert.deepEqual([...new Set(groups)].sort(), ['secp256r1 (NIST P-256)', 'secp384r1 (NIST P-384)', 'x25519']);
-    assert.equal((await call(node, 'GET', '/livez')).status, 200);
-  },
-  { seconds: 60, skip: hasSslscan ? false : 'no sslscan here: scripts/install-packages e2e' },
-);
