@@ -16,7 +16,7 @@
 ///               then client, publisher's ID and mark or input key, each preceded by its size as a varint, then the
 ///               body
 ///
-/// The Lua scripts in batch_scripts.h depend on this layout up to the names. They erase a record by overwriting it with
+/// The Lua scripts in the folder lua/ depend on this layout up to the names. They erase a record by overwriting it with
 /// zeros or by making it empty, and remove one channel from a record by padding the remaining names with LF.
 /// All functions: [any]
 namespace sse::redis {

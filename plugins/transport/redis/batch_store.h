@@ -34,7 +34,7 @@ struct BatchPage {
   bool too_large = false;       ///< nothing was read, because only a small page was wanted
 };
 
-/// Calls the scripts of batch_scripts.h for one log on one session. Each call's `done` is called once, with an error if
+/// Calls the Lua batch scripts for one log on one session. Each call's `done` is called once, with an error if
 /// the session has ended or the store is closed. Owned by BatchLog. [control]
 class BatchStore {
  public:

@@ -10,6 +10,7 @@ namespace sse::redis {
 /// Their first two arguments are the newest format that this node supports and the epoch of the log that it follows.
 /// They fail with `NEWER` if the log has a newer format, and with `OTHERLOG` if it has a different epoch or layout.
 /// In a Redis Cluster, Session adds a third key and a last argument, and scripts can also fail with `TRYAGAIN`.
+/// Their sources in lua/ describe the other arguments and the results.
 enum class Script : std::uint8_t {
   Append,       ///< stores events
   Poll,         ///< finds out which log there is, and deletes old events

@@ -13,7 +13,7 @@
 
 namespace sse::simulator::values {
 
-/// A storage server with an event log and a saved copy. It follows plugins/transport/redis/scripts.cc, and executes
+/// A storage server with an event log and a saved copy. It follows plugins/transport/redis/lua, and executes
 /// each request atomically. Owned by the Cluster.
 class Storage {
  public:

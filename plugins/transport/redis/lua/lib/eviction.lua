@@ -1,10 +1,6 @@
-#pragma once
+--- Functions that remove events from the log in bounded steps. common.lua defines the units of `allowance`. Functions
+--- that work in steps return true if there may be more to remove.
 
-namespace sse::redis {
-
-/// Lua functions that remove events from the log in bounded steps. They follow the common part in scripts.cc, which
-/// defines the units of `allowance`. Those that work in steps return true if there may be more to remove.
-inline constexpr const char* kEvictionScript = R"lua(
 local function keyBytes() return (state.keys_new or 0) + (state.keys_old or 0) end
 
 -- Idempotency keys count toward the size limit. They cannot be evicted early, so they displace at most half of the log.
@@ -154,6 +150,3 @@ local function erase(allowance)
   redis.call('HSET', head, 'bytes', digits(bytes))
   return true
 end
-)lua";
-
-}  // namespace sse::redis

@@ -1,0 +1,66 @@
+--- Stores events. Arguments: format, tag, greatest size of the log; then for each event the number of its texts, name
+--- and content of its Idempotency-Key, and its texts: names and values in turn. Returns a number for each event:
+--- its own, that of the first event with the same key as a negative one, or 0 if that event has another content.
+--- If Redis is out of memory and only some of the events are stored, each other event has the error text instead.
+---
+--#include lib/lease.lua
+--#include lib/common.lua
+--#include lib/eviction.lua
+
+if state.tag ~= tag then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
+if boundary then return redis.error_reply('OTHERLOG the log has switched to batches') end
+local time, largest, numbers, at = now(), tonumber(ARGV[3]), {}, 4
+
+-- Whether the event at `ARGV[from]` deletes an existing channel or removes a saved value. Events of inputs, which have
+-- the field `key`, do not count: they must not overtake an earlier event that the input will retry.
+local removalStart = '^event: sse%-cluster%-removed\n'
+local function freesMemory(from)
+  local kind, channel, body = ARGV[from + 3], ARGV[from + 4], from + 2 + ARGV[from]
+  if kind == 'delete' then
+    if redis.call('EXISTS', keyOf('c', channel)) == 1 then return true end
+  elseif kind ~= 'event' or not string.find(ARGV[body], removalStart) or ARGV[body - 5] == 'key' then
+    return false
+  end
+  return redis.call('HEXISTS', string.sub(log, 1, -4) .. 'values', channel) == 1
+end
+
+-- Returns the error text if Redis is out of memory and some of the events would free memory. The script can then write
+-- all the same, because Redis checks the limit only until a script's first write, and never for HDEL.
+local function admitAtMemoryLimit()
+  local from = at
+  while from < #ARGV and not freesMemory(from) do from = from + 3 + ARGV[from] end
+  if from >= #ARGV then return nil end
+  local probe = redis.pcall('HSET', head, 'last', digits(last))
+  if type(probe) ~= 'table' or not string.find(probe.err, '^OOM') then return nil end
+  redis.call('HDEL', head, '')
+  return probe.err
+end
+
+local plainKeyContent = 16  -- hexadecimal digits
+local no_memory, rejected = admitAtMemoryLimit(), {}
+while at < #ARGV do
+  local count, name, content = tonumber(ARGV[at]), ARGV[at + 1], ARGV[at + 2]
+  local known = name ~= '' and redis.call('GET', keyOf('key', name))
+  local number, same = string.match(known or '', '^(%d+) (.*)$')
+  -- A retry must not bring back an event that was deleted since. Only a mark, which is longer than a plain key, applies
+  -- again, because its run may start over.
+  if number and (#content <= plainKeyContent or redis.call('XRANGE', log, number, number)[1]) then
+    numbers[#numbers + 1] = same == content and -number or 0
+  elseif no_memory and (rejected[ARGV[at + 4]] or not freesMemory(at)) then
+    numbers[#numbers + 1], rejected[ARGV[at + 4]] = no_memory, true
+  else
+    if ARGV[at + 3] == 'delete' then retireList(ARGV[at + 4], last + 1) end
+    if ARGV[at + 3] == 'pack' and state.format == '1' then
+      state.format = '2'
+      -- Running nodes of older versions compare the tag behind each read, so they stop before this pack.
+      redis.call('HSET', head, 'format', state.format, 'tag', tag .. '+packs')
+    end
+    add(time, ARGV, at + 3, at + 2 + count)
+    numbers[#numbers + 1] = last
+    if name ~= '' then redis.call('SET', keyOf('key', name), last .. ' ' .. content, 'PX', keyLifetime) end
+  end
+  at = at + 3 + count
+end
+redis.call('HSET', head, 'last', digits(last), 'bytes', digits(bytes))
+if bytes > largest then trim(2 * work + 16 * channelWork, 0, largest) end
+return numbers

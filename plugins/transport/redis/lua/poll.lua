@@ -1,0 +1,146 @@
+--- Returns the log's status, creates the log if there is none, and evicts some of what exceeds its limits.
+---
+--- Arguments: format; the epoch and newest number that the node knows; the server's run ID; an epoch for a new log;
+--- maximum age and size; how many of the newest events a starting node reads; whether the server has been a replica in
+--- this run; after how many ms to sign again although nothing was stored; the run IDs of servers that have handed over
+--- all their writes; whether to switch the log to batches; whether a new log starts with batches; and a number after
+--- which the log must have a hole, or an empty string.
+---
+--- Redis::LogStatus describes the result.
+---
+--#include lib/lease.lua
+--#include lib/common.lua
+--#include lib/eviction.lua
+
+read('since', 'run', 'skipped', 'signed', 'own', 'oldest', 'older_node', 'keys_since')
+local seen, run, new = tonumber(ARGV[3]), ARGV[4], ARGV[5]
+local skipped, more, problem = state.skipped or '', false, ''
+local function change(...) redis.call('HSET', head, ...) end
+
+-- Without memory, disk or replicas Redis refuses the first of some writes, so a step is done whole or not at all.
+local function try(step)
+  local done, why = pcall(step)
+  if done then return end
+  problem = type(why) == 'table' and why.err or tostring(why)
+  if not string.find(problem, '^OOM') then return end
+  -- These writes are small, and a node needs them before it can delete anything. Redis checks the memory limit only
+  -- until a script's first write, and never for HDEL.
+  redis.call('HDEL', head, '')
+  step()
+end
+
+-- Running nodes of older versions check the start of the tag after each read, so they stop before the first batch.
+local function switchToBatches(keysUntil)
+  local batched = digits(last) .. ' ' .. digits(keysUntil)
+  change('format', 3, 'tag', 'batches+' .. state.tag, 'batched', batched)
+  state.batched, boundary = batched, last
+end
+
+if not state.tag or (bytes > 0 and redis.call('EXISTS', log) == 0) then
+  redis.call('DEL', log)
+  redis.call('HDEL', head, 'batched', 'keys_new', 'keys_old', 'orphans')
+  bytes, boundary, state = 0, nil, {tag = new, born = new, since = last, run = run}
+  change('format', 1, 'tag', new, 'born', new, 'last', last, 'bytes', 0, 'lost', last, 'since', last, 'run', run)
+  if ARGV[13] == '1' then switchToBatches(0) end
+end
+
+-- A master signs twice, and sends replicas only one of both. They differ where a replica has taken over. They are
+-- equal if the replica was filled later, so the node also reports whether the server has been a replica.
+local signer, signed_tag, signed_last, signed_at = string.match(state.signed or '', '^(%S*) (%S*) (%d+) (%d+)$')
+local took_over = signer and (state.own ~= state.signed or (signer ~= run and ARGV[9] == '1'))
+-- In a Redis Cluster, the node lists the servers that have handed over all their writes. That counts as a restart.
+if took_over and signer ~= run and string.find(ARGV[11] or '', signer, 1, true) then took_over = false end
+-- Keys that a migration may have lost count as a failover. Each node reports them, and the first one adds the hole.
+if tonumber(ARGV[14] or '') and state.tag == tag then
+  took_over = took_over or tonumber(string.match(skipped, '%-(%d+) ') or -1) < tonumber(ARGV[14])
+end
+local function sign()
+  local text = string.format('%s %s %d %d', run, state.tag, last, now())
+  pcall(redis.set_repl, redis.REPL_AOF)  -- other servers may not offer it
+  change('own', text)
+  pcall(redis.set_repl, redis.REPL_ALL)
+  change('signed', text)
+end
+
+-- Another server, or the same one after a restart: it may lack the newest events, so their numbers are not given again.
+-- Another may have gone on from the same data before: a second replica, an earlier start. To get past its numbers, the
+-- count grows with the age of the data, faster than a log does. With batches a log grows faster, and this server may
+-- have missed the switch to them.
+local function skip(mark, least)
+  local perMs, mostMs = 100, 30 * 24 * 3600 * 1000
+  local age = signed_at and math.max(now() - signed_at, 0) or 0
+  local scale = (boundary or ARGV[13] == '1') and 20 or 1
+  local upto = last + scale * (least + perMs * math.min(age, mostMs))
+  local ranges = string.sub(digits(last) .. mark .. digits(upto) .. ' ' .. skipped, 1, 1000)
+  change('run', run, 'last', digits(upto), 'skipped', ranges)
+  last, skipped = upto, ranges
+end
+
+try(function()
+  if took_over and signed_tag == state.tag then
+    -- Nobody knows what the old master had. An event of a kind that no version knows tells its readers a gap.
+    skip('-', 10000000)  -- also past what the old master has given after a restart
+    add(now(), {'hole', ''}, 1, 2)
+    change('last', digits(last), 'bytes', digits(bytes))
+  elseif state.run ~= run then
+    skip(':', 1000000)
+  end
+end)
+
+local first, missing = last - ARGV[8], seen > last
+for from, mark, to in string.gmatch(skipped, '(%d+)([:-])(%d+) ') do
+  local before, upto = tonumber(from), tonumber(to)
+  missing = missing or (mark == ':' and before < seen and seen <= upto)
+  if first < upto then first = first - (upto - before) end
+end
+try(function()
+  if missing and state.tag == tag then
+    change('tag', (boundary and 'batches+' or '') .. new, 'since', digits(last))
+    state.tag, state.since = new, last
+  end
+  local same = not took_over and signer == run and signed_tag == state.tag and tonumber(signed_last) == last
+  if not same or math.abs(now() - signed_at) >= tonumber(ARGV[10]) then sign() end
+end)
+
+-- Older versions do not announce themselves, but each of their polls rewrites `oldest` unless it has their own
+-- spelling. This script writes it with a leading zero, so a missing zero shows that an older node is running. They
+-- cannot do that while Redis rejects writes, so the switch waits then too.
+local has_older_node = false
+try(function()
+  if boundary then return end
+  if state.oldest and string.sub(state.oldest, 1, 1) ~= '0' then
+    state.older_node = now()
+    change('older_node', digits(state.older_node))
+  end
+  has_older_node = math.abs(now() - (state.older_node or 0)) < 10000
+  if ARGV[12] ~= '1' or has_older_node or problem ~= '' then return end
+  switchToBatches(last > 0 and now() + keyLifetime or 0)
+end)
+
+local oldest_time
+try(function()
+  local lost = lostNumber()
+  if lost > tonumber(state.lost) then change('lost', digits(lost)) end
+  local erased = erase(maxWork)
+  if boundary then rotateKeys() end
+  more = trim(maxWork, now() - ARGV[6], roomForEvents(tonumber(ARGV[7]))) or erased
+  local oldest
+  oldest, oldest_time = oldestNumber()
+  read('oldest', 'lost')
+  noteOrphans(oldest)
+  if '0' .. digits(oldest) ~= state.oldest then change('oldest', '0' .. digits(oldest)) end
+  if boundary then more = cleanUp(tonumber(state.lost), oldest) or more end
+end)
+
+-- A takeover is marked by an event. Ranges from before this tag name numbers that no client has with this tag.
+local after_restarts = {}
+for from, to in string.gmatch(skipped, '(%d+):(%d+) ') do
+  if tonumber(to) > tonumber(state.since) then
+    table.insert(after_restarts, tonumber(from))
+    table.insert(after_restarts, tonumber(to))
+  end
+end
+return {state.tag, last, tonumber(redis.call('HGET', head, 'lost')), tonumber(state.since), math.max(first, 0),
+  more and 1 or 0, bytes + keyBytes(), problem, after_restarts, state.born, state.batched or '',
+  has_older_node and 1 or 0, boundary and redis.call('ZCARD', keyOf('deletions', '')) or 0,
+  oldest_time and math.max(now() - oldest_time, 0) or 0}

@@ -1,0 +1,18 @@
+#!lua flags=allow-oom
+--- Stores current values, unless another node was faster. Arguments: format, tag, key of the hash, the state that is
+--- expected there; then names and rows in turn, of which an empty one is deleted. Returns 1, or else 0.
+---
+--- Publishes stop at maxmemory, but values that were accepted before must still be saved, hence `allow-oom`. Otherwise
+--- the log could evict them, and nothing would expire by age while they wait.
+---
+--#include lib/lease.lua
+--#include lib/common.lua
+
+if state.tag ~= tag then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
+local values = ARGV[3]
+if (redis.call('HGET', values, '') or '') ~= ARGV[4] then return 0 end
+for i = 5, #ARGV, 2 do
+  local name, row = ARGV[i], ARGV[i + 1]
+  if row == '' then redis.call('HDEL', values, name) else redis.call('HSET', values, name, row) end
+end
+return 1
