@@ -40,6 +40,7 @@ async function buildPublisher(stage, { module, command, compiler }, document) {
   mkdirSync(join(cwd, 'api'));
   writeFileSync(join(cwd, 'openapi.json'), document);
   await go(...command, '-generate', 'types,client', '-package', 'api', '-o', 'api/client.go', 'openapi.json');
+  await go('vet', '.');
   await go('build', '-o', 'publisher', '.');
   return join(cwd, 'publisher');
 }
