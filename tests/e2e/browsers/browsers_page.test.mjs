@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { after } from 'node:test';
 import { buildSync } from 'esbuild';
 import { browsers, usesBrowser } from '../../harness/clients.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
 import { folder } from '../../harness/disk.mjs';
 import { call, publish, text as plain } from '../../harness/http.mjs';
-import { freePort } from '../../harness/node.mjs';
-import { engines, sharing } from '../../harness/presence.mjs';
 import { Program, root } from '../../harness/process.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
-import { linked, scenario } from '../../harness/stage.mjs';
+import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 import { noWebkit } from '../../harness/webkit.mjs';
 
@@ -56,18 +56,6 @@ async function wander(module, names, state) {
   }, 250);
 }
 
-async function threeNodes(stage, transport) {
-  if (transport !== 'relay')
-    return (await sharing(stage, transport, await engines[transport].begin(stage), 3, {}, cors)).nodes;
-  const ports = [await freePort(), await freePort(), await freePort()];
-  const config = { ...cors, hosts: { peers: ports.map((port) => `127.0.0.1:${port}`) }, publish: { wait: 'peers' } };
-  const nodes = await Promise.all(
-    ports.map((port, i) => stage.node({ ...config, node: { name: `n${i}` }, http: { ...cors.http, port } })),
-  );
-  await linked(nodes);
-  return nodes;
-}
-
 /** A backend whose state is the truth. It publishes at all nodes in turn but `victim`. */
 async function backend(stage, nodes) {
   const truth = { counts: Object.fromEntries(channels.map((name) => [name, 0])), turn: 0 };
@@ -93,11 +81,12 @@ async function backend(stage, nodes) {
   return truth;
 }
 
-for (const transport of ['relay', 'redis']) {
+for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
   scenario(
-    `${transport}: tabs change their channels at random while nodes are killed, and have the truth`,
+    `${transport.name}: tabs change their channels at random while nodes are killed, and have the truth`,
     async (stage) => {
-      const nodes = await threeNodes(stage, transport);
+      const cluster = await startCluster(stage, transport, { config: { ...cors, publish: { wait: 'peers' } } });
+      const { nodes } = cluster;
       const truth = await backend(stage, nodes);
       let turn = 0;
       const balancer = await Proxy.to({
@@ -139,7 +128,7 @@ for (const transport of ['relay', 'redis']) {
         // With the relay, an id whose node has crashed may bring events twice: docs/pages.md.
         await outdateLoadedIds();
         await Promise.all([changes(100), victim.kill().then(() => victim.start())]);
-        if (transport === 'relay') await linked(nodes);
+        await cluster.connected();
         truth.victim = null;
         if (round !== 1) continue;
         // The oldest tab reads the stream.
@@ -168,7 +157,7 @@ for (const transport of ['relay', 'redis']) {
         sum('opened') > 20 && sum('events') > 200,
         `${sum('opened')} subscriptions got ${sum('events')} events`,
       );
-      console.log(`note: page, ${transport}: ${sum('opened')} subscriptions, ${sum('events')} events`);
+      console.log(`note: page, ${transport.name}: ${sum('opened')} subscriptions, ${sum('events')} events`);
     },
     { seconds: 120 },
   );
