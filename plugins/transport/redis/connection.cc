@@ -97,7 +97,10 @@ void Connection::write() {
   watch(output_.empty() ? kReadable : kReadable | kWritable);
 }
 
+bool Connection::takeActivity() { return std::exchange(has_read_, false); }
+
 void Connection::read() {
+  has_read_ = true;
   std::array<char, kReadAtOnce> buffer;
   std::size_t size = buffer.size();
   // With TLS there may be bytes of which the descriptor does not tell.

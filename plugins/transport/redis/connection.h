@@ -58,6 +58,8 @@ class Connection {
   [[nodiscard]] bool isOpen() const { return broken_ != nullptr; }
   /// Whether a command has not received its reply yet. [control]
   [[nodiscard]] bool isBusy() const { return !commands_.empty(); }
+  /// Whether any bytes have arrived since the last call. [control]
+  [[nodiscard]] bool takeActivity();
 
  private:
   struct Command {
@@ -78,6 +80,7 @@ class Connection {
   std::unique_ptr<Stream> stream_;  ///< null until it is connected
   Registration watch_;
   std::uint32_t interest_ = 0;
+  bool has_read_ = false;  ///< since the last `takeActivity`
   std::string output_;
   std::size_t taken_ = 0;      ///< bytes of `output_` that left this process
   std::uint64_t written_ = 0;  ///< bytes that ever did

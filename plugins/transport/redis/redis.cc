@@ -179,6 +179,8 @@ void Redis::connected() {
 /// Polls the log's status once a second, which also evicts old events.
 void Redis::tick() {
   timer_ = host_->loop().after(kPollInterval, [this] { tick(); });
+  // Replies arrive in order, so a poll is only delayed as long as earlier replies are still arriving.
+  if (session_->takeActivity()) unanswered_polls_ = 0;
   if (unanswered_polls_ >= kMaxUnansweredPolls)
     return session_->fail({Code::Timeout, "no response for several seconds"});
   if (++polls_ % kPollsPerRefresh == 0) session_->refresh([this] { checkServer(); });
@@ -231,7 +233,6 @@ void Redis::poll() {
   const std::vector<std::string_view> views(std::begin(words), std::end(words));
   session_->call(Script::Poll, views, [this, session = std::weak_ptr<Session>(session_)](const Result<Reply>& reply) {
     if (session.expired() || session.lock() != session_) return;
-    unanswered_polls_ = 0;
     --polls_in_flight_;
     if (!reply && reply.error().code == Code::Unsupported) setIncompatible(true);
     if (!reply) return session_->fail(reply.error());

@@ -120,7 +120,7 @@ class Redis final : public Transport {
   Login login_ = Login::Current;
   int polls_ = 0;
   int polls_in_flight_ = 0;
-  int unanswered_polls_ = 0;        ///< since the last reply
+  int unanswered_polls_ = 0;        ///< since data last arrived
   bool following_ = false;          ///< the feed uses the current session
   bool has_written_ = false;        ///< a poll of this session has written, so no number is issued twice
   bool started_ = false;            ///< the node has read the newest events at least once

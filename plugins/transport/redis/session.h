@@ -109,6 +109,8 @@ class Session {
   [[nodiscard]] const std::string& predecessors() const { return place_.predecessors; }
   /// Whether it has ended because a configured server turned out to be a member of a Redis Cluster.
   [[nodiscard]] bool foundCluster() const { return info_.mode == "cluster" && !isInCluster(); }
+  /// Whether any part of a reply to a command or script has arrived since the last call. [control]
+  [[nodiscard]] bool takeActivity() { return commands_->takeActivity(); }
 
  private:
   [[nodiscard]] bool isInCluster() const { return !place_.cluster_run.empty(); }
