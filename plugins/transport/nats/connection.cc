@@ -202,6 +202,7 @@ class Line {
   [[nodiscard]] Subscription subscribe(const std::string& subject);
   /// What has come since the last call, but for such subscriptions.
   [[nodiscard]] std::vector<Message> take();
+  [[nodiscard]] bool takeActivity() { return std::exchange(has_read_, false); }
   [[nodiscard]] bool isClosed() const;
   /// Why the connection is closed.
   [[nodiscard]] std::string problem() const;
@@ -231,6 +232,7 @@ class Line {
   std::function<void()> news_;
   std::deque<Message> waiting_;  ///< for room in the library's buffer
   std::uint32_t interest_ = 0;
+  bool has_read_ = false;  ///< since the last `takeActivity`
   Registration watch_;
 };
 
@@ -486,6 +488,7 @@ void Line::watch(std::uint32_t interest) {
 void Line::onReady(std::uint32_t ready) {
   if ((ready & kWritable) != 0) write();
   if ((ready & kReadable) == 0) return;
+  has_read_ = true;
   call(natsConnection_ProcessReadEvent);
   // The library has put its answer to a ping there. Servers end the connection of a client that never answers.
   if (natsConnection_Buffered(connection_) > 0) write();
@@ -578,6 +581,7 @@ void Connection::send(Message message) {
 }
 
 void Connection::send(std::vector<Message> messages) { line_->send(std::move(messages)); }
+bool Connection::takeActivity() { return line_->takeActivity(); }
 std::size_t Connection::maxPayload() const { return line_->maxPayload(); }
 const std::string& Connection::server() const { return line_->server(); }
 const std::string& Connection::address() const { return line_->address(); }

@@ -75,6 +75,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// The same for `subject`, which other clients may use. [control]
   [[nodiscard]] Registration listen(const std::string& subject, std::function<void(std::vector<Message>)> arrived);
 
+  /// Whether any bytes have arrived since the last call. [control]
+  [[nodiscard]] bool takeActivity();
+
   /// Where a consumer is to send to. [any]
   [[nodiscard]] const std::string& feedSubject() const { return feed_; }
   /// The largest message that the server takes. [control]

@@ -33,7 +33,6 @@ std::uint64_t Feed::restart(std::uint64_t stream_end) {
   waiting_.clear();
   wants_first_ = at_end_ = false;
   sent_ = 0;
-  newest_ = 0;
   return time_ == 0 ? last_.number + 1 : last_.number;
 }
 
@@ -87,13 +86,6 @@ void Feed::passOver(std::uint64_t first) {
   last_.number = first - 1;
   time_ = 0;
   events_.addLost(last_.number);
-}
-
-bool Feed::misses(std::uint64_t newest) {
-  const bool missing = last_.number == reached_ && last_.number < newest_;
-  reached_ = last_.number;
-  newest_ = newest;
-  return missing;
 }
 
 Result<void> Feed::sort() {

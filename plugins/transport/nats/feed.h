@@ -50,10 +50,6 @@ class Feed {
   /// The log begins with number `first` now, and its consumer has nothing to send: what is missing before is lost.
   void passOver(std::uint64_t first);
 
-  /// Call it now and then with the stream's newest number. True if nothing has come since the last call, though the
-  /// stream had more even then: either that was deleted, or the server does not send it.
-  [[nodiscard]] bool misses(std::uint64_t newest);
-
   struct News {
     EventBatch events = {};
     std::vector<std::pair<Publish, Identity>> publishes = {};  ///< what of it which node has published
@@ -81,8 +77,6 @@ class Feed {
   std::uint64_t time_ = 0;  ///< when the last event was stored; 0: it never was here
   std::uint64_t sent_ = 0;  ///< how many messages this consumer has sent
   bool at_end_ = false;
-  std::uint64_t newest_ = 0;   ///< of the stream, at the last call of `misses`
-  std::uint64_t reached_ = 0;  ///< `last_` at that time
   std::deque<std::pair<Place, Message>> waiting_;
   bool wants_first_ = false;
   std::uint64_t trusted_upto_ = 0;  ///< deletions up to this number cannot have moved the consumer

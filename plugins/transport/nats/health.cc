@@ -11,12 +11,13 @@ constexpr Duration kNext{2'000};           ///< between questions about the stre
 constexpr Duration kNoQuorumGrace{1'500};  ///< for which a stream may have no leader
 constexpr Duration kAnswer{4'500};         ///< for which a cluster may leave one unanswered
 constexpr Duration kBusy{8'000};           ///< the same for a single server, as there is no other one
+constexpr Duration kMaxBacklog{20'000};    ///< replaces kBusy while data keeps arriving
 
 }  // namespace
 
 void Health::begin(Time now) {
   heard_ = now;
-  followed_by_ = ask_at_ = answered_by_ = leaderless_since_ = kNever;
+  followed_by_ = ask_at_ = requested_at_ = leaderless_since_ = kNever;
 }
 
 void Health::follow(Time now, bool replicated) {
@@ -37,18 +38,25 @@ bool Health::isTimeToAsk(Time now) {
 }
 
 bool Health::ask(Time now) {
-  if (answered_by_ != kNever) return false;
-  answered_by_ = now + (replicated_ ? kAnswer : kBusy);
+  if (requested_at_ != kNever) return false;
+  requested_at_ = now;
   return true;
 }
 
 bool Health::answered(Time now, bool led) {
-  answered_by_ = kNever;
+  requested_at_ = kNever;
   leaderless_since_ = led ? kNever : std::min(leaderless_since_, now);
   if (!led) ask_at_ = now;
   return led || now < leaderless_since_ + kNoQuorumGrace;
 }
 
-bool Health::isOverdue(Time now) const { return now > heard_ + kSilence || now > std::min(answered_by_, followed_by_); }
+bool Health::isOverdue(Time now) const {
+  const bool is_consumer_late = now > heard_ + kSilence || now > followed_by_;
+  if (requested_at_ == kNever) return is_consumer_late;
+  // The response and the heartbeats may be queued after the data that is arriving. A new connection to the same server
+  // would be no faster. In a cluster, another server may be, and data does not prove that this one has a leader.
+  if (!replicated_ && now <= data_at_ + kSilence) return now > requested_at_ + kMaxBacklog;
+  return is_consumer_late || now > requested_at_ + (replicated_ ? kAnswer : kBusy);
+}
 
 }  // namespace sse::nats

@@ -6,7 +6,7 @@ namespace sse::nats {
 
 /// Tells when a server has been silent for too long, and when to ask it how the stream is. A server that hangs or has
 /// lost its cluster may keep the connection, and even send heartbeats. Owned by the plugin; lives on the control
-/// thread.
+/// thread. All times are readings of a RunningClock.
 class Health {
  public:
   using Time = Clock::time_point;
@@ -17,6 +17,8 @@ class Health {
   void hear(Time now) { heard_ = now; }
   /// When that was last.
   [[nodiscard]] Time heard() const { return heard_; }
+  /// Bytes of any kind have arrived, even if they do not complete a message.
+  void onData(Time now) { data_at_ = now; }
 
   /// A consumer is asked for. `replicated`: several servers have the stream. They may choose one for the consumer that
   /// does not answer, and choose anew the next time. So the first try is short, the next two are longer, and then it
@@ -43,9 +45,10 @@ class Health {
   static constexpr Duration kShort{750};
 
   Time heard_;
+  Time data_at_;
   Time followed_by_ = kNever;
   Time ask_at_ = kNever;
-  Time answered_by_ = kNever;
+  Time requested_at_ = kNever;  ///< of the outstanding request for the stream's state
   Duration patience_ = kShort;  ///< with the next try to make a consumer
   bool replicated_ = false;
   Time leaderless_since_ = kNever;  ///< no leader has answered since

@@ -24,6 +24,8 @@
 #include "transport/nats/login.h"
 #include "transport/nats/notices.h"
 #include "transport/nats/pages.h"
+#include "transport/nats/running_clock.h"
+#include "transport/nats/stall_detector.h"
 #include "transport/nats/stored_event.h"
 #include "transport/nats/value_stream.h"
 #include "transport/nats/versions.h"
@@ -39,6 +41,7 @@ Result<void> checkStreamName(const std::string& name) {
 }
 
 constexpr Duration kTick{250};
+static_assert(kTick < RunningClock::kMaxStep);
 constexpr Duration kPause{100};  ///< before the next try to connect, and up to as much again
 constexpr Duration kHealthyAfter{
     5'000};                          ///< without a refusal, before the server is asked whether it stores events again
@@ -132,8 +135,8 @@ class Nats final : public Transport {
   void fed(const Result<void>& outcome);
   void deliver();
   void checkStream();
-  void checked(const Result<StreamState>& stream);
-  void findMissing();
+  void checked(const Result<StreamState>& stream, Clock::time_point requested_at);
+  void findMissing(std::uint64_t overdue);
   void checkJump(std::uint64_t target);
   void becomeCurrent();
 
@@ -141,6 +144,8 @@ class Nats final : public Transport {
   [[nodiscard]] Identity idOf(std::uint64_t sequence) const {
     return {feed_->last().origin, terms_.layout.numberOf(sequence)};
   }
+  /// The time for `health_`, `stalls_` and `forbidden_`.
+  Clock::time_point runningTime() { return clock_.read(host_->loop().now()); }
   void send();
   void answer();
   void tick();
@@ -164,7 +169,9 @@ class Nats final : public Transport {
   std::unique_ptr<Notices> notices_;
   std::unique_ptr<ValueStream> values_;
   std::unique_ptr<Versions> versions_;
+  RunningClock clock_;
   Health health_;
+  StallDetector stalls_;
   StandingWarnings warnings_;
   std::shared_ptr<bool> alive_;  ///< exists while the plugin runs
   std::vector<Registration> subscriptions_;
@@ -254,7 +261,7 @@ void Nats::connect() {
 void Nats::opened(std::shared_ptr<Connection> connection) {
   connection_ = std::move(connection);
   login_->onConnected();
-  health_.begin(host_->loop().now());
+  health_.begin(runningTime());
   connection_->start(host_->loop(), {[this](Connection::Arrived arrived) { this->arrived(std::move(arrived)); },
                                      [this](const std::string& reason) { fail(reason); }});
   notices_->use(connection_);
@@ -267,10 +274,11 @@ void Nats::ask(const std::string& what, const std::string& body, Connection::Ans
 
 void Nats::follow(const StreamState& stream) {
   head_ = stream.last;
-  health_.follow(host_->loop().now(), stream.replicated);
+  stalls_ = {};
+  health_.follow(runningTime(), stream.replicated);
   ask("CONSUMER.CREATE", newConsumer(terms_.nameAtServer(), connection_->feedSubject(), feed_->restart(head_)),
       [this](const Message& answer) {
-        health_.followed(host_->loop().now());
+        health_.followed(runningTime());
         const auto pending = readPending(answer);
         if (!pending) return fail("cannot consume the stream: " + pending.error().text);
         if (*pending == 0) becomeCurrent();
@@ -281,7 +289,7 @@ void Nats::arrived(Connection::Arrived arrived) {
   for (const auto& [ticket, answer] : arrived.acknowledgements) acknowledged(ticket, answer);
   for (const auto& each : arrived.forbidden) forbidden(each.data());
   if (!arrived.feed.empty()) {
-    health_.hear(host_->loop().now());
+    health_.hear(runningTime());
     fed(feed_->take(std::move(arrived.feed)));
   }
   if (needs_new_consumer_ && !arrived.acknowledgements.empty()) reconnectIfIdle();
@@ -297,7 +305,7 @@ void Nats::forbidden(std::string_view text) {
   const Error problem{Code::LimitReached, std::string(text)};
   if (outbox_->refused(ticket, problem, host_->loop().now())) refused(problem.text);
   if (ticket != 0) return;
-  forbidden_ = {std::string(text), host_->loop().now()};
+  forbidden_ = {std::string(text), runningTime()};
 }
 
 void Nats::acknowledged(std::uint64_t ticket, const Message& answer) {
@@ -382,18 +390,20 @@ void Nats::deliver() {
 
 /// While the stream is followed: is it still the same, and what has it dropped?
 void Nats::checkStream() {
-  if (health_.ask(host_->loop().now()))
-    ask("STREAM.INFO", "", [this](const Message& answer) { checked(readStream(answer)); });
+  const auto now = runningTime();
+  if (health_.ask(now))
+    ask("STREAM.INFO", "", [this, now](const Message& answer) { checked(readStream(answer), now); });
 }
 
-void Nats::checked(const Result<StreamState>& stream) {
-  const bool well = health_.answered(host_->loop().now(), !stream || stream->led);
+void Nats::checked(const Result<StreamState>& stream, Clock::time_point requested_at) {
+  const bool well = health_.answered(runningTime(), !stream || stream->led);
   const bool gone = stream ? stream->log != feed_->last().origin : stream.error().code == Code::NotFound;
   if (gone) return reconnect(Duration(0));
   if (!stream) return fail(stream.error().text);
   if (!well) return fail(kNoQuorum);
   if (!stream->led) return;
-  if (feed_->misses(stream->last)) findMissing();
+  const auto overdue = stalls_.check({feed_->last().number, stream->last, requested_at, runningTime()});
+  if (overdue) findMissing(*overdue);
   if (feed_->wantsFirst()) {
     fed(feed_->setFirst(stream->first));
   } else if (outbox_->isOverdue(host_->loop().now())) {
@@ -403,11 +413,13 @@ void Nats::checked(const Result<StreamState>& stream) {
   answer();
 }
 
-/// The leader has what was not deleted.
-void Nats::findMissing() {
-  ask("STREAM.MSG.GET", nextOf(terms_.name + ".>", feed_->last().number + 1), [this](const Message& answer) {
+/// Reconnects if an undelivered message up to `overdue` still exists. The stream's leader knows which were deleted.
+void Nats::findMissing(std::uint64_t overdue) {
+  const auto delivered = feed_->last().number;
+  ask("STREAM.MSG.GET", nextOf(terms_.name + ".>", delivered + 1), [this, delivered, overdue](const Message& answer) {
+    if (feed_->last().number != delivered) return;
     const auto found = readFound(answer);
-    if (found && found->number > feed_->last().number) fail("the NATS server is not delivering the newest events");
+    if (found && found->number <= overdue) fail("the NATS server is not delivering the newest events");
   });
 }
 
@@ -466,14 +478,15 @@ void Nats::answer() {
 void Nats::tick() {
   ticker_ = host_->loop().after(kTick, [this] { tick(); });
   const auto now = host_->loop().now();
-  if (connection_ && health_.isOverdue(now)) {
+  if (connection_ && connection_->takeActivity()) health_.onData(runningTime());
+  if (connection_ && health_.isOverdue(runningTime())) {
     // It explains the silence only if nothing was heard since.
     const bool forbidden = forbidden_.at >= health_.heard();
     fail("the NATS server is not responding" + (forbidden ? ": " + forbidden_.text : ""));
   }
   if (needsNewConnection()) reconnectIfIdle();
   if (now > ask_again_at_) askStream();
-  if (health_.isTimeToAsk(now) || (current_ && outbox_->isOverdue(now))) checkStream();
+  if (health_.isTimeToAsk(runningTime()) || (current_ && outbox_->isOverdue(now))) checkStream();
   if (current_ && now > settle_at_) {
     outbox_->rejectLost();
     settle_at_ = kNever;
@@ -502,7 +515,7 @@ void Nats::reconnect(Duration pause) {
   connection_.reset();
   current_ = needs_new_consumer_ = false;
   ask_again_at_ = settle_at_ = kNever;
-  health_.begin(host_->loop().now());
+  health_.begin(runningTime());
   outbox_->loseAll();
   pages_->pause();
   retry_ = host_->loop().after(pause, [this] { connect(); });
@@ -551,7 +564,7 @@ void Nats::askStream() {
     if (stream && stream->led) return found(*stream);
     const auto now = host_->loop().now();
     // Servers that have lost the leader answer as well. The next answer may be better.
-    if (stream && now < health_.heard() + kElection) return void(ask_again_at_ = now);
+    if (stream && runningTime() < health_.heard() + kElection) return void(ask_again_at_ = now);
     if (stream) return fail(kNoQuorum);
     stream.error().code == Code::NotFound ? makeStream(kReplicas) : fail(stream.error().text);
   });
@@ -570,7 +583,7 @@ void Nats::makeStream(unsigned replicas) {
 
 /// Another log is entered. Of the same one the events must still be there that are here.
 void Nats::found(const StreamState& stream) {
-  health_.hear(host_->loop().now());
+  health_.hear(runningTime());
   compare(stream);
   if (!stream.named) return describe(stream);
   const bool same = feed_->last().origin == stream.log;

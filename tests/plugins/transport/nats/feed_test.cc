@@ -181,22 +181,6 @@ TEST_CASE("a heartbeat shows that the newest message did not come") {
   CHECK(heartbeat("3").error().code == Code::Unavailable);
 }
 
-TEST_CASE("an event that the stream has and that does not come is noticed at the second look") {
-  Feed feed("sse");
-  feed.enter(kLog, 0);
-  feed.restart();
-  Consumer consumer;
-  CHECK(feed.take(consumer.sendAll({1})).ok());
-  CHECK_FALSE(feed.misses(1));
-  CHECK_FALSE(feed.misses(2));
-  CHECK(feed.misses(2));
-  CHECK(feed.take(consumer.sendAll({2})).ok());
-  CHECK_FALSE(feed.misses(3));
-  CHECK(feed.misses(3));
-  feed.restart();
-  CHECK_FALSE(feed.misses(3));
-}
-
 TEST_CASE("the consumer gets the answers that it waits for") {
   Feed feed("sse");
   feed.restart();

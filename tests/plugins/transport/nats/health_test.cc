@@ -70,3 +70,24 @@ TEST_CASE("a cluster gets more time to make a consumer with the second and the t
   health.follow(kBegin, true);
   CHECK(health.isOverdue(at(751)));
 }
+
+TEST_CASE("a single server gets up to 20 seconds to respond while its data keeps arriving") {
+  auto health = following(false);
+  CHECK(health.ask(at(0)));
+  health.onData(at(10'000));
+  CHECK_FALSE(health.isOverdue(at(13'500)));
+  CHECK(health.isOverdue(at(13'501)));
+  health.onData(at(20'000));
+  CHECK_FALSE(health.isOverdue(at(20'000)));
+  CHECK(health.isOverdue(at(20'001)));
+}
+
+TEST_CASE("other data does not excuse a silent consumer once the server has responded, or in a cluster") {
+  for (const bool replicated : {false, true}) {
+    auto health = following(replicated);
+    CHECK(health.ask(at(2'000)));
+    health.onData(at(3'000));
+    if (!replicated) CHECK(health.answered(at(3'000), true));
+    CHECK(health.isOverdue(at(3'501)));
+  }
+}
