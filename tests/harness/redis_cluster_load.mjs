@@ -27,7 +27,6 @@ export async function startLoad(stage, cluster, options = {}) {
   await setMany(nodes[0], valueCount);
   await put(nodes[0], '/publish/run', 'some text');
   await isIn(nodes[1], 'run', 'done');
-  const keyedAt = Date.now();
   const keyed = await publish(nodes[0], '/publish/keyed', { data: 1 }, withKey);
   const load = await crowd(stage, nodes, { batch: 3, everyMs: 60, insist: true, givesUpMs: 60_000 });
   await load.more(10);
@@ -37,6 +36,8 @@ export async function startLoad(stage, cluster, options = {}) {
     await load.more(10);
     await load.finish();
     const [fresh] = await redisNodes(stage, 1, config);
+    // This comes first, because the key expires after two minutes.
+    assert.deepEqual(await publish(fresh, '/publish/keyed', { data: 1 }, withKey), keyed);
     const reader = new Watcher([fresh], 'the reader of the history', { begins: 'earliest' });
     stage.defer(() => reader.close());
     await until('the history is read', () => load.publishers.every((publisher) => reader.has(publisher)), 30_000);
@@ -50,9 +51,6 @@ export async function startLoad(stage, cluster, options = {}) {
     assert.deepEqual(shown(await readAll(stage, fresh, '/subscribe/run')), ['some text', '[done]']);
     const { events } = (await call(fresh, 'GET', '/events?channel=s/7&last_event_id=earliest')).json();
     assert.equal(events.length, 1 + gaps);
-    const retried = await publish(fresh, '/publish/keyed', { data: 1 }, withKey);
-    const keyLifetimeMs = 120_000;
-    if (Date.now() - keyedAt < keyLifetimeMs) assert.deepEqual(retried, keyed);
     const lossReport = gaps > 0 ? /redis-other-log/ : /redis-other-log|values-incomplete/;
     for (const { log } of nodes) assert.doesNotMatch(log, lossReport);
   }

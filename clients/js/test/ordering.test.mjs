@@ -1,12 +1,33 @@
 // The order of the server SDK's calls, against a mock node whose faults each test chooses.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { BatchFailed, Client, Unavailable } from '../src/server/index.mjs';
 import { Ordering } from '../src/server/ordering.mjs';
 
 const numbers = (count) => Array.from({ length: count }, (_, n) => n);
+const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const problem = (status, more) => Response.json({ detail: 'no', ...more }, { status });
+
+/** A test whose clocks advance by one millisecond per turn of the event loop, however slow the machine is. */
+function simulated(name, body) {
+  test(name, async ({ mock }) => {
+    const began = Date.now();
+    mock.timers.enable({ apis: ['setTimeout', 'Date'], now: began });
+    // Like the real high-resolution clock, this one never returns the same time twice.
+    let readings = 0;
+    mock.method(performance, 'now', () => Date.now() - began + ++readings / 1e6);
+    let hasEnded = false;
+    const runClock = async () => {
+      while (!hasEnded) {
+        assert.ok(Date.now() - began < 120_000, 'the test did not end within two simulated minutes');
+        mock.timers.tick(1);
+        await nextTurn();
+      }
+    };
+    await Promise.all([body().finally(() => (hasEnded = true)), runClock()]);
+  });
+}
 
 /** `fault(request)` may return a response instead of the node's. `lineFault(event)` may return a status. */
 function mockNode({ fault = () => {}, lineFault = () => {}, ...options } = {}) {
@@ -29,7 +50,7 @@ function mockNode({ fault = () => {}, lineFault = () => {}, ...options } = {}) {
   return Object.assign(node, { client: new Client('http://node.invalid', { fetch, ...options }) });
 }
 
-test('calls for a channel take effect in order, although requests fail', async () => {
+simulated('calls for a channel take effect in order, although requests fail', async () => {
   const { client, stored } = mockNode({ fault: ({ number }) => number % 3 === 0 && problem(503) });
   await Promise.all([
     client.publish('a', 1),
@@ -41,7 +62,7 @@ test('calls for a channel take effect in order, although requests fail', async (
   assert.deepEqual(stored, [1, 'removed', 2, 3]);
 });
 
-test('publishes that wait for one channel share requests, and each gets its own result', async () => {
+simulated('publishes that wait for one channel share requests, and each gets its own result', async () => {
   const { client, stored, requests } = mockNode({ lineFault: ({ data }) => data === 4999 && 400 });
   const results = await Promise.all(numbers(5000).map((n) => client.publish('a', n).catch(({ name }) => name)));
   assert.deepEqual(stored, numbers(4999));
@@ -49,13 +70,13 @@ test('publishes that wait for one channel share requests, and each gets its own 
   assert.equal(requests.length, 10);
 });
 
-test('publishes that are too large together are sent separately', async () => {
+simulated('publishes that are too large together are sent separately', async () => {
   const { client, stored } = mockNode({ fault: ({ body }) => body.length > 60 && problem(413) });
   await Promise.all(numbers(9).map((n) => client.publish('a', n)));
   assert.deepEqual(stored, numbers(9));
 });
 
-test('a publish is not retried after a later one of its channel has succeeded', async () => {
+simulated('a publish is not retried after a later one of its channel has succeeded', async () => {
   const failing = new Set([0, 2]);
   const { client, stored } = mockNode({ lineFault: ({ data }) => failing.delete(data) && 503 });
   const results = await Promise.all(numbers(3).map((n) => client.publish('a', n).catch(({ name }) => name)));
@@ -63,7 +84,7 @@ test('a publish is not retried after a later one of its channel has succeeded', 
   assert.deepEqual(stored, [1, 2]);
 });
 
-test('at most 32 requests are open, and channels that are retried do not occupy them', async () => {
+simulated('at most 32 requests are open, and channels that are retried do not occupy them', async () => {
   let isLimited = true;
   const node = mockNode({ lineFault: ({ data }) => data < 40 && isLimited && 429 });
   const calls = numbers(200).map((n) => node.client.publish(`c/${n}`, n));
@@ -73,14 +94,14 @@ test('at most 32 requests are open, and channels that are retried do not occupy 
   assert.equal(node.maxOpen, 32);
 });
 
-test('waiting behind calls that succeed does not use up the retry timeout', async () => {
+simulated('waiting behind calls that succeed does not use up the retry timeout', async () => {
   const fault = ({ number }) => (number === 4 ? problem(503) : pause(200));
   const { client, stored } = mockNode({ fault, patience: 0.75 });
   await Promise.all(numbers(5).map((n) => client.publish('a', n, { key: `${n}` })));
   assert.deepEqual(stored, numbers(5));
 });
 
-test('during an outage the waiting calls fail with the first one, and later calls are tried again', async () => {
+simulated('during an outage the waiting calls fail with the first one, and later calls are tried again', async () => {
   let isDown = true;
   const { client, requests } = mockNode({ fault: () => isDown && problem(503), patience: 0 });
   await Promise.all([
@@ -96,14 +117,14 @@ for (const [name, failure] of [
   ['a proxy', () => new Response('bad gateway', { status: 502 })],
   ['the storage', () => problem(503)],
 ]) {
-  test(`while ${name} fails, the calls for other channels do not each wait for their own timeout`, async () => {
+  simulated(`while ${name} fails, the calls for other channels do not each wait for their own timeout`, async () => {
     const { client, requests } = mockNode({ fault: () => pause(200).then(failure), patience: 0.5 });
     await Promise.all(numbers(480).map((n) => assert.rejects(client.publish(`c/${n}`, n), Unavailable)));
     assert.ok(requests.length < 240, `${requests.length} requests`);
   });
 }
 
-test('a channel that fails does not fail the queue of one that works', async () => {
+simulated('a channel that fails does not fail the queue of one that works', async () => {
   const fault = ({ body }) => (body.includes('bad') ? problem(503) : pause(50));
   const { client, stored } = mockNode({ fault, patience: 1 });
   const calls = numbers(30).map((n) => client.publish('a', n, { key: `${n}` }));
@@ -111,14 +132,14 @@ test('a channel that fails does not fail the queue of one that works', async () 
   assert.deepEqual(stored, numbers(30));
 });
 
-test('a refused connection does not delay the next call', async () => {
+simulated('a refused connection does not delay the next call', async () => {
   const refused = new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
   const { client, requests } = mockNode({ fault: ({ number }) => number === 0 && Promise.reject(refused) });
   await Promise.all([client.publish('a', 1), client.remove('a')]);
   assert.ok(Date.now() < requests[0].deadline);
 });
 
-test("a client whose clock is behind takes the node's time from a rejection", async () => {
+simulated("a client whose clock is behind takes the node's time from a rejection", async () => {
   const now = () => Date.now() + 3_600_000;
   const fault = ({ deadline }) => deadline < now() && problem(503, { now: now() });
   const { client, requests } = mockNode({ fault, patience: 0 });
@@ -126,7 +147,7 @@ test("a client whose clock is behind takes the node's time from a rejection", as
   assert.equal(requests.length, 3);
 });
 
-test("a client whose clock is ahead takes the node's time from the Node-Time header", async () => {
+simulated("a client whose clock is ahead takes the node's time from the Node-Time header", async () => {
   const now = () => Date.now() - 3_600_000;
   const fault = () => Response.json({ id: '1' }, { headers: { 'node-time': `${now()}` } });
   const { client, requests } = mockNode({ fault });
@@ -135,7 +156,7 @@ test("a client whose clock is ahead takes the node's time from the Node-Time hea
   assert.ok(requests[1].deadline < now() + 5000);
 });
 
-test("a proxy's Date header does not move the deadline", async () => {
+simulated("a proxy's Date header does not move the deadline", async () => {
   const date = new Date(Date.now() + 180_000).toUTCString();
   const { client, requests } = mockNode({ fault: () => Response.json({ id: '1' }, { headers: { date } }) });
   await client.remove('a');
@@ -143,7 +164,7 @@ test("a proxy's Date header does not move the deadline", async () => {
   assert.ok(requests[1].deadline < Date.now() + 5000);
 });
 
-test('the first request of a client whose clock is ahead cannot undo the next call', async () => {
+simulated('the first request of a client whose clock is ahead cannot undo the next call', async () => {
   const now = () => Date.now() - 3000;
   const accepted = () => Response.json({ id: '1' }, { headers: { 'node-time': `${now()}` } });
   const fault = ({ number }) => (number === 0 ? new Response('', { status: 504 }) : accepted());

@@ -128,7 +128,9 @@ def test_the_first_request_of_a_client_whose_clock_is_ahead_cannot_undo_the_next
 
 
 @pytest.mark.parametrize(("response", "stored"), [(None, [1, 2]), ((503, NO), [2])])
-def test_a_cancelled_call_finishes_its_attempt_and_is_not_retried(node, response, stored):
+def test_a_cancelled_call_finishes_its_attempt_and_is_not_retried(node, response, stored, monkeypatch):
+    # If the second call waited for the deadline of the first one, it would take an hour.
+    monkeypatch.setattr(_changes, "SILENCE_SECONDS", 3600)
     arrived, released = threading.Event(), threading.Event()
     node.fault = lambda number, _: number == 0 and (arrived.set(), released.wait(), response)[-1]
 
@@ -139,7 +141,7 @@ def test_a_cancelled_call_finishes_its_attempt_and_is_not_retried(node, response
             sent.cancel()
             await asyncio.wait([sent])
             released.set()
-            await client.publish("a", 2)
+            await asyncio.wait_for(client.publish("a", 2), 120)
 
     asyncio.run(main())
     assert node.stored == stored

@@ -5,10 +5,12 @@ import { connect as connectH2 } from 'node:http2';
 import { Signer } from '../../harness/jwks.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { bearer } from '../../harness/tokens.mjs';
-import { until } from '../../harness/wait.mjs';
+import { stretched, until } from '../../harness/wait.mjs';
 
 const secret = 'a secret of at least thirty-two bytes';
 const rights = { publish: ['*'], subscribe: ['*'] };
+/** A token lifetime that leaves enough time to open a stream on a busy machine. */
+const lifetime = (seconds) => Math.ceil(stretched(seconds));
 const signer = () => Signer.make('HS256', undefined, { secret });
 const withJwt = (more = {}) => ({ auth: ['jwt'], jwt: { secret, leeway: '0s' }, ...more });
 
@@ -21,7 +23,7 @@ const renew = (node, token, stream, headers = {}) =>
 scenario('a stream is told and ends with its token', async (stage) => {
   const jwt = await signer();
   const node = await stage.node(withJwt({ 'auth.expiry_warning': '2s' }));
-  const token = await jwt.token({ sub: '7', sse: rights }, 4);
+  const token = await jwt.token({ sub: '7', sse: rights }, lifetime(4));
   const exp = JSON.parse(Buffer.from(token.split('.')[1], 'base64url')).exp * 1000;
   const reader = await stage.subscribe(node, '/subscribe/c', { headers: bearer(token) });
   const warned = await reader.next(15000);
@@ -41,10 +43,11 @@ scenario('a stream is told and ends with its token', async (stage) => {
 scenario('a renewed stream outlives its token; others may not renew it', async (stage) => {
   const jwt = await signer();
   const node = await stage.node(withJwt({ 'auth.expiry_warning': '1h' }));
-  const first = await jwt.token({ sub: '7', sse: { ...rights, subscribe: ['a', 'b'] } }, 6);
+  const seconds = lifetime(6);
+  const first = await jwt.token({ sub: '7', sse: { ...rights, subscribe: ['a', 'b'] } }, seconds);
   const reader = await stage.subscribe(node, '/subscribe?channel=a&channel=b', { headers: bearer(first) });
   const { stream } = JSON.parse((await reader.next()).data);
-  const other = await jwt.token({ sub: '8', sse: rights }, 60);
+  const other = await jwt.token({ sub: '8', sse: rights }, 600);
   assertProblem(await renew(node, other, stream), 403);
   assertProblem(await renew(node, await jwt.token({ sub: '7', sse: { subscribe: ['a'] } }), stream), 403);
   assertProblem(await renew(node, 'a.b.c', stream), 401);
@@ -52,8 +55,8 @@ scenario('a renewed stream outlives its token; others may not renew it', async (
   assertProblem(await renew(node, other, `${stream}1`), 404);
   assertProblem(await renew(node, other, stream.replace(/^.{8}/, '00000000')), 404);
   assertProblem(await call(node, 'POST', '/auth/renew', { body: '{}', headers: bearer(other) }), 415);
-  assert.equal((await renew(node, await jwt.token({ sub: '7', sse: rights }, 60), stream)).status, 204);
-  const short = await stage.subscribe(node, '/subscribe/c', { headers: bearer(await jwt.token({ sse: rights }, 6)) });
+  assert.equal((await renew(node, await jwt.token({ sub: '7', sse: rights }, 600), stream)).status, 204);
+  const short = await stage.subscribe(node, '/subscribe/c', { headers: bearer(await jwt.token({ sse: rights }, seconds)) });
   await short.end(15000);
   await publish(node, '/publish/a', { data: 'still' }, bearer(other));
   await until('the event', () => reader.datas.includes('"still"') || reader.ended);
@@ -87,7 +90,7 @@ scenario('streams of HTTP/2 end with their tokens and leave the connection to ot
     await until('the stream begins', () => seen.text.includes('\n\n'));
     return seen;
   };
-  const short = await open(4);
+  const short = await open(lifetime(4));
   const long = await open(600);
   await until('it ends', () => short.ended, 15000);
   assert.match(short.text, /event: token-expiring\ndata: \{"stream":"/);

@@ -8,7 +8,7 @@ import { freePort } from '../../harness/node.mjs';
 import { run } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { bearer, newToken, timeIn, TokenFile } from '../../harness/tokens.mjs';
-import { until } from '../../harness/wait.mjs';
+import { stretched, until } from '../../harness/wait.mjs';
 
 const withToken = (file, more = {}) => ({ auth: ['token'], token: { file: file.path }, ...more });
 const post = (node, token, channel = 'news', headers = {}) =>
@@ -204,7 +204,7 @@ scenario('pages of other sites may do nothing by the cookie of their visitors', 
 scenario('the end of a key that expires is the end of its streams', async (stage) => {
   const file = new TokenFile(stage);
   const node = await stage.node(withToken(file));
-  const key = await newToken({ subscribe: '*', expires: timeIn(4) });
+  const key = await newToken({ subscribe: '*', expires: timeIn(Math.ceil(stretched(4))) });
   file.write(key);
   node.program.signal('SIGHUP');
   await node.logged(/"id":"reloaded"/);

@@ -8,7 +8,7 @@ import { certificates, folder } from '../../harness/jwks.mjs';
 import { run } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { bearer, newToken, TokenFile } from '../../harness/tokens.mjs';
-import { stretched, until } from '../../harness/wait.mjs';
+import { until } from '../../harness/wait.mjs';
 import { WebhookServer } from '../../harness/webhook.mjs';
 
 const withHook = (server, webhook = {}, more = {}) => ({
@@ -94,18 +94,20 @@ scenario('over HTTP/2 the endpoint is told the same, selected headers included',
 
 scenario('answers are asked for once in their time, by credentials, question and client', async (stage) => {
   const server = await WebhookServer.start(stage);
-  let said = [200, { allow: true, ttl: 2 }];
+  let said = [200, { allow: true, ttl: 600 }];
   server.answer = ({ action }) => (action === 'admin' ? [200, { allow: true, ttl: 60 }] : said);
   const node = await stage.node(withHook(server, { headers: ['X-Key'] }));
   const asked = () => server.asked.filter(({ action }) => action !== 'admin').length;
-  const begin = Date.now();
-  for (let i = 0; i < 5; i++) assert.equal((await post(node, 'a')).status, 200);
-  if (Date.now() - begin < 1900) assert.equal(asked(), 1);
+  for (let i = 0; i < 5; i++) assert.equal((await post(node, 'cached')).status, 200);
+  assert.equal(asked(), 1);
   const before = asked();
   await post(node, 'b');
   await post(node, 'b', 'other');
   await post(node, 'b', 'other', { 'x-key': '1' });
   assert.equal(asked(), before + 3);
+  said = [200, { allow: true, ttl: 2 }];
+  const begin = Date.now();
+  assert.equal((await post(node, 'a')).status, 200);
   said = [403, {}, { 'cache-control': 'max-age=60' }];
   await until('the answer has ended', async () => (await post(node, 'a')).status === 403);
   assert.ok(Date.now() - begin >= 1900, 'not before its time');
@@ -172,30 +174,31 @@ scenario('an endpoint that hangs delays only those who wait for it, and not the 
     if (token === 'late') return new Promise((done) => (late = () => done([200, { allow: true }])));
     return token === 'hangs' ? undefined : [200, { allow: true }];
   };
-  const node = await stage.node(withHook(server, { timeout: '4s', connections: 4 }));
-  const begin = Date.now();
-  const hangs = post(node, 'hangs');
+  const node = await stage.node(withHook(server, { timeout: '1m', connections: 4 }));
   const waits = post(node, 'late');
-  const others = [hangs, post(node, 'hangs'), open(node, '/subscribe/news', 'hangs')];
+  const hanging = Promise.allSettled([post(node, 'hangs'), post(node, 'hangs'), open(node, '/subscribe/news', 'hangs')]);
   await until('it hangs', () => server.asked.length >= 3);
   for (let i = 0; i < 10; i++) assert.equal((await post(node, `fine ${i}`)).status, 200);
   assert.equal((await call(node, 'GET', '/metrics', { headers: bearer('x') })).status, 200);
   assert.equal((await call(node, 'GET', '/status', { headers: bearer('x') })).status, 200);
   late();
   assert.equal((await waits).status, 200);
-  const answers = await Promise.all(others);
-  assert.ok(Date.now() - begin >= 3900);
-  assertProblem(answers[0], 503);
-  assertProblem(answers[1], 503);
-  assertForNow(answers[2]);
   assert.equal(server.asked.filter(({ token, action }) => token === 'hangs' && action === 'publish').length, 1);
 
-  const last = post(node, 'hangs', 'other').catch((error) => ({ error }));
-  await until('it hangs again', () => server.asked.at(-1).channels?.[0] === 'other');
-  const stopped = Date.now();
   assert.equal((await node.stop()).code, 0);
-  assert.ok(Date.now() - stopped < stretched(8000), 'the stop does not wait');
-  await last;
+  await hanging;
+});
+
+scenario('requests that wait for a hanging endpoint fail temporarily after webhook.timeout', async (stage) => {
+  const server = await WebhookServer.start(stage);
+  server.answer = ({ token }) => (token === 'hangs' ? undefined : [200, { allow: true }]);
+  const node = await stage.node(withHook(server, { timeout: '4s' }));
+  const begin = Date.now();
+  const responses = await Promise.all([post(node, 'hangs'), post(node, 'hangs'), open(node, '/subscribe/news', 'hangs')]);
+  assert.ok(Date.now() - begin >= 3900);
+  assertProblem(responses[0], 503);
+  assertProblem(responses[1], 503);
+  assertForNow(responses[2]);
 });
 
 scenario('answers that are none are never a yes', async (stage) => {

@@ -5,7 +5,7 @@ import { comesBack, givenUp } from '../../harness/leaving.mjs';
 import { freePort } from '../../harness/node.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
-import { stretched, until, within } from '../../harness/wait.mjs';
+import { until, within } from '../../harness/wait.mjs';
 
 /** Nodes a and b, and the proxies by which each is reached by the other; linked, with a reader of b. */
 async function apart(stage, drain = {}, threads = 2) {
@@ -99,12 +99,10 @@ scenario('a peer that was taken for dead and comes back gets what it lacks from 
 );
 
 scenario('a peer that has left is not waited for', async (stage) => {
-  const { a, b } = await apart(stage, { flush: '20s' });
+  const { a, b } = await apart(stage, { flush: '1h' });
   assert.equal((await b.stop()).code, 0);
   await publish(a, '/publish/c', { data: 2 });
-  const begin = Date.now();
   assert.equal((await a.stop()).code, 0);
-  assert.ok(Date.now() - begin < stretched(10000), `the stop took ${Date.now() - begin} ms`);
   assert.doesNotMatch(a.log, /left-behind/);
 });
 

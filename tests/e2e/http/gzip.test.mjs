@@ -16,7 +16,7 @@ import { scenario } from '../../harness/stage.mjs';
 import { unpacked } from '../../harness/stream.mjs';
 import { tlsNode } from '../../harness/tls_node.mjs';
 import { bearer } from '../../harness/tokens.mjs';
-import { until } from '../../harness/wait.mjs';
+import { stretched, until } from '../../harness/wait.mjs';
 
 const orderText = (n) => JSON.stringify(order(n));
 
@@ -137,7 +137,7 @@ describe('gzip', { concurrency: 4 }, () => {
     const secret = 'a secret of at least thirty-two bytes';
     const node = await stage.node(gzipConfig(stage, {}, { auth: ['jwt'], jwt: { secret, leeway: '0s' } }));
     const signer = await Signer.make('HS256', undefined, { secret });
-    const token = await signer.token({ sub: '7', sse: { subscribe: ['*'] } }, 3);
+    const token = await signer.token({ sub: '7', sse: { subscribe: ['*'] } }, Math.ceil(stretched(3)));
     const reader = await subscribe(stage, node, '/subscribe/c', { headers: bearer(token) });
     assert.equal((await reader.next()).event, 'token-expiring');
     await endsInOrder(reader);

@@ -5,25 +5,22 @@ import { join } from 'node:path';
 import { describe } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
-import { diskNode } from '../../harness/disk.mjs';
-import { call } from '../../harness/http.mjs';
+import { onEachTransport, startCluster } from '../../harness/cluster.mjs';
 import { freePort } from '../../harness/node.mjs';
-import { agree, as, config, engines, names, sharing, shownAfter, watchingAs } from '../../harness/presence.mjs';
+import { agree, as, config, names, shownAfter, watchingAs } from '../../harness/presence.mjs';
+import { openAndResumePages, shows } from '../../harness/presence_pages.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { released } from '../../harness/released.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
+import { selectTransports, transports } from '../../harness/transports.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
 const users = ['user0', 'user1', 'user2', 'user3', 'user4'];
 const repairs = 'sse_presence_repairs_total';
 const limit = { seconds: 90 };
-/** Longer than a node needs to replace a wrong list. */
-const repairMs = 5000;
 
 const named = (events, name) => events.filter(({ event }) => event === name);
 const connect = (stage, node, clients = users) => Promise.all(clients.map((name) => stage.subscribe(node, as(name))));
-const shows = (page, clients, ms) =>
-  until(`the page shows ${clients}`, () => isDeepStrictEqual(shownAfter(page.events), clients.toSorted()), ms);
 
 /** Waits until the node and the page have both listed `clients` for a while, so that late events are included. */
 async function converges(node, page, clients) {
@@ -69,13 +66,6 @@ async function relayCluster(stage, nodeOptions) {
   return { nodes, between };
 }
 
-/** `disk` has no clusters, so there both are the same node. */
-async function twoNodes(stage, transport) {
-  if (transport === 'relay') return stage.pair(config);
-  if (transport === 'disk') return Array(2).fill(await diskNode(stage, config));
-  return (await sharing(stage, transport, await engines[transport].begin(stage), 2)).nodes;
-}
-
 /** A page named `page` that uses the browser client in `folder`, and collects its presence events. */
 async function browserPage(stage, folder, { port }) {
   const { subscribe } = await import(pathToFileURL(join(folder, 'js/src/index.mjs')).href);
@@ -89,11 +79,12 @@ async function browserPage(stage, folder, { port }) {
 }
 
 describe('presence lists converge', { concurrency: true }, () => {
-  for (const [transport, { skip, begin }] of Object.entries(engines)) {
+  for (const transport of selectTransports({ hasServer: true })) {
+    const { skip } = transport;
     scenario(
-      `${transport}: users who move off a node that has lost the server stay on the page`,
+      `${transport.name}: users who move off a node that has lost the server stay on the page`,
       async (stage) => {
-        const { nodes, proxies } = await sharing(stage, transport, await begin(stage), 2);
+        const { nodes, proxies } = await startCluster(stage, transport, { size: 2, config, proxied: true });
         const page = await stage.subscribe(nodes[0], watchingAs('page'));
         const streams = await connect(stage, nodes[1]);
         await connect(stage, nodes[1], ['stays']);
@@ -135,7 +126,7 @@ describe('presence lists converge', { concurrency: true }, () => {
   scenario(
     'redis: the users of a dead node leave the page although the node that was to report them dies too',
     async (stage) => {
-      const { nodes } = await sharing(stage, 'redis', await engines.redis.begin(stage), 3);
+      const { nodes } = await startCluster(stage, transports.redis, { config });
       const [first, withUsers, withPage] = await byEpoch(nodes);
       const page = await stage.subscribe(withPage, watchingAs('page'));
       await connect(stage, withUsers);
@@ -167,7 +158,7 @@ describe('presence lists converge', { concurrency: true }, () => {
       await converges(withPage, page, ['page', ...users]);
       assert.deepEqual(named(page.events, 'error'), []);
     },
-    { only: (release) => release.supports('user-lookup'), sources: true, ...limit },
+    { only: (release) => release.supports('user-lookup'), ...limit },
   );
 
   scenario(
@@ -205,32 +196,9 @@ describe('presence lists converge', { concurrency: true }, () => {
     limit,
   );
 
-  for (const transport of ['relay', 'disk', ...Object.keys(engines)]) {
-    scenario(
-      `${transport}: a healthy cluster sends no second list, also not after a reconnect`,
-      async (stage) => {
-        const nodes = await twoNodes(stage, transport);
-        const page = await stage.subscribe(nodes[0], watchingAs('page'));
-        await shows(page, ['page']);
-        const { id } = named(page.events, 'client-joined')[0];
-        const clients = ['page', 'quote"d', ...users];
-        await connect(stage, nodes[1], clients.slice(1).map(encodeURIComponent));
-        (await stage.subscribe(nodes[1], '/subscribe/room%2F1')).close();
-        await until('the guest has left', () => named(page.events, 'client-left').length === 1);
-        await agree(nodes, clients);
-        const resumed = await stage.subscribe(nodes[1], watchingAs('back'), { lastEventId: id });
-        let longestResponseMs = 0;
-        for (const end = Date.now() + repairMs; Date.now() < end; await pause(100)) {
-          const begun = Date.now();
-          await Promise.all(nodes.map((node) => call(node, 'GET', '/readyz')));
-          longestResponseMs = Math.max(longestResponseMs, Date.now() - begun);
-        }
-        for (const each of [page, resumed]) await shows(each, [...clients, 'back']);
-        // A node that stalls for seconds on an overloaded machine is not healthy.
-        if (longestResponseMs > 1000) return;
-        for (const each of [page, resumed]) assert.equal(named(each.events, 'clients').length, 1);
-      },
-      { skip: engines[transport]?.skip, ...limit },
-    );
-  }
+  onEachTransport('an open page and one that resumes on another node show the same clients', openAndResumePages, {
+    size: 2,
+    config,
+    ...limit,
+  });
 });

@@ -1,13 +1,12 @@
 // `protocol: mercure`: a node, and a cluster, as a hub for the clients of Mercure.
 import assert from 'node:assert/strict';
-import { prepareDisk } from '../../harness/disk.mjs';
+import { onEachTransport } from '../../harness/cluster.mjs';
 import { call, json, publish } from '../../harness/http.mjs';
 import { accessToken, hubConfig, legacyToken, listen, post, signed, withToken } from '../../harness/mercure.mjs';
-import { missing as noNats, natsNodes, NatsServer } from '../../harness/nats.mjs';
 import { freePort } from '../../harness/node.mjs';
-import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { released } from '../../harness/released.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
+import { until } from '../../harness/wait.mjs';
 
 const all = legacyToken(['*'], ['*']);
 
@@ -236,10 +235,15 @@ scenario('ids: the publisher’s own or the hub’s, each of which a client resu
 });
 
 scenario('a stream has events and comments, and nothing else', async (stage) => {
-  const node = await stage.node(hubConfig({ stream: { heartbeat: '1s' }, }));
-  const token = accessToken(node, { subscribe: ['a'], exp: Math.floor(Date.now() / 1000) + 3 });
-  const reader = await listen(stage, node, ['a'], { token });
+  // The token is within its warning period from the start, so a native stream would receive `token-expiring`.
+  const node = await stage.node(hubConfig({ stream: { heartbeat: '1s' } }), { env: { AUTH_EXPIRY_WARNING: '1h' } });
+  const reader = await listen(stage, node, ['a'], { token: accessToken(node, { subscribe: ['a'] }) });
   await update(node, ['a'], '1');
+  await reader.next();
+  let text = '';
+  reader.response.on('data', (chunk) => (text += chunk));
+  await until('two heartbeats arrive', () => text.match(/^:/gm)?.length >= 2);
+  await node.stop();
   await reader.end();
   assert.deepEqual(reader.datas, ['1']);
   assert.deepEqual(reader.blocks.filter(({ id, data }) => id && !data), []);
@@ -281,24 +285,10 @@ async function keepsUpdates(stage, nodes) {
   assert.deepEqual(await every.take(30), numbers.map(String));
 }
 
-scenario('disk keeps updates of several topics, and private ones', async (stage) => {
-  const node = await prepareDisk(stage, hubConfig({ history: { max_events: 5 } }));
-  await keepsUpdates(stage, [await node.start()]);
-});
-
-scenario('redis keeps updates of several topics, and private ones', async (stage) => {
-  const server = await redisServer(stage);
-  const config = hubConfig({ redis: { servers: [server.address] }, history: { max_events: 5 } });
-  await keepsUpdates(stage, await redisNodes(stage, 2, config));
-});
-
-scenario(
-  'nats keeps updates of several topics, and private ones',
-  async (stage) => {
-    const server = await NatsServer.start(stage);
-    await keepsUpdates(stage, await natsNodes(stage, server, 2, hubConfig({ history: { max_events: 5 } })));
-  },
-  { skip: noNats },
+onEachTransport(
+  'updates of several topics, and private ones, survive a crash',
+  (stage, _, cluster) => keepsUpdates(stage, cluster.nodes),
+  { where: { persistent: true }, allFormats: true, size: 2, config: hubConfig({ history: { max_events: 5 } }) },
 );
 
 scenario('a publish by our own route reaches a topic of the same name, and the other way round', async (stage) => {

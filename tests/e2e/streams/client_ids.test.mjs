@@ -39,8 +39,8 @@ async function assertBackSoon(node, client, open, ms = 3000) {
 }
 
 /** A node on a host of its own, by TLS where there is `tls`. */
-async function farNode(stage, tls) {
-  const config = tls ? { tls: { certificate: [tls.certificate], key: [tls.key] } } : {};
+async function farNode(stage, tls, more = {}) {
+  const config = tls ? { ...more, tls: { certificate: [tls.certificate], key: [tls.key] } } : more;
   const [node] = hostsWithNodes(stage, 1, () => config);
   if (tls) node.tls = { ca: readFileSync(tls.ca), servername: 'localhost' };
   return node.start();
@@ -93,11 +93,12 @@ scenario(
 scenario(
   'a client that is no EventSource gets 409 for an id in use, and the id once its subscriber is found to be gone',
   async (stage) => {
-    const node = await farNode(stage);
+    // Without heartbeats, only the conflicting request can make the node notice the dead stream.
+    const node = await farNode(stage, undefined, { stream: { heartbeat: '10m' } });
     await lostStreams(stage, node, ['one']);
     const { detail } = assertProblem(await call(node, 'GET', pathOf('one')), 409);
     assert.match(detail, /^client: .*several devices/);
-    await until('the dead stream is closed', async () => (await streams(node)) === 0, 3000);
+    await until('the dead stream is closed', async () => (await streams(node)) === 0);
     const again = await stage.subscribe(node, pathOf('one'), { headers: { accept: '*/*' }, raw: true });
     assert.equal(again.status, 200);
   },

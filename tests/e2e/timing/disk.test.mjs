@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { diskNode, post, sql } from '../../harness/disk.mjs';
 import { killDuringMigration } from '../../harness/disk_history.mjs';
 import { killed } from '../../harness/disk_kills.mjs';
+import { nodeWithOldRuns } from '../../harness/disk_runs.mjs';
 import { call } from '../../harness/http.mjs';
 import { released } from '../../harness/released.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -53,5 +54,19 @@ released(
     console.log(`note: disk: killed the migration from ${release.commit} at each of ${kills} writes and syncs`);
     assert.ok(kills > 20);
   },
-  { only: (release) => release.has('transport-disk'), seconds: 600 },
+  { only: (release) => release.has('transport-disk') && !release.supports('disk-index'), seconds: 600 },
+);
+
+scenario(
+  'no read fails or times out while a starting node recovers runs and loads its newest events',
+  async (stage) => {
+    const node = await nodeWithOldRuns(stage);
+    for (let i = 0; i < 2; i += 1) {
+      await node.kill();
+      await node.start();
+      await until('the runs are read', async () => (await node.metric('sse_log_pages_total')) > 0);
+      assert.equal(await node.metric('sse_log_pages_failed_total'), 0);
+    }
+  },
+  { seconds: 120 },
 );

@@ -1,8 +1,10 @@
 // Who is there after a misfortune, where nodes share a server: whoever is silent loses its clients, and all lists agree
 // again.
 import assert from 'node:assert/strict';
-import { agree, as, engines, moves, sharing, watchingAs } from '../../harness/presence.mjs';
+import { startCluster } from '../../harness/cluster.mjs';
+import { agree, as, config, moves, watchingAs } from '../../harness/presence.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { selectTransports } from '../../harness/transports.mjs';
 import { pause } from '../../harness/wait.mjs';
 
 /** What befalls the third node, and how it ends; without an end it is dead. */
@@ -15,12 +17,13 @@ const misfortunes = {
   'is cut off': { begin: ({ proxies }) => proxies[2].cut(), end: ({ proxies }) => proxies[2].restore() },
 };
 
-for (const [transport, { skip, begin }] of Object.entries(engines)) {
+for (const transport of selectTransports({ hasServer: true })) {
+  const { skip } = transport;
   for (const [what, misfortune] of Object.entries(misfortunes)) {
     scenario(
-      `${transport}: a node that ${what} takes its clients with it for as long as that lasts`,
+      `${transport.name}: a node that ${what} takes its clients with it for as long as that lasts`,
       async (stage) => {
-        const all = await sharing(stage, transport, await begin(stage), 3);
+        const all = await startCluster(stage, transport, { config, proxied: true });
         const others = all.nodes.slice(0, 2);
         const ann = await stage.subscribe(others[0], watchingAs('ann'));
         await stage.subscribe(others[1], as('bob'));
@@ -43,10 +46,9 @@ for (const [transport, { skip, begin }] of Object.entries(engines)) {
   }
 
   scenario(
-    `${transport}: if the server is away for 30 s nobody is told as gone`,
+    `${transport.name}: if the server is away for 30 s nobody is told as gone`,
     async (stage) => {
-      const server = await begin(stage);
-      const { nodes } = await sharing(stage, transport, server, 2);
+      const { nodes, server } = await startCluster(stage, transport, { size: 2, config });
       const ann = await stage.subscribe(nodes[0], watchingAs('ann'));
       await stage.subscribe(nodes[1], as('bob'));
       await agree(nodes, ['ann', 'bob']);
