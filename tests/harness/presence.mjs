@@ -1,9 +1,5 @@
 // Channels where the node tells who is there.
 import { call } from './http.mjs';
-import { NatsServer, missing } from './nats.mjs';
-import { freePort } from './node.mjs';
-import { Proxy } from './proxy.mjs';
-import { redisServer } from './redis.mjs';
 import { until } from './wait.mjs';
 
 export const config = { presence: { channels: ['room/*'] } };
@@ -68,25 +64,4 @@ export function shownAfter(events) {
     if (event === 'client-left') shown.delete(JSON.parse(data).client);
   }
   return [...shown].sort();
-}
-
-/** The transports with a server that nodes share: how a test gets one, and why it cannot. */
-export const engines = {
-  nats: { skip: missing, begin: (stage, settings) => NatsServer.start(stage, settings) },
-  redis: { skip: false, begin: (stage) => redisServer(stage) },
-};
-
-/** Running nodes that share `server`, each by a proxy of its own. `options` are those of the transport. */
-export async function sharing(stage, transport, server, count, options = {}, more = config) {
-  const nodes = [];
-  const proxies = [];
-  for (let i = 0; i < count; i += 1) {
-    proxies.push(await Proxy.to(server));
-    stage.defer(async () => proxies[i].close());
-    const own = { node: { name: `n${i}` }, http: { ...more.http, port: await freePort() }, transport };
-    const servers = [`127.0.0.1:${proxies[i].port}`];
-    nodes.push(stage.prepare({ ...more, ...own, [transport]: { servers, ...options } }));
-  }
-  await Promise.all(nodes.map((node) => node.start()));
-  return { nodes, proxies };
 }

@@ -1,12 +1,9 @@
 // Writers and readers of runs.
 import assert from 'node:assert/strict';
-import { diskNode } from './disk.mjs';
 import { call, requestTo } from './http.mjs';
-import { NatsServer, missing as noNats, natsNodes } from './nats.mjs';
 import { freePort } from './node.mjs';
 import { Proxy } from './proxy.mjs';
-import { redisNodes, redisServer } from './redis.mjs';
-import { linked, scenario } from './stage.mjs';
+import { linked } from './stage.mjs';
 import { Reader } from './stream.mjs';
 import { hosts } from './syncs.mjs';
 import { until, within } from './wait.mjs';
@@ -127,23 +124,6 @@ export async function relayNodes(stage, count, config = {}, options = []) {
   await Promise.all(nodes.map((node) => node.start()));
   await linked(nodes);
   return { nodes, ways };
-}
-
-/** By transport: starts three nodes. With `disk` they are the same one. */
-export const clusters = {
-  relay: async (stage, config) => (await relayNodes(stage, 3, config)).nodes,
-  disk: async (stage, config) => Array(3).fill(await diskNode(stage, config)),
-  nats: async (stage, config) => natsNodes(stage, await NatsServer.start(stage), 3, config),
-  redis: async (stage, config) =>
-    redisNodes(stage, 3, { ...config, redis: { servers: [(await redisServer(stage)).address] } }),
-};
-
-/** A scenario for each transport, or for `only` some: `body(stage, nodes, transport)`. */
-export function withEach(name, body, { config = {}, only = Object.keys(clusters), ...options } = {}) {
-  for (const transport of only) {
-    const run = async (stage) => body(stage, await clusters[transport](stage, config), transport);
-    scenario(`${transport}: ${name}`, run, { skip: transport === 'nats' && noNats, seconds: 60, ...options });
-  }
 }
 
 /** Asserts an error's status, and its code (if `expected` is a string) or its detail (if it is a pattern). */
