@@ -24,7 +24,7 @@ function installation(stage, release) {
   // A copy, because the node looks for plugins relative to its real path, and must not find today's.
   copyFileSync(binary, join(path, 'bin/sse-cluster'));
   const link = (build) => (plugin) => symlinkSync(build.pluginFile(plugin), join(path, 'plugins', `${plugin}.so`));
-  release.plugins.filter(isStable).forEach(link(release));
+  release.plugins.filter(isStable).forEach(link(release.build));
   today.plugins.filter((plugin) => !isStable(plugin)).forEach(link(today));
   return join(path, 'bin/sse-cluster');
 }
@@ -54,7 +54,7 @@ for (const name of selectedReleases.some(only) ? files : []) {
   released(`its ${name} tests pass with its plugins in today's node`, async (stage, release) => {
     const program = installation(stage, release);
     await assertLoadedFiles(stage, release, program);
-    const env = { ...process.env, SSE_BINARY: program, NODE_TEST_CONTEXT: undefined };
+    const env = { ...process.env, SSE_BINARY: program, SSE_RELEASED: undefined, NODE_TEST_CONTEXT: undefined };
     const args = ['--test', '--test-reporter=tap', testFile(stage, release, name)];
     const finished = promisify(execFile)(process.execPath, args, { env, maxBuffer: 64 << 20 });
     const { stdout, code } = await finished.catch((error) => error);
