@@ -10,6 +10,7 @@
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <random>
 #include <sys/socket.h>
 #include <system_error>
 #include <unistd.h>
@@ -62,11 +63,20 @@ int64_t nowNs() {
       .count();
 }
 
+/// The port lies below the ephemeral range, so the kernel cannot assign it to another socket before the server binds
+/// it.
 uint16_t freePort() {
+  constexpr unsigned kFirstPort = 10'000;
+  constexpr unsigned kPortCount = 10'000;
+  static unsigned next = std::random_device()();
   const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) fail("free port: socket");
-  sockaddr_in address = loopback(0, 0);
-  if (bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) fail("free port: bind");
+  for (unsigned attempt = 1;; ++attempt) {
+    sockaddr_in address = loopback(0, 0);
+    address.sin_port = htons(static_cast<uint16_t>(kFirstPort + next++ % kPortCount));
+    if (bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0) break;
+    if (attempt == kPortCount) fail("free port: bind");
+  }
   const uint16_t port = localPort(fd);
   close(fd);
   return port;

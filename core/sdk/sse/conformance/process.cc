@@ -1,8 +1,10 @@
 #include "sse/conformance/process.h"
 
+#include <atomic>
 #include <dirent.h>
 #include <malloc.h>
 #include <netinet/in.h>
+#include <random>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -34,15 +36,22 @@ std::size_t heapBytes() {
   return info.uordblks + info.hblkhd;
 }
 
+/// The port lies below the ephemeral range, so the kernel cannot assign it to another socket before the plugin binds
+/// it.
 std::uint16_t freePort() {
+  constexpr unsigned kFirstPort = 10'000;
+  constexpr unsigned kPortCount = 10'000;
+  static std::atomic<unsigned> next = std::random_device()();
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return 0;
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof(address);
-  auto* const any = reinterpret_cast<sockaddr*>(&address);
-  const bool bound = ::bind(fd, any, size) == 0 && ::getsockname(fd, any, &size) == 0;
+  bool bound = false;
+  for (unsigned i = 0; i < kPortCount && !bound; ++i) {
+    address.sin_port = htons(static_cast<std::uint16_t>(kFirstPort + next++ % kPortCount));
+    bound = ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0;
+  }
   ::close(fd);
   return bound ? ntohs(address.sin_port) : 0;
 }
