@@ -76,8 +76,20 @@ function(sse_test_options target)
   target_compile_definitions(${target} PRIVATE DOCTEST_CONFIG_NO_TRY_CATCH_IN_ASSERTS)
 endfunction()
 
+# sse_has_timing_cases(<variable> <source>...): whether a source has a test case in the doctest suite "timing".
+function(sse_has_timing_cases variable)
+  set(${variable} FALSE PARENT_SCOPE)
+  foreach(source ${ARGN})
+    file(STRINGS ${source} uses REGEX [[test_suite\("timing"\)]])
+    if(uses)
+      set(${variable} TRUE PARENT_SCOPE)
+    endif()
+  endforeach()
+endfunction()
+
 # sse_tests(<name> <folder> LIBRARIES <target>... [ARGUMENTS <text>...]): one doctest program from all *.cc below a
-# folder, and one ctest entry.
+# folder, and one ctest entry. Cases marked with doctest::test_suite("timing") assert speed and need an idle machine,
+# so they get the entry <name>_timing instead. Run CMake again after marking the first case of a program.
 function(sse_tests name folder)
   cmake_parse_arguments(ARG "" "" "LIBRARIES;ARGUMENTS" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cc)
@@ -90,5 +102,11 @@ function(sse_tests name folder)
   set_property(GLOBAL APPEND PROPERTY SSE_UNOPTIMIZED_TESTS test_${name})
   set_property(GLOBAL APPEND PROPERTY SSE_TEST_PROGRAMS test_${name})
   target_link_libraries(test_${name} PRIVATE ${ARG_LIBRARIES} sse_conformance sse_test_main)
+  sse_has_timing_cases(has_timing_cases ${sources})
+  if(has_timing_cases)
+    add_test(NAME ${name}_timing COMMAND test_${name} --test-suite=timing --no-skipped-summary)
+    # doctest adds the short option to a --test-suite-exclude in ARGUMENTS, whereas a second long one would replace it.
+    list(APPEND ARG_ARGUMENTS -tse=timing)
+  endif()
   add_test(NAME ${name} COMMAND test_${name} ${ARG_ARGUMENTS})
 endfunction()

@@ -34,6 +34,8 @@ Transports and inputs write to their storage or source, so give them one that ho
   --timeout TIME        how long to wait for a response from an event log or an input (default: 30s)
   --patience TIME       timeout after which a check is considered hung (default: 2m)
 
+A callback may take 50 ms, and stop 1 s. Set SSE_PLUGIN_CHECK_TIMING=off to lift these limits on a busy machine.
+
 Exit status: 0 if no check failed, 1 if some failed, 2 for an invalid command line.
 )";
 

@@ -11,9 +11,17 @@ add_test(NAME conformance_spoiled COMMAND test_conformance "--test-case=${longes
 set_tests_properties(conformance conformance_inputs conformance_spoiled PROPERTIES COST 100) # they begin
 add_dependencies(test_conformance sse-plugin-check)
 
+# Only the entries that end in _timing limit how long a plugin's calls may take.
+set(without_time_limits ENVIRONMENT SSE_PLUGIN_CHECK_TIMING=off)
+set(with_time_limits ENVIRONMENT_MODIFICATION SSE_PLUGIN_CHECK_TIMING=unset:)
+set_tests_properties(conformance conformance_inputs conformance_spoiled PROPERTIES ${without_time_limits})
+set_tests_properties(conformance_timing PROPERTIES ${with_time_limits})
+
 function(conformance_test name)
   add_test(NAME conformance_${name} COMMAND ${ARGN})
-  set_tests_properties(conformance_${name} PROPERTIES SKIP_RETURN_CODE 77)
+  add_test(NAME conformance_${name}_timing COMMAND ${ARGN})
+  set_tests_properties(conformance_${name} PROPERTIES SKIP_RETURN_CODE 77 ${without_time_limits})
+  set_tests_properties(conformance_${name}_timing PROPERTIES SKIP_RETURN_CODE 77 ${with_time_limits})
 endfunction()
 
 get_property(plugins GLOBAL PROPERTY SSE_PLUGINS)

@@ -30,7 +30,6 @@ TEST_CASE("a filter that throws, blocks or rejects without a reason fails") {
   expectFilterDefect("rejects-all", "filter: the sample events", "found the rejection \"log in\"");
   expectFilterDefect("throws-on-removal", "filter: unusual events", "for Type::Removal");
   expectFilterDefect("sleeps", "filter: check does not block", "found that it sleeps or waits");
-  expectFilterDefect("slow-on-large", "filter: check does not block", "expected check to return within");
   expectFilterDefect("no-reason", "filter: each rejection", "expected a reason with each rejection");
 }
 

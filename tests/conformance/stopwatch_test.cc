@@ -32,7 +32,7 @@ std::chrono::nanoseconds processorTime() {
 
 }  // namespace
 
-TEST_CASE("a call is not slow because the thread that it waits for gets no processor" *
+TEST_CASE("a call is not slow because the thread that it waits for gets no processor" * doctest::test_suite("timing") *
           doctest::skip(!std::filesystem::exists("/proc/thread-self/schedstat"))) {
   const int processor = ::sched_getcpu();
   std::latch worked(1);
@@ -51,7 +51,8 @@ TEST_CASE("a call is not slow because the thread that it waits for gets no proce
   measured.count_down();
 }
 
-TEST_CASE("a call that computes is slow, however long another thread waits for a processor") {
+TEST_CASE("a call that computes is slow, however long another thread waits for a processor" *
+          doctest::test_suite("timing")) {
   const int processor = ::sched_getcpu();
   std::atomic<bool> measured = false;
   const auto spin = [&] {
@@ -60,9 +61,9 @@ TEST_CASE("a call that computes is slow, however long another thread waits for a
   const std::jthread competitor(spin);
   const std::jthread library(spin);
   const sse::conformance::Stopwatch stopwatch;
-  const auto until = processorTime() + 2 * sse::conformance::slowestCall();
+  const auto until = processorTime() + 1s;
   while (processorTime() < until) {
   }
-  CHECK(stopwatch.passed() > sse::conformance::slowestCall() * 3 / 2);
+  CHECK(stopwatch.passed() > 750ms);
   measured = true;
 }

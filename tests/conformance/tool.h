@@ -24,10 +24,11 @@ struct Verdict {
   [[nodiscard]] bool says(std::string_view part) const { return text.find(part) != std::string::npos; }
 };
 
-inline Verdict runTool(const std::string& arguments) {
+/// `environment` has assignments of the form NAME=VALUE.
+inline Verdict runTool(const std::string& arguments, const std::string& environment = {}) {
   Verdict verdict;
   // NOLINTNEXTLINE(bugprone-command-processor): the tests write their arguments for a shell
-  FILE* const output = ::popen((kTool + " " + arguments + " 2>&1").c_str(), "r");
+  FILE* const output = ::popen((environment + " " + kTool + " " + arguments + " 2>&1").c_str(), "r");
   REQUIRE(output != nullptr);
   std::array<char, 4096> bytes;
   while (const auto size = std::fread(bytes.data(), 1, bytes.size(), output)) verdict.text.append(bytes.data(), size);

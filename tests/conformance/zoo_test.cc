@@ -105,7 +105,6 @@ TEST_CASE("what is left behind is found") {
 }
 
 TEST_CASE("manners are looked at") {
-  expectFound("auth", "blocks", "life: start, drain and stop", "expected a timer's callback to return within ");
   expectFound("auth", "stops-once", "life: calling stop twice", "from stop, found \"stopped already\"");
   const std::string names = "names: metrics and log messages";
   expectFound("auth", "bad-names", names,
@@ -120,7 +119,6 @@ TEST_CASE("an auth plugin that answers badly is found") {
   const std::string answered = "auth: each request gets exactly one decision";
   expectFound("auth", "answers-twice", answered, "expected answer to be called exactly once, found a second call");
   expectFound("auth", "never-answers", answered, "expected each Later to be answered within 5 s, found 3 without");
-  expectFound("auth", "slow-check", answered, "expected check to return within ");
   const std::string garbage = "auth: invalid credentials";
   expectFound("auth", "allows-garbage", garbage, "expected invalid credentials never to be allowed, found Allow for ");
   expectFound("auth", "throws-check", garbage, "expected no exception from check, found \"growl\"; reject");
@@ -186,7 +184,6 @@ TEST_CASE("a protocol whose steps break a rule is found") {
   expectFound("protocol", "reads-backwards", every, "expected stretches in ascending order");
   expectFound("protocol", "reading-without-then", every, "expected a Reading with then or more");
   expectFound("protocol", "splits-header", every, "expected headers of one line each");
-  expectFound("protocol", "blocks", every, "expected a response within ");
   const std::string cope = "protocol: steps handle";
   expectFound("protocol", "hides-error", cope, "expected an error response when the Edit fails, found 204");
   expectFound("protocol", "tries-for-ever", cope, "found 1000 steps");

@@ -1,5 +1,6 @@
 #include "client/subscribe.h"
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <doctest/doctest.h>
@@ -184,16 +185,21 @@ TEST_CASE("bare data with a gap in it is told to be incomplete") {
   CHECK(has(run.err.str(), "a gap"));
 }
 
-TEST_CASE("stopping ends a quiet stream, a quiet head and a wait within moments") {
+namespace {
+
+/// Stops the command in each state in which it waits, and returns the longest time that it took to end.
+std::chrono::nanoseconds stopInEachWait() {
   using Clock = std::chrono::steady_clock;
-  const auto stops = [](const std::string& url, const std::function<bool(const Run&)>& ready) {
+  Clock::duration longest{};
+  const auto stops = [&longest](const std::string& url, const std::function<bool(const Run&)>& ready) {
     Run run;
     Clock::time_point asked{};
     CHECK(run.until({url, "", false}, [&] {
       if (asked == Clock::time_point{} && ready(run)) asked = Clock::now();
       return asked != Clock::time_point{} && Clock::now() - asked > std::chrono::milliseconds(250);
     }) == 0);
-    CHECK(Clock::now() - asked < std::chrono::seconds(15));
+    REQUIRE(asked != Clock::time_point{});
+    longest = std::max(longest, Clock::now() - asked);
   };
   HttpStub quiet([](const std::string&) { return stream("data: x\n\n", false); });
   stops(quiet.url("/"), [](const Run& run) { return has(run.out.str(), "x"); });
@@ -201,6 +207,15 @@ TEST_CASE("stopping ends a quiet stream, a quiet head and a wait within moments"
   stops(dumb.url("/"), [&](const Run&) { return !dumb.requests().empty(); });
   HttpStub ended([](const std::string&) { return stream("retry: 100000\ndata: x\n\n", true); });
   stops(ended.url("/"), [](const Run& run) { return has(run.out.str(), "x"); });
+  return longest;
+}
+
+}  // namespace
+
+TEST_CASE("stopping ends a quiet stream, a quiet head and a wait before a retry") { stopInEachWait(); }
+
+TEST_CASE("stopping takes effect within moments" * doctest::test_suite("timing")) {
+  CHECK(stopInEachWait() < std::chrono::seconds(15));
 }
 
 TEST_CASE("an output that is closed ends it") {

@@ -114,13 +114,14 @@ TEST_CASE("timers fire in the order of their times, equal ones in the order they
   EventLoop loop;
   std::string order;
   const auto begin = Clock::now();
+  auto distant = loop.after(1h, [&] { order += 'd'; });
+  auto a = loop.after(0ms, [&] { order += 'a'; });
+  auto b = loop.after(0ms, [&] { order += 'b'; });
   auto c = loop.after(30ms, [&] {
     order += 'c';
     CHECK(Clock::now() - begin >= 30ms);
     loop.stop();
   });
-  auto a = loop.after(0ms, [&] { order += 'a'; });
-  auto b = loop.after(0ms, [&] { order += 'b'; });
   loop.run();
   CHECK(order == "abc");
   CHECK(loop.now() >= begin);

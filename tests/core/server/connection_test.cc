@@ -149,12 +149,13 @@ TEST_CASE("a request that does not come in time is answered with 408, a silent c
   server::ServerSettings settings;
   settings.header_time_ms = settings.body_time_ms = 50;
   ServerWorld world(settings);
-  Client client(world.port);
+  std::string request;
   std::string expected = "HTTP/1.1 408 ";
-  SUBCASE("half a head") { client.send("GET /x HT"); }
-  SUBCASE("half a body") { client.send("POST /x HTTP/1.1\r\nHost: h\r\nContent-Length: 9\r\n\r\nhalf"); }
-  SUBCASE("half a chunk") { client.send("POST /x HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nha"); }
+  SUBCASE("half a head") { request = "GET /x HT"; }
+  SUBCASE("half a body") { request = "POST /x HTTP/1.1\r\nHost: h\r\nContent-Length: 9\r\n\r\nhalf"; }
+  SUBCASE("half a chunk") { request = "POST /x HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nha"; }
   SUBCASE("nothing") { expected = ""; }
+  auto client = world.connectAndSend(request);
   REQUIRE(client.readToEnd());
   CHECK(client.text.starts_with(expected));
   CHECK(client.text.empty() == expected.empty());
@@ -165,16 +166,19 @@ TEST_CASE("dribbling bytes does not buy time") {
   server::ServerSettings settings;
   settings.header_time_ms = 150;
   ServerWorld world(settings);
-  Client client(world.port);
-  const auto begin = Clock::now();
-  std::thread reader([&] { client.readUntil("408"); });
-  client.send("GET /");
-  while (world.metrics.timeouts.value() == 0 && Clock::now() < begin + std::chrono::seconds(10)) {
-    client.send("x");
-    world.on([] {});
+  auto client = world.connectAndSend("GET /");
+  bool timed_out = false;
+  // Sending all bytes takes at least ten seconds. A slower machine only reaches the timeout after fewer of them.
+  for (int sent = 0; sent < 1000 && !timed_out; ++sent) {
+    const auto next = Clock::now() + Duration(10);
+    world.waitFor([&] { return world.loop.now() >= next; });
+    world.on([&] {
+      timed_out = world.metrics.timeouts.value() > 0;
+      if (!timed_out) client.send("x");
+    });
   }
-  reader.join();
-  CHECK(Clock::now() < begin + std::chrono::seconds(10));
+  REQUIRE(timed_out);
+  CHECK(client.readUntil("HTTP/1.1 408 "));
 }
 
 TEST_CASE("an idle connection is closed after its time") {

@@ -121,8 +121,11 @@ TEST_CASE("HTTP/2: a reader can answer, and so leave, until it is told that its 
 
 TEST_CASE("HTTP/2: an early answer is followed by NO_ERROR, silence is late, and a pause is not") {
   Http2World world({.body_time_ms = 10, .piece_time_ms = 10, .http2 = {}});
-  world.put(1, "/pieces");
-  world.on([&it = world.upload()] { it.pause(); });
+  world.put(1, "/pieces/wait");
+  world.on([&it = world.upload()] {
+    it.read();
+    it.pause();
+  });
   world.put(3, "/pieces/refuse");
   world.put(5, "/pieces");
   world.frames.send(3, std::string(100'000, 'x'));

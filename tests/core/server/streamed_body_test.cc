@@ -161,16 +161,16 @@ TEST_CASE("a reader that answers inside of a call hears no more") {
 }
 
 TEST_CASE("only limits.piece_time ends a silent body, and it does not run during a pause") {
-  PiecesWorld world({.body_time_ms = 50, .piece_time_ms = 500, .idle_time_ms = 50, .http2 = {}});
+  PiecesWorld world({.body_time_ms = 50, .piece_time_ms = 2000, .idle_time_ms = 50, .http2 = {}});
   world.client.send(putHead("/pieces"));
   auto& upload = world.upload();
-  for (int i = 0; i < 7; ++i) {
+  for (int i = 0; i < 25; ++i) {
     world.pass(Duration(100));
     world.client.send("1\r\na\r\n");
   }
-  world.waitForText("aaaaaaa");
+  world.waitForText(std::string(25, 'a'));
   world.on([&] { upload.pause(); });
-  world.pass(Duration(650));
+  world.pass(Duration(2300));
   world.on([&] {
     CHECK(!upload.lost);
     upload.read();

@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 #include <functional>
 #include <future>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -113,6 +114,12 @@ struct ServerWorld {
   }
   void waitForHeld() {
     waitFor([this] { return server.find(answers.held) != nullptr; });
+  }
+  /// Connects and sends while the loop is blocked, so that no timeout can expire between the two.
+  Client connectAndSend(std::string_view bytes) {
+    std::optional<Client> client;
+    on([&] { client.emplace(port).send(bytes); });
+    return std::move(client).value();
   }
   /// A client whose connection has been accepted.
   Client connect() {

@@ -81,8 +81,7 @@ TEST_CASE("an idle stream gets a comment and its position, which moves with the 
   World world({}, settings);
   const auto reader = world.open("a");
   world.publish("elsewhere", "x");
-  world.readUntil(*reader, [&] { return reader->blocks.size() >= 3; });
-  CHECK(reader->blocks.back().id == "1-here0000");
+  world.readUntil(*reader, [&] { return reader->blocks.size() >= 3 && reader->blocks.back().id == "1-here0000"; });
   CHECK_FALSE(reader->blocks.back().data);
   CHECK_FALSE(reader->blocks.back().retry);
   CHECK(world.metrics.heartbeats.value() >= 2);
@@ -92,8 +91,8 @@ TEST_CASE("an idle stream is not told its position much more often than asked fo
   stream::StreamSettings settings;
   settings.heartbeat_ms = 1000;
   World world({}, settings);
-  const auto reader = world.open("a");
   const auto begin = Clock::now();
+  const auto reader = world.open("a");
   world.readUntil(*reader, [&] { return reader->blocks.size() >= 4; });
   CHECK(Clock::now() - begin >= std::chrono::milliseconds(1500));
 }

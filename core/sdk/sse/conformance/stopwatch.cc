@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
 #include <ctime>
 #include <fcntl.h>
 #include <filesystem>
 #include <map>
 #include <string>
+#include <string_view>
 #include <unistd.h>
 #include <utility>
 
@@ -16,6 +18,15 @@ namespace sse::conformance {
 namespace {
 
 constexpr int kSanitizedFactor = kSanitized ? 10 : 1;
+constexpr Duration kMaxCall{50 * kSanitizedFactor};
+constexpr Duration kMaxStop{1000 * kSanitizedFactor};
+constexpr Duration kUnlimited = std::chrono::hours(24);
+
+bool hasTimeLimits() {
+  static const char* const setting = std::getenv("SSE_PLUGIN_CHECK_TIMING");
+  static const bool is_off = setting != nullptr && std::string_view(setting) == "off";
+  return !is_off;
+}
 
 /// How long a thread was ready to run and did not; 0 where the system does not tell.
 std::chrono::nanoseconds waitOf(const std::string& thread_folder) {
@@ -64,12 +75,12 @@ Stopwatch::Stopwatch() : waited_(waitedForProcessor()), begun_(Clock::now()) {}
 
 Duration Stopwatch::passed() const {
   const auto wall = Clock::now() - begun_;
-  if (wall < slowestCall()) return std::chrono::duration_cast<Duration>(wall);
+  if (wall < kMaxCall) return std::chrono::duration_cast<Duration>(wall);
   return std::chrono::duration_cast<Duration>(wall - (waitedForProcessor() - waited_));
 }
 
-Duration slowestCall() { return Duration(50) * kSanitizedFactor; }
+Duration slowestCall() { return hasTimeLimits() ? kMaxCall : kUnlimited; }
 
-Duration slowestStop() { return Duration(1000) * kSanitizedFactor; }
+Duration slowestStop() { return hasTimeLimits() ? kMaxStop : kUnlimited; }
 
 }  // namespace sse::conformance

@@ -40,6 +40,19 @@ std::string behindPoll(const nlohmann::json& answer) {
   return "&last_event_id=" + answer["last_event_id"].get<std::string>();
 }
 
+/// Starts a poll with a timeout of two minutes, disconnects, and returns how long the poll existed.
+Clock::duration lifetimeOfAbandonedPoll() {
+  PollWorld world;
+  Client client(world.port);
+  const auto begin = Clock::now();
+  client.send(pollRequest("&wait=2m"));
+  world.waitForStreams(1);
+  SUBCASE("the client closes") { client.close(); }
+  SUBCASE("the client resets") { client.abort(); }
+  world.waitForStreams(0);
+  return Clock::now() - begin;
+}
+
 }  // namespace
 
 TEST_CASE("a poll without an id says where to begin, and the next one has what came since") {
@@ -80,16 +93,12 @@ TEST_CASE("a poll ends at about a mebibyte, and the next ones have the rest") {
   CHECK(letters == "abcdefghij");
 }
 
-TEST_CASE("a poll that waits ends with its client") {
-  PollWorld world;
-  Client client(world.port);
-  client.send(pollRequest("&wait=2m"));
-  world.waitForStreams(1);
-  const auto closed_at = Clock::now();
-  SUBCASE("that closes") { client.close(); }
-  SUBCASE("that breaks") { client.abort(); }
-  world.waitForStreams(0);
-  CHECK(Clock::now() - closed_at < std::chrono::seconds(10));
+TEST_CASE("a poll that waits ends with its client, not with its timeout") {
+  CHECK(lifetimeOfAbandonedPoll() < std::chrono::minutes(2) - std::chrono::seconds(1));
+}
+
+TEST_CASE("a poll that waits ends within seconds of its client" * doctest::test_suite("timing")) {
+  CHECK(lifetimeOfAbandonedPoll() < std::chrono::seconds(10));
 }
 
 TEST_CASE("a poll that does not wait is answered to a client that has ended its sending") {

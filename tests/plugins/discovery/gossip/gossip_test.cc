@@ -107,10 +107,17 @@ TEST_CASE("a node that stops is left at once") {
   World world;
   world.join();
   REQUIRE(world.loop.runUntil([&] { return world.met(); }));
+  world.b.stop();
+  CHECK(world.loop.runUntil([&] { return world.a.sees("b", sse::Member::State::Left); }));
+}
+
+TEST_CASE("leaving the cluster does not hold up a node that stops" * doctest::test_suite("timing")) {
+  World world;
+  world.join();
+  REQUIRE(world.loop.runUntil([&] { return world.met(); }));
   const auto begun = Clock::now();
   world.b.stop();
   CHECK(Clock::now() - begun < 5s);
-  CHECK(world.loop.runUntil([&] { return world.a.sees("b", sse::Member::State::Left); }));
 }
 
 TEST_CASE("a node whose hosts are not there is not ready, and is when they come") {

@@ -59,11 +59,18 @@ TEST_CASE("sentinels name servers by IPv6, too") {
   CHECK(place->address == "::1");
 }
 
-TEST_CASE("dead sentinels are waited for once, and for half a second") {
+TEST_CASE("the master is found despite dead sentinels, after waiting half a second for them") {
   Sought world;
   world.one.silent = world.two.silent = true;
   CHECK(world.find()->endpoint.host == "10.0.0.1");
   CHECK(world.took >= Duration(500));
+  CHECK(world.find()->endpoint.host == "10.0.0.1");
+}
+
+TEST_CASE("dead sentinels delay only the first search, and only briefly" * doctest::test_suite("timing")) {
+  Sought world;
+  world.one.silent = world.two.silent = true;
+  CHECK(world.find()->endpoint.host == "10.0.0.1");
   CHECK(world.took < Duration(1'500));
   CHECK(world.find()->endpoint.host == "10.0.0.1");
   CHECK(world.took < Duration(400));
