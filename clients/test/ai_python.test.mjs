@@ -52,7 +52,10 @@ async function checkChat({ site, url, logs }, kind) {
   // The prompt is too large to be sent, and both tabs continue it.
   site.saved = structuredClone(tab.chat.messages);
   const previous = site.saved[1].id;
-  for (const [digit, expected] of [['1', ['called']], ['2', ['stopped']]]) {
+  for (const [digit, expected] of [
+    ['1', ['called']],
+    ['2', ['stopped']],
+  ]) {
     const run = `${digit.repeat(20)}:continues:${previous}`;
     const body = JSON.stringify({ run, messages: site.saved, chunks: [' two'], endless: true });
     await fetch(`${url}/write/${kind}`, { method: 'POST', body });

@@ -2,16 +2,7 @@
 import assert from 'node:assert/strict';
 import { startCluster } from '../../tests/harness/cluster.mjs';
 import { documented } from '../../tests/harness/documented.mjs';
-import {
-  runStateOf,
-  has,
-  isIn,
-  put,
-  readAll,
-  reasonOf,
-  relayNodes,
-  stop,
-} from '../../tests/harness/runs.mjs';
+import { runStateOf, has, isIn, put, readAll, reasonOf, relayNodes, stop } from '../../tests/harness/runs.mjs';
 import { call, publishAll } from '../../tests/harness/http.mjs';
 import { freePort } from '../../tests/harness/node.mjs';
 import { useProbe } from '../../tests/harness/probe_filter.mjs';

@@ -32,7 +32,10 @@ scenario('a rejected run does not call a function, and cancels a stream that has
   const node = await stage.node();
   await put(node, '/publish/c', 'earlier');
   const client = new Client(urlOf(node));
-  await assert.rejects(client.write('c', () => assert.fail('the model was called')), Refused);
+  await assert.rejects(
+    client.write('c', () => assert.fail('the model was called')),
+    Refused,
+  );
   await assert.rejects(client.write('c', Promise.reject(new Error('the model has failed'))), Refused);
   const source = manualSource();
   await assert.rejects(client.write('c', source.stream), Refused);
@@ -136,13 +139,17 @@ scenario('a run fails after its retry timeout if it can be opened but not writte
   await assert.rejects(clientOf(node, dropChunks).write('c', ['a'], { retryTimeout: 0.5 }), Unavailable);
 });
 
-scenario('a run over a slow link is sent in smaller requests', async (stage) => {
-  const node = await stage.node();
-  const proxy = await Proxy.to(node);
-  stage.defer(() => proxy.close());
-  // 40 kB per second: a request of the full size takes longer than its timeout.
-  proxy.throttle((bytes) => bytes / 40);
-  const text = 'x'.repeat(300_000);
-  await new Client(urlOf(proxy)).write('c', [text], options);
-  assert.equal(await textAt(stage, node), `${text}[done]`);
-}, { seconds: 60 });
+scenario(
+  'a run over a slow link is sent in smaller requests',
+  async (stage) => {
+    const node = await stage.node();
+    const proxy = await Proxy.to(node);
+    stage.defer(() => proxy.close());
+    // 40 kB per second: a request of the full size takes longer than its timeout.
+    proxy.throttle((bytes) => bytes / 40);
+    const text = 'x'.repeat(300_000);
+    await new Client(urlOf(proxy)).write('c', [text], options);
+    assert.equal(await textAt(stage, node), `${text}[done]`);
+  },
+  { seconds: 60 },
+);

@@ -69,7 +69,12 @@ function prepared(make) {
     try {
       return (found = { path: make() });
     } catch (error) {
-      return (found = { missing: String(error.stderr || error.message).trim().split('\n').at(-1) });
+      return (found = {
+        missing: String(error.stderr || error.message)
+          .trim()
+          .split('\n')
+          .at(-1),
+      });
     }
   };
 }

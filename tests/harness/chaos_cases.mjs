@@ -46,8 +46,10 @@ async function live(stage, config, plan) {
 }
 
 /** A node that was `alone` may not know the position of who came there, and tells a gap. */
-const excusedByIsolation = (alone) => ({ gap, at }, node) =>
-  gap.reason === 'unknown-position' && alone.some((one) => one.name === node && at >= one.from && at <= one.until);
+const excusedByIsolation =
+  (alone) =>
+  ({ gap, at }, node) =>
+    gap.reason === 'unknown-position' && alone.some((one) => one.name === node && at >= one.from && at <= one.until);
 
 /** Both promises, each for `plan.seconds`, with outages of at most `plan.longestMs`. */
 export function chaos(plan) {

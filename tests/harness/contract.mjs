@@ -24,7 +24,11 @@ export const subscribeOnEach = (stage, nodes, path, options = {}) =>
   Promise.all(nodes.map((node) => stage.subscribe(node, path, options)));
 
 /** Publishes one event per value in a single request, and returns their IDs. @param {Node} node */
-export const publishBatch = (node, channel, values) => publishLines(node, values.map((data) => ({ channel, data })));
+export const publishBatch = (node, channel, values) =>
+  publishLines(
+    node,
+    values.map((data) => ({ channel, data })),
+  );
 
 /** Waits until all `nodes` have the events that were published on `source`. @param {Stage} stage */
 export async function replicated(stage, source, nodes) {

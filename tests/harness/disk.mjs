@@ -55,12 +55,15 @@ export async function publishedAgain(node, data) {
 /** A node that is not started yet, and keeps its events in a folder of this test. */
 export async function prepareDisk(stage, config = {}, options = {}) {
   const path = config.disk?.path ?? folder(stage);
-  const node = stage.prepare({
-    ...config,
-    http: { port: await freePort(), ...config.http },
-    transport: 'disk',
-    disk: { path, ...config.disk },
-  }, options);
+  const node = stage.prepare(
+    {
+      ...config,
+      http: { port: await freePort(), ...config.http },
+      transport: 'disk',
+      disk: { path, ...config.disk },
+    },
+    options,
+  );
   Object.assign(node, { port: node.config.http.port, events: join(path, 'events.db') });
   return node;
 }

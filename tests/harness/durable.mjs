@@ -121,5 +121,11 @@ export function officialSuite(where) {
   const limits = { idle_time: '1h' };
   const config = { http: { cors: { enabled: true } }, durable: { long_poll: '1500ms' }, limits };
   // The suite asks for a Stream-TTL of 99999 s.
-  everywhere('the official suite passes', body, { config, options: { max_age: '2d' }, where, skip: noNginx, seconds: 250 });
+  everywhere('the official suite passes', body, {
+    config,
+    options: { max_age: '2d' },
+    where,
+    skip: noNginx,
+    seconds: 250,
+  });
 }

@@ -52,7 +52,10 @@ export const urlOf = (node) => `http://127.0.0.1:${node.port}`;
  * @returns {ExportRecord[]}
  */
 export function recordsOf(text) {
-  const lines = text.trimEnd().split('\n').map((line) => JSON.parse(line));
+  const lines = text
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
   assert.deepEqual([lines[0].type, lines.at(-1).type], ['header', 'trailer']);
   return lines.slice(1, -1);
 }

@@ -23,10 +23,13 @@ async function find(list, test) {
 }
 
 /** One of `misfortunes` for `ms`; `others(lab, who)`: from whom it is cut off. */
-const misfortune = (kind) => (who, ms, others = () => []) => async (lab) => {
-  const struck = await who(lab);
-  await misfortunes[kind](struck, ms, others(lab, struck));
-};
+const misfortune =
+  (kind) =>
+  (who, ms, others = () => []) =>
+  async (lab) => {
+    const struck = await who(lab);
+    await misfortunes[kind](struck, ms, others(lab, struck));
+  };
 export const kill = misfortune('kill');
 export const freeze = misfortune('freeze');
 export const cut = misfortune('cut');
@@ -34,12 +37,17 @@ export const lose = misfortune('lose');
 export const part = misfortune('part');
 
 /** All of them at the same time. */
-export const together = (...faults) => (lab) => Promise.all(faults.map((fault) => fault(lab)));
+export const together =
+  (...faults) =>
+  (lab) =>
+    Promise.all(faults.map((fault) => fault(lab)));
 
 /** One after the other, before anybody is served again. */
-export const inTurn = (...faults) => async (lab) => {
-  for (const fault of faults) await fault(lab);
-};
+export const inTurn =
+  (...faults) =>
+  async (lab) => {
+    for (const fault of faults) await fault(lab);
+  };
 
 /** Something else takes all the room on a disk, which has to be a small one. */
 export const full = (who, ms) => async (lab) => {
@@ -103,18 +111,24 @@ export const restore = (who, ms, rename) => async (lab) => {
 };
 
 /** The master dies while its replica lacks the newest `ms`, and nodes with it. */
-export const lag = (ms, dying = () => []) => async (lab) => {
-  const first = await master(lab);
-  const [replica] = otherServers(lab, first);
-  first.on.loseTo(replica.on);
-  await pause(ms);
-  const nodes = dying(lab);
-  await Promise.all([first, ...nodes].map((one) => one.kill()));
-  first.on.findAgain(replica.on);
-  const isMaster = () => replica.cli('role').then((role) => /^master/.test(role), () => false);
-  await until('the replica is the master', isMaster, 30000);
-  await Promise.all([first, ...nodes].map((one) => one.start()));
-};
+export const lag =
+  (ms, dying = () => []) =>
+  async (lab) => {
+    const first = await master(lab);
+    const [replica] = otherServers(lab, first);
+    first.on.loseTo(replica.on);
+    await pause(ms);
+    const nodes = dying(lab);
+    await Promise.all([first, ...nodes].map((one) => one.kill()));
+    first.on.findAgain(replica.on);
+    const isMaster = () =>
+      replica.cli('role').then(
+        (role) => /^master/.test(role),
+        () => false,
+      );
+    await until('the replica is the master', isMaster, 30000);
+    await Promise.all([first, ...nodes].map((one) => one.start()));
+  };
 
 /** The master and a node are cut off from all others, and both take events; then the node dies. */
 export const split = (who, ms) => async (lab) => {

@@ -45,6 +45,9 @@ export function listenBySymfony(stage, url, token) {
   const program = php(stage, subscriber, [url, token]);
   return () => {
     if (program.ended) throw new Error(program.output);
-    return program.stdout.split('\n').slice(0, -1).map((line) => JSON.parse(line));
+    return program.stdout
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line));
   };
 }

@@ -125,7 +125,7 @@ export class Application {
 
   #answer(request, response) {
     const { pathname } = new URL(request.url, this.url);
-    if (pathname === '/broadcasting/auth') return this.#authorize(request, response), true;
+    if (pathname === '/broadcasting/auth') return (this.#authorize(request, response), true);
     if (!pathname.startsWith('/page/')) return false;
     const headers = { 'content-type': 'text/html', 'set-cookie': `user=${pathname.slice(6)}; Path=/` };
     return response.writeHead(200, headers).end(`<!doctype html><script>${echo}</script>`);
@@ -136,7 +136,10 @@ export class Application {
     for await (const chunk of request) body += chunk;
     const names = JSON.parse(body).channel_names;
     const user = /user=(\w+)/.exec(request.headers.cookie)[1];
-    const token = this.#token(names.flatMap((name) => rightsOn(name, user)), { sub: user });
+    const token = this.#token(
+      names.flatMap((name) => rightsOn(name, user)),
+      { sub: user },
+    );
     response.writeHead(200, {
       'content-type': 'application/json',
       'set-cookie': `mercureAuthorization=${token}; HttpOnly; SameSite=Strict; Path=${hub}`,

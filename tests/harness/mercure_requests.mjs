@@ -17,10 +17,23 @@ export function requests(at) {
   const bad = (claims, type) => withToken(accessToken(at, { ...every, ...claims }, type));
   const cookie = { cookie: `__Secure-mercure_access_token=${accessToken(at, every)}` };
   const legacy = withToken(legacyToken(['*'], ['*']));
-  const post = (what, body, headers, theirs, ours = theirs) =>
-    ({ what, method: 'POST', path: hub, headers: { ...form, ...headers }, body, theirs, ours });
-  const get = (what, query, headers, theirs, ours = theirs) =>
-    ({ what, method: 'GET', path: `${hub}?${query}`, headers, theirs, ours });
+  const post = (what, body, headers, theirs, ours = theirs) => ({
+    what,
+    method: 'POST',
+    path: hub,
+    headers: { ...form, ...headers },
+    body,
+    theirs,
+    ours,
+  });
+  const get = (what, query, headers, theirs, ours = theirs) => ({
+    what,
+    method: 'GET',
+    path: `${hub}?${query}`,
+    headers,
+    theirs,
+    ours,
+  });
   const other = (what, method, path, headers, theirs, ours = theirs) => ({ what, method, path, headers, theirs, ours });
   return [
     post('one topic', 'topic=a&data=x', good, '200'),
@@ -70,7 +83,13 @@ export function requests(at) {
     get('no matcher', '', good, '400'),
     get('a client that takes no stream', 'match=a', { ...good, accept: 'application/json' }, '406'),
     post('a cookie without an origin', 'topic=a', cookie, '400 invalid_request', '403 invalid_request'),
-    post('a cookie from a foreign page', 'topic=a', { ...cookie, origin: 'https://a.example' }, '400 invalid_request', '403'),
+    post(
+      'a cookie from a foreign page',
+      'topic=a',
+      { ...cookie, origin: 'https://a.example' },
+      '400 invalid_request',
+      '403',
+    ),
     post('another scheme', 'topic=a', { authorization: 'Basic eDp5' }, '400 invalid_request'),
     post('a topic of 300 bytes', `topic=${'x'.repeat(300)}`, good, '200', '413'),
     post('101 topics', Array.from({ length: 101 }, (_, i) => `topic=${i}`).join('&'), good, '200', '413'),

@@ -11,8 +11,13 @@ export async function namesakes(stage, mutual) {
   const ports = [await freePort(), await freePort()];
   const hosts = ports.map((port) => `127.0.0.1:${port}`);
   const make = async (port, listed) =>
-    stage.prepare({ node: { name: 'a' }, discovery: ['gossip'], cluster: { start_timeout: '500ms' },
-      http: { port: await freePort() }, gossip: { bind: '127.0.0.1', port, hosts: listed } });
+    stage.prepare({
+      node: { name: 'a' },
+      discovery: ['gossip'],
+      cluster: { start_timeout: '500ms' },
+      http: { port: await freePort() },
+      gossip: { bind: '127.0.0.1', port, hosts: listed },
+    });
   const a = await make(ports[0], mutual ? hosts : []);
   const b = await make(ports[1], mutual ? hosts : hosts.slice(0, 1));
   await a.start();
@@ -71,12 +76,16 @@ export async function isTakenBack(stage, end) {
   await startUnready(back);
   await until('it is ready', async () => (await back.probe('/readyz')) === 200, 30000);
   await linked([a, back]);
-  await until('it is there under its name, and its old address is not', async () => {
-    const { gossip: told, cluster } = await a.status();
-    const row = cluster.nodes.find((node) => node.http_port === back.port);
-    const old = `127.0.0.1:${ports[1]}` in told.members;
-    return `127.0.0.1:${gossip.port}` in told.members && !old && row?.name === 'b' && row.state === 'alive';
-  }, 30000);
+  await until(
+    'it is there under its name, and its old address is not',
+    async () => {
+      const { gossip: told, cluster } = await a.status();
+      const row = cluster.nodes.find((node) => node.http_port === back.port);
+      const old = `127.0.0.1:${ports[1]}` in told.members;
+      return `127.0.0.1:${gossip.port}` in told.members && !old && row?.name === 'b' && row.state === 'alive';
+    },
+    30000,
+  );
   const reader = await stage.subscribe(back, '/subscribe/c');
   await publish(a, '/publish/c', { data: 'welcome' });
   assert.equal((await reader.next()).data, '"welcome"');

@@ -126,7 +126,10 @@ export class NatsServer {
 export function leaderOf(servers) {
   const findLeader = async () => {
     for (const server of servers) {
-      const { cluster } = await server.request('$JS.API.STREAM.INFO.sse').then(JSON.parse).catch(() => ({}));
+      const { cluster } = await server
+        .request('$JS.API.STREAM.INFO.sse')
+        .then(JSON.parse)
+        .catch(() => ({}));
       if (cluster?.leader) return servers[Number(cluster.leader.slice(1))];
     }
   };
@@ -137,10 +140,7 @@ export function leaderOf(servers) {
 export async function prepareNode(stage, server, name = 'a', config = {}, options = {}) {
   const { nats, ...others } = config;
   const own = { node: { name }, http: { port: await freePort() } };
-  return stage.prepare(
-    { ...others, ...own, transport: 'nats', nats: { servers: [server.address], ...nats } },
-    options,
-  );
+  return stage.prepare({ ...others, ...own, transport: 'nats', nats: { servers: [server.address], ...nats } }, options);
 }
 
 /** Running nodes `a`, `b`, … that share a server. */

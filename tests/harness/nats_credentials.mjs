@@ -5,7 +5,10 @@ const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 
 function base32(bytes) {
   const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
-  return bits.match(/.{1,5}/g).map((five) => letters[Number.parseInt(five.padEnd(5, '0'), 2)]).join('');
+  return bits
+    .match(/.{1,5}/g)
+    .map((five) => letters[Number.parseInt(five.padEnd(5, '0'), 2)])
+    .join('');
 }
 
 /** CRC-16 with polynomial 0x1021, the lower byte first. */

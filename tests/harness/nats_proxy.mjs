@@ -29,8 +29,14 @@ export class NatsProxy {
 
   #connect(client, server) {
     const upstream = net.connect(server.port, '127.0.0.1');
-    for (const [socket, other] of [[client, upstream], [upstream, client]]) {
-      socket.setNoDelay().on('error', () => {}).on('close', () => other.destroy());
+    for (const [socket, other] of [
+      [client, upstream],
+      [upstream, client],
+    ]) {
+      socket
+        .setNoDelay()
+        .on('error', () => {})
+        .on('close', () => other.destroy());
     }
     client.pipe(upstream);
     const forward = (frame) => client.write(frame, 'latin1');

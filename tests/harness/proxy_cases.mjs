@@ -115,11 +115,18 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
       const begun = watchers.map((watcher) => watcher.moves);
       if (reloads) front.reload();
       await more();
-      assert.deepEqual(watchers.map((watcher) => watcher.moves), begun, 'a reload breaks no stream');
+      assert.deepEqual(
+        watchers.map((watcher) => watcher.moves),
+        begun,
+        'a reload breaks no stream',
+      );
       await front.stop();
       await front.run();
       await more();
-      assert.ok(watchers.every((watcher, i) => watcher.moves > begun[i]), 'a restart breaks all');
+      assert.ok(
+        watchers.every((watcher, i) => watcher.moves > begun[i]),
+        'a restart breaks all',
+      );
       await nodes[0].restart();
       await more();
       await publisher.stop();
@@ -143,7 +150,10 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
       const asking = Array.from({ length: 8 }, async () => {
         while (!done) {
           const reader = new Reader(front, '/subscribe/c');
-          const status = await reader.opened.then(() => reader.status, ({ code }) => code);
+          const status = await reader.opened.then(
+            () => reader.status,
+            ({ code }) => code,
+          );
           statuses.set(status, (statuses.get(status) ?? 0) + 1);
           reader.close();
           await pause(20); // as quick as people may be, not as the machine

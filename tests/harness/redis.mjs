@@ -117,6 +117,9 @@ export function assertWhole({ watchers, publishers }) {
     for (const publisher of publishers) assertAll(watcher, publisher);
     assert.equal(watcher.gaps, 0, `${watcher.name} was told a gap`);
     const ids = watcher.seen.filter(({ p }) => p).map(({ id }) => id);
-    assert.deepEqual(ids, watchers[0].seen.filter(({ p }) => p).map(({ id }) => id));
+    assert.deepEqual(
+      ids,
+      watchers[0].seen.filter(({ p }) => p).map(({ id }) => id),
+    );
   }
 }

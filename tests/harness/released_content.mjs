@@ -55,7 +55,11 @@ export async function assertRun(stage, node, run) {
   for (const skipped of [0, 1, run.length >> 1, run.length - 2]) {
     const lastEventId = skipped === 0 ? 'earliest' : idOf(run[skipped - 1]);
     const { events } = await readAll(stage, node, '/subscribe/packed', { lastEventId });
-    assert.deepEqual(events.map(({ raw }) => raw), run.slice(skipped), `after ${skipped} chunks`);
+    assert.deepEqual(
+      events.map(({ raw }) => raw),
+      run.slice(skipped),
+      `after ${skipped} chunks`,
+    );
   }
   const afterEnd = { 'last-event-id': idOf(run.at(-1)) };
   assert.equal((await call(node, 'GET', '/subscribe/packed', { headers: afterEnd })).status, 204);

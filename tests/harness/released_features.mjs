@@ -54,7 +54,9 @@ export class Build {
 
   /** Its SSE_BUILD_ID, such as `sdk22-gcc12-abi1017-c++202002L-libstdc++-cxx11abi1-64`. */
   get buildId() {
-    this.#buildId ??= this.#read(this.program).toString('latin1').match(/sdk\d+-[a-z]+\d+-abi[\w+-]+/)?.[0];
+    this.#buildId ??= this.#read(this.program)
+      .toString('latin1')
+      .match(/sdk\d+-[a-z]+\d+-abi[\w+-]+/)?.[0];
     assert.ok(this.#buildId, `${this.program} contains no build id`);
     return this.#buildId;
   }

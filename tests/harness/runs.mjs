@@ -95,7 +95,7 @@ export class Follower {
   }
 
   async #run(path, choose) {
-    for (let lastEventId; !this.#closed; ) {
+    for (let lastEventId; !this.#closed;) {
       const reader = (this.reader = new Reader(choose(), path, { lastEventId }));
       await until('a stream ends', () => reader.ended, 120000);
       if (reader.status === 204) return;

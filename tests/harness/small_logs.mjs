@@ -16,8 +16,7 @@ export function withLogs(name, body, where = {}, { allFormats = false } = {}) {
 }
 
 export const warningsOf = async (node) => (await node.status()).warnings.filter(({ id }) => id.startsWith('values-'));
-export const warns = (node, id) =>
-  until(id, async () => (await warningsOf(node)).find((each) => each.id === id));
+export const warns = (node, id) => until(id, async () => (await warningsOf(node)).find((each) => each.id === id));
 
 /** Publishes more than the small log holds. */
 export async function overflow(node) {

@@ -22,8 +22,13 @@ export const stopsWarning = (node, id) =>
 export async function gossips(stage, first, { name: other = 'b', ...second }) {
   const ports = [await freePort(), await freePort()];
   const make = (name, port, more) =>
-    stage.prepare({ node: { name }, discovery: ['gossip'], cluster: { start_timeout: '500ms' }, ...more,
-      gossip: { bind: '127.0.0.1', port, ...more.gossip } });
+    stage.prepare({
+      node: { name },
+      discovery: ['gossip'],
+      cluster: { start_timeout: '500ms' },
+      ...more,
+      gossip: { bind: '127.0.0.1', port, ...more.gossip },
+    });
   const a = make('a', ports[0], first);
   await a.start();
   const hosts = [`127.0.0.1:${ports[0]}`];

@@ -26,7 +26,10 @@ const numbers = (count) => Array.from({ length: count }, (_, i) => i);
 const sum = (list) => list.reduce((total, one) => total + one, 0);
 /** An ID begins with the event's own ID, which ends with the tag of the node that has accepted it. */
 const originOf = ({ id }) => id?.split(/[-~]/)[1];
-const textOf = (count) => numbers(count).map((i) => `${i},`).join('');
+const textOf = (count) =>
+  numbers(count)
+    .map((i) => `${i},`)
+    .join('');
 
 /** The events that one reader has received. The data of an event is its channel and its number there. */
 class Received {

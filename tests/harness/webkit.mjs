@@ -8,8 +8,9 @@ import { until } from './wait.mjs';
 const driver = '/usr/bin/WebKitWebDriver';
 
 /** Why it cannot run here, or false. */
-export const noWebkit =
-  [driver, '/usr/bin/Xvfb'].every((path) => existsSync(path)) ? false : 'webkit2gtk-driver or xvfb is not installed';
+export const noWebkit = [driver, '/usr/bin/Xvfb'].every((path) => existsSync(path))
+  ? false
+  : 'webkit2gtk-driver or xvfb is not installed';
 
 /** A screen that nobody sees: {name, process}. */
 function makeScreen() {

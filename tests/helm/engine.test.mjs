@@ -40,8 +40,18 @@ for (const transport of ['nats', 'redis']) {
     async (stage) => {
       const objects = render({ config: { transport }, engine: { enabled: true } });
       const { spec } = only(objects, 'StatefulSet', `my-sse-cluster-${transport}`).spec.template;
-      const [{ command, ports: [{ containerPort }], startupProbe, readinessProbe }] = spec.containers;
-      const ports = new Map([[String(containerPort), await freePort()], ['8222', await freePort()]]);
+      const [
+        {
+          command,
+          ports: [{ containerPort }],
+          startupProbe,
+          readinessProbe,
+        },
+      ] = spec.containers;
+      const ports = new Map([
+        [String(containerPort), await freePort()],
+        ['8222', await freePort()],
+      ]);
       const folder = mkdtempSync(join(tmpdir(), 'sse-engine-'));
       stage.defer(() => rmSync(folder, { recursive: true }));
       const [program, ...args] = command.map((one) => (one === '/data' ? folder : String(ports.get(one) ?? one)));

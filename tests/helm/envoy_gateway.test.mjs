@@ -55,9 +55,7 @@ function envoyOf({ circuitBreaker = {}, retry, timeout, healthCheck }) {
     retry_on: retry.retryOn.triggers.join(','),
     num_retries: retry.numRetries,
     host_selection_retry_max_attempts: 5,
-    retry_host_predicate: [
-      { name: 'envoy.retry_host_predicates.previous_hosts', typed_config: { '@type': previous } },
-    ],
+    retry_host_predicate: [{ name: 'envoy.retry_host_predicates.previous_hosts', typed_config: { '@type': previous } }],
   };
   const action = { cluster: 'sse_cluster', timeout: timeout?.http.requestTimeout ?? '0s', retry_policy: policy };
   const thresholds = {

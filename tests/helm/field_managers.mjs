@@ -22,7 +22,12 @@ function setAt(object, path, value) {
 
 const fieldsOf = (paths) => {
   const fields = {};
-  for (const path of paths) setAt(fields, path.map((key) => `f:${key}`), {});
+  for (const path of paths)
+    setAt(
+      fields,
+      path.map((key) => `f:${key}`),
+      {},
+    );
   return fields;
 };
 const ownedIn = (fields, path = []) => {
@@ -69,7 +74,12 @@ export function applied(live, wanted, writer, force) {
     if (left && valueAt(wanted, path) === undefined) setAt(next, path, undefined);
   }
   for (const path of paths) setAt(next, path, valueAt(wanted, path));
-  next.metadata.managedFields = written(managers, writer, paths, conflicts.map((one) => one.path));
+  next.metadata.managedFields = written(
+    managers,
+    writer,
+    paths,
+    conflicts.map((one) => one.path),
+  );
   return { next };
 }
 

@@ -75,7 +75,10 @@ test('pods of an upgrade keep their events in one place', async () => {
   assert.ok(await upgraded(before, unlinked), 'they have no links that a secret could break');
 });
 
-for (const [transport, port] of [['nats', 4222], ['redis', 6379]]) {
+for (const [transport, port] of [
+  ['nats', 4222],
+  ['redis', 6379],
+]) {
   test(`a server of ${transport} comes with the chart, for its nodes alone`, () => {
     const objects = render({ config: { transport }, engine: { enabled: true } });
     const name = `my-sse-cluster-${transport}`;
@@ -94,7 +97,10 @@ for (const [transport, port] of [['nats', 4222], ['redis', 6379]]) {
     assert.equal(set.spec.template.spec.securityContext.runAsNonRoot, true);
     assert.deepEqual(container.volumeMounts, [{ name: 'events', mountPath: '/data' }]);
     const [{ persistentVolumeClaim }] = set.spec.template.spec.volumes;
-    assert.deepEqual(claims(objects).map((one) => one.metadata.name), [persistentVolumeClaim.claimName]);
+    assert.deepEqual(
+      claims(objects).map((one) => one.metadata.name),
+      [persistentVolumeClaim.claimName],
+    );
   });
 }
 

@@ -25,7 +25,11 @@ export function keeper(chart, helm, ask) {
     // Other files may have changed since, and another cluster may answer at the same port.
     const changes = (arg) => (arg.startsWith('/') && arg !== chart) || arg === '--kube-apiserver';
     if (args.some(changes)) return ask(args, values);
-    const key = createHash('sha256').update(JSON.stringify([state, args])).update('\0').update(values).digest('hex');
+    const key = createHash('sha256')
+      .update(JSON.stringify([state, args]))
+      .update('\0')
+      .update(values)
+      .digest('hex');
     const file = join(folder, key);
     try {
       return JSON.parse(readFileSync(file, 'utf8'));

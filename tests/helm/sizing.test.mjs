@@ -123,6 +123,5 @@ for (const [version, helm] of Object.entries(helms)) {
       assert.match(release.upgrade({}, '--reuse-values'), /has set config\.latest\.budget to 102MiB/);
       assert.deepEqual(await redisPod(), before);
       assert.match(release.upgrade(podWith('400Mi'), '--reuse-values'), /has set config\.latest\.budget to 12MiB/);
-    }),
-  );
+    }));
 }

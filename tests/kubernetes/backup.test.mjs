@@ -43,10 +43,14 @@ async function loseData(t, config, more) {
   await type('helm install events ./helm/sse-cluster --values values.json --wait');
   const node = await service();
   await set(node, 's/1', 'in the backup');
-  await until('the backup has the value', async () => {
-    await type(guideBlock('read -r SSE_CLUSTER_TOKEN'));
-    return /in the backup/.test(await type('cat backup.ndjson'));
-  }, 60_000);
+  await until(
+    'the backup has the value',
+    async () => {
+      await type(guideBlock('read -r SSE_CLUSTER_TOKEN'));
+      return /in the backup/.test(await type('cat backup.ndjson'));
+    },
+    60_000,
+  );
   await set(node, 's/1', 'after the backup');
   await set(node, 's/2', 'after the backup');
   await type(guideBlock('maintenance=true'));

@@ -65,7 +65,10 @@ test('a user is banned and the JWT secret is rotated without replacing a pod', a
 
   writeFileSync(join(cwd, 'deny.json'), '["anna"]');
   await type(replaceBans);
-  await applied('anna is banned', whileOldTokensWork(async () => (await status('anna', oldSecret)) === 401));
+  await applied(
+    'anna is banned',
+    whileOldTokensWork(async () => (await status('anna', oldSecret)) === 401),
+  );
 
   const files = { 'jwt-previous-secret': oldSecret };
   const previous = { previous_secret_file: '/etc/sse-cluster/secrets/jwt-previous-secret' };
@@ -73,7 +76,10 @@ test('a user is banned and the JWT secret is rotated without replacing a pod', a
   const hasReloaded = async () => /"reloaded"/.test(await type('kubectl logs events-sse-cluster-0'));
   await applied('the pod has reloaded', whileOldTokensWork(hasReloaded));
   await deploy({ jwtSecret: newSecret, files }, previous);
-  await applied('the new secret works', whileOldTokensWork(async () => (await status('bob', newSecret)) === 200));
+  await applied(
+    'the new secret works',
+    whileOldTokensWork(async () => (await status('bob', newSecret)) === 200),
+  );
   await deploy({ jwtSecret: newSecret });
   await applied('the old secret is rejected', async () => (await status('bob', oldSecret)) === 401);
 

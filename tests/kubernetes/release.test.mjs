@@ -93,13 +93,21 @@ test('an upgrade loses no event, though every stream moves', async () => {
   assert.deepEqual(counted.gaps, []);
   assert.ok(counted.reconnects >= counted.subscribers);
   const after = await pods();
-  assert.ok(before.every((one) => !after.includes(one)), 'every pod is a new one');
+  assert.ok(
+    before.every((one) => !after.includes(one)),
+    'every pod is a new one',
+  );
 });
 
 /** Kills the process of a node, which is the first one of its container. */
 function kill(pod) {
   const isNode = (id) => readFileSync(`/proc/${id}/environ`, 'latin1').split('\0').includes(`NODE_NAME=${pod}`);
-  process.kill(readdirSync('/proc').filter((id) => /^\d+$/.test(id)).find(isNode), 'SIGKILL');
+  process.kill(
+    readdirSync('/proc')
+      .filter((id) => /^\d+$/.test(id))
+      .find(isNode),
+    'SIGKILL',
+  );
 }
 
 test('a node that is killed comes back, and its subscribers know what they missed', () =>

@@ -6,12 +6,16 @@ import { freePort } from '../harness/ports.mjs';
 
 for (const version of ['12', '13']) {
   test(`Debian ${version}: scripts/run delivers an event, and scripts/test passes`, async (t) => {
-    const { status, stdout, stderr } = spawnSync('tests/machines/enter', ['--fresh', version, 'tests/machines/readme'], {
-      env: { ...process.env, HTTP_PORT: await freePort() },
-      encoding: 'utf8',
-      timeout: 2400000,
-      killSignal: 'SIGKILL',
-    });
+    const { status, stdout, stderr } = spawnSync(
+      'tests/machines/enter',
+      ['--fresh', version, 'tests/machines/readme'],
+      {
+        env: { ...process.env, HTTP_PORT: await freePort() },
+        encoding: 'utf8',
+        timeout: 2400000,
+        killSignal: 'SIGKILL',
+      },
+    );
     if (status === 77) return t.skip(stderr.trim().split('\n').at(-1));
     assert.equal(status, 0, stdout.slice(-6000) + stderr.slice(-6000));
     for (const [, note] of stdout.matchAll(/^note: (.*)/gm)) console.log(`note: Debian ${version}: ${note}`);

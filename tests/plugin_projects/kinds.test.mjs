@@ -66,23 +66,36 @@ const uses = {
 };
 
 for (const [kind, use] of Object.entries(uses)) {
-  scenario(`a new ${kind} plugin passes its tests and works in a node`, async (stage) => {
-    const project = await PluginProject.create(kind, name);
-    assert.match(await project.build(), /\d+ passed, 0 failed/);
-    const selection = { [kind]: kind === 'transport' ? name : [name] };
-    const start = (settings, config) =>
-      stage.node({ ...selection, [name]: settings, ...config }, { env: { PLUGINS_PATH: project.dist } });
-    await use(stage, start, project);
-  }, options);
+  scenario(
+    `a new ${kind} plugin passes its tests and works in a node`,
+    async (stage) => {
+      const project = await PluginProject.create(kind, name);
+      assert.match(await project.build(), /\d+ passed, 0 failed/);
+      const selection = { [kind]: kind === 'transport' ? name : [name] };
+      const start = (settings, config) =>
+        stage.node({ ...selection, [name]: settings, ...config }, { env: { PLUGINS_PATH: project.dist } });
+      await use(stage, start, project);
+    },
+    options,
+  );
 }
 
-scenario("CMake rejects a compiler that differs from the node's, and names the right one", async () => {
-  const project = await PluginProject.create('filter', 'other-compiler');
-  // An SDK for a compiler that nobody has needs no second compiler on this machine.
-  const config = readdirSync(project.sdk, { recursive: true }).find((file) => file.endsWith('/SseClusterConfig.cmake'));
-  project.edit(join('../sdk', config), /(_sse_expected )"\w+ [\d.]+"/, '$1"GNU 99.1.0"');
-  await assert.rejects(project.configure(), ({ message }) => {
-    assert.match(message.replace(/\s+/g, ' '), /expected the compiler GNU 99, found .* -DCMAKE_CXX_COMPILER=g\+\+-99/);
-    return true;
-  });
-}, options);
+scenario(
+  "CMake rejects a compiler that differs from the node's, and names the right one",
+  async () => {
+    const project = await PluginProject.create('filter', 'other-compiler');
+    // An SDK for a compiler that nobody has needs no second compiler on this machine.
+    const config = readdirSync(project.sdk, { recursive: true }).find((file) =>
+      file.endsWith('/SseClusterConfig.cmake'),
+    );
+    project.edit(join('../sdk', config), /(_sse_expected )"\w+ [\d.]+"/, '$1"GNU 99.1.0"');
+    await assert.rejects(project.configure(), ({ message }) => {
+      assert.match(
+        message.replace(/\s+/g, ' '),
+        /expected the compiler GNU 99, found .* -DCMAKE_CXX_COMPILER=g\+\+-99/,
+      );
+      return true;
+    });
+  },
+  options,
+);

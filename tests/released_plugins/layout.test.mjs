@@ -10,10 +10,14 @@ let today;
 
 // After the minimum has been raised, no release has to be compatible until the next one.
 if (releases.some(only)) {
-  released("today's SDK keeps the layout that its binary-compatible plugins use", async (_, release) => {
-    today ??= layoutOf(sdk);
-    const layouts = await Promise.all([layoutOf(release.sources('core/sdk')), today]);
-    const forbidden = changesBetween(...layouts).filter(({ optIn }) => !optIn);
-    assert.ok(forbidden.length === 0, `\n${forbidden.map(({ text }) => text).join('\n')}`);
-  }, { only, seconds: 120 });
+  released(
+    "today's SDK keeps the layout that its binary-compatible plugins use",
+    async (_, release) => {
+      today ??= layoutOf(sdk);
+      const layouts = await Promise.all([layoutOf(release.sources('core/sdk')), today]);
+      const forbidden = changesBetween(...layouts).filter(({ optIn }) => !optIn);
+      assert.ok(forbidden.length === 0, `\n${forbidden.map(({ text }) => text).join('\n')}`);
+    },
+    { only, seconds: 120 },
+  );
 }

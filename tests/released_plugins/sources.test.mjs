@@ -38,7 +38,10 @@ async function nodesWith(stage, folder, config = {}) {
 
 async function carriesEvents(stage, folder) {
   const [a, b] = await nodesWith(stage, folder);
-  for (const [from, to] of [[a, b], [b, a]]) {
+  for (const [from, to] of [
+    [a, b],
+    [b, a],
+  ]) {
     const channel = from.config.node.name;
     const [near, far] = await Promise.all([from, to].map((node) => stage.subscribe(node, `/subscribe/${channel}`)));
     await publishAll(from, `/publish/${channel}`, range(1, 5));
@@ -87,10 +90,17 @@ function versionsOf(name) {
   return { ...options, only: (release) => wanted.includes(release) };
 }
 
-released('each released plugin has a source folder', async (_, release) => {
-  const withSources = folders.get(release).map((name) => name.replace('/', '-'));
-  assert.deepEqual(release.plugins.filter((plugin) => !withSources.includes(plugin)), []);
-}, options);
+released(
+  'each released plugin has a source folder',
+  async (_, release) => {
+    const withSources = folders.get(release).map((name) => name.replace('/', '-'));
+    assert.deepEqual(
+      release.plugins.filter((plugin) => !withSources.includes(plugin)),
+      [],
+    );
+  },
+  options,
+);
 
 // One compiler per core. The longest jobs start first.
 describe("compiled with today's SDK", { concurrency: availableParallelism() }, () => {

@@ -15,9 +15,15 @@ test('the manual lists every error code with its status', () => {
 
 test('the OpenAPI document lists every error code', () => {
   const { ErrorCode } = JSON.parse(read('core/web/openapi.json')).components.schemas;
-  assert.deepEqual(ErrorCode['x-extensible-enum'], defined.map(([code]) => code));
+  assert.deepEqual(
+    ErrorCode['x-extensible-enum'],
+    defined.map(([code]) => code),
+  );
 });
 
 test('no error code is defined outside the table', () => {
-  assert.deepEqual(product.filter((path) => read(path).match(kDefinition)), [kTable]);
+  assert.deepEqual(
+    product.filter((path) => read(path).match(kDefinition)),
+    [kTable],
+  );
 });

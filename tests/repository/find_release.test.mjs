@@ -34,7 +34,9 @@ class Sandbox {
   }
 
   git(...args) {
-    return execFileSync('git', args, { cwd: join(this.home, 'full'), env: this.env, stdio: 'pipe' }).toString().trim();
+    return execFileSync('git', args, { cwd: join(this.home, 'full'), env: this.env, stdio: 'pipe' })
+      .toString()
+      .trim();
   }
 
   commit(path, text) {
@@ -54,7 +56,9 @@ class Sandbox {
 
   /** Runs the script, and returns the output of each program that it has found. */
   async find({ args = [], env = {}, clone = 'full' } = {}) {
-    const { stdout } = await promisify(execFile)(join(this.home, clone, script), args, { env: { ...this.env, ...env } });
+    const { stdout } = await promisify(execFile)(join(this.home, clone, script), args, {
+      env: { ...this.env, ...env },
+    });
     const folders = stdout.trim().split('\n');
     return folders.map((folder) => execFileSync(join(folder, 'bin/sse-cluster')).toString().trim());
   }

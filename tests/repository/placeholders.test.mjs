@@ -51,5 +51,8 @@ test('the table of rotation procedures has every secret option and every private
     .filter(([row]) => /; secret(;| \|)|private keys? for/.test(row))
     .map(([, key]) => key);
   assert.ok(options.length > 15, `found ${options.length} options`);
-  assert.deepEqual(options.filter((key) => !table.includes(`\`${key}\``)), []);
+  assert.deepEqual(
+    options.filter((key) => !table.includes(`\`${key}\``)),
+    [],
+  );
 });

@@ -63,12 +63,14 @@ function describeMember(entry) {
 /** The bus messages that the headers in `folder` declare, as {header, name, topic}. */
 function messagesIn(folder) {
   const message = /^(?:struct|class) (\w+)[^;{]*\{(?:(?!^\};)[^])*?\bkTopic = (".*?")/gm;
-  return readdirSync(join(folder, 'sse')).filter((file) => file.endsWith('.h')).flatMap((header) => {
-    const text = readFileSync(join(folder, 'sse', header), 'utf8').replace(/\/\/.*/g, '');
-    const found = [...text.matchAll(message)].map(([, name, topic]) => ({ header, name, topic }));
-    assert.equal(found.length, text.split(/\bkTopic = /).length - 1, `${header}: a bus message was not recognized`);
-    return found;
-  });
+  return readdirSync(join(folder, 'sse'))
+    .filter((file) => file.endsWith('.h'))
+    .flatMap((header) => {
+      const text = readFileSync(join(folder, 'sse', header), 'utf8').replace(/\/\/.*/g, '');
+      const found = [...text.matchAll(message)].map(([, name, topic]) => ({ header, name, topic }));
+      assert.equal(found.length, text.split(/\bkTopic = /).length - 1, `${header}: a bus message was not recognized`);
+      return found;
+    });
 }
 
 /** Compiles the SDK in `folder`. Returns a map from each reachable type to the lines that describe its layout. */

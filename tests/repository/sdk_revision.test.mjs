@@ -39,7 +39,10 @@ test('the headers of the SDK are those of its revision', () => {
 
 test('each revision has one row, in their order', () => {
   const numbers = rows.map(([number]) => number);
-  assert.deepEqual(numbers, numbers.map((_, i) => numbers[0] + i));
+  assert.deepEqual(
+    numbers,
+    numbers.map((_, i) => numbers[0] + i),
+  );
 });
 
 test('no row has changed since it was committed', () => {

@@ -133,18 +133,27 @@ test('the built site', async (t) => {
 
   await t.test('describes every export of the SDKs, with its parameters and properties', async () => {
     for (const [page, names] of Object.entries(await sdkExports())) {
-      const sections = built(page).split('<article')[1].split(/<h[2-4] /);
+      const sections = built(page)
+        .split('<article')[1]
+        .split(/<h[2-4] /);
       for (const name of names) {
         const section = sections.find((html) => html.match(/^[^>]*>(\w+)</)?.[1] === name);
         assert.match(section ?? '', /<p>(?!<strong>|Extends )/, `${page} describes ${name}`);
       }
       const rows = built(page).match(/<tr>\n<td>[^]*?<\/tr>/g);
-      assert.deepEqual(rows.filter((row) => row.includes('<td></td>')), [], `rows of ${page} without a description`);
+      assert.deepEqual(
+        rows.filter((row) => row.includes('<td></td>')),
+        [],
+        `rows of ${page} without a description`,
+      );
     }
   });
 
   await t.test('shows the types and defaults of SDK options', () => {
-    const text = (page) => built(page).replace(/<[^>]+>/g, '').replace(/\s+/g, ' ');
+    const text = (page) =>
+      built(page)
+        .replace(/<[^>]+>/g, '')
+        .replace(/\s+/g, ' ');
     assert.ok(text('api-python.html').includes('writer_timeout: float | timedelta = 10,'));
     assert.ok(text('api-server.html').includes('options.writerTimeout number 10 How many'));
     assert.ok(text('api-ai.html').includes('options.maxEventBytes number 4 KiB less than 1 MiB'));

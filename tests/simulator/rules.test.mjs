@@ -26,12 +26,7 @@ const rules = {
     'mark.after.number >= run.touched_id.number',
     'true',
   ],
-  'a node that is behind ends nothing': [
-    'log',
-    'replica/lost_writers.cc',
-    '!appender_.shared().hasLog()',
-    'true',
-  ],
+  'a node that is behind ends nothing': ['log', 'replica/lost_writers.cc', '!appender_.shared().hasLog()', 'true'],
   'a node that is behind refuses no writer': ['log', 'publish/writer.cc', 'std::exchange(caught_up_, true)', 'true'],
   'a writer that its own key has ousted tries again': [
     'log',

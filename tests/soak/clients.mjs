@@ -47,7 +47,12 @@ export function closeSharedSessions() {
 
 function openHttp1(node, path, headers, onResponse, reset) {
   const request = requestTo(node, { path, headers, agent: false });
-  request.on('response', (response) => onResponse(response.statusCode, response.on('error', () => {})));
+  request.on('response', (response) =>
+    onResponse(
+      response.statusCode,
+      response.on('error', () => {}),
+    ),
+  );
   const canReset = () => reset && request.socket?.readyState === 'open';
   const close = () => (canReset() ? request.socket.resetAndDestroy() : request.destroy());
   return { request: request.end(), close };

@@ -68,7 +68,7 @@ async function collectSamples(cluster, workload, minutes, file) {
   const samples = [];
   const began = performance.now();
   writeFileSync(file, '');
-  for (let printed = 0; ; ) {
+  for (let printed = 0; ;) {
     const minute = (performance.now() - began) / 60_000;
     const sample = { minute, completed: { ...workload.completed }, processes: await measure(cluster) };
     samples.push(sample);

@@ -22,7 +22,12 @@ test('token rejects a user without an ID, and accepts every ID with a string for
   for (const user of [undefined, null, '', NaN, true, ...objects]) {
     await assert.rejects(client.token(user), /expected the user's ID/, inspect(user));
   }
-  for (const [user, sub] of [['ann', 'ann'], [0, '0'], [7n, '7'], [{ toString: () => 'a1' }, 'a1']]) {
+  for (const [user, sub] of [
+    ['ann', 'ann'],
+    [0, '0'],
+    [7n, '7'],
+    [{ toString: () => 'a1' }, 'a1'],
+  ]) {
     assert.equal(claimsOf(await client.token(user)).sub, sub);
   }
 });
@@ -39,7 +44,11 @@ test('token has the time of signing as iat, unless the caller sets it', async ()
 test('token has the lifetime that was asked for, or is rejected', async () => {
   const client = clientWith({ secret });
   const century = 100 * 365 * 86_400;
-  for (const [options, seconds] of [[{}, 3600], [{ expiresIn: 60 }, 60], [{ expires: century }, century]]) {
+  for (const [options, seconds] of [
+    [{}, 3600],
+    [{ expiresIn: 60 }, 60],
+    [{ expires: century }, century],
+  ]) {
     const before = Date.now() / 1000;
     const { exp, sse } = claimsOf(await client.token('ann', options));
     assert.ok(before + seconds <= exp && exp <= Date.now() / 1000 + seconds + 1);
@@ -124,12 +133,19 @@ test('the password of a URL is sent as Basic credentials, and appears in no erro
   assert.deepEqual(seen, Array(4).fill(`Basic ${Buffer.from('ann:hunterü').toString('base64')}`));
   const invalid = ['ann:hunter@node', 'ftp://ann:hunter@node', 'http://ann:hunter/2@node', 'http://node?token=hunter'];
   for (const url of invalid) {
-    assert.throws(() => new Client(url), (error) => error instanceof TypeError && !/hunter/.test(inspect(error)));
+    assert.throws(
+      () => new Client(url),
+      (error) => error instanceof TypeError && !/hunter/.test(inspect(error)),
+    );
   }
 });
 
 test("a proxy's error says what to check", async () => {
-  for (const [status, advice] of [[413, /body limit/], [502, /reach the nodes/], [404, /check the URL/]]) {
+  for (const [status, advice] of [
+    [413, /body limit/],
+    [502, /reach the nodes/],
+    [404, /check the URL/],
+  ]) {
     const client = clientWith({ fetch: async () => new Response('<html>', { status }), retryTimeout: 0 });
     await assert.rejects(client.publish('a', 1), { status, message: advice });
   }

@@ -90,24 +90,32 @@ async function startServer(stage, project, command, env) {
 }
 
 for (const [mode, command] of Object.entries({ development: 'dev', production: 'start' })) {
-  scenario(`Next.js in ${mode}: a run streams from a route, a page and a Server Action`, async (stage) => {
-    const node = await stage.node();
-    let gate;
-    const gateUrl = urlOf(await serve(stage, (_, response) => response.end(gate)));
-    const project = await createApp(stage);
-    if (command === 'start') await project.run([...next, 'build'], quiet);
-    const server = await startServer(stage, project, command, { NODE_URL: urlOf(node), GATE_URL: gateUrl });
+  scenario(
+    `Next.js in ${mode}: a run streams from a route, a page and a Server Action`,
+    async (stage) => {
+      const node = await stage.node();
+      let gate;
+      const gateUrl = urlOf(await serve(stage, (_, response) => response.end(gate)));
+      const project = await createApp(stage);
+      if (command === 'start') await project.run([...next, 'build'], quiet);
+      const server = await startServer(stage, project, command, { NODE_URL: urlOf(node), GATE_URL: gateUrl });
 
-    for (const [channel, request] of Object.entries(requests)) {
-      gate = 'closed';
-      const reader = await stage.subscribe(node, `/subscribe/${channel}`);
-      const response = await request(server.url);
-      await response.text();
-      assert.ok(response.ok, server.output);
-      await until(`${channel}: the first chunk arrives before the source ends`, () => reader.events.length > 0, 20_000);
-      gate = 'open';
-      await reader.end(30_000);
-      assert.equal(shown(reader).join(''), 'first last[done]', server.output);
-    }
-  }, { seconds: 280 });
+      for (const [channel, request] of Object.entries(requests)) {
+        gate = 'closed';
+        const reader = await stage.subscribe(node, `/subscribe/${channel}`);
+        const response = await request(server.url);
+        await response.text();
+        assert.ok(response.ok, server.output);
+        await until(
+          `${channel}: the first chunk arrives before the source ends`,
+          () => reader.events.length > 0,
+          20_000,
+        );
+        gate = 'open';
+        await reader.end(30_000);
+        assert.equal(shown(reader).join(''), 'first last[done]', server.output);
+      }
+    },
+    { seconds: 280 },
+  );
 }

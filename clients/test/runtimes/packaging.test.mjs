@@ -47,40 +47,59 @@ async function installed(stage, files) {
   return project;
 }
 
-scenario('require and import work in each version of Node.js', async (stage) => {
-  const project = await installed(stage, apps);
-  // The flag restores the behavior of versions before 20.19 and 22.12.
-  const commands = [['app.mjs'], ['app.cjs'], ['--no-experimental-require-module', 'app.cjs']];
-  for (const { executable } of runtimes) {
-    for (const args of commands) assert.equal((await project.run([executable, ...args])).stdout.trim(), summary);
-  }
-}, withRuntimes);
+scenario(
+  'require and import work in each version of Node.js',
+  async (stage) => {
+    const project = await installed(stage, apps);
+    // The flag restores the behavior of versions before 20.19 and 22.12.
+    const commands = [['app.mjs'], ['app.cjs'], ['--no-experimental-require-module', 'app.cjs']];
+    for (const { executable } of runtimes) {
+      for (const args of commands) assert.equal((await project.run([executable, ...args])).stdout.trim(), summary);
+    }
+  },
+  withRuntimes,
+);
 
-scenario('Jest loads the packages with its default configuration', async (stage) => {
-  const project = await installed(stage, {
-    'documented.test.js': codeOf('docs/testing.md')('afterEach(() => node.stop());'),
-    'all.test.js': `${required}${useAll}
+scenario(
+  'Jest loads the packages with its default configuration',
+  async (stage) => {
+    const project = await installed(stage, {
+      'documented.test.js': codeOf('docs/testing.md')('afterEach(() => node.stop());'),
+      'all.test.js': `${required}${useAll}
       test('the SDKs work', async () => expect(await useAll()).toBe('${summary}'), 120_000);
       test('the hooks load', () => expect(require('sse-cluster/react').useValues).toBeInstanceOf(Function));`,
-  });
-  linkReact(project);
-  const jest = [tool('jest'), '--runInBand', '--no-watchman', '--cacheDirectory=cache', '--testTimeout=120000'];
-  for (const { executable } of runtimes) {
-    assert.match((await project.run([executable, ...jest])).output, /Tests: +3 passed, 3 total/);
-  }
-}, withRuntimes);
-
-scenario("require and import work under Yarn Plug'n'Play", async (stage) => {
-  const project = new Project(stage, { ...apps, 'yarn.lock': '' });
-  const env = { YARN_ENABLE_NETWORK: '0', YARN_ENABLE_TELEMETRY: '0', YARN_GLOBAL_FOLDER: join(project.path, 'yarn') };
-  const packages = [`sse-cluster@${await project.pack()}`, `sse-cluster-server@${await project.pack('packaging/npm')}`];
-  await project.run([tool('yarn'), 'add', ...packages], env);
-  for (const { executable } of runtimes) {
-    for (const app of Object.keys(apps)) {
-      assert.equal((await project.run([executable, tool('yarn'), 'node', app], env)).stdout.trim(), summary);
+    });
+    linkReact(project);
+    const jest = [tool('jest'), '--runInBand', '--no-watchman', '--cacheDirectory=cache', '--testTimeout=120000'];
+    for (const { executable } of runtimes) {
+      assert.match((await project.run([executable, ...jest])).output, /Tests: +3 passed, 3 total/);
     }
-  }
-}, withRuntimes);
+  },
+  withRuntimes,
+);
+
+scenario(
+  "require and import work under Yarn Plug'n'Play",
+  async (stage) => {
+    const project = new Project(stage, { ...apps, 'yarn.lock': '' });
+    const env = {
+      YARN_ENABLE_NETWORK: '0',
+      YARN_ENABLE_TELEMETRY: '0',
+      YARN_GLOBAL_FOLDER: join(project.path, 'yarn'),
+    };
+    const packages = [
+      `sse-cluster@${await project.pack()}`,
+      `sse-cluster-server@${await project.pack('packaging/npm')}`,
+    ];
+    await project.run([tool('yarn'), 'add', ...packages], env);
+    for (const { executable } of runtimes) {
+      for (const app of Object.keys(apps)) {
+        assert.equal((await project.run([executable, tool('yarn'), 'node', app], env)).stdout.trim(), summary);
+      }
+    }
+  },
+  withRuntimes,
+);
 
 const typescript = {
   'app.ts': `
@@ -109,25 +128,33 @@ const resolutions = [
 ];
 
 for (const flags of resolutions) {
-  scenario(`TypeScript finds the types with ${flags.join(' ')}`, async (stage) => {
-    const project = new Project(stage, typescript);
-    await project.install();
-    linkReact(project);
-    const tsc = [tool('tsc'), '--strict', '--target', 'es2022', ...flags];
-    await project.run([...tsc, 'app.ts']);
-    // These declarations refer to those of the AI SDK, which is not installed here.
-    await project.run([...tsc, '--skipLibCheck', 'chat.ts']);
-    if (flags.includes('--noEmit')) return;
-    const { stdout } = await project.run([process.execPath, '--no-experimental-require-module', 'app.js']);
-    assert.equal(stdout, 'true\n');
-  }, options);
+  scenario(
+    `TypeScript finds the types with ${flags.join(' ')}`,
+    async (stage) => {
+      const project = new Project(stage, typescript);
+      await project.install();
+      linkReact(project);
+      const tsc = [tool('tsc'), '--strict', '--target', 'es2022', ...flags];
+      await project.run([...tsc, 'app.ts']);
+      // These declarations refer to those of the AI SDK, which is not installed here.
+      await project.run([...tsc, '--skipLibCheck', 'chat.ts']);
+      if (flags.includes('--noEmit')) return;
+      const { stdout } = await project.run([process.execPath, '--no-experimental-require-module', 'app.js']);
+      assert.equal(stdout, 'true\n');
+    },
+    options,
+  );
 }
 
 for (const folder of ['.', 'packaging/npm']) {
-  scenario(`publint and attw find no problem in the package in ${folder}`, async (stage) => {
-    const project = new Project(stage);
-    const file = await project.pack(folder);
-    await project.run([tool('publint'), '--strict', file]);
-    await project.run([tool('attw'), '--no-definitely-typed', file]);
-  }, options);
+  scenario(
+    `publint and attw find no problem in the package in ${folder}`,
+    async (stage) => {
+      const project = new Project(stage);
+      const file = await project.pack(folder);
+      await project.run([tool('publint'), '--strict', file]);
+      await project.run([tool('attw'), '--no-definitely-typed', file]);
+    },
+    options,
+  );
 }

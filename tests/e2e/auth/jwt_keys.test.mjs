@@ -47,10 +47,19 @@ scenario('Ed448 names its own curve alone', async (stage) => {
     return post(node, `${signed}.${sign(null, Buffer.from(signed), pair.privateKey).toString('base64url')}`);
   };
   const [small, large] = pairs;
-  for (const [alg, pair] of [['Ed25519', small], ['EdDSA', small], ['Ed448', large], ['EdDSA', large]]) {
+  for (const [alg, pair] of [
+    ['Ed25519', small],
+    ['EdDSA', small],
+    ['Ed448', large],
+    ['EdDSA', large],
+  ]) {
     assert.equal(await status(alg, pair), 200, alg);
   }
-  for (const [alg, pair] of [['Ed448', small], ['Ed25519', large], ['ed25519', small]]) {
+  for (const [alg, pair] of [
+    ['Ed448', small],
+    ['Ed25519', large],
+    ['ed25519', small],
+  ]) {
     assert.equal(await status(alg, pair), 401, alg);
   }
 });

@@ -15,7 +15,10 @@ const post = (node, token, channel = 'news') =>
   call(node, 'POST', `/publish/${channel}`, { body: 'x', headers: { ...text, ...(token && bearer(token)) } });
 
 scenario('everybody reads and only the backend publishes, in either order of the plugins', async (stage) => {
-  for (const auth of [['jwt', 'open'], ['open', 'jwt']]) {
+  for (const auth of [
+    ['jwt', 'open'],
+    ['open', 'jwt'],
+  ]) {
     const node = await stage.node({ auth, ...readers });
     const stranger = await stage.subscribe(node, '/subscribe/news');
     const own = await stage.subscribe(node, '/subscribe/news', { headers: bearer(backend) });

@@ -212,7 +212,11 @@ everywhere(
 scenario(
   'appends that wait in line for a log that is away get their 503 together',
   async (stage) => {
-    const { nodes, proxies } = await startCluster(stage, transports.redisBatches, { size: 1, proxied: true, config: { protocol: ['durable'] } });
+    const { nodes, proxies } = await startCluster(stage, transports.redisBatches, {
+      size: 1,
+      proxied: true,
+      config: { protocol: ['durable'] },
+    });
     await expect(201, nodes[0], 'PUT', 's');
     proxies[0].cut();
     const answers = await many(8, () => ask(nodes[0], 'POST', 's', 'x'));
@@ -226,7 +230,12 @@ scenario('appends that wait for the log have a limit, of which one tenant gets h
   const limits = { body_time: '10m', unfinished_lines: '256MiB' };
   // One thread, because each event loop has a limit of its own.
   const config = { auth: ['jwt'], jwt: { secret }, protocol: ['durable'], http: { threads: 1 }, limits };
-  const { nodes, proxies } = await startCluster(stage, transports.redisBatches, { size: 1, proxied: true, options: { timeout: '25s' }, config });
+  const { nodes, proxies } = await startCluster(stage, transports.redisBatches, {
+    size: 1,
+    proxied: true,
+    options: { timeout: '25s' },
+    config,
+  });
   const [node] = nodes;
   await expect(201, node, 'PUT', 'ann/s', '', ann);
   await expect(201, node, 'PUT', 'bob/s', '', bob);
@@ -275,34 +284,41 @@ everywhere(
     const lines = Array.from({ length: 600 }, (_, n) => (n % 100 === 99 ? 'bad' : `{"channel":"c${n}","data":${n}}`));
     const { results } = (await call(node, 'POST', '/publish', { body: lines.join('\n'), headers: ndjson })).json();
     const good = [...lines.keys()].filter((n) => n % 100 !== 99);
-    assert.deepEqual([...results.keys()].filter((n) => results[n].id), good);
+    assert.deepEqual(
+      [...results.keys()].filter((n) => results[n].id),
+      good,
+    );
     assert.deepEqual((await stream.take(good.length)).map(Number), good);
   },
   { where: { plugin: ['relay', 'disk', 'redis'] } },
 );
 
-scenario('batches that wait for their slices have a limit, also if their clients have gone', async (stage) => {
-  const node = await stage.node({ http: { threads: 1 } });
-  stage.defer(() => node.kill());
-  for (let stream = 0; stream < 8; stream += 1) {
-    const query = Array.from({ length: 255 }, (_, n) => `match=c*x${stream}y${n}*z`).join('&');
-    await stage.subscribe(node, `/subscribe?${query}`);
-  }
-  const session = await connect(stage, node);
-  const refusals = [];
-  for (let batch = 0; batch < 40 && refusals.length === 0; batch += 1) {
-    const body = Array.from({ length: 28_000 }, (_, n) => `{"channel":"c${batch}-${n}","data":1}\n`).join('');
-    const post = session.request({ ':method': 'POST', ':path': '/publish', ...ndjson }).on('error', () => {});
-    post.on('response', (head) => head[':status'] === 503 && refusals.push(batch));
-    await new Promise((sent) => post.end(body, sent));
-    await publish(node, '/publish/other', { data: 1 });
-    post.close();
-  }
-  assert.ok((await node.metric('sse_api_limited_total{limit="batches that wait"}')) > 0);
-  const small = await call(node, 'POST', '/publish', { body: '{"channel":"a","data":1}', headers: ndjson });
-  assert.equal(small.status, 200);
-  console.log(`note: batches that wait: ${Math.round(peakMemory(node))} MiB`);
-}, { seconds: 90 });
+scenario(
+  'batches that wait for their slices have a limit, also if their clients have gone',
+  async (stage) => {
+    const node = await stage.node({ http: { threads: 1 } });
+    stage.defer(() => node.kill());
+    for (let stream = 0; stream < 8; stream += 1) {
+      const query = Array.from({ length: 255 }, (_, n) => `match=c*x${stream}y${n}*z`).join('&');
+      await stage.subscribe(node, `/subscribe?${query}`);
+    }
+    const session = await connect(stage, node);
+    const refusals = [];
+    for (let batch = 0; batch < 40 && refusals.length === 0; batch += 1) {
+      const body = Array.from({ length: 28_000 }, (_, n) => `{"channel":"c${batch}-${n}","data":1}\n`).join('');
+      const post = session.request({ ':method': 'POST', ':path': '/publish', ...ndjson }).on('error', () => {});
+      post.on('response', (head) => head[':status'] === 503 && refusals.push(batch));
+      await new Promise((sent) => post.end(body, sent));
+      await publish(node, '/publish/other', { data: 1 });
+      post.close();
+    }
+    assert.ok((await node.metric('sse_api_limited_total{limit="batches that wait"}')) > 0);
+    const small = await call(node, 'POST', '/publish', { body: '{"channel":"a","data":1}', headers: ndjson });
+    assert.equal(small.status, 200);
+    console.log(`note: batches that wait: ${Math.round(peakMemory(node))} MiB`);
+  },
+  { seconds: 90 },
+);
 
 for (const path of ['/subscribe', '/.well-known/mercure']) {
   scenario(`regular expressions that would take long to compile are refused: ${path}`, async (stage) => {

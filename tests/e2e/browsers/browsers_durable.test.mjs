@@ -35,32 +35,49 @@ async function useClient(url) {
   return { items, seen };
 }
 
-scenario('a page writes, reads and deletes a stream with the official client', async (stage) => {
-  const site = await Site.open(stage);
-  const node = await stage.node(durable({ http: { cors: { enabled: true, origins: [site.origin] } } }));
-  const { page } = await site.tab(browsers.chromium, { opened: false });
-  const contents = "globalThis.client = require('@durable-streams/client')";
-  const stdin = { contents, resolveDir: join(root, 'tests') };
-  await page.addScriptTag({ content: (await build({ stdin, bundle: true, write: false })).outputFiles[0].text });
-  const url = `http://127.0.0.1:${node.port}/v1/stream/s`;
-  const found = await page.evaluate(useClient, url);
-  assert.deepEqual(found, { items: [[1, 2, 3], [1, 2, 3]], seen: ['60', 'true', 304, 404] });
+scenario(
+  'a page writes, reads and deletes a stream with the official client',
+  async (stage) => {
+    const site = await Site.open(stage);
+    const node = await stage.node(durable({ http: { cors: { enabled: true, origins: [site.origin] } } }));
+    const { page } = await site.tab(browsers.chromium, { opened: false });
+    const contents = "globalThis.client = require('@durable-streams/client')";
+    const stdin = { contents, resolveDir: join(root, 'tests') };
+    await page.addScriptTag({ content: (await build({ stdin, bundle: true, write: false })).outputFiles[0].text });
+    const url = `http://127.0.0.1:${node.port}/v1/stream/s`;
+    const found = await page.evaluate(useClient, url);
+    assert.deepEqual(found, {
+      items: [
+        [1, 2, 3],
+        [1, 2, 3],
+      ],
+      seen: ['60', 'true', 304, 404],
+    });
 
-  const stranger = (await (await Site.open(stage)).tab(browsers.chromium, { opened: false })).page;
-  await expect(201, node, 'PUT', 's', 'mine');
-  await stranger.evaluate((to) => fetch(to, { method: 'POST', mode: 'no-cors', body: 'forged' }).catch(() => {}), url);
-  assert.equal((await expect(200, node, 'GET', 's')).body, 'mine');
-}, { seconds: 90 });
+    const stranger = (await (await Site.open(stage)).tab(browsers.chromium, { opened: false })).page;
+    await expect(201, node, 'PUT', 's', 'mine');
+    await stranger.evaluate(
+      (to) => fetch(to, { method: 'POST', mode: 'no-cors', body: 'forged' }).catch(() => {}),
+      url,
+    );
+    assert.equal((await expect(200, node, 'GET', 's')).body, 'mine');
+  },
+  { seconds: 90 },
+);
 
-scenario('a stream of HTML runs no script', async (stage) => {
-  const node = await stage.node(durable());
-  const html = '<title>still</title><script>document.title = "ran"</script>';
-  await expect(201, node, 'PUT', 'page', html, { 'content-type': 'text/html' });
-  const page = await browsers.chromium.page();
-  stage.defer(() => page.close());
-  await page.goto(`http://127.0.0.1:${node.port}/v1/stream/page`);
-  assert.equal(await page.title(), 'still');
-}, { seconds: 90 });
+scenario(
+  'a stream of HTML runs no script',
+  async (stage) => {
+    const node = await stage.node(durable());
+    const html = '<title>still</title><script>document.title = "ran"</script>';
+    await expect(201, node, 'PUT', 'page', html, { 'content-type': 'text/html' });
+    const page = await browsers.chromium.page();
+    stage.defer(() => page.close());
+    await page.goto(`http://127.0.0.1:${node.port}/v1/stream/page`);
+    assert.equal(await page.title(), 'still');
+  },
+  { seconds: 90 },
+);
 
 scenario('only a listed origin embeds a stream that a cookie lets it read', async (stage) => {
   const [listed, foreign] = [await Site.open(stage), await Site.open(stage)];

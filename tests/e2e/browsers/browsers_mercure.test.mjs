@@ -28,7 +28,12 @@ async function site(stage, html) {
 }
 
 const publisher = legacyToken(['*'], []);
-const privately = (node, data) => post(node, publisher, [['topic', 'private'], ['private', 'on'], ['data', data]]);
+const privately = (node, data) =>
+  post(node, publisher, [
+    ['topic', 'private'],
+    ['private', 'on'],
+    ['data', data],
+  ]);
 
 for (const name of ['chromium', 'firefox'].filter(usesBrowser)) {
   scenario(

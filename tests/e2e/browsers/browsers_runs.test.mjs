@@ -55,7 +55,10 @@ test('a reloaded page reads from the beginning if it wants, and asks no more aft
   await call(node, 'POST', '/publish/news?end=stopped');
   await closed(tab, ['stopped']);
   await pause(300); // several times `retry`
-  assert.deepEqual(asked.filter((url) => url.includes('/subscribe')), []);
+  assert.deepEqual(
+    asked.filter((url) => url.includes('/subscribe')),
+    [],
+  );
 });
 
 test('a subscription of two channels tells each end, and closes with the last', async (stage) => {

@@ -16,31 +16,42 @@ const originOf = ({ port }) => `http://127.0.0.1:${port}`;
 const withDefaults = (library) => ({ ...library, body: library.body.replace(', {retryMaxCount: Infinity}', '') });
 
 for (const [name, library] of Object.entries(libraries)) {
-  for (const [fault, end] of [['an orderly restart', 'stop'], ['kill -9', 'kill']]) {
-    scenario(`${name} loses nothing by ${fault}, before its first event and after it`, async (stage) => {
-      const [own, other] = await stage.pair(quick);
-      const list = await List.open(stage, withDefaults(library), originOf(own));
-      for (let round = 0; round < 2; round += 1) {
-        await own[end]();
-        await list.add(other);
-        await own.start();
-        await linked([own, other]);
-        await list.add(other);
-        await list.isComplete();
-      }
-    }, { seconds: 60 });
+  for (const [fault, end] of [
+    ['an orderly restart', 'stop'],
+    ['kill -9', 'kill'],
+  ]) {
+    scenario(
+      `${name} loses nothing by ${fault}, before its first event and after it`,
+      async (stage) => {
+        const [own, other] = await stage.pair(quick);
+        const list = await List.open(stage, withDefaults(library), originOf(own));
+        for (let round = 0; round < 2; round += 1) {
+          await own[end]();
+          await list.add(other);
+          await own.start();
+          await linked([own, other]);
+          await list.add(other);
+          await list.isComplete();
+        }
+      },
+      { seconds: 60 },
+    );
   }
 
-  scenario(`${name} reads at the site's own address, and loses nothing while a node restarts`, async (stage) => {
-    const { front, backend, nodes } = await startSite(stage, quick);
-    const list = await List.open(stage, library, `https://127.0.0.1:${front.port}`, '/live');
-    const [own, other] = (await nodes[0].metric('sse_stream_subscribers')) === 1 ? nodes : nodes.toReversed();
-    // The backend is deployed at the same time, and fails the page's first try.
-    backend.once('connection', (socket) => socket.destroy());
-    await own.stop();
-    await list.add(other);
-    await list.isComplete();
-  }, { seconds: 60, skip: missing });
+  scenario(
+    `${name} reads at the site's own address, and loses nothing while a node restarts`,
+    async (stage) => {
+      const { front, backend, nodes } = await startSite(stage, quick);
+      const list = await List.open(stage, library, `https://127.0.0.1:${front.port}`, '/live');
+      const [own, other] = (await nodes[0].metric('sse_stream_subscribers')) === 1 ? nodes : nodes.toReversed();
+      // The backend is deployed at the same time, and fails the page's first try.
+      backend.once('connection', (socket) => socket.destroy());
+      await own.stop();
+      await list.add(other);
+      await list.isComplete();
+    },
+    { seconds: 60, skip: missing },
+  );
 }
 
 scenario('htmx 4 reads a node at another origin', async (stage) => {

@@ -23,25 +23,33 @@ async function loggedIn(stage, url, name) {
 }
 
 for (const [language, prepare] of Object.entries(languages)) {
-  scenario(`with a ${language} backend, a notification reaches both windows of its user only`, async (stage) => {
-    const guide = await GuideProject.create(stage, 'docs/signed-in-user.md');
-    await guide.shell(guide.code('openssl rand').replace(/^mkdir .*/, ''));
-    await guide.startNode();
-    await guide.startSite(await prepare(guide, 'server'));
+  scenario(
+    `with a ${language} backend, a notification reaches both windows of its user only`,
+    async (stage) => {
+      const guide = await GuideProject.create(stage, 'docs/signed-in-user.md');
+      await guide.shell(guide.code('openssl rand').replace(/^mkdir .*/, ''));
+      await guide.startNode();
+      await guide.startSite(await prepare(guide, 'server'));
 
-    const windows = [];
-    for (const name of ['anna', 'anna', 'bob']) windows.push(await loggedIn(stage, guide.site, name));
-    const [laptop, phone, bob] = windows;
-    const { token } = await bob.evaluate(async () => (await fetch('/me')).json());
-    const read = (channel) => call(guide.node, 'GET', `/subscribe/${channel}?last=1`, { headers: bearer(token) });
-    assert.equal((await read('user-anna')).status, 403);
+      const windows = [];
+      for (const name of ['anna', 'anna', 'bob']) windows.push(await loggedIn(stage, guide.site, name));
+      const [laptop, phone, bob] = windows;
+      const { token } = await bob.evaluate(async () => (await fetch('/me')).json());
+      const read = (channel) => call(guide.node, 'GET', `/subscribe/${channel}?last=1`, { headers: bearer(token) });
+      assert.equal((await read('user-anna')).status, 403);
 
-    const shown = (page) => page.$$eval('#events li', (lines) => lines.map((line) => line.textContent));
-    await until('an order shows in both windows', async () => {
-      await laptop.click('#order');
-      return (await shown(laptop)).length > 0 && (await shown(phone)).length > 0;
-    }, 15000);
-    assert.deepEqual([...new Set(await shown(phone))], [guide.expected]);
-    assert.deepEqual(await shown(bob), []);
-  }, { seconds: 180 });
+      const shown = (page) => page.$$eval('#events li', (lines) => lines.map((line) => line.textContent));
+      await until(
+        'an order shows in both windows',
+        async () => {
+          await laptop.click('#order');
+          return (await shown(laptop)).length > 0 && (await shown(phone)).length > 0;
+        },
+        15000,
+      );
+      assert.deepEqual([...new Set(await shown(phone))], [guide.expected]);
+      assert.deepEqual(await shown(bob), []);
+    },
+    { seconds: 180 },
+  );
 }

@@ -27,7 +27,11 @@ async function fails(args, why, options) {
 function subscriber(stage, args, options) {
   const client = new Program(['subscribe', ...args, '--json'], options);
   stage.defer(() => client.signal('SIGKILL'));
-  return () => client.stdout.split('\n').slice(0, -1).map((line) => JSON.parse(line).data);
+  return () =>
+    client.stdout
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line).data);
 }
 
 scenario('help and version go by every usual name', async () => {
@@ -35,7 +39,11 @@ scenario('help and version go by every usual name', async () => {
   for (const args of [['-h'], ['help']]) assert.equal(await succeeds(args), help);
   assert.equal(await succeeds(['version']), await succeeds(['--version']));
   const page = await succeeds(['publish', '--help']);
-  for (const args of [['help', 'publish'], ['publish', '-h']]) assert.equal(await succeeds(args), page);
+  for (const args of [
+    ['help', 'publish'],
+    ['publish', '-h'],
+  ])
+    assert.equal(await succeeds(args), page);
   await fails(['help', 'publsh'], /did you mean sse-cluster publish\?/);
   await fails(['publish', 'news', 'x', '--http.port', '1'], /--http\.port .*-c FILE/);
 });
@@ -43,7 +51,11 @@ scenario('help and version go by every usual name', async () => {
 scenario('check and start take their file as it comes', async (stage) => {
   const port = await freePort();
   const node = stage.prepare({ http: { port } });
-  for (const args of [['check', node.file], ['check', '-c', node.file]]) await succeeds(args);
+  for (const args of [
+    ['check', node.file],
+    ['check', '-c', node.file],
+  ])
+    await succeeds(args);
   const started = new Program(['start', node.file]);
   stage.defer(() => started.signal('SIGKILL'));
   await until('it serves', async () => (await call({ port }, 'GET', '/livez').catch(() => ({}))).status === 200);

@@ -199,7 +199,10 @@ scenario('a stream goes by TLS with a token, and is not tried again where either
   await node.start();
   const url = (route) => `https://localhost:${node.port}/${route}/run`;
   const flags = ['--ca-file', authority.file, '--token', made.token];
-  for (const [some, why] of [[flags.slice(0, 2), /: 401 /], [flags.slice(2), /: TLS: /]]) {
+  for (const [some, why] of [
+    [flags.slice(0, 2), /: 401 /],
+    [flags.slice(2), /: TLS: /],
+  ]) {
     const refused = new Writer(stage, url('publish'), some);
     assert.equal((await refused.exited).code, 1);
     assert.match(refused.stderr, why);

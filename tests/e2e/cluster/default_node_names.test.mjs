@@ -12,7 +12,10 @@ async function cluster(stage, [first, second]) {
   await first.start();
   await second.start();
   await linked([first, second], foundByGossip);
-  for (const [from, to] of [[first, second], [second, first]]) {
+  for (const [from, to] of [
+    [first, second],
+    [second, first],
+  ]) {
     const reader = await stage.subscribe(to, '/subscribe/c');
     await publish(from, '/publish/c', { data: 'hello' });
     assert.equal((await reader.next()).data, '"hello"');

@@ -50,105 +50,140 @@ function makePublic(hosts) {
   ip('address', 'add', `${hosts[0].address.replace(/\d+$/, '254')}/24`, 'dev', bridge.ifname);
 }
 
-scenario('servers with one public address each, and Docker, find each other', async (stage) => {
-  const hosts = makeHosts(stage, 3);
-  makePublic(hosts);
-  for (const host of hosts) addDocker(host);
-  // The first names nobody: it learns from who joins by which address it is reached.
-  const nodes = hosts.map((host, i) => nodeAt(stage, host, i === 0 ? [] : [hosts[0].address]));
-  for (const node of nodes) await node.start();
-  await linked(nodes, foundByGossip);
-  await exchange(stage, nodes, 'c');
-  const addresses = Object.keys((await nodes[2].status()).gossip.members).sort();
-  assert.deepEqual(addresses.map((one) => one.replace(/:42000$/, '')), hosts.map((host) => host.address));
-}, options);
+scenario(
+  'servers with one public address each, and Docker, find each other',
+  async (stage) => {
+    const hosts = makeHosts(stage, 3);
+    makePublic(hosts);
+    for (const host of hosts) addDocker(host);
+    // The first names nobody: it learns from who joins by which address it is reached.
+    const nodes = hosts.map((host, i) => nodeAt(stage, host, i === 0 ? [] : [hosts[0].address]));
+    for (const node of nodes) await node.start();
+    await linked(nodes, foundByGossip);
+    await exchange(stage, nodes, 'c');
+    const addresses = Object.keys((await nodes[2].status()).gossip.members).sort();
+    assert.deepEqual(
+      addresses.map((one) => one.replace(/:42000$/, '')),
+      hosts.map((host) => host.address),
+    );
+  },
+  options,
+);
 
-scenario('gossip without a key is open where it listens, whatever address it tells', async (stage) => {
-  const [host] = makeHosts(stage, 1);
-  makePublic([host]);
-  addDocker(host);
-  const start = (gossip) => nodeAt(stage, host, [], { gossip }).start();
-  const open = await start({ advertise: '172.17.0.1' });
-  const { text, about } = await warns(open, /^gossip-open$/);
-  assert.equal(about, `${host.address}:42000`);
-  assert.match(text, /gossip\.secret_key.*gossip\.bind/);
-  await open.stop();
-  const closed = await start({ bind: '172.17.0.1' });
-  assert.ok(!(await closed.status()).warnings.some(({ id }) => id === 'gossip-open'));
-}, options);
+scenario(
+  'gossip without a key is open where it listens, whatever address it tells',
+  async (stage) => {
+    const [host] = makeHosts(stage, 1);
+    makePublic([host]);
+    addDocker(host);
+    const start = (gossip) => nodeAt(stage, host, [], { gossip }).start();
+    const open = await start({ advertise: '172.17.0.1' });
+    const { text, about } = await warns(open, /^gossip-open$/);
+    assert.equal(about, `${host.address}:42000`);
+    assert.match(text, /gossip\.secret_key.*gossip\.bind/);
+    await open.stop();
+    const closed = await start({ bind: '172.17.0.1' });
+    assert.ok(!(await closed.status()).warnings.some(({ id }) => id === 'gossip-open'));
+  },
+  options,
+);
 
-scenario('a node whose address changes is read again, and no event is lost', async (stage) => {
-  const hosts = makeHosts(stage, 3);
-  const nodes = hosts.map((host, i) => nodeAt(stage, host, i === 0 ? [] : [hosts[0].address]));
-  for (const node of nodes) await node.start();
-  await linked(nodes, foundByGossip);
-  const reader = await stage.subscribe(nodes[1], '/subscribe/c');
-  await publish(nodes[0], '/publish/c', { data: 'before' });
-  nodes[0].address = hosts[0].address.replace(/\d+$/, '101');
-  move(hosts[0], nodes[0].address);
-  for (let i = 0; i < 10; i++) await publish(nodes[0], '/publish/c', { data: i });
-  assert.deepEqual(await reader.take(11, 30000), ['"before"', ...Array.from({ length: 10 }, (_, i) => String(i))]);
-  for (const node of nodes.slice(1)) {
-    await until('it is alive there', async () => {
-      const known = (await node.status()).cluster.nodes.find((one) => one.name === 'n1' && one.state === 'alive');
-      return known?.link === 'connected' && known.address.startsWith(nodes[0].address);
-    }, 30000);
-    assert.doesNotMatch(node.log, /gossip-own-name-clash/);
-  }
-  await exchange(stage, nodes, 'd');
-  assert.doesNotMatch(nodes[0].log, /gossip-own-name-clash/);
-}, options);
+scenario(
+  'a node whose address changes is read again, and no event is lost',
+  async (stage) => {
+    const hosts = makeHosts(stage, 3);
+    const nodes = hosts.map((host, i) => nodeAt(stage, host, i === 0 ? [] : [hosts[0].address]));
+    for (const node of nodes) await node.start();
+    await linked(nodes, foundByGossip);
+    const reader = await stage.subscribe(nodes[1], '/subscribe/c');
+    await publish(nodes[0], '/publish/c', { data: 'before' });
+    nodes[0].address = hosts[0].address.replace(/\d+$/, '101');
+    move(hosts[0], nodes[0].address);
+    for (let i = 0; i < 10; i++) await publish(nodes[0], '/publish/c', { data: i });
+    assert.deepEqual(await reader.take(11, 30000), ['"before"', ...Array.from({ length: 10 }, (_, i) => String(i))]);
+    for (const node of nodes.slice(1)) {
+      await until(
+        'it is alive there',
+        async () => {
+          const known = (await node.status()).cluster.nodes.find((one) => one.name === 'n1' && one.state === 'alive');
+          return known?.link === 'connected' && known.address.startsWith(nodes[0].address);
+        },
+        30000,
+      );
+      assert.doesNotMatch(node.log, /gossip-own-name-clash/);
+    }
+    await exchange(stage, nodes, 'd');
+    assert.doesNotMatch(nodes[0].log, /gossip-own-name-clash/);
+  },
+  options,
+);
 
-scenario('a node that began without a network is found once it has one', async (stage) => {
-  const [first, second] = makeHosts(stage, 2);
-  move(first);
-  const late = nodeAt(stage, first, []);
-  late.spawn();
-  await until('it has begun', () => late.log.includes('gossip-started'));
-  assert.match(late.log, /127\.0\.0\.1:42000/);
-  move(first, first.address);
-  late.port = 8080;
-  const other = await nodeAt(stage, second, [first.address]).start();
-  await linked([late, other], foundByGossip);
-  await exchange(stage, [late, other], 'c');
-}, options);
+scenario(
+  'a node that began without a network is found once it has one',
+  async (stage) => {
+    const [first, second] = makeHosts(stage, 2);
+    move(first);
+    const late = nodeAt(stage, first, []);
+    late.spawn();
+    await until('it has begun', () => late.log.includes('gossip-started'));
+    assert.match(late.log, /127\.0\.0\.1:42000/);
+    move(first, first.address);
+    late.port = 8080;
+    const other = await nodeAt(stage, second, [first.address]).start();
+    await linked([late, other], foundByGossip);
+    await exchange(stage, [late, other], 'c');
+  },
+  options,
+);
 
-scenario('if a node tells an address that leads nowhere, both sides say so and name the option', async (stage) => {
-  const hosts = makeHosts(stage, 2);
-  const right = await nodeAt(stage, hosts[0], []).start();
-  const advertise = hosts[1].address.replace(/\d+$/, '99');
-  const wrong = await nodeAt(stage, hosts[1], [hosts[0].address], {
-    gossip: { hosts: [hosts[0].address], advertise },
-  }).start();
-  for (const [node, id, address] of [
-    [right, /^gossip-unreached$/, advertise],
-    [right, /^relay-link-failed$/, advertise],
-    [wrong, /^gossip-no-packets$/, advertise],
-    [wrong, /^relay-unread$/, ''],
-  ]) {
-    const warning = await warns(node, id);
-    assert.match(warning.text, /gossip\.advertise/);
-    assert.ok(`${warning.text} ${warning.about}`.includes(address), JSON.stringify(warning));
-    await node.logged(new RegExp(id.source.slice(1, -1)));
-  }
-}, options);
+scenario(
+  'if a node tells an address that leads nowhere, both sides say so and name the option',
+  async (stage) => {
+    const hosts = makeHosts(stage, 2);
+    const right = await nodeAt(stage, hosts[0], []).start();
+    const advertise = hosts[1].address.replace(/\d+$/, '99');
+    const wrong = await nodeAt(stage, hosts[1], [hosts[0].address], {
+      gossip: { hosts: [hosts[0].address], advertise },
+    }).start();
+    for (const [node, id, address] of [
+      [right, /^gossip-unreached$/, advertise],
+      [right, /^relay-link-failed$/, advertise],
+      [wrong, /^gossip-no-packets$/, advertise],
+      [wrong, /^relay-unread$/, ''],
+    ]) {
+      const warning = await warns(node, id);
+      assert.match(warning.text, /gossip\.advertise/);
+      assert.ok(`${warning.text} ${warning.about}`.includes(address), JSON.stringify(warning));
+      await node.logged(new RegExp(id.source.slice(1, -1)));
+    }
+  },
+  options,
+);
 
-scenario('an original node takes the new address of one of ours, and sends its events there', async (stage) => {
-  const hosts = makeHosts(stage, 2);
-  const node = await nodeAt(stage, hosts[0], []).start();
-  const prefix = ['ip', 'netns', 'exec', hosts[1].name];
-  const args = ['-gossip.hosts', hosts[0].address];
-  const original = new GoNode('o', { address: hosts[1].address, prefix, args });
-  stage.defer(() => original.child && original.kill());
-  await original.start();
-  await until('they know each other', async () => (await original.members()) === 2, foundByGossip);
-  node.address = hosts[0].address.replace(/\d+$/, '101');
-  move(hosts[0], node.address);
-  await until('it is told there', async () => {
-    const { members } = (await call(original, 'GET', '/status')).json().gossip;
-    return Object.keys(members).some((one) => one.startsWith(node.address));
-  }, 60000);
-  const reader = await stage.subscribe(node, '/subscribe/c');
-  await publishAt(original, 'c', { data: 'from there', event: 'tick' });
-  assert.equal((await reader.next()).data, '"from there"');
-}, options);
+scenario(
+  'an original node takes the new address of one of ours, and sends its events there',
+  async (stage) => {
+    const hosts = makeHosts(stage, 2);
+    const node = await nodeAt(stage, hosts[0], []).start();
+    const prefix = ['ip', 'netns', 'exec', hosts[1].name];
+    const args = ['-gossip.hosts', hosts[0].address];
+    const original = new GoNode('o', { address: hosts[1].address, prefix, args });
+    stage.defer(() => original.child && original.kill());
+    await original.start();
+    await until('they know each other', async () => (await original.members()) === 2, foundByGossip);
+    node.address = hosts[0].address.replace(/\d+$/, '101');
+    move(hosts[0], node.address);
+    await until(
+      'it is told there',
+      async () => {
+        const { members } = (await call(original, 'GET', '/status')).json().gossip;
+        return Object.keys(members).some((one) => one.startsWith(node.address));
+      },
+      60000,
+    );
+    const reader = await stage.subscribe(node, '/subscribe/c');
+    await publishAt(original, 'c', { data: 'from there', event: 'tick' });
+    assert.equal((await reader.next()).data, '"from there"');
+  },
+  options,
+);

@@ -17,19 +17,26 @@ async function three(stage) {
   return nodes;
 }
 
-scenario('a node that was killed is warned of until it is back', async (stage) => {
-  const nodes = await three(stage);
-  const others = nodes.slice(0, 2);
-  const ids = async (node) => (await node.status()).warnings.map(({ id }) => id).filter((id) => id !== 'auth-open');
-  await nodes[2].kill();
-  for (const node of others) {
-    const { text, about } = await warns(node, /^gossip-member-dead$/);
-    assert.match(text, /^the node at 127\.0\.0\.1:\d+ /);
-    assert.equal(about, 'n3');
-  }
-  await until('one finds nobody at its address', async () =>
-    (await Promise.all(others.map(ids))).flat().includes('gossip-join-failed'), 60000);
-  await nodes[2].start();
-  await linked(nodes, foundByGossip);
-  for (const node of others) await until('all is well', async () => (await ids(node)).length === 0, 5000);
-}, { seconds: 120 });
+scenario(
+  'a node that was killed is warned of until it is back',
+  async (stage) => {
+    const nodes = await three(stage);
+    const others = nodes.slice(0, 2);
+    const ids = async (node) => (await node.status()).warnings.map(({ id }) => id).filter((id) => id !== 'auth-open');
+    await nodes[2].kill();
+    for (const node of others) {
+      const { text, about } = await warns(node, /^gossip-member-dead$/);
+      assert.match(text, /^the node at 127\.0\.0\.1:\d+ /);
+      assert.equal(about, 'n3');
+    }
+    await until(
+      'one finds nobody at its address',
+      async () => (await Promise.all(others.map(ids))).flat().includes('gossip-join-failed'),
+      60000,
+    );
+    await nodes[2].start();
+    await linked(nodes, foundByGossip);
+    for (const node of others) await until('all is well', async () => (await ids(node)).length === 0, 5000);
+  },
+  { seconds: 120 },
+);

@@ -45,10 +45,14 @@ for (const [how, order, options] of [
     await publishAll(joined[0], '/publish/c', numbers);
     for (const i of order) {
       meet(i);
-      await until('the node is read', async () => {
-        const { cluster } = await first.status();
-        return cluster.nodes.some((peer) => peer.address && peer.name === joined[i].config.node.name);
-      }, 15000);
+      await until(
+        'the node is read',
+        async () => {
+          const { cluster } = await first.status();
+          return cluster.nodes.some((peer) => peer.address && peer.name === joined[i].config.node.name);
+        },
+        15000,
+      );
     }
     await linked([first]);
     await until('the last event', () => reader.datas.includes(String(numbers.at(-1))));

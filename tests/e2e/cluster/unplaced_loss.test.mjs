@@ -40,16 +40,20 @@ async function startAfterLoss(stage, busy) {
   return stage.node({ node: { name: 'new' }, hosts: hosts(peer.port) });
 }
 
-scenario('a stream receives a gap if its channel lost events between retained ones', async (stage) => {
-  const node = await startAfterLoss(stage, 'orders');
-  const rest = ['18', '19', '20'];
-  for (const path of ['/subscribe?channel=orders', '/subscribe?match=ord*']) {
-    assert.deepEqual(await replay(stage, node, path, 'order:0'), ['gap', ...rest], path);
-    assert.deepEqual(await replay(stage, node, path, 'earliest'), ['gap', '0', ...rest], path);
-    assert.deepEqual(await replay(stage, node, `${path}&last=4`), ['gap', '0', ...rest], path);
-    assert.deepEqual(await replay(stage, node, `${path}&last=3`), rest, path);
-  }
-}, { seconds: 90 });
+scenario(
+  'a stream receives a gap if its channel lost events between retained ones',
+  async (stage) => {
+    const node = await startAfterLoss(stage, 'orders');
+    const rest = ['18', '19', '20'];
+    for (const path of ['/subscribe?channel=orders', '/subscribe?match=ord*']) {
+      assert.deepEqual(await replay(stage, node, path, 'order:0'), ['gap', ...rest], path);
+      assert.deepEqual(await replay(stage, node, path, 'earliest'), ['gap', '0', ...rest], path);
+      assert.deepEqual(await replay(stage, node, `${path}&last=4`), ['gap', '0', ...rest], path);
+      assert.deepEqual(await replay(stage, node, `${path}&last=3`), rest, path);
+    }
+  },
+  { seconds: 90 },
+);
 
 scenario('a stream that resumes from the ID of a publisher receives a gap for lost broadcasts', async (stage) => {
   const origin = await stage.node({ ...short, node: { name: 'origin' } });
@@ -62,14 +66,18 @@ scenario('a stream that resumes from the ID of a publisher receives a gap for lo
   assert.deepEqual(await replay(stage, node, '/subscribe/orders', 'order:0'), ['gap', '18', '19', '20']);
 });
 
-scenario('if a channel lost only its oldest events, only a stream that resumes receives a gap', async (stage) => {
-  const node = await startAfterLoss(stage, 'orders-eu');
-  const rest = ['18', '19', '20'];
-  for (const path of ['/subscribe?channel=orders&channel=orders-eu', '/subscribe?match=ord*']) {
-    assert.deepEqual(await replay(stage, node, path, 'order:0'), ['gap', ...rest], path);
-    assert.deepEqual(await replay(stage, node, path, 'earliest'), ['0', ...rest], path);
-  }
-}, { seconds: 90 });
+scenario(
+  'if a channel lost only its oldest events, only a stream that resumes receives a gap',
+  async (stage) => {
+    const node = await startAfterLoss(stage, 'orders-eu');
+    const rest = ['18', '19', '20'];
+    for (const path of ['/subscribe?channel=orders&channel=orders-eu', '/subscribe?match=ord*']) {
+      assert.deepEqual(await replay(stage, node, path, 'order:0'), ['gap', ...rest], path);
+      assert.deepEqual(await replay(stage, node, path, 'earliest'), ['0', ...rest], path);
+    }
+  },
+  { seconds: 90 },
+);
 
 scenario('a pattern receives a gap for events that were lost right after the one it resumes from', async (stage) => {
   const origin = await stage.node({ ...short, node: { name: 'origin' } });
@@ -79,23 +87,27 @@ scenario('a pattern receives a gap for events that were lost right after the one
   assert.deepEqual(await replay(stage, node, '/subscribe?match=q/*', 'a:0'), ['gap', '18', '19', '20']);
 });
 
-scenario('a rolling restart causes no gap after a deletion, or after a batch has filled a history', async (stage) => {
-  let node = await stage.node({ ...short, node: { name: 'first' } });
-  await publish(node, '/publish/deleted', { data: 0 });
-  await call(node, 'DELETE', '/channel/deleted');
-  const lines = (channel, values) => values.map((data) => ({ channel, data, id: `${channel}:${data}` }));
-  await batch(node, [...lines('deleted', [19, 20]), ...lines('full', upTo20)]);
-  await until('the events are clearly older', async () => (await describe(node, 'deleted')).newest_seconds_ago > 1);
-  await until('the node evicts', async () => (await describe(node, 'full')).events === 3, 30_000);
-  for (const name of ['second', 'third']) {
-    const previous = node;
-    node = await stage.node({ node: { name }, hosts: hosts(previous.port) });
-    await previous.stop();
-  }
-  for (const channel of ['deleted', 'full']) {
-    for (const path of [`/subscribe?channel=${channel}`, `/subscribe?match=${channel}*`]) {
-      assert.deepEqual(await replay(stage, node, path, `${channel}:19`), ['20'], path);
-      assert.deepEqual(await replay(stage, node, `${path}&last=2`), ['19', '20'], path);
+scenario(
+  'a rolling restart causes no gap after a deletion, or after a batch has filled a history',
+  async (stage) => {
+    let node = await stage.node({ ...short, node: { name: 'first' } });
+    await publish(node, '/publish/deleted', { data: 0 });
+    await call(node, 'DELETE', '/channel/deleted');
+    const lines = (channel, values) => values.map((data) => ({ channel, data, id: `${channel}:${data}` }));
+    await batch(node, [...lines('deleted', [19, 20]), ...lines('full', upTo20)]);
+    await until('the events are clearly older', async () => (await describe(node, 'deleted')).newest_seconds_ago > 1);
+    await until('the node evicts', async () => (await describe(node, 'full')).events === 3, 30_000);
+    for (const name of ['second', 'third']) {
+      const previous = node;
+      node = await stage.node({ node: { name }, hosts: hosts(previous.port) });
+      await previous.stop();
     }
-  }
-}, { seconds: 90 });
+    for (const channel of ['deleted', 'full']) {
+      for (const path of [`/subscribe?channel=${channel}`, `/subscribe?match=${channel}*`]) {
+        assert.deepEqual(await replay(stage, node, path, `${channel}:19`), ['20'], path);
+        assert.deepEqual(await replay(stage, node, `${path}&last=2`), ['19', '20'], path);
+      }
+    }
+  },
+  { seconds: 90 },
+);

@@ -58,24 +58,32 @@ released('a client resumes on the other version and misses nothing', async (stag
   }
 });
 
-released('an upgrade and a downgrade, node by node, lose no event', async (stage, release) => {
-  const nodes = await stage.pair({ drain: { window: '300ms' } }, release.options);
-  const balancer = new Balancer(nodes, 100);
-  stage.defer(() => balancer.stop());
-  const channels = ['c0', 'c1', 'c2'];
-  const subscribers = Array.from({ length: 30 }, (_, i) => new Subscriber(balancer, channels[i % channels.length]));
-  stage.defer(() => Promise.all(subscribers.map((one) => one.close())));
-  await until('everybody is connected', () => subscribers.every((one) => one.connected));
-  const source = new Source(balancer, channels, 100);
-  stage.defer(() => source.stop());
-  for (let turn = 0; turn < 2; turn++) {
-    const [a, b] = nodes;
-    [a.options, b.options] = [b.options, a.options];
-    await roll(nodes, { graceMs: 15000, minReadyMs: 500 });
-  }
-  await source.stop();
-  const { missing, repeated, reconnects } = await account(subscribers, source);
-  assert.deepEqual({ missing, repeated }, { missing: 0, repeated: 0 });
-  assert.deepEqual(subscribers.flatMap((one) => one.gaps), [], 'gaps were told');
-  assert.ok(reconnects >= subscribers.length, `${reconnects} reconnects of ${subscribers.length} subscribers`);
-}, { seconds: 60 });
+released(
+  'an upgrade and a downgrade, node by node, lose no event',
+  async (stage, release) => {
+    const nodes = await stage.pair({ drain: { window: '300ms' } }, release.options);
+    const balancer = new Balancer(nodes, 100);
+    stage.defer(() => balancer.stop());
+    const channels = ['c0', 'c1', 'c2'];
+    const subscribers = Array.from({ length: 30 }, (_, i) => new Subscriber(balancer, channels[i % channels.length]));
+    stage.defer(() => Promise.all(subscribers.map((one) => one.close())));
+    await until('everybody is connected', () => subscribers.every((one) => one.connected));
+    const source = new Source(balancer, channels, 100);
+    stage.defer(() => source.stop());
+    for (let turn = 0; turn < 2; turn++) {
+      const [a, b] = nodes;
+      [a.options, b.options] = [b.options, a.options];
+      await roll(nodes, { graceMs: 15000, minReadyMs: 500 });
+    }
+    await source.stop();
+    const { missing, repeated, reconnects } = await account(subscribers, source);
+    assert.deepEqual({ missing, repeated }, { missing: 0, repeated: 0 });
+    assert.deepEqual(
+      subscribers.flatMap((one) => one.gaps),
+      [],
+      'gaps were told',
+    );
+    assert.ok(reconnects >= subscribers.length, `${reconnects} reconnects of ${subscribers.length} subscribers`);
+  },
+  { seconds: 60 },
+);

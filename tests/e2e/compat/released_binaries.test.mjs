@@ -46,33 +46,43 @@ function flagsFor(plugin) {
   return [`--${kind}`, name];
 }
 
-released("today's node accepts each plugin, or rejects it and names both build ids", async (stage, release) => {
-  assert.ok(release.plugins.length >= 8);
-  const options = { env: { PLUGINS_PATH: `${release.build.pluginFolder},${plugins}` } };
-  const listed = (await run(['plugins'], options)).stdout;
-  for (const plugin of release.plugins) {
-    // The list shows a version only for a file that the node has loaded.
-    const row = listed.split('\n').find((line) => line.includes(release.build.pluginFile(plugin)));
-    const isLoaded = /^\w+ +[\w-]+ +\d+\.\d+/.test(row);
-    assert.equal(isLoaded, isAccepted(release, plugin), `${plugin} in:\n${listed}`);
-    if (!isLoaded) {
-      const { code, output } = await run(['check', ...flagsFor(plugin)], withPlugin(stage, release, plugin));
-      const rejection = `${plugin}.so: expected build id "${today.buildId}", found "${release.build.buildId}"; rebuild`;
-      assert.equal(code, 78, output);
-      assert.ok(output.includes(rejection), output);
-      const reason = needsCurrentRevision(plugin) ? /work only with the SDK revision of/ : /revision 22 or later/;
-      assert.match(output, hasSameToolchain(release) ? reason : /same compiler/);
+released(
+  "today's node accepts each plugin, or rejects it and names both build ids",
+  async (stage, release) => {
+    assert.ok(release.plugins.length >= 8);
+    const options = { env: { PLUGINS_PATH: `${release.build.pluginFolder},${plugins}` } };
+    const listed = (await run(['plugins'], options)).stdout;
+    for (const plugin of release.plugins) {
+      // The list shows a version only for a file that the node has loaded.
+      const row = listed.split('\n').find((line) => line.includes(release.build.pluginFile(plugin)));
+      const isLoaded = /^\w+ +[\w-]+ +\d+\.\d+/.test(row);
+      assert.equal(isLoaded, isAccepted(release, plugin), `${plugin} in:\n${listed}`);
+      if (!isLoaded) {
+        const { code, output } = await run(['check', ...flagsFor(plugin)], withPlugin(stage, release, plugin));
+        const rejection = `${plugin}.so: expected build id "${today.buildId}", found "${release.build.buildId}"; rebuild`;
+        assert.equal(code, 78, output);
+        assert.ok(output.includes(rejection), output);
+        const reason = needsCurrentRevision(plugin) ? /work only with the SDK revision of/ : /revision 22 or later/;
+        assert.match(output, hasSameToolchain(release) ? reason : /same compiler/);
+      }
     }
-  }
-}, { skip });
+  },
+  { skip },
+);
 
-released('sse-plugin-check accepts the same build ids as the node', async (_, release) => {
-  const program = builtForTests('sse-plugin-check');
-  for (const plugin of release.plugins) {
-    const { code, output } = await run([release.build.pluginFile(plugin), '--only', 'descriptor: matches'], { program });
-    assert.equal(code, isAccepted(release, plugin) ? 0 : 1, `${plugin}: ${output}`);
-  }
-}, { skip });
+released(
+  'sse-plugin-check accepts the same build ids as the node',
+  async (_, release) => {
+    const program = builtForTests('sse-plugin-check');
+    for (const plugin of release.plugins) {
+      const { code, output } = await run([release.build.pluginFile(plugin), '--only', 'descriptor: matches'], {
+        program,
+      });
+      assert.equal(code, isAccepted(release, plugin) ? 0 : 1, `${plugin}: ${output}`);
+    }
+  },
+  { skip },
+);
 
 /** Two nodes find each other with the settings `settingsOf(address)`, and exchange events. */
 async function formsCluster(stage, start, settingsOf) {
@@ -127,7 +137,10 @@ const uses = {
   },
   async 'discovery-dns'(stage, start) {
     const server = await Dns.start(stage);
-    await server.serve([['127.0.0.2', 'sse.test'], ['127.0.0.3', 'sse.test']]);
+    await server.serve([
+      ['127.0.0.2', 'sse.test'],
+      ['127.0.0.3', 'sse.test'],
+    ]);
     const dns = { name: 'sse.test', server: server.server, interval: '1s' };
     await formsCluster(stage, start, () => ({ discovery: ['dns'], dns }));
   },
@@ -169,7 +182,15 @@ const uses = {
   async 'protocol-mercure'(stage, start) {
     const node = await start(hubConfig());
     const reader = await listen(stage, node, ['a']);
-    assert.equal((await post(node, legacyToken(['*'], []), [['topic', 'a'], ['data', 'update']])).status, 200);
+    assert.equal(
+      (
+        await post(node, legacyToken(['*'], []), [
+          ['topic', 'a'],
+          ['data', 'update'],
+        ])
+      ).status,
+      200,
+    );
     assert.deepEqual(await reader.take(1), ['update']);
   },
   'transport-disk': keepsEvents('disk'),
@@ -180,21 +201,28 @@ const uses = {
 const missingTools = { 'discovery-dns': noDns, 'transport-nats': noNats };
 
 released('each of its plugins has a test in this file', async (_, release) => {
-  assert.deepEqual(release.plugins.filter((plugin) => !uses[plugin]), []);
+  assert.deepEqual(
+    release.plugins.filter((plugin) => !uses[plugin]),
+    [],
+  );
 });
 
 for (const [plugin, use] of Object.entries(uses)) {
   const only = (release) => release.has(plugin) && isAccepted(release, plugin);
   // After a new SDK revision there may be no such release. The first test then verifies that each one is rejected.
   if (!selectedReleases.some(only)) continue;
-  released(`its ${plugin}.so works in today's node`, async (stage, release) => {
-    const options = withPlugin(stage, release, plugin);
-    await use(stage, async (config) => {
-      const node = await stage.node(config, options);
-      const mapped = readFileSync(`/proc/${node.program.child.pid}/maps`, 'utf8').match(/\/.*\.so$/gm);
-      const loaded = new Set(mapped.filter((file) => file.endsWith(`/${plugin}.so`)));
-      assert.deepEqual([...loaded], [realpathSync(release.build.pluginFile(plugin))]);
-      return node;
-    });
-  }, { only, skip: skip || missingTools[plugin], seconds: 60 });
+  released(
+    `its ${plugin}.so works in today's node`,
+    async (stage, release) => {
+      const options = withPlugin(stage, release, plugin);
+      await use(stage, async (config) => {
+        const node = await stage.node(config, options);
+        const mapped = readFileSync(`/proc/${node.program.child.pid}/maps`, 'utf8').match(/\/.*\.so$/gm);
+        const loaded = new Set(mapped.filter((file) => file.endsWith(`/${plugin}.so`)));
+        assert.deepEqual([...loaded], [realpathSync(release.build.pluginFile(plugin))]);
+        return node;
+      });
+    },
+    { only, skip: skip || missingTools[plugin], seconds: 60 },
+  );
 }

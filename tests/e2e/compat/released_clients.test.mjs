@@ -57,10 +57,18 @@ const titles = [
 describe('server SDKs', { concurrency: 3 }, () => {
   for (const [name, [path, start]] of Object.entries(serverSdks)) {
     for (const title of titles) {
-      released(`${name}: ${title}`, async (stage, release) => {
-        assert.ok(scenes[title], 'clients/test has no scenario with this title; update `titles`');
-        await scenes[title](stage, libraryOf(stage, (file) => start(clientsOf(release), file)), name);
-      }, needs(path));
+      released(
+        `${name}: ${title}`,
+        async (stage, release) => {
+          assert.ok(scenes[title], 'clients/test has no scenario with this title; update `titles`');
+          await scenes[title](
+            stage,
+            libraryOf(stage, (file) => start(clientsOf(release), file)),
+            name,
+          );
+        },
+        needs(path),
+      );
     }
   }
 });

@@ -34,22 +34,36 @@ async function importExport(stage, release, transport, secondsLater) {
 }
 
 for (const transport of selectTransports()) {
-  withStoredData(`${transport.name}: today's node imports the events, runs and values`, async (stage, release) => {
-    const { node, records, events, values, run } = await importExport(stage, release, transport, 0);
-    delete events.private; // The node has no Mercure hub, so the restricted event is compared in a new export.
-    await assertEvents(stage, node, events, withoutId);
-    assert.deepEqual(plainEvents((await exported(node)).records), plainEvents(records));
-    await assertValues(stage, node, values);
-    assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run-1')), ['"a"', '"b"', '"c"', '[done]']);
-    const packed = await readAll(stage, node, '/subscribe/packed');
-    assert.deepEqual(packed.events.map(({ raw }) => withoutId(raw)), run.map(withoutId));
-  }, { ...options, skip: options.skip || transport.skip });
+  withStoredData(
+    `${transport.name}: today's node imports the events, runs and values`,
+    async (stage, release) => {
+      const { node, records, events, values, run } = await importExport(stage, release, transport, 0);
+      delete events.private; // The node has no Mercure hub, so the restricted event is compared in a new export.
+      await assertEvents(stage, node, events, withoutId);
+      assert.deepEqual(plainEvents((await exported(node)).records), plainEvents(records));
+      await assertValues(stage, node, values);
+      assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run-1')), ['"a"', '"b"', '"c"', '[done]']);
+      const packed = await readAll(stage, node, '/subscribe/packed');
+      assert.deepEqual(
+        packed.events.map(({ raw }) => withoutId(raw)),
+        run.map(withoutId),
+      );
+    },
+    { ...options, skip: options.skip || transport.skip },
+  );
 }
 
-withStoredData('an import two days later skips the expired runs, and keeps the rest', async (stage, release) => {
-  const { node, records, values } = await importExport(stage, release, transports.disk, 2 * secondsPerDay);
-  const imported = (await exported(node)).records;
-  assert.deepEqual(imported.filter(({ type }) => type.startsWith('run-')), []);
-  assert.deepEqual(plainEvents(imported), plainEvents(records));
-  await assertValues(stage, node, values);
-}, options);
+withStoredData(
+  'an import two days later skips the expired runs, and keeps the rest',
+  async (stage, release) => {
+    const { node, records, values } = await importExport(stage, release, transports.disk, 2 * secondsPerDay);
+    const imported = (await exported(node)).records;
+    assert.deepEqual(
+      imported.filter(({ type }) => type.startsWith('run-')),
+      [],
+    );
+    assert.deepEqual(plainEvents(imported), plainEvents(records));
+    await assertValues(stage, node, values);
+  },
+  options,
+);

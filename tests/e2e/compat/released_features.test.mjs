@@ -10,7 +10,11 @@ const names = Object.keys(features);
 // Today's build is the next release, so evidence that is renamed or optimized away is noticed before it is released.
 test("every feature is detected in today's build", { skip: linkedIn && 'the plugins are linked in' }, () => {
   const today = new Build(binary, plugins);
-  assert.deepEqual(names.filter((name) => !today.supports(name)), [], 'update the evidence in released_features.mjs');
+  assert.deepEqual(
+    names.filter((name) => !today.supports(name)),
+    [],
+    'update the evidence in released_features.mjs',
+  );
 });
 
 test('every feature is missing in the first release, and stays once a release has it', () => {

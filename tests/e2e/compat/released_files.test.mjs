@@ -54,15 +54,19 @@ async function serves(stage, release, file, dns) {
   }
 }
 
-released('the released sample files serve both versions', async (stage, release) => {
-  const samples = release.sources('config');
-  if (existsSync(join(samples, 'README.md'))) follow(readFileSync(join(samples, 'README.md'), 'utf8'), samples);
-  const dns = await Dns.start(stage);
-  await dns.serve(addresses.map((address) => [address, 'sse-cluster-headless']));
-  const files = readdirSync(samples).filter((name) => name.endsWith('.json'));
-  assert.ok(files.length > 0);
-  for (const name of files) await serves(stage, release, join(samples, name), dns);
-}, { skip: missing || noNats, seconds: 60 });
+released(
+  'the released sample files serve both versions',
+  async (stage, release) => {
+    const samples = release.sources('config');
+    if (existsSync(join(samples, 'README.md'))) follow(readFileSync(join(samples, 'README.md'), 'utf8'), samples);
+    const dns = await Dns.start(stage);
+    await dns.serve(addresses.map((address) => [address, 'sse-cluster-headless']));
+    const files = readdirSync(samples).filter((name) => name.endsWith('.json'));
+    assert.ok(files.length > 0);
+    for (const name of files) await serves(stage, release, join(samples, name), dns);
+  },
+  { skip: missing || noNats, seconds: 60 },
+);
 
 released('a file that sets many options serves both versions', (stage, release) =>
   serves(stage, release, join(root, 'tests/harness/many_options.json')),

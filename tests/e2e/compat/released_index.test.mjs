@@ -8,7 +8,14 @@ import { hubConfig } from '../../harness/mercure.mjs';
 import { Redis } from '../../harness/redis.mjs';
 import { keysOf, publishLines } from '../../harness/redis_batches.mjs';
 import { withStoredData } from '../../harness/released.mjs';
-import { assertEvents, assertRun, assertValues, headers, nextBlocks, sensors } from '../../harness/released_content.mjs';
+import {
+  assertEvents,
+  assertRun,
+  assertValues,
+  headers,
+  nextBlocks,
+  sensors,
+} from '../../harness/released_content.mjs';
 import { clockAt, engines } from '../../harness/released_stores.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -45,33 +52,47 @@ async function openStore(stage, release, engine) {
 for (const [engine, { feature, readIndex }] of Object.entries(formats)) {
   const options = { only: (release) => release.supports(feature), seconds: 60 };
 
-  withStoredData(`${engine}: today's node uses the stored index, extends it and restarts`, async (stage, release) => {
-    const { config, events } = await openStore(stage, release, engine);
-    const storedIndex = await readIndex(config[engine]);
-    assert.ok(storedIndex.length > 1 && events.many.length > 2 * span, 'expected a channel that spans several blocks');
-    const node = await stage.node(hubConfig(config));
-    await assertEvents(stage, node, events);
-    // A node that could not read the index would rebuild it, and serve the same events.
-    assert.equal(await node.metric('sse_log_index_repairs_total'), 0);
+  withStoredData(
+    `${engine}: today's node uses the stored index, extends it and restarts`,
+    async (stage, release) => {
+      const { config, events } = await openStore(stage, release, engine);
+      const storedIndex = await readIndex(config[engine]);
+      assert.ok(
+        storedIndex.length > 1 && events.many.length > 2 * span,
+        'expected a channel that spans several blocks',
+      );
+      const node = await stage.node(hubConfig(config));
+      await assertEvents(stage, node, events);
+      // A node that could not read the index would rebuild it, and serve the same events.
+      assert.equal(await node.metric('sse_log_index_repairs_total'), 0);
 
-    const lines = Array.from({ length: 2 * span }, (_, data) => ({ channel: 'many', data }));
-    const ids = await publishLines(node, lines, headers);
-    events.many.push(...ids.map((id, data) => `id: ${id}\ndata: ${data}`));
-    await until('a new block is stored', async () => (await readIndex(config[engine])).length > storedIndex.length);
-    await node.restart();
-    await assertEvents(stage, node, events);
+      const lines = Array.from({ length: 2 * span }, (_, data) => ({ channel: 'many', data }));
+      const ids = await publishLines(node, lines, headers);
+      events.many.push(...ids.map((id, data) => `id: ${id}\ndata: ${data}`));
+      await until('a new block is stored', async () => (await readIndex(config[engine])).length > storedIndex.length);
+      await node.restart();
+      await assertEvents(stage, node, events);
 
-    const [last, ...missed] = events.many.slice(span);
-    const resumed = await stage.subscribe(node, '/subscribe/many', { headers, lastEventId: last.match(/^id: (.*)/)[1] });
-    assert.deepEqual(await nextBlocks(resumed, missed.length), missed);
-    assert.equal(await node.metric('sse_log_index_repairs_total'), 0);
-    assert.deepEqual((await readIndex(config[engine])).slice(0, storedIndex.length), storedIndex);
-  }, options);
+      const [last, ...missed] = events.many.slice(span);
+      const resumed = await stage.subscribe(node, '/subscribe/many', {
+        headers,
+        lastEventId: last.match(/^id: (.*)/)[1],
+      });
+      assert.deepEqual(await nextBlocks(resumed, missed.length), missed);
+      assert.equal(await node.metric('sse_log_index_repairs_total'), 0);
+      assert.deepEqual((await readIndex(config[engine])).slice(0, storedIndex.length), storedIndex);
+    },
+    options,
+  );
 
-  withStoredData(`${engine}: today's node serves the values and the run of the indexed log`, async (stage, release) => {
-    const { file, config, values, run } = await openStore(stage, release, engine);
-    const node = await stage.node(config, clockAt(file));
-    await assertValues(stage, node, values);
-    await assertRun(stage, node, run);
-  }, { ...options, skip: noClock });
+  withStoredData(
+    `${engine}: today's node serves the values and the run of the indexed log`,
+    async (stage, release) => {
+      const { file, config, values, run } = await openStore(stage, release, engine);
+      const node = await stage.node(config, clockAt(file));
+      await assertValues(stage, node, values);
+      await assertRun(stage, node, run);
+    },
+    { ...options, skip: noClock },
+  );
 }

@@ -57,7 +57,10 @@ released('every option has its names, type and default, and takes the values it 
   });
   const [before, after] = (await printed(release, 'options', '--format', 'schema')).map(JSON.parse);
   const all = [...differences, ...narrowed(before, after)];
-  assert.deepEqual(all.filter((difference) => !mended.includes(difference)), []);
+  assert.deepEqual(
+    all.filter((difference) => !mended.includes(difference)),
+    [],
+  );
 });
 
 released('every command, flag and plugin is still there', async (_, release) => {
@@ -68,7 +71,11 @@ released('every command, flag and plugin is still there', async (_, release) => 
     ...plugins[i].match(/^(discovery|transport|auth) +\w+/gm),
   ]);
   assert.ok(old.length > 100, old.join());
-  assert.deepEqual(old.filter((name) => !today.includes(name)), [], 'gone');
+  assert.deepEqual(
+    old.filter((name) => !today.includes(name)),
+    [],
+    'gone',
+  );
 });
 
 const requests = [
@@ -186,7 +193,10 @@ async function commanded(stage, client, server) {
   await succeed(['publish', at('/publish/c'), '-'], 'two\nthree\n');
   const lines = () => subscriber.stdout.split('\n').slice(0, -1);
   await until('both lines are there', () => lines().length === 2);
-  assert.deepEqual(lines().map((line) => JSON.parse(line).data), ['two', 'three']);
+  assert.deepEqual(
+    lines().map((line) => JSON.parse(line).data),
+    ['two', 'three'],
+  );
   await succeed(['probe', at('/readyz')]);
   await succeed(['probe', at(''), '--round-trip', 'd']);
 }

@@ -29,13 +29,20 @@ async function useAllExceptWrite(stage, node, library) {
   assert.equal(await call('stop', ['no-run']), false);
   const reader = await library([node], 'subscribe', ['run']);
   await reader.result();
-  assert.deepEqual(reader.said('event').map(({ data, ended }) => ended ?? data), ['chunk', 'stopped']);
+  assert.deepEqual(
+    reader.said('event').map(({ data, ended }) => ended ?? data),
+    ['chunk', 'stopped'],
+  );
 }
 
 describe('server SDKs', { concurrency: 3 }, () => {
   for (const [name, start] of Object.entries(sdks)) {
-    released(`${name}: every call except write works`, async (stage, release) => {
-      await useAllExceptWrite(stage, await stage.node(latest, release.options), libraryOf(stage, start));
-    }, options);
+    released(
+      `${name}: every call except write works`,
+      async (stage, release) => {
+        await useAllExceptWrite(stage, await stage.node(latest, release.options), libraryOf(stage, start));
+      },
+      options,
+    );
   }
 });

@@ -49,37 +49,49 @@ for (const engine of Object.keys(engines)) {
     skip: engine === 'nats' && noNats,
   };
 
-  withStoredData(`${engine}: today's node serves the stored values, changes them and restarts`, async (stage, release) => {
-    const { config, values } = await storeOf(stage, release, engine);
-    const node = await stage.node(config);
-    await assertValues(stage, node, values);
-    await set(node, 'sensors/0', 'changed');
-    await set(node, 'sensors/new', 'added');
-    await remove(node, 'sensors/1');
-    const changed = { ...values, 'sensors/0': 'changed', 'sensors/new': 'added' };
-    delete changed['sensors/1'];
-    await assertValues(stage, node, changed);
-    await assertValues(stage, await node.restart(), changed);
-  }, options);
+  withStoredData(
+    `${engine}: today's node serves the stored values, changes them and restarts`,
+    async (stage, release) => {
+      const { config, values } = await storeOf(stage, release, engine);
+      const node = await stage.node(config);
+      await assertValues(stage, node, values);
+      await set(node, 'sensors/0', 'changed');
+      await set(node, 'sensors/new', 'added');
+      await remove(node, 'sensors/1');
+      const changed = { ...values, 'sensors/0': 'changed', 'sensors/new': 'added' };
+      delete changed['sensors/1'];
+      await assertValues(stage, node, changed);
+      await assertValues(stage, await node.restart(), changed);
+    },
+    options,
+  );
 
   // The log is complete, so the test above would also pass if the node ignored the saved values.
-  withStoredData(`${engine}: today's node reads the saved values without the event log`, async (stage, release) => {
-    const { inFiles, inServer } = logDeletion[engine];
-    const { config, values } = await storeOf(stage, release, engine, inFiles);
-    await inServer?.(config[engine]);
-    const node = await stage.node(config);
-    assert.equal((await call(node, 'GET', '/channels/packed')).json().events ?? 0, 0);
-    await assertValues(stage, node, values);
-  }, options);
+  withStoredData(
+    `${engine}: today's node reads the saved values without the event log`,
+    async (stage, release) => {
+      const { inFiles, inServer } = logDeletion[engine];
+      const { config, values } = await storeOf(stage, release, engine, inFiles);
+      await inServer?.(config[engine]);
+      const node = await stage.node(config);
+      assert.equal((await call(node, 'GET', '/channels/packed')).json().events ?? 0, 0);
+      await assertValues(stage, node, values);
+    },
+    options,
+  );
 
-  withStoredData(`${engine}: today's node serves the packed run, writes another one and restarts`, async (stage, release) => {
-    const { folder, config, run } = await storeOf(stage, release, engine);
-    const node = await stage.node(config, clockAt(`${folder}.json`));
-    await assertRun(stage, node, run);
-    const lines = Array.from({ length: 300 }, (_, n) => `${n}`);
-    assert.equal((await put(node, '/publish/next', `${lines.join('\n')}\n`, ndjson)).events, lines.length);
-    await node.restart();
-    await assertRun(stage, node, run);
-    assert.deepEqual(shown(await readAll(stage, node, '/subscribe/next')), [...lines, '[done]']);
-  }, { ...options, skip: options.skip || noClock });
+  withStoredData(
+    `${engine}: today's node serves the packed run, writes another one and restarts`,
+    async (stage, release) => {
+      const { folder, config, run } = await storeOf(stage, release, engine);
+      const node = await stage.node(config, clockAt(`${folder}.json`));
+      await assertRun(stage, node, run);
+      const lines = Array.from({ length: 300 }, (_, n) => `${n}`);
+      assert.equal((await put(node, '/publish/next', `${lines.join('\n')}\n`, ndjson)).events, lines.length);
+      await node.restart();
+      await assertRun(stage, node, run);
+      assert.deepEqual(shown(await readAll(stage, node, '/subscribe/next')), [...lines, '[done]']);
+    },
+    { ...options, skip: options.skip || noClock },
+  );
 }

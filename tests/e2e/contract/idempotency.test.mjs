@@ -13,24 +13,32 @@ async function assertKnowsKey(node, id) {
   assertProblem(other, 422, 'key-reused');
 }
 
-guarantee('a retry on any node is not published again', async (stage, [a, b], { transport }) => {
-  const reader = await stage.subscribe(b, '/subscribe/c');
-  const id = await publishOrder(a);
-  const delivered = reader.take(1);
-  // A relay node learns the key when it receives the event.
-  if (!transport.persistent) await delivered;
+guarantee(
+  'a retry on any node is not published again',
+  async (stage, [a, b], { transport }) => {
+    const reader = await stage.subscribe(b, '/subscribe/c');
+    const id = await publishOrder(a);
+    const delivered = reader.take(1);
+    // A relay node learns the key when it receives the event.
+    if (!transport.persistent) await delivered;
 
-  for (const node of [b, a]) await assertKnowsKey(node, id);
-  assert.deepEqual(await delivered, ['1']);
-  for (const node of [b, a]) await assertNothingMore([reader], node);
-}, { size: 2 });
+    for (const node of [b, a]) await assertKnowsKey(node, id);
+    assert.deepEqual(await delivered, ['1']);
+    for (const node of [b, a]) await assertNothingMore([reader], node);
+  },
+  { size: 2 },
+);
 
-guarantee('a retry after a restart is not published again', async (stage, [node]) => {
-  const id = await publishOrder(node);
-  await node.restart();
+guarantee(
+  'a retry after a restart is not published again',
+  async (stage, [node]) => {
+    const id = await publishOrder(node);
+    await node.restart();
 
-  await assertKnowsKey(node, id);
-  const reader = await stage.subscribe(node, '/subscribe/c', { lastEventId: 'earliest' });
-  assert.deepEqual(await reader.take(1), ['1']);
-  await assertNothingMore([reader], node);
-}, { where: { persistent: true }, size: 1 });
+    await assertKnowsKey(node, id);
+    const reader = await stage.subscribe(node, '/subscribe/c', { lastEventId: 'earliest' });
+    assert.deepEqual(await reader.take(1), ['1']);
+    await assertNothingMore([reader], node);
+  },
+  { where: { persistent: true }, size: 1 },
+);

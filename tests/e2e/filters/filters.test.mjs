@@ -17,50 +17,59 @@ const post = (node, body, headers = {}) => call(node, 'POST', '/publish/c', { bo
 const withoutNumbers = (datas) => datas.map((data) => data.replaceAll(/@\d+/g, '@'));
 
 for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
-  scenario(`${transport.name}: retries are recognized although a filter stamps them differently`, async (stage) => {
-    const [a, b, c] = (await startCluster(useProbe(stage), transport, { config: { publish: { wait: 'peers' } } })).nodes;
-    const reader = await stage.subscribe(c, '/subscribe/c');
-    const single = (node) => publish(node, '/publish/c', { data: 'stamp 1' }, key('single'));
-    assert.equal(await single(a), await single(b));
-    assertProblem(await post(b, 'stamp, but other content', key('single')), 422, 'key-reused');
-    const batch = { body: '{"channel":"c","text":"stamp 2"}\n', headers: { ...ndjson, ...key('batch') } };
-    const first = await call(a, 'POST', '/publish', batch);
-    assert.deepEqual((await call(b, 'POST', '/publish', batch)).json(), first.json());
-    await post(b, 'last');
-    assert.deepEqual(withoutNumbers(await reader.take(3)), ['"stamp 1" @', 'stamp 2 @', 'last']);
+  scenario(
+    `${transport.name}: retries are recognized although a filter stamps them differently`,
+    async (stage) => {
+      const [a, b, c] = (await startCluster(useProbe(stage), transport, { config: { publish: { wait: 'peers' } } }))
+        .nodes;
+      const reader = await stage.subscribe(c, '/subscribe/c');
+      const single = (node) => publish(node, '/publish/c', { data: 'stamp 1' }, key('single'));
+      assert.equal(await single(a), await single(b));
+      assertProblem(await post(b, 'stamp, but other content', key('single')), 422, 'key-reused');
+      const batch = { body: '{"channel":"c","text":"stamp 2"}\n', headers: { ...ndjson, ...key('batch') } };
+      const first = await call(a, 'POST', '/publish', batch);
+      assert.deepEqual((await call(b, 'POST', '/publish', batch)).json(), first.json());
+      await post(b, 'last');
+      assert.deepEqual(withoutNumbers(await reader.take(3)), ['"stamp 1" @', 'stamp 2 @', 'last']);
 
-    // Offsets count the uploaded bytes. Stored lines are neither filtered nor published again.
-    const headers = { ...ndjson, ...key() };
-    const path = '/publish/run?writer_timeout=1h';
-    assert.equal((await put(a, `${path}&end=pause`, 'stamp 1\nstamp 2\nsta', headers)).bytes, 16);
-    await has(b, 'run', 16);
-    const rest = await put(b, `${path}&end=false`, 'stamp 2\nstamp 3\n', { ...headers, 'upload-offset': '8' });
-    assert.deepEqual([rest.status, rest.bytes, rest.events], [200, 24, 3]);
-    assert.equal((await put(a, `${path}&end=false`, 'stamp 1\nstamp 2\nstamp 3\n', headers)).status, 200);
-    const end = () => publish(b, '/publish/run?end=true', { data: 'stamp 4' }, key('end'));
-    assert.equal(await end(), await end());
-    const run = withoutNumbers(shown(await readAll(stage, c, '/subscribe/run')));
-    assert.deepEqual(run, ['stamp 1 @', 'stamp 2 @', 'stamp 3 @', '"stamp 4" @', '[done]']);
-  }, { seconds: 60 });
+      // Offsets count the uploaded bytes. Stored lines are neither filtered nor published again.
+      const headers = { ...ndjson, ...key() };
+      const path = '/publish/run?writer_timeout=1h';
+      assert.equal((await put(a, `${path}&end=pause`, 'stamp 1\nstamp 2\nsta', headers)).bytes, 16);
+      await has(b, 'run', 16);
+      const rest = await put(b, `${path}&end=false`, 'stamp 2\nstamp 3\n', { ...headers, 'upload-offset': '8' });
+      assert.deepEqual([rest.status, rest.bytes, rest.events], [200, 24, 3]);
+      assert.equal((await put(a, `${path}&end=false`, 'stamp 1\nstamp 2\nstamp 3\n', headers)).status, 200);
+      const end = () => publish(b, '/publish/run?end=true', { data: 'stamp 4' }, key('end'));
+      assert.equal(await end(), await end());
+      const run = withoutNumbers(shown(await readAll(stage, c, '/subscribe/run')));
+      assert.deepEqual(run, ['stamp 1 @', 'stamp 2 @', 'stamp 3 @', '"stamp 4" @', '[done]']);
+    },
+    { seconds: 60 },
+  );
 }
 
 for (const transport of selectTransports({ hasServer: false })) {
-  scenario(`${transport.name}: an upload stops at a line that does not pass, and can be resumed there`, async (stage) => {
-    const [node] = (await startCluster(useProbe(stage), transport, { config: { probe: { explosions: 1 } } })).nodes;
-    const headers = { ...ndjson, ...key() };
-    const path = '/publish/run?writer_timeout=1h';
-    const rejected = await new Put(stage, node, path, headers).write('1\n2\nforbidden\nnever\n').answer();
-    assertRefused(rejected, 400, 'event-rejected');
-    assert.deepEqual([rejected.bytes, rejected.events], [4, 2]);
-    assert.equal(await node.metric('sse_publish_filter_rejected_total'), 1);
+  scenario(
+    `${transport.name}: an upload stops at a line that does not pass, and can be resumed there`,
+    async (stage) => {
+      const [node] = (await startCluster(useProbe(stage), transport, { config: { probe: { explosions: 1 } } })).nodes;
+      const headers = { ...ndjson, ...key() };
+      const path = '/publish/run?writer_timeout=1h';
+      const rejected = await new Put(stage, node, path, headers).write('1\n2\nforbidden\nnever\n').answer();
+      assertRefused(rejected, 400, 'event-rejected');
+      assert.deepEqual([rejected.bytes, rejected.events], [4, 2]);
+      assert.equal(await node.metric('sse_publish_filter_rejected_total'), 1);
 
-    const resume = () => put(node, path, 'rename\nexplode\n5\n', { ...headers, 'upload-offset': '4' });
-    assertRefused(await resume(), 503, 'unavailable');
-    await until('the retry succeeds', async () => (await resume()).status === 200);
-    const reader = await readAll(stage, node, '/subscribe/run');
-    assert.deepEqual(shown(reader), ['1', '2', 'rename', 'explode', '5', '[done]']);
-    assert.equal(reader.events[2].event, 'renamed');
-  }, { seconds: 60 });
+      const resume = () => put(node, path, 'rename\nexplode\n5\n', { ...headers, 'upload-offset': '4' });
+      assertRefused(await resume(), 503, 'unavailable');
+      await until('the retry succeeds', async () => (await resume()).status === 200);
+      const reader = await readAll(stage, node, '/subscribe/run');
+      assert.deepEqual(shown(reader), ['1', '2', 'rename', 'explode', '5', '[done]']);
+      assert.equal(reader.events[2].event, 'renamed');
+    },
+    { seconds: 60 },
+  );
 }
 
 scenario('a line that does not pass fails alone, also in a batch of 10,000', async (stage) => {
@@ -71,7 +80,10 @@ scenario('a line that does not pass fails alone, also in a batch of 10,000', asy
   const response = await call(node, 'POST', '/publish', { body, headers: ndjson });
   assert.equal(response.status, 207);
   const codes = { forbidden: 'event-rejected', explode: 'unavailable' };
-  assert.deepEqual(response.json().results.map(({ code }) => code), words.map((word) => codes[word]));
+  assert.deepEqual(
+    response.json().results.map(({ code }) => code),
+    words.map((word) => codes[word]),
+  );
   await until('the accepted lines arrive', () => reader.events.length === 9800);
   assert.deepEqual(new Set(withoutNumbers(reader.datas)), new Set(['a', 'stamp @']));
 
@@ -86,7 +98,10 @@ scenario('only the node that receives a publish filters it, and /status lists it
   const { nodes } = await relayNodes(useProbe(stage), 2, {}, [{}, { args: ['--filter='] }]);
   const [filtering, other] = nodes;
   const filtersOf = async (node) => (await node.status()).plugins.filter(({ kind }) => kind === 'filter');
-  assert.deepEqual((await filtersOf(filtering)).map(({ name, state }) => [name, state]), [['probe', 'running']]);
+  assert.deepEqual(
+    (await filtersOf(filtering)).map(({ name, state }) => [name, state]),
+    [['probe', 'running']],
+  );
   assert.deepEqual(await filtersOf(other), []);
 
   const readers = await Promise.all(nodes.map((node) => stage.subscribe(node, '/subscribe/c')));
@@ -119,28 +134,40 @@ scenario('an event that a davidsbond/sse-cluster node forwards is filtered', asy
   assert.equal(await node.metric('sse_api_been_to_ignored_total'), 0, 'the node has trusted been_to');
 });
 
-scenario('PostgreSQL rows are filtered: a rejection is final, and a failure is retried in order', async (stage) => {
-  const server = await Postgres.begin(stage);
-  const { database, reader } = await withReader(useProbe(stage), await server.database(), { probe: { explosions: 1 } });
-  const rows = ['stamp', 'forbidden', 'explode', 'last'];
-  await database.query("SELECT sse_publish('c', data) FROM unnest($1::text[]) data", [rows]);
-  assert.deepEqual(await reader.take(3), ['stamp @1', 'explode', 'last']);
-  await database.emptied();
-  const [refused, ...others] = await database.query('TABLE sse_refused');
-  assert.deepEqual(others, []);
-  assert.deepEqual(JSON.parse(refused.reason), described({ channels: ['c'], data: 'forbidden', input: 'postgres' }));
-}, { seconds: 90 });
+scenario(
+  'PostgreSQL rows are filtered: a rejection is final, and a failure is retried in order',
+  async (stage) => {
+    const server = await Postgres.begin(stage);
+    const { database, reader } = await withReader(useProbe(stage), await server.database(), {
+      probe: { explosions: 1 },
+    });
+    const rows = ['stamp', 'forbidden', 'explode', 'last'];
+    await database.query("SELECT sse_publish('c', data) FROM unnest($1::text[]) data", [rows]);
+    assert.deepEqual(await reader.take(3), ['stamp @1', 'explode', 'last']);
+    await database.emptied();
+    const [refused, ...others] = await database.query('TABLE sse_refused');
+    assert.deepEqual(others, []);
+    assert.deepEqual(JSON.parse(refused.reason), described({ channels: ['c'], data: 'forbidden', input: 'postgres' }));
+  },
+  { seconds: 90 },
+);
 
-scenario('Kafka records are filtered: a rejection is final, and a failure is retried in order', async (stage) => {
-  const topic = await mockTopic(useProbe(stage));
-  const node = await stage.node(topic.config({ channels: [{ match: 's/*', latest: true }], probe: { explosions: 1 } }));
-  const reader = await stage.subscribe(node, '/subscribe?match=s/*');
-  const records = ['stamp', 'forbidden', 'explode'].map((value) => ({ key: 'a', value }));
-  await topic.produce([...records, { key: 'forbidden' }, { key: 'a', value: 'last' }]);
-  await topic.commits(5);
-  assert.deepEqual(await reader.take(3), ['stamp @1', 'explode', 'last']);
-  assert.equal(await node.metric('sse_publish_filter_rejected_total'), 2, 'a record and a tombstone');
-}, { seconds: 120 });
+scenario(
+  'Kafka records are filtered: a rejection is final, and a failure is retried in order',
+  async (stage) => {
+    const topic = await mockTopic(useProbe(stage));
+    const node = await stage.node(
+      topic.config({ channels: [{ match: 's/*', latest: true }], probe: { explosions: 1 } }),
+    );
+    const reader = await stage.subscribe(node, '/subscribe?match=s/*');
+    const records = ['stamp', 'forbidden', 'explode'].map((value) => ({ key: 'a', value }));
+    await topic.produce([...records, { key: 'forbidden' }, { key: 'a', value: 'last' }]);
+    await topic.commits(5);
+    assert.deepEqual(await reader.take(3), ['stamp @1', 'explode', 'last']);
+    assert.equal(await node.metric('sse_publish_filter_rejected_total'), 2, 'a record and a tombstone');
+  },
+  { seconds: 120 },
+);
 
 scenario('a reload changes the settings of a filter, but the list of filters needs a restart', async (stage) => {
   const node = await useProbe(stage).node();
@@ -152,23 +179,36 @@ scenario('a reload changes the settings of a filter, but the list of filters nee
   assertProblem(await post(node, 'secret'), 400, 'event-rejected');
 });
 
-scenario('no event passes unfiltered while a node starts, reloads and stops', async (stage) => {
-  const { nodes } = await relayNodes(useProbe(stage), 2);
-  const [node] = nodes;
-  const statuses = new Set();
-  let isOver = false;
-  stage.defer(() => (isOver = true));
-  const publishers = Array.from({ length: 4 }, async () => {
-    while (!isOver) statuses.add(await post(node, 'forbidden').then(({ status }) => status, () => 'no response'));
-  });
-  await reload(node, () => {});
-  assert.equal((await node.stop()).code, 0, 'the probe aborts if it is called after it has stopped');
-  await node.start();
-  assertProblem(await post(node, 'forbidden'), 400, 'event-rejected');
-  isOver = true;
-  await Promise.all(publishers);
-  assert.deepEqual([...statuses].filter((status) => ![400, 503, 'no response'].includes(status)), []);
-}, { seconds: 60 });
+scenario(
+  'no event passes unfiltered while a node starts, reloads and stops',
+  async (stage) => {
+    const { nodes } = await relayNodes(useProbe(stage), 2);
+    const [node] = nodes;
+    const statuses = new Set();
+    let isOver = false;
+    stage.defer(() => (isOver = true));
+    const publishers = Array.from({ length: 4 }, async () => {
+      while (!isOver)
+        statuses.add(
+          await post(node, 'forbidden').then(
+            ({ status }) => status,
+            () => 'no response',
+          ),
+        );
+    });
+    await reload(node, () => {});
+    assert.equal((await node.stop()).code, 0, 'the probe aborts if it is called after it has stopped');
+    await node.start();
+    assertProblem(await post(node, 'forbidden'), 400, 'event-rejected');
+    isOver = true;
+    await Promise.all(publishers);
+    assert.deepEqual(
+      [...statuses].filter((status) => ![400, 503, 'no response'].includes(status)),
+      [],
+    );
+  },
+  { seconds: 60 },
+);
 
 scenario('a node does not start without one of its filters', async (stage) => {
   const node = useProbe(stage).prepare({ filter: ['probe', 'absent'] });

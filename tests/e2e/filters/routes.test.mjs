@@ -75,7 +75,11 @@ function singleEvents(pathOf, recipients = {}) {
   return {
     text: format((data) => data, text),
     JSON: format((data) => `{"id":"i","event":"e","data":${data}}`, json, named),
-    'JSON with retry': format((data) => `{"retry":1,"data":${data}}`, json, () => ({ sets_retry: true })),
+    'JSON with retry': format(
+      (data) => `{"retry":1,"data":${data}}`,
+      json,
+      () => ({ sets_retry: true }),
+    ),
     'JSON that claims to be forwarded': format((data) => `{"data":${data},"been_to":["other"]}`, json),
     HTML: format((data) => data, { 'content-type': 'text/html' }),
     'a form': format((data) => String(new URLSearchParams({ ...named(), data })), form, named),
@@ -83,7 +87,11 @@ function singleEvents(pathOf, recipients = {}) {
       (data) => `--b\r\nContent-Disposition: form-data; name="data"\r\n\r\n${data}\r\n--b--\r\n`,
       multipart,
     ),
-    'an SSE block': format((data) => `event: e\ndata: ${data}\n\n`, blocks, () => ({ event: 'e' })),
+    'an SSE block': format(
+      (data) => `event: e\ndata: ${data}\n\n`,
+      blocks,
+      () => ({ event: 'e' }),
+    ),
   };
 }
 
@@ -98,7 +106,11 @@ function runs(end) {
     filtersData((channel, data) => send('PUT', pathOf(channel), bodyOf(data), { ...headers, ...key() }), { seen });
   return {
     [`NDJSON, end=${end}`]: upload((data) => `${data}\n`, ndjson, runEvent),
-    [`SSE, end=${end}`]: upload((data) => `event: e\ndata: ${data}\n\n`, blocks, () => ({ ...runEvent(), event: 'e' })),
+    [`SSE, end=${end}`]: upload(
+      (data) => `event: e\ndata: ${data}\n\n`,
+      blocks,
+      () => ({ ...runEvent(), event: 'e' }),
+    ),
     [`text, end=${end}`]: upload((data) => data, text, runText),
   };
 }

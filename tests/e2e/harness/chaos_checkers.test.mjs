@@ -214,7 +214,10 @@ const table = {
 
 for (const feature of features) {
   test(`${feature.name}: the check reports exactly the violations in a history`, () => {
-    assert.ok(table[feature.name]?.some((row) => row[3]), 'add a row in which the check fails');
+    assert.ok(
+      table[feature.name]?.some((row) => row[3]),
+      'add a row in which the check fails',
+    );
     for (const [what, history, timeline, expected] of table[feature.name]) {
       const kinds = [...feature.check(history, { ...calm, ...timeline })].map(([kind]) => kind);
       assert.deepEqual(kinds, expected ? [expected] : [], what);

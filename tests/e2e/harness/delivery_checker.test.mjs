@@ -36,13 +36,19 @@ const cases = {
   'a loss that nobody tells': [events(1, 2, 3, 6, 7, 8, 9), ['lost']],
   'the newest events are missing': [events(1, 2, 3), ['lost']],
   'a loss with its gap': [[...events(1, 2, 3), gap(5500), ...events(6, 7, 8, 9)], ['lostWithGap']],
-  'a gap behind the event after the loss': [[...events(1, 2, 3, 6), gap(6500), ...events(7, 8, 9)], ['lateGap', 'needlessGap']],
+  'a gap behind the event after the loss': [
+    [...events(1, 2, 3, 6), gap(6500), ...events(7, 8, 9)],
+    ['lateGap', 'needlessGap'],
+  ],
   'a gap before the loss was even published': [
     [...events(1), gap(1500), ...events(2, 3, 4, 6, 7, 8, 9)],
     ['lost', 'needlessGap'],
   ],
   'a gap without a loss': [[...events(1, 2, 3), gap(3500), ...events(4, 5, 6, 7, 8, 9)], ['needlessGap']],
-  'one of two losses is told': [[...events(1, 2), gap(4500), ...events(4, 5, 7, 8, 9)], ['lostWithGap', 'lost']],
+  'one of two losses is told': [
+    [...events(1, 2), gap(4500), ...events(4, 5, 7, 8, 9)],
+    ['lostWithGap', 'lost'],
+  ],
   'an early gap, when the missing event was already stored': [
     [...events(1), gap(5500), ...events(2, 3, 4, 6, 7, 8, 9)],
     ['lostWithGap'],
@@ -101,7 +107,12 @@ test('a gap is excused where it is known to be right', () => {
 });
 
 test('answers and events that take too long', () => {
-  const by = publisher({ answers: [{ ms: 900, status: 200 }, { ms: 5000, status: 503 }] });
+  const by = publisher({
+    answers: [
+      { ms: 900, status: 200 },
+      { ms: 5000, status: 503 },
+    ],
+  });
   assert.deepEqual(found(events(...all), { by, answerMs: 4000 }), ['slowResponse']);
   const [before, late] = [events(1, 2, 3, 4, 5, 6, 7, 8), event(9, { at: 20_000 })];
   assert.deepEqual(found([...before, late], { eventMs: 10_000 }), ['slowDelivery']);

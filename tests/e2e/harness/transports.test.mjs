@@ -20,7 +20,11 @@ test('a selection that matches no transport fails', () => {
   assert.throws(() => selectTransports({ misspelled: true }), /no transport matches/);
 });
 
-onEachTransport('the first event is stored in the format of the row', async (_stage, [node], { server, transport }) => {
-  await publish(node, '/publish/c', { data: 1 });
-  assert.equal(await server.cli('hget', '{sse}:head', 'format'), transport === redisBatches ? '3' : '1');
-}, { where: { plugin: 'redis' }, allFormats: true, size: 1 });
+onEachTransport(
+  'the first event is stored in the format of the row',
+  async (_stage, [node], { server, transport }) => {
+    await publish(node, '/publish/c', { data: 1 });
+    assert.equal(await server.cli('hget', '{sse}:head', 'format'), transport === redisBatches ? '3' : '1');
+  },
+  { where: { plugin: 'redis' }, allFormats: true, size: 1 },
+);

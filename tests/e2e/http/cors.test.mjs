@@ -62,7 +62,11 @@ scenario(
     const named = origin.replace('127.0.0.1', 'localhost');
     const node = await stage.node({ http: { cors: { enabled: true, origins: [named] } } });
     await go();
-    const load = (url) => import(url).then(() => true, () => false);
+    const load = (url) =>
+      import(url).then(
+        () => true,
+        () => false,
+      );
     assert.equal(await page.evaluate(load, `http://127.0.0.1:${node.port}/events.js`), false);
     const [row] = (await node.status()).refused;
     assert.equal(row.path, '/events.js');

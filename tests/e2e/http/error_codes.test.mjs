@@ -35,7 +35,10 @@ scenario('each failed line of a batch has a code', async (stage) => {
   await put(node, '/publish/over', 'a');
   const body = '{"channel":"c","data":1}\n{\n{"channel":"over","data":1}\n';
   const { results } = (await call(node, 'POST', '/publish', { body, headers: ndjson })).json();
-  assert.deepEqual(results.map(({ code }) => code), [undefined, 'invalid-body', 'conflict']);
+  assert.deepEqual(
+    results.map(({ code }) => code),
+    [undefined, 'invalid-body', 'conflict'],
+  );
 });
 
 // The JavaScript and Python packages of 0.2.0 each test `detail` in three places. Installed copies cannot be changed.

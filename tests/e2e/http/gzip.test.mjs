@@ -105,7 +105,11 @@ describe('gzip', { concurrency: 4 }, () => {
 
   scenario('a client resumes with a gap, and gets heartbeats between events', async (stage) => {
     const node = await stage.node(gzipConfig(stage, { heartbeat: '1s' }, { history: { max_events: 2 } }));
-    const ids = await publishAll(node, '/publish/c', Array.from({ length: 100 }, (_, n) => order(n)));
+    const ids = await publishAll(
+      node,
+      '/publish/c',
+      Array.from({ length: 100 }, (_, n) => order(n)),
+    );
     const resumed = await subscribe(stage, node, '/subscribe/c', { lastEventId: ids.at(-2) });
     assert.equal((await resumed.next()).data, orderText(99));
     const reader = await subscribe(stage, node, '/subscribe/c', { lastEventId: ids[0] });
@@ -181,7 +185,10 @@ describe('gzip', { concurrency: 4 }, () => {
     await reload(node, (config) => (config.stream = {}));
     const after = await stage.subscribe(node, '/subscribe/c', { headers: gzip, raw: true });
     await arrives(node, reader, 5);
-    assert.deepEqual([before, after].map(({ headers }) => headers['content-encoding']), [undefined, undefined]);
+    assert.deepEqual(
+      [before, after].map(({ headers }) => headers['content-encoding']),
+      [undefined, undefined],
+    );
     assert.deepEqual(await before.take(5), [1, 2, 3, 4, 5].map(orderText));
     await node.stop();
     await endsInOrder(reader);
@@ -214,7 +221,6 @@ describe('gzip', { concurrency: 4 }, () => {
       assert.ok(comment.replace(/ +/g, ' ').endsWith(` data: ${orderText(0)} data: no event `), `${way}: ${comment}`);
     }
   });
-
 });
 
 /** What a client that accepts gzip gets from a node with the defaults. */

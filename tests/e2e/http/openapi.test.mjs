@@ -58,9 +58,15 @@ test('the names of components do not collide in generated Go code', () => {
   const { schemas, parameters, responses, requestBodies } = components;
   const types = [schemas, parameters, responses, requestBodies].flatMap(Object.entries);
   const names = types.map(([name]) => goName(name));
-  assert.deepEqual(names.filter((name, index) => names.indexOf(name) !== index), []);
+  assert.deepEqual(
+    names.filter((name, index) => names.indexOf(name) !== index),
+    [],
+  );
   const enums = types.filter(([, type]) => (type.schema ?? type).enum).map(([name]) => goName(name));
-  assert.deepEqual(enums.filter((name) => constants.has(name)), []);
+  assert.deepEqual(
+    enums.filter((name) => constants.has(name)),
+    [],
+  );
 });
 
 scenario('a node serves the document', async (stage) => {

@@ -56,7 +56,10 @@ test('a stream is opened again from the last id, also after a refusal for now', 
   assert.deepEqual(seen.datas, ['a', 'b']);
   assert.deepEqual(seen.asked, ['', '1', '1', '1']);
   const states = ['open', 'ended', 'no response', 'no response', 'open', 'ended'];
-  assert.deepEqual(seen.told.filter((state) => state !== 'connecting'), states);
+  assert.deepEqual(
+    seen.told.filter((state) => state !== 'connecting'),
+    states,
+  );
 });
 
 test('a stream that breaks before its first line is read goes on from where its head said', async () => {

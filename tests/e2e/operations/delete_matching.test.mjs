@@ -57,7 +57,10 @@ onEachStorage(
     assert.deepEqual(await listed(node, 'u/7/*', '--yes'), names);
     assert.deepEqual(await listed(node, 'u/7/*', '--yes'), []);
     const { records } = await exported(node);
-    assert.deepEqual(records.map(({ channels, data }) => `${channels} ${data}`), ['u/8/a shared', 'u/70/a other']);
+    assert.deepEqual(
+      records.map(({ channels, data }) => `${channels} ${data}`),
+      ['u/8/a shared', 'u/70/a other'],
+    );
   },
   { config: durable({ channels: [{ match: 'u/7/value', latest: true }] }) },
 );
@@ -67,7 +70,10 @@ onEachStorage(
   async (stage, node) => {
     const names = numbers(1, 1000).map((number) => `u/7/${number}`);
     for (let i = 0; i < names.length; i += 25) {
-      await publishLines(node, names.slice(i, i + 25).map((channel) => ({ channel, text: 'gone' })));
+      await publishLines(
+        node,
+        names.slice(i, i + 25).map((channel) => ({ channel, text: 'gone' })),
+      );
     }
     await set(node, 'u/8/a', 'other');
     assert.ok((await call(node, 'GET', '/channels')).json().channels.length <= 50);
@@ -111,7 +117,10 @@ scenario('it fails while a fork outside the pattern needs the events of a Durabl
 
 scenario('if a deletion fails, it reports how many channels it deleted, and can be repeated', async (stage) => {
   const node = await stage.node();
-  await publishLines(node, numbers(1, 4).map((number) => ({ channel: `u/${number}`, text: 'gone' })));
+  await publishLines(
+    node,
+    numbers(1, 4).map((number) => ({ channel: `u/${number}`, text: 'gone' })),
+  );
   const proxy = http.createServer((request, response) => {
     const { method, url = '' } = request;
     if (decodeURIComponent(url) === '/channel?channel=u/3') return void response.writeHead(403).end();
@@ -161,7 +170,10 @@ scenario(
   'a proxy that normalizes paths cannot make it delete another channel',
   async (stage) => {
     const node = await stage.node();
-    await publishLines(node, [...unusual, 'u/8/a', '..'].map((channel) => ({ channel, text: 'x' })));
+    await publishLines(
+      node,
+      [...unusual, 'u/8/a', '..'].map((channel) => ({ channel, text: 'x' })),
+    );
     /** @param {number} port */
     const server = (port) => `server { listen 127.0.0.1:${port}; location /sse/ { proxy_pass ${urlOf(node)}/; } }`;
     const proxy = await Front.start(stage, 'nginx', (path, port) => nginxWith(path, 'events {}', server(port)));

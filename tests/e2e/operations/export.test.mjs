@@ -59,7 +59,12 @@ async function publishEveryKind(node) {
   await call(node, 'POST', '/channel', { body: 'to all', headers: { 'content-type': 'text/plain' } });
   assert.equal((await put(node, '/publish/chat', '"one"\n"two"\n', ndjson)).status, 200);
   assert.equal((await put(node, '/publish/gone-run', '"gone 2"\n', ndjson)).status, 200);
-  for (const [channel, data] of [['s/1', 'old'], ['s/1', 'new'], ['s/2', 'x'], ['s/gone', 'gone 3']]) {
+  for (const [channel, data] of [
+    ['s/1', 'old'],
+    ['s/1', 'new'],
+    ['s/2', 'x'],
+    ['s/gone', 'gone 3'],
+  ]) {
     await set(node, channel, data);
   }
   await remove(node, 's/2');
@@ -117,11 +122,17 @@ onEachStorage(
   async (stage, node) => {
     await publishLarge(node, ['kept', 'deleted'], 150);
     await set(node, 's/1', 'before');
-    await publishLines(node, numbers(1, 5).map((text) => ({ channel: 'busy', text })));
+    await publishLines(
+      node,
+      numbers(1, 5).map((text) => ({ channel: 'busy', text })),
+    );
     const download = await pausedExport(stage, node);
     await deleteChannel(node, 'deleted');
     // On the relay, this evicts the events of `busy` that the export has yet to reach.
-    await publishLines(node, numbers(6, 30).map((text) => ({ channel: 'busy', text })));
+    await publishLines(
+      node,
+      numbers(6, 30).map((text) => ({ channel: 'busy', text })),
+    );
     await set(node, 's/1', 'during');
     let writing = true;
     const writer = (async () => {
@@ -142,21 +153,26 @@ onEachStorage(
   { config: { ...roomy, channels: [...latest.channels, { match: 'busy', history: { max_events: 5 } }] } },
 );
 
-withLogs('a full log can be exported, unless retention overtakes the export', async (stage, start, _storage, transport) => {
-  const node = await start({}, transport.retain('5MiB'));
-  await publishLarge(node, ['first'], 600);
-  const kept = eventsIn((await exported(node)).records, 'first');
-  assert.ok(kept.length > 200 && kept.length < 600, `${kept.length} events`);
-  assert.deepEqual(kept, numbers(601 - kept.length, 600));
+withLogs(
+  'a full log can be exported, unless retention overtakes the export',
+  async (stage, start, _storage, transport) => {
+    const node = await start({}, transport.retain('5MiB'));
+    await publishLarge(node, ['first'], 600);
+    const kept = eventsIn((await exported(node)).records, 'first');
+    assert.ok(kept.length > 200 && kept.length < 600, `${kept.length} events`);
+    assert.deepEqual(kept, numbers(601 - kept.length, 600));
 
-  const download = await pausedExport(stage, node);
-  await publishLarge(node, ['second'], 700);
-  const { code, stdout, stderr } = await download.finish();
-  assert.equal(code, 1);
-  assert.match(stderr, /retention evicted events before the export reached them/);
-  assert.doesNotMatch(stdout, /"trailer"/);
-  assert.equal(await node.metric('sse_api_exports'), 0);
-}, {}, { allFormats: true });
+    const download = await pausedExport(stage, node);
+    await publishLarge(node, ['second'], 700);
+    const { code, stdout, stderr } = await download.finish();
+    assert.equal(code, 1);
+    assert.match(stderr, /retention evicted events before the export reached them/);
+    assert.doesNotMatch(stdout, /"trailer"/);
+    assert.equal(await node.metric('sse_api_exports'), 0);
+  },
+  {},
+  { allFormats: true },
+);
 
 withLogs(
   'an export fails if the values are incomplete, unless that is accepted',
@@ -176,18 +192,23 @@ withLogs(
   { plugin: 'disk' },
 );
 
-scenario('an export fails when its node dies or restarts', async (stage) => {
-  const node = await stage.node({ ...roomy, http: { port: await freePort() } });
-  await publishLarge(node, ['news'], 250);
-  const [whileDown, afterRestart] = [await pausedExport(stage, node), await pausedExport(stage, node)];
-  await node.kill();
-  const down = await whileDown.finish();
-  assert.match(down.stderr, /^export: the request to http:.* failed: /m);
-  await node.start();
-  const restarted = await afterRestart.finish();
-  assert.match(restarted.stderr, /belongs to another node, or this node has restarted/);
-  for (const { code, stdout } of [down, restarted]) assert.deepEqual([code, stdout.includes('"trailer"')], [1, false]);
-}, { seconds: 60 });
+scenario(
+  'an export fails when its node dies or restarts',
+  async (stage) => {
+    const node = await stage.node({ ...roomy, http: { port: await freePort() } });
+    await publishLarge(node, ['news'], 250);
+    const [whileDown, afterRestart] = [await pausedExport(stage, node), await pausedExport(stage, node)];
+    await node.kill();
+    const down = await whileDown.finish();
+    assert.match(down.stderr, /^export: the request to http:.* failed: /m);
+    await node.start();
+    const restarted = await afterRestart.finish();
+    assert.match(restarted.stderr, /belongs to another node, or this node has restarted/);
+    for (const { code, stdout } of [down, restarted])
+      assert.deepEqual([code, stdout.includes('"trailer"')], [1, false]);
+  },
+  { seconds: 60 },
+);
 
 scenario('the file is private, and replaces an earlier one only when it is complete', async (stage) => {
   const node = await stage.node({ http: { port: await freePort() } });
@@ -219,31 +240,35 @@ scenario('the file is private, and replaces an earlier one only when it is compl
   assert.equal((await run(['export', urlOf(node)])).code, 78);
 });
 
-scenario('an export needs admin and subscribe on *, works over TLS, and is not on admin.port', async (stage) => {
-  const [both, admin, reader] = await Promise.all([
-    newToken({ name: 'backup', admin: '*', subscribe: '*' }),
-    newToken({ admin: '*', subscribe: 'news/*' }),
-    newToken({ admin: 'news/*', subscribe: '*' }),
-  ]);
-  const auth = { auth: ['token'], token: { file: new TokenFile(stage, both, admin, reader).path } };
-  const { node, certificate } = await tlsNode(stage, { ...auth, http: { port: await freePort() } });
-  /** @param {string} token */
-  const exportWith = (token) => run(['export', '-', '-c', node.file], { env: { SSE_CLUSTER_TOKEN: token } });
-  assert.match((await exportWith('')).stderr, /^export: 401 /);
-  assert.match((await exportWith(admin.token)).stderr, /^export: 403 .*"subscribe" does not contain "\*"/);
-  assert.match((await exportWith(reader.token)).stderr, /^export: 403 .*"admin" does not contain "\*"/);
-  assert.equal((await exportWith(both.token)).code, 0);
-  const audit = JSON.parse((await node.logged(/^.*"audit-export".*\n/m))[0]).fields;
-  assert.deepEqual([audit.identity, audit.address, audit.scope], ['backup', '127.0.0.1', 'all']);
+scenario(
+  'an export needs admin and subscribe on *, works over TLS, and is not on admin.port',
+  async (stage) => {
+    const [both, admin, reader] = await Promise.all([
+      newToken({ name: 'backup', admin: '*', subscribe: '*' }),
+      newToken({ admin: '*', subscribe: 'news/*' }),
+      newToken({ admin: 'news/*', subscribe: '*' }),
+    ]);
+    const auth = { auth: ['token'], token: { file: new TokenFile(stage, both, admin, reader).path } };
+    const { node, certificate } = await tlsNode(stage, { ...auth, http: { port: await freePort() } });
+    /** @param {string} token */
+    const exportWith = (token) => run(['export', '-', '-c', node.file], { env: { SSE_CLUSTER_TOKEN: token } });
+    assert.match((await exportWith('')).stderr, /^export: 401 /);
+    assert.match((await exportWith(admin.token)).stderr, /^export: 403 .*"subscribe" does not contain "\*"/);
+    assert.match((await exportWith(reader.token)).stderr, /^export: 403 .*"admin" does not contain "\*"/);
+    assert.equal((await exportWith(both.token)).code, 0);
+    const audit = JSON.parse((await node.logged(/^.*"audit-export".*\n/m))[0]).fields;
+    assert.deepEqual([audit.identity, audit.address, audit.scope], ['backup', '127.0.0.1', 'all']);
 
-  const remote = ['export', '-', `https://localhost:${node.port}/`, '--token', both.token];
-  assert.match((await run(remote)).stderr, /certificate/);
-  assert.deepEqual(recordsOf((await run([...remote, '--ca-file', certificate])).stdout), []);
-  const adminPort = { address: '127.0.0.1', port: node.config.admin.port };
-  for (const path of ['/export', '/export/channels?match=*']) {
-    assertProblem(await call(adminPort, 'GET', path, { headers: bearer(both.token) }), 404);
-  }
-}, { seconds: 60 });
+    const remote = ['export', '-', `https://localhost:${node.port}/`, '--token', both.token];
+    assert.match((await run(remote)).stderr, /certificate/);
+    assert.deepEqual(recordsOf((await run([...remote, '--ca-file', certificate])).stdout), []);
+    const adminPort = { address: '127.0.0.1', port: node.config.admin.port };
+    for (const path of ['/export', '/export/channels?match=*']) {
+      assertProblem(await call(adminPort, 'GET', path, { headers: bearer(both.token) }), 404);
+    }
+  },
+  { seconds: 60 },
+);
 
 scenario(
   'an export works through a load balancer that sends each request to the next relay node',
@@ -256,21 +281,25 @@ scenario(
   { seconds: 60, skip: noProxy },
 );
 
-scenario('a node runs four exports at a time, and each cursor works once and only for its own scan', async (stage) => {
-  const node = await stage.node(roomy);
-  await publishLarge(node, ['news'], 250);
-  const responses = await Promise.all(Array.from({ length: 40 }, () => call(node, 'GET', '/export')));
-  const started = responses.filter(({ status }) => status === 200);
-  assert.deepEqual([started.length, responses.filter(({ status }) => status === 429).length], [4, 36]);
-  assert.equal(await node.metric('sse_api_exports'), 4);
-  assert.equal(await node.metric('sse_api_exports_rejected_total'), 36);
-  assert.equal((await post(node, 'news', 'still served')).status, 200);
+scenario(
+  'a node runs four exports at a time, and each cursor works once and only for its own scan',
+  async (stage) => {
+    const node = await stage.node(roomy);
+    await publishLarge(node, ['news'], 250);
+    const responses = await Promise.all(Array.from({ length: 40 }, () => call(node, 'GET', '/export')));
+    const started = responses.filter(({ status }) => status === 200);
+    assert.deepEqual([started.length, responses.filter(({ status }) => status === 429).length], [4, 36]);
+    assert.equal(await node.metric('sse_api_exports'), 4);
+    assert.equal(await node.metric('sse_api_exports_rejected_total'), 36);
+    assert.equal((await post(node, 'news', 'still served')).status, 200);
 
-  const cursor = started[0].headers['export-cursor'];
-  assertProblem(await call(node, 'GET', `/export/channels?match=*&cursor=${cursor}`), 409);
-  assert.equal((await call(node, 'HEAD', `/export?cursor=${cursor}`)).status, 200);
-  const second = await call(node, 'GET', `/export?cursor=${cursor}`);
-  assert.ok(Number(second.headers['export-progress']) > Number(started[0].headers['export-progress']));
-  assertProblem(await call(node, 'GET', `/export?cursor=${cursor}`), 409);
-  assertProblem(await call(node, 'GET', '/export?cursor=nonsense'), 404);
-}, { seconds: 60 });
+    const cursor = started[0].headers['export-cursor'];
+    assertProblem(await call(node, 'GET', `/export/channels?match=*&cursor=${cursor}`), 409);
+    assert.equal((await call(node, 'HEAD', `/export?cursor=${cursor}`)).status, 200);
+    const second = await call(node, 'GET', `/export?cursor=${cursor}`);
+    assert.ok(Number(second.headers['export-progress']) > Number(started[0].headers['export-progress']));
+    assertProblem(await call(node, 'GET', `/export?cursor=${cursor}`), 409);
+    assertProblem(await call(node, 'GET', '/export?cursor=nonsense'), 404);
+  },
+  { seconds: 60 },
+);

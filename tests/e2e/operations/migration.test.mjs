@@ -120,57 +120,68 @@ async function assertToldToStartOver(stage, node, { eventId, valueId, values }) 
   assert.deepEqual(table.events.reduce(applied, values), await valuesOf(node));
 }
 
-scenario('readers see the same after moves from disk to three nodes on Redis, and then to NATS', async (stage) => {
-  const operator = await Operator.start(stage);
-  const redis = await storages['redis with batches'](stage);
-  const documented = JSON.parse(guideBlock('"transport": "redis"'));
-  assert.deepEqual(redis, { ...documented, redis: { ...documented.redis, servers: redis.redis.servers } });
-  const moves = [
-    ['redis', redis, guideBlock('export move.ndjson -c disk.json')],
-    ['nats', await storages.nats(stage), guideBlock('export move.ndjson -c redis.json')],
-  ];
+scenario(
+  'readers see the same after moves from disk to three nodes on Redis, and then to NATS',
+  async (stage) => {
+    const operator = await Operator.start(stage);
+    const redis = await storages['redis with batches'](stage);
+    const documented = JSON.parse(guideBlock('"transport": "redis"'));
+    assert.deepEqual(redis, { ...documented, redis: { ...documented.redis, servers: redis.redis.servers } });
+    const moves = [
+      ['redis', redis, guideBlock('export move.ndjson -c disk.json')],
+      ['nats', await storages.nats(stage), guideBlock('export move.ndjson -c redis.json')],
+    ];
 
-  let nodes = await operator.cluster('disk', 1, await storages.disk(stage));
-  await nodes[0].start();
-  for (const [index, [name, storage, commands]] of moves.entries()) {
-    const round = index + 1;
-    await publishEverything(stage, nodes[0], round);
-    const expected = await readEverything(stage, nodes[0], round);
-    assert.equal(expected.pattern.length, 305 * round);
-    assert.doesNotMatch(JSON.stringify([expected.anonymous, expected.deleted]), /secret|for one client|deleted|shared/);
-    assert.match(JSON.stringify(expected.client), /for one client 1/);
-    const positions = await positionsAt(stage, nodes[0]);
+    let nodes = await operator.cluster('disk', 1, await storages.disk(stage));
+    await nodes[0].start();
+    for (const [index, [name, storage, commands]] of moves.entries()) {
+      const round = index + 1;
+      await publishEverything(stage, nodes[0], round);
+      const expected = await readEverything(stage, nodes[0], round);
+      assert.equal(expected.pattern.length, 305 * round);
+      assert.doesNotMatch(
+        JSON.stringify([expected.anonymous, expected.deleted]),
+        /secret|for one client|deleted|shared/,
+      );
+      assert.match(JSON.stringify(expected.client), /for one client 1/);
+      const positions = await positionsAt(stage, nodes[0]);
 
-    const next = await operator.cluster(name, 3, storage);
-    await operator.type(commands);
-    await Promise.all(next.map((node) => node.start()));
-    await Promise.all(nodes.map((node) => node.stop()));
-    nodes = next;
-    for (const node of nodes) assert.deepEqual(await readEverything(stage, node, round), expected);
-    await assertToldToStartOver(stage, nodes[1], positions);
-  }
-}, { seconds: 240 });
+      const next = await operator.cluster(name, 3, storage);
+      await operator.type(commands);
+      await Promise.all(next.map((node) => node.start()));
+      await Promise.all(nodes.map((node) => node.stop()));
+      nodes = next;
+      for (const node of nodes) assert.deepEqual(await readEverything(stage, node, round), expected);
+      await assertToldToStartOver(stage, nodes[1], positions);
+    }
+  },
+  { seconds: 240 },
+);
 
-scenario('after a restore, clients that had read further than the backup receive a gap or a reset', async (stage) => {
-  const operator = await Operator.start(stage);
-  const path = folder(stage);
-  const [node] = await operator.cluster('disk', 1, { transport: 'disk', disk: { path } });
-  await publishEverything(stage, await node.start(), 1);
-  new Put(stage, node, '/publish/open?writer_timeout=5m').write('text');
-  await has(node, 'open', 4);
-  const values = await valuesOf(node);
-  await operator.type(guideBlock('export backup.ndjson'));
-  await publishEverything(stage, node, 2);
-  const positions = await positionsAt(stage, node);
+scenario(
+  'after a restore, clients that had read further than the backup receive a gap or a reset',
+  async (stage) => {
+    const operator = await Operator.start(stage);
+    const path = folder(stage);
+    const [node] = await operator.cluster('disk', 1, { transport: 'disk', disk: { path } });
+    await publishEverything(stage, await node.start(), 1);
+    new Put(stage, node, '/publish/open?writer_timeout=5m').write('text');
+    await has(node, 'open', 4);
+    const values = await valuesOf(node);
+    await operator.type(guideBlock('export backup.ndjson'));
+    await publishEverything(stage, node, 2);
+    const positions = await positionsAt(stage, node);
 
-  await node.stop();
-  for (const file of readdirSync(path)) rmSync(join(path, file));
-  await operator.type(guideBlock('import backup.ndjson'));
-  await node.start();
-  assert.deepEqual(await valuesOf(node), values);
-  assert.deepEqual(shown(await readAll(stage, node, '/subscribe/stopped-1')), ['half', '[stopped]']);
-  await assertToldToStartOver(stage, node, positions);
-  // The publisher's ID is in the backup, but the events that followed it in the second round are not.
-  const byOwnId = await stage.subscribe(node, '/subscribe/news/0', { lastEventId: 'own-1', raw: true });
-  assert.equal((await byOwnId.next()).event, 'gap');
-}, { seconds: 120 });
+    await node.stop();
+    for (const file of readdirSync(path)) rmSync(join(path, file));
+    await operator.type(guideBlock('import backup.ndjson'));
+    await node.start();
+    assert.deepEqual(await valuesOf(node), values);
+    assert.deepEqual(shown(await readAll(stage, node, '/subscribe/stopped-1')), ['half', '[stopped]']);
+    await assertToldToStartOver(stage, node, positions);
+    // The publisher's ID is in the backup, but the events that followed it in the second round are not.
+    const byOwnId = await stage.subscribe(node, '/subscribe/news/0', { lastEventId: 'own-1', raw: true });
+    assert.equal((await byOwnId.next()).event, 'gap');
+  },
+  { seconds: 120 },
+);

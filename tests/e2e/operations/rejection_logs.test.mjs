@@ -40,7 +40,10 @@ scenario('a refused request leaves one line for its reason, and a count when the
     address: '127.0.0.1',
   });
   await node.stop();
-  assert.deepEqual(refusals(node).map(({ fields }) => fields.count), ['1', '4']);
+  assert.deepEqual(
+    refusals(node).map(({ fields }) => fields.count),
+    ['1', '4'],
+  );
 });
 
 scenario('credentials in the wrong place are named with the right one, and are not logged', async (stage) => {
@@ -158,14 +161,20 @@ scenario('every refused request is in the log and in /status, whatever its proto
   await node.stop();
   const logged = refusals(node);
   for (const [kind, , status, , reason] of refused)
-    assert.ok(logged.some(({ fields, text: line }) => fields.status === String(status) && reason.test(line)), kind);
+    assert.ok(
+      logged.some(({ fields, text: line }) => fields.status === String(status) && reason.test(line)),
+      kind,
+    );
 });
 
 scenario('a list of refused requests shows no token, and no probe', async (stage) => {
   const node = await stage.node({ auth: ['jwt', 'open'], open: { admin: ['*'] }, jwt: { secret } });
   await post(node, {}, '/publish/news&access_token=eyJhbGciOi');
   await call(node, 'GET', '/readyz');
-  assert.deepEqual((await node.status()).refused.map(({ path }) => path), ['/publish/news&access_token']);
+  assert.deepEqual(
+    (await node.status()).refused.map(({ path }) => path),
+    ['/publish/news&access_token'],
+  );
 });
 
 scenario('a line of a batch that is not published is told, though the others are', async (stage) => {
@@ -194,7 +203,10 @@ scenario('check warns of what counts for nothing, says what the node will be, an
   const forgotten = await check(['jwt.secret', secret], ['http.address', '127.0.0.1']);
   assert.match(forgotten.warnings, /options-unused: jwt\.secret: .*anyone.*add jwt/);
   assert.match(forgotten.last, /^http:\/\/127\.0\.0\.1:8080 · auth open \(anyone .*\) · no peers: .*gossip\.hosts/);
-  const peers = [['discovery', 'hosts'], ['hosts.peers', 'a:8080,b:8080']];
+  const peers = [
+    ['discovery', 'hosts'],
+    ['hosts.peers', 'a:8080,b:8080'],
+  ];
   const guarded = await check(['auth', 'jwt,open'], ['jwt.secret', secret], ['open.subscribe', '*'], ...peers);
   assert.match(guarded.warnings, /peers-without-secret: cluster\.secret/);
   assert.match(guarded.last, /· auth jwt, then open \(read only\) · 2 peers via hosts$/);

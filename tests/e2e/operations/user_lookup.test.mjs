@@ -99,12 +99,16 @@ scenario('a client that does not read has a backlog, and long lists are cut', as
   assert.deepEqual([row.streams.length, row.streams_total], [50, 55]);
 });
 
-onEachTransport('all nodes answer, and one that has gone is named', async (stage, [a, b]) => {
-  await stage.subscribe(b, '/channel/c/client/ann');
-  await finds(a, 'ann', ['a 0', 'b 1'], 'listeners');
-  await b.kill();
-  await finds(a, 'ann', ['a 0', 'b silent'], 'listeners');
-}, { where: { hasServer: true }, size: 2 });
+onEachTransport(
+  'all nodes answer, and one that has gone is named',
+  async (stage, [a, b]) => {
+    await stage.subscribe(b, '/channel/c/client/ann');
+    await finds(a, 'ann', ['a 0', 'b 1'], 'listeners');
+    await b.kill();
+    await finds(a, 'ann', ['a 0', 'b silent'], 'listeners');
+  },
+  { where: { hasServer: true }, size: 2 },
+);
 
 async function servesWithoutReach(stage, cluster) {
   const options = { user: 'sse', password: 'p' };
@@ -135,22 +139,30 @@ scenario('redis: a login without the key serves events, and the look-up says so'
   await servesWithoutReach(stage, cluster);
 });
 
-released('a released node is named as silent, and stays linked', async (stage, release) => {
-  const [a, b] = await stage.pair({}, release.options);
-  const reader = await stage.subscribe(b, '/channel/c/client/ann');
-  assert.deepEqual(brief(await lookUp(a, 'ann')), ['a 0', 'b silent']);
-  await publish(a, '/publish/c', { data: 1 });
-  assert.equal((await reader.next()).data, '1');
-  assert.doesNotMatch(b.log, /frame: /);
-}, { only: (release) => !release.supports('user-lookup') });
+released(
+  'a released node is named as silent, and stays linked',
+  async (stage, release) => {
+    const [a, b] = await stage.pair({}, release.options);
+    const reader = await stage.subscribe(b, '/channel/c/client/ann');
+    assert.deepEqual(brief(await lookUp(a, 'ann')), ['a 0', 'b silent']);
+    await publish(a, '/publish/c', { data: 1 });
+    assert.equal((await reader.next()).data, '1');
+    assert.doesNotMatch(b.log, /frame: /);
+  },
+  { only: (release) => !release.supports('user-lookup') },
+);
 
-released("a released node and today's find each other's users", async (stage, release) => {
-  const [a, b] = await stage.pair({}, release.options);
-  await stage.subscribe(a, '/channel/c/client/ann');
-  await stage.subscribe(b, '/channel/c/client/bob');
-  await finds(a, 'bob', ['a 0', 'b 1']);
-  await finds(b, 'ann', ['a 1', 'b 0']);
-}, { only: (release) => release.supports('user-lookup') });
+released(
+  "a released node and today's find each other's users",
+  async (stage, release) => {
+    const [a, b] = await stage.pair({}, release.options);
+    await stage.subscribe(a, '/channel/c/client/ann');
+    await stage.subscribe(b, '/channel/c/client/bob');
+    await finds(a, 'bob', ['a 0', 'b 1']);
+    await finds(b, 'ann', ['a 1', 'b 0']);
+  },
+  { only: (release) => release.supports('user-lookup') },
+);
 
 scenario('a tried token gets the verdict of a real request, and only admin on * may ask', async (stage) => {
   const ann = await newToken({ name: 'ann', subscribe: 'news', admin: 'news' });

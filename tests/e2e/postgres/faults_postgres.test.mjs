@@ -185,25 +185,25 @@ describe('input/postgres', { concurrency: 5 }, () => {
   );
 
   for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
-  scenario(
-    `${transport.name}: a node that stood still for longer than its lease publishes nothing twice`,
-    async (stage) => {
-      const all = await scene(stage, transport);
-      const finishLoad = all.load();
-      const first = await busyReader(all.nodes);
-      await first.program.freeze();
-      stage.defer(() => first.program.signal('SIGCONT'));
-      await finishLoad();
-      await readerOf(
-        all.nodes.filter((node) => node !== first),
-        40000,
-      );
-      first.program.signal('SIGCONT');
-      await until('it has let go', async () => (await first.metric('sse_postgres_reading')) === 0);
-      await assertWhole(stage, all);
-    },
-    { seconds: 120 },
-  );
+    scenario(
+      `${transport.name}: a node that stood still for longer than its lease publishes nothing twice`,
+      async (stage) => {
+        const all = await scene(stage, transport);
+        const finishLoad = all.load();
+        const first = await busyReader(all.nodes);
+        await first.program.freeze();
+        stage.defer(() => first.program.signal('SIGCONT'));
+        await finishLoad();
+        await readerOf(
+          all.nodes.filter((node) => node !== first),
+          40000,
+        );
+        first.program.signal('SIGCONT');
+        await until('it has let go', async () => (await first.metric('sse_postgres_reading')) === 0);
+        await assertWhole(stage, all);
+      },
+      { seconds: 120 },
+    );
   }
 
   for (const count of [2, 3]) {
@@ -239,26 +239,30 @@ describe('input/postgres', { concurrency: 5 }, () => {
     );
   }
 
-  scenario('a node that reaches no peer deletes no row, unless that has left in order', async (stage) => {
-    const database = await (await Postgres.begin(stage)).database();
-    const ports = [await freePort(), await freePort()];
-    const hosts = { peers: ports.map((port) => `127.0.0.1:${port}`) };
-    const [first, second] = ports.map((port, i) =>
-      stage.prepare(reading(database, { hosts, node: { name: `n${i}` }, http: { port } })),
-    );
-    await first.start();
-    await database.query("SELECT sse_publish('c', 'kept')");
-    await warns(first, /postgres-keeps/);
-    await first.stop();
-    await second.start();
-    assert.deepEqual(await (await stage.subscribe(second, '/subscribe/c?last=1')).take(1), ['kept']);
-    await first.start();
-    await database.emptied();
-    await linked([first, second]);
-    await first.stop();
-    await database.query("SELECT sse_publish('c', 'alone')");
-    await database.emptied();
-  }, { seconds: 90 });
+  scenario(
+    'a node that reaches no peer deletes no row, unless that has left in order',
+    async (stage) => {
+      const database = await (await Postgres.begin(stage)).database();
+      const ports = [await freePort(), await freePort()];
+      const hosts = { peers: ports.map((port) => `127.0.0.1:${port}`) };
+      const [first, second] = ports.map((port, i) =>
+        stage.prepare(reading(database, { hosts, node: { name: `n${i}` }, http: { port } })),
+      );
+      await first.start();
+      await database.query("SELECT sse_publish('c', 'kept')");
+      await warns(first, /postgres-keeps/);
+      await first.stop();
+      await second.start();
+      assert.deepEqual(await (await stage.subscribe(second, '/subscribe/c?last=1')).take(1), ['kept']);
+      await first.start();
+      await database.emptied();
+      await linked([first, second]);
+      await first.stop();
+      await database.query("SELECT sse_publish('c', 'alone')");
+      await database.emptied();
+    },
+    { seconds: 90 },
+  );
 
   for (const transport of selectTransports({ hasServer: true })) {
     scenario(

@@ -24,7 +24,10 @@ before(async () => {
   authority = new Authority(shared);
   const { certificate, key } = authority.issue('DNS:localhost');
   const { uid, gid } = statSync(server.data);
-  for (const [from, name] of [[certificate, 'server.crt'], [key, 'server.key']]) {
+  for (const [from, name] of [
+    [certificate, 'server.crt'],
+    [key, 'server.key'],
+  ]) {
     writeFileSync(join(server.data, name), readFileSync(from), { mode: 0o600 });
     chownSync(join(server.data, name), uid, gid);
   }

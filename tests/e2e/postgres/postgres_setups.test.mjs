@@ -121,7 +121,10 @@ describe('input/postgres', { concurrency: 4 }, () => {
     await have(node, { 's/2': '2' });
     assert.deepEqual(await reader.take(3), ['1', JSON.stringify({ channel: 's/"ä' }), '2']);
     const refused = await database.query('SELECT channel, reason FROM sse_refused ORDER BY channel');
-    assert.deepEqual(refused.map(({ channel }) => channel), ['c', 's/large']);
+    assert.deepEqual(
+      refused.map(({ channel }) => channel),
+      ['c', 's/large'],
+    );
     assert.match(refused[0].reason, /group with "latest"/);
     assert.match(refused[1].reason, /latest\.budget/);
     await assert.rejects(database.query('SELECT sse_remove(NULL)'), /not-null/);
@@ -181,7 +184,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
     };
     const first = await blocks();
     await report.query('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
-    await session.query("DO $$ BEGIN FOR n IN 1..3000 LOOP UPDATE sse_offset SET until = now(); END LOOP; END $$");
+    await session.query('DO $$ BEGIN FOR n IN 1..3000 LOOP UPDATE sse_offset SET until = now(); END LOOP; END $$');
     assert.ok((await blocks()) <= first + 2);
   });
 
@@ -191,7 +194,10 @@ describe('input/postgres', { concurrency: 4 }, () => {
     await database.query(`SELECT sse_publish('c', CASE WHEN n % 500 = 0 THEN E'\\x81' ELSE 'ä' || n END)
       FROM generate_series(1, 1500) n; SELECT sse_publish(E'\\x9d', 'x'), sse_publish('c', 'x', E'\\x9d')`);
     const good = range(1, 1500).filter((n) => n % 500 !== 0);
-    assert.deepEqual(await reader.take(good.length), good.map((n) => `ä${n}`));
+    assert.deepEqual(
+      await reader.take(good.length),
+      good.map((n) => `ä${n}`),
+    );
     await database.emptied();
     const refused = await database.query("SELECT FROM sse_refused WHERE reason LIKE '%UTF-8%'");
     assert.equal(refused.length, 5);
@@ -257,7 +263,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
   scenario('a transaction can be prepared after a quiet time', async (stage) => {
     const database = await (await Postgres.begin(stage, ['max_prepared_transactions=2'])).database();
     const session = await database.session(stage);
-    await session.query("UPDATE sse_offset SET asleep = true");
+    await session.query('UPDATE sse_offset SET asleep = true');
     await session.query("BEGIN; SELECT sse_publish('c', 'prepared'); PREPARE TRANSACTION 't'");
     const { reader } = await withReader(stage, database);
     await pause(1500);

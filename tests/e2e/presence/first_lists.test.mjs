@@ -30,7 +30,10 @@ async function holdBackFrom(stage, node, find) {
   const proxy = net.createServer((client) => {
     const server = net.connect(node.port, '127.0.0.1');
     client.on('error', () => server.destroy()).pipe(server);
-    forward(server, client).then(() => client.end(), () => client.destroy());
+    forward(server, client).then(
+      () => client.end(),
+      () => client.destroy(),
+    );
   });
   await new Promise((resolve) => proxy.listen(0, '127.0.0.1', resolve));
   stage.defer(() => void proxy.close());
@@ -86,23 +89,30 @@ scenario('the time that a node needs to copy the history does not shorten its wa
   await agree([second], ['annabelle']);
 });
 
-scenario('a list that needs several frames counts only when the last one has arrived', async (stage) => {
-  const [clients, perFrame] = [4300, 4096];
-  const { first, prepareSecond } = await firstNode(stage);
-  for (let connected = 0; connected < clients; ) {
-    for (const last = connected + 100; connected < last; connected += 1) {
-      const socket = net.connect(first.port, '127.0.0.1').on('error', () => {}).resume();
-      stage.defer(() => socket.destroy());
-      socket.write(`GET ${as(`client${10000 + connected}`)} HTTP/1.1\r\nHost: localhost\r\n\r\n`);
+scenario(
+  'a list that needs several frames counts only when the last one has arrived',
+  async (stage) => {
+    const [clients, perFrame] = [4300, 4096];
+    const { first, prepareSecond } = await firstNode(stage);
+    for (let connected = 0; connected < clients;) {
+      for (const last = connected + 100; connected < last; connected += 1) {
+        const socket = net
+          .connect(first.port, '127.0.0.1')
+          .on('error', () => {})
+          .resume();
+        stage.defer(() => socket.destroy());
+        socket.write(`GET ${as(`client${10000 + connected}`)} HTTP/1.1\r\nHost: localhost\r\n\r\n`);
+      }
+      await until('they are listed', async () => (await total(first)) === connected);
     }
-    await until('they are listed', async () => (await total(first)) === connected);
-  }
-  let seen = 0;
-  const inSecondFrame = (text) =>
-    [...text.matchAll(/(?<!")client1\d{4}/g)].find(() => (seen += 1) === perFrame + 100)?.index ?? -1;
-  const proxy = await holdBackFrom(stage, first, inSecondFrame);
-  const second = prepareSecond(proxy);
-  await assertWaits(second.start());
-  proxy.release();
-  await until('the second node lists all', async () => (await total(second)) === clients);
-}, { seconds: 60 });
+    let seen = 0;
+    const inSecondFrame = (text) =>
+      [...text.matchAll(/(?<!")client1\d{4}/g)].find(() => (seen += 1) === perFrame + 100)?.index ?? -1;
+    const proxy = await holdBackFrom(stage, first, inSecondFrame);
+    const second = prepareSecond(proxy);
+    await assertWaits(second.start());
+    proxy.release();
+    await until('the second node lists all', async () => (await total(second)) === clients);
+  },
+  { seconds: 60 },
+);

@@ -14,9 +14,13 @@ import { until } from '../../harness/wait.mjs';
 for (const transport of selectTransports({ hasServer: true })) {
   const { skip } = transport;
   const shared = (name, body) =>
-    scenario(`${transport.name}: ${name}`, async (stage) => body(stage, await startCluster(stage, transport, { config })), {
-      skip,
-    });
+    scenario(
+      `${transport.name}: ${name}`,
+      async (stage) => body(stage, await startCluster(stage, transport, { config })),
+      {
+        skip,
+      },
+    );
 
   shared('every node lists the clients of all, and tells who comes and goes', async (stage, { nodes }) => {
     const ann = await stage.subscribe(nodes[0], watchingAs('ann'), { raw: true });
@@ -25,7 +29,10 @@ for (const transport of selectTransports({ hasServer: true })) {
     await agree(nodes, ['ann']);
     const bob = await stage.subscribe(nodes[1], watchingAs('bob'), { raw: true });
     const { clients } = JSON.parse((await bob.next()).data);
-    assert.deepEqual(clients.map(({ client }) => client), ['ann']);
+    assert.deepEqual(
+      clients.map(({ client }) => client),
+      ['ann'],
+    );
     await agree(nodes, ['ann', 'bob']);
     for (const reader of [ann, bob]) assert.deepEqual(await changes(reader, 1), ['+bob']);
     const cid = await stage.subscribe(nodes[2], as('cid'));
@@ -73,7 +80,14 @@ for (const transport of selectTransports({ hasServer: true })) {
       const headers = withToken(legacyToken([], ['*']));
       const listed = async () => {
         const answers = await Promise.all(nodes.map((node) => call(node, 'GET', `${hub}/subscriptions`, { headers })));
-        return answers.map((answer) => answer.json().subscriptions.map(({ match }) => match).join()).join(' ');
+        return answers
+          .map((answer) =>
+            answer
+              .json()
+              .subscriptions.map(({ match }) => match)
+              .join(),
+          )
+          .join(' ');
       };
       const reader = await listen(stage, nodes[0], ['a']);
       await until('both list it', async () => (await listed()) === 'a a');

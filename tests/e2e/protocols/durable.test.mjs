@@ -20,7 +20,10 @@ const datasOf = (blocks) => blocks.filter(({ event }) => event === 'data').map((
 const lastControl = (blocks) => JSON.parse(blocks.findLast(({ event }) => event === 'control').data);
 
 everywhere('a stream is a channel that an EventSource reads to its end', async (stage, [a, b, c]) => {
-  for (const [name, last] of [['apart', ''], ['together', 'three']]) {
+  for (const [name, last] of [
+    ['apart', ''],
+    ['together', 'three'],
+  ]) {
     const early = await stage.subscribe(b, `/subscribe/${name}`);
     await expect(201, a, 'PUT', name, 'one');
     await expect(204, c, 'POST', name, 'two\nlines');
@@ -84,63 +87,79 @@ scenario('all methods and live reads work by HTTP/2', async (stage) => {
   assert.deepEqual([(await send('DELETE')).status, (await send('HEAD')).status], [204, 404]);
 });
 
-everywhere('what is dropped is 410 and a gap, but not for a reader at the end', async (stage, [a, b, c]) => {
-  const first = await expect(201, a, 'PUT', 's', 'first');
-  const second = await expect(204, a, 'POST', 's', 'second');
-  const idle = offsetOf(await expect(201, a, 'PUT', 'idle', 'first'));
-  const waiting = await live(stage, c, 'idle', idle);
-  // Another stream fills the log and the memory. Forks change `s` meanwhile, so the log has what it is.
-  const big = 'x'.repeat(100_000);
-  await expect(201, a, 'PUT', 'other');
-  for (const n of range(1, 40)) {
-    await expect(204, a, 'POST', 'other', big);
-    if (n % 4 === 0) await expect(201, a, 'PUT', `fork${n}`, '', forkOf('s'));
-  }
-  await until('the first appends are dropped', async () => (await ask(b, 'GET', 's')).status === 410);
-  for (const mode of modes) await expect(410, b, 'GET', `s?offset=${offsetOf(first)}${mode}`);
-  await expect(204, b, 'GET', `s?offset=${offsetOf(second)}&live=long-poll`);
-  await expect(204, b, 'GET', `idle?offset=${idle}&live=long-poll`);
-  await expect(204, a, 'POST', 'idle', 'second', closed);
-  await waiting.end();
-  assert.deepEqual([datasOf(waiting.blocks), await contentOf(b, 'idle', idle)], [['second'], 'second']);
-  const reader = await live(stage, c, 's', offsetOf(second));
-  await expect(204, a, 'POST', 's', 'third', closed);
-  await reader.end();
-  assert.deepEqual(datasOf(reader.blocks), ['third']);
-  assert.equal(await contentOf(b, 's', offsetOf(second)), 'third');
-  assert.deepEqual(shown(await readAll(stage, b, '/subscribe/s')), ['gap', 'third', '[done]']);
-}, {
-  config: { history: { budget: '1MiB' }, stream: { backlog_bytes: '1KiB' }, durable: { long_poll: '2s' } },
-  retain: '2MiB',
-});
+everywhere(
+  'what is dropped is 410 and a gap, but not for a reader at the end',
+  async (stage, [a, b, c]) => {
+    const first = await expect(201, a, 'PUT', 's', 'first');
+    const second = await expect(204, a, 'POST', 's', 'second');
+    const idle = offsetOf(await expect(201, a, 'PUT', 'idle', 'first'));
+    const waiting = await live(stage, c, 'idle', idle);
+    // Another stream fills the log and the memory. Forks change `s` meanwhile, so the log has what it is.
+    const big = 'x'.repeat(100_000);
+    await expect(201, a, 'PUT', 'other');
+    for (const n of range(1, 40)) {
+      await expect(204, a, 'POST', 'other', big);
+      if (n % 4 === 0) await expect(201, a, 'PUT', `fork${n}`, '', forkOf('s'));
+    }
+    await until('the first appends are dropped', async () => (await ask(b, 'GET', 's')).status === 410);
+    for (const mode of modes) await expect(410, b, 'GET', `s?offset=${offsetOf(first)}${mode}`);
+    await expect(204, b, 'GET', `s?offset=${offsetOf(second)}&live=long-poll`);
+    await expect(204, b, 'GET', `idle?offset=${idle}&live=long-poll`);
+    await expect(204, a, 'POST', 'idle', 'second', closed);
+    await waiting.end();
+    assert.deepEqual([datasOf(waiting.blocks), await contentOf(b, 'idle', idle)], [['second'], 'second']);
+    const reader = await live(stage, c, 's', offsetOf(second));
+    await expect(204, a, 'POST', 's', 'third', closed);
+    await reader.end();
+    assert.deepEqual(datasOf(reader.blocks), ['third']);
+    assert.equal(await contentOf(b, 's', offsetOf(second)), 'third');
+    assert.deepEqual(shown(await readAll(stage, b, '/subscribe/s')), ['gap', 'third', '[done]']);
+  },
+  {
+    config: { history: { budget: '1MiB' }, stream: { backlog_bytes: '1KiB' }, durable: { long_poll: '2s' } },
+    retain: '2MiB',
+  },
+);
 
-everywhere('what has left the memory is read from the log', async (stage, [a, b], { transport }) => {
-  const assertKept = await keptStreams(a);
-  const parts = range(1, 30).map((n) => `${n}`.padEnd(100_000, 'x'));
-  await expect(201, a, 'PUT', 'big');
-  for (const part of parts) await expect(204, a, 'POST', 'big', part);
-  const pages = await b.metric('sse_log_pages_total');
-  assert.ok((await contentOf(b, 'big')) === parts.join(''));
-  if (!transport.clustered) assert.ok((await b.metric('sse_log_pages_total')) > pages);
-  await expect(204, a, 'POST', 'big', '', closed);
-  const { blocks } = await readAll(stage, b, '/v1/stream/big?offset=-1&live=sse', { raw: true });
-  assert.ok(datasOf(blocks).join('') === parts.join(''));
-  await assertKept(b);
-}, { where: { persistent: true }, config: { history: { budget: '1MiB' }, grow: { max_bytes: '1KiB' } } });
+everywhere(
+  'what has left the memory is read from the log',
+  async (stage, [a, b], { transport }) => {
+    const assertKept = await keptStreams(a);
+    const parts = range(1, 30).map((n) => `${n}`.padEnd(100_000, 'x'));
+    await expect(201, a, 'PUT', 'big');
+    for (const part of parts) await expect(204, a, 'POST', 'big', part);
+    const pages = await b.metric('sse_log_pages_total');
+    assert.ok((await contentOf(b, 'big')) === parts.join(''));
+    if (!transport.clustered) assert.ok((await b.metric('sse_log_pages_total')) > pages);
+    await expect(204, a, 'POST', 'big', '', closed);
+    const { blocks } = await readAll(stage, b, '/v1/stream/big?offset=-1&live=sse', { raw: true });
+    assert.ok(datasOf(blocks).join('') === parts.join(''));
+    await assertKept(b);
+  },
+  { where: { persistent: true }, config: { history: { budget: '1MiB' }, grow: { max_bytes: '1KiB' } } },
+);
 
-everywhere('producers, ends, times and forks outlive a restart', async (stage, [node]) => {
-  const assertKept = await keptStreams(node);
-  await node.kill();
-  await assertKept(await node.start());
-}, { where: { persistent: true } });
+everywhere(
+  'producers, ends, times and forks outlive a restart',
+  async (stage, [node]) => {
+    const assertKept = await keptStreams(node);
+    await node.kill();
+    await assertKept(await node.start());
+  },
+  { where: { persistent: true } },
+);
 
-everywhere('the start names how long streams live, and none is promised more', async (stage, [node], { transport }) => {
-  const limit = transport.persistent ? `transport ${transport.plugin} .* after 1h` : 'only in memory';
-  await node.logged(new RegExp(`protocol-keeps.*${limit}`));
-  assert.match((await expect(400, node, 'PUT', 's', '', { 'stream-ttl': 3601 })).body, /at most 3600 s/);
-  await expect(400, node, 'PUT', 's', '', { 'stream-expires-at': timeIn(3700) });
-  await expect(201, node, 'PUT', 's', '', { 'stream-ttl': 3600 });
-}, { config: { durable: { max_age: '1h' } }, options: { max_age: '1h' } });
+everywhere(
+  'the start names how long streams live, and none is promised more',
+  async (stage, [node], { transport }) => {
+    const limit = transport.persistent ? `transport ${transport.plugin} .* after 1h` : 'only in memory';
+    await node.logged(new RegExp(`protocol-keeps.*${limit}`));
+    assert.match((await expect(400, node, 'PUT', 's', '', { 'stream-ttl': 3601 })).body, /at most 3600 s/);
+    await expect(400, node, 'PUT', 's', '', { 'stream-expires-at': timeIn(3700) });
+    await expect(201, node, 'PUT', 's', '', { 'stream-ttl': 3600 });
+  },
+  { config: { durable: { max_age: '1h' } }, options: { max_age: '1h' } },
+);
 
 scenario('without a log, durable.max_age and grow.max_bytes limit a stream', async (stage) => {
   const limits = { durable: { max_age: '5s' }, grow: { max_bytes: '4KiB' }, stream: { backlog_bytes: '1KiB' } };
@@ -177,7 +196,10 @@ scenario('requests beyond the limits are refused', async (stage) => {
   const node = await stage.node(durable({ limits: { body: '1KiB' } }));
   await expect(201, node, 'PUT', 'f0', 'x'.repeat(1024));
   for (const method of ['PUT', 'POST']) await expect(413, node, method, 'f0', 'x'.repeat(1025));
-  for (const [length, refusal] of [[257, 400], [256, 0]]) {
+  for (const [length, refusal] of [
+    [257, 400],
+    [256, 0],
+  ]) {
     const long = 'x'.repeat(length);
     await expect(refusal || 201, node, 'PUT', 'typed', '', { 'content-type': long });
     await expect(refusal || 200, node, 'POST', 'f0', 'x', producer(long, 0));
@@ -206,24 +228,38 @@ scenario('a stream that has 1 MiB of producers takes no new one, but a fork', as
   await expect(201, node, 'PUT', 'fork', '', forkOf('s'));
 });
 
-everywhere('a slow reader holds up nobody, and gets all', async (stage, [node]) => {
-  await expect(201, node, 'PUT', 's');
-  let reader = await live(stage, node, 's');
-  reader.response.pause();
-  const parts = range(1, 80).map((n) => `${n}`.padEnd(100_000, 'x'));
-  for (const part of parts) await expect(204, node, 'POST', 's', part);
-  await expect(204, node, 'POST', 's', '', closed);
-  reader.response.resume();
-  const got = [];
-  for (;;) {
-    await reader.end();
-    got.push(...datasOf(reader.blocks.slice(0, reader.blocks.findLastIndex(({ event }) => event === 'control'))));
-    const { streamClosed, streamNextOffset } = lastControl(reader.blocks);
-    if (streamClosed) break;
-    reader = await live(stage, node, 's', streamNextOffset);
-  }
-  assert.deepEqual(got.map((data) => parseInt(data, 10)), range(1, 80));
-}, { where: { hasServer: false } });
+everywhere(
+  'a slow reader holds up nobody, and gets all',
+  async (stage, [node]) => {
+    await expect(201, node, 'PUT', 's');
+    let reader = await live(stage, node, 's');
+    reader.response.pause();
+    const parts = range(1, 80).map((n) => `${n}`.padEnd(100_000, 'x'));
+    for (const part of parts) await expect(204, node, 'POST', 's', part);
+    await expect(204, node, 'POST', 's', '', closed);
+    reader.response.resume();
+    const got = [];
+    for (;;) {
+      await reader.end();
+      got.push(
+        ...datasOf(
+          reader.blocks.slice(
+            0,
+            reader.blocks.findLastIndex(({ event }) => event === 'control'),
+          ),
+        ),
+      );
+      const { streamClosed, streamNextOffset } = lastControl(reader.blocks);
+      if (streamClosed) break;
+      reader = await live(stage, node, 's', streamNextOffset);
+    }
+    assert.deepEqual(
+      got.map((data) => parseInt(data, 10)),
+      range(1, 80),
+    );
+  },
+  { where: { hasServer: false } },
+);
 
 scenario('a node that drains lets its readers go with their offsets', async (stage) => {
   const node = await diskNode(stage, durable());
@@ -233,26 +269,33 @@ scenario('a node that drains lets its readers go with their offsets', async (sta
   await until('both read', async () => (await node.status()).totals.subscribers === 2);
   assert.equal((await node.stop()).code, 0);
   await reader.end();
-  assert.deepEqual(reader.events.map(({ event }) => event), ['data', 'control']);
+  assert.deepEqual(
+    reader.events.map(({ event }) => event),
+    ['data', 'control'],
+  );
   assert.deepEqual([reader.complete, lastControl(reader.blocks).streamClosed], [true, undefined]);
   assert.deepEqual([(await poll).status, offsetOf(await poll)], [204, offset]);
   await expect(204, await node.start(), 'POST', 's', 'two');
   assert.equal(await contentOf(node, 's', offset), 'two');
 });
 
-released('disk: it opens a file with streams, without a gap', async (stage, release) => {
-  const disk = { path: folder(stage) };
-  const node = await diskNode(stage, durable({ disk }));
-  const assertKept = await keptStreams(node);
-  await node.stop();
-  const old = await (await prepareDisk(stage, { disk }, release.options)).start();
-  const reader = await stage.subscribe(old, '/subscribe/open', { lastEventId: 'earliest' });
-  await publish(old, '/publish/other', { data: 1 });
-  assert.deepEqual(await reader.take(3), ['a', 'b', 'c']);
-  await old.stop();
-  assert.deepEqual(shown(reader), ['a', 'b', 'c']);
-  await assertKept(await node.start());
-}, { only: (release) => release.has('transport-disk') });
+released(
+  'disk: it opens a file with streams, without a gap',
+  async (stage, release) => {
+    const disk = { path: folder(stage) };
+    const node = await diskNode(stage, durable({ disk }));
+    const assertKept = await keptStreams(node);
+    await node.stop();
+    const old = await (await prepareDisk(stage, { disk }, release.options)).start();
+    const reader = await stage.subscribe(old, '/subscribe/open', { lastEventId: 'earliest' });
+    await publish(old, '/publish/other', { data: 1 });
+    assert.deepEqual(await reader.take(3), ['a', 'b', 'c']);
+    await old.stop();
+    assert.deepEqual(shown(reader), ['a', 'b', 'c']);
+    await assertKept(await node.start());
+  },
+  { only: (release) => release.has('transport-disk') },
+);
 
 scenario('a small append of JSON is refused if strict parsers would refuse it', async (stage) => {
   const node = await stage.node({ protocol: ['durable'] });

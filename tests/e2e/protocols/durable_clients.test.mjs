@@ -92,7 +92,7 @@ scenario("the offset that the Yjs server makes behind a snapshot's reads on", as
 scenario('a stream does not expire under its long poll', async (stage) => {
   const node = await stage.node(durable());
   await expect(201, node, 'PUT', 's', '', { 'stream-ttl': 2 });
-  for (const over = Date.now() + 4000; Date.now() < over; ) {
+  for (const over = Date.now() + 4000; Date.now() < over;) {
     await expect(204, node, 'GET', 's?offset=now&live=long-poll');
   }
 });

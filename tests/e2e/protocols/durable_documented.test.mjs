@@ -26,10 +26,14 @@ async function place(stage) {
 async function start(stage, flags = '', where = undefined) {
   const node = where ?? (await place(stage));
   const shell = node.desk.type(`${code('sse-cluster start').trim()} ${flags}`);
-  await until('the node is ready', () => {
-    assert.ok(!shell.ended, shell.output);
-    return shell.output.includes(' ready: ');
-  }, 15000);
+  await until(
+    'the node is ready',
+    () => {
+      assert.ok(!shell.ended, shell.output);
+      return shell.output.includes(' ready: ');
+    },
+    15000,
+  );
   return { ...node, shell };
 }
 
@@ -67,7 +71,11 @@ scenario('curl creates, appends, reads, follows and closes, and an EventSource g
   assert.match(await printed(follower), /data:\[1,2\][^]*"streamClosed":true/);
   await until('the EventSource has three events', async () => (await source.state()).events.length === 3);
   const events = (await source.state()).events.map((event) => [event.type, event.data]);
-  assert.deepEqual(events, [['message', '{"text":"Hello"}'], ['message', '[1,2]'], ['end', '[DONE]']]);
+  assert.deepEqual(events, [
+    ['message', '{"text":"Hello"}'],
+    ['message', '[1,2]'],
+    ['end', '[DONE]'],
+  ]);
 });
 
 scenario('a stream outlives its node on the disk, and not in memory', async (stage) => {
@@ -83,13 +91,17 @@ scenario('a stream outlives its node on the disk, and not in memory', async (sta
 });
 
 for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
-  scenario(`with ${transport.name} a node serves the stream that another one has made`, async (stage) => {
-    const { port } = (await transport.startStorage(stage)).server;
-    const flags = code(`--transport ${transport.plugin}`).replace(/\d+$/, port);
-    const [one, other] = await Promise.all([start(stage, flags), start(stage, flags)]);
-    await type(one, '# create');
-    assert.equal((await read(other)).body, hello);
-  }, { skip: transport.skip });
+  scenario(
+    `with ${transport.name} a node serves the stream that another one has made`,
+    async (stage) => {
+      const { port } = (await transport.startStorage(stage)).server;
+      const flags = code(`--transport ${transport.plugin}`).replace(/\d+$/, port);
+      const [one, other] = await Promise.all([start(stage, flags), start(stage, flags)]);
+      await type(one, '# create');
+      assert.equal((await read(other)).body, hello);
+    },
+    { skip: transport.skip },
+  );
 }
 
 scenario('the TypeScript client reads what its producer writes, and ends with the stream', async (stage) => {
@@ -145,13 +157,19 @@ scenario('the transport of the AI SDK gets an answer live, by a token that can o
 
 scenario('a node warns of its limit, and takes a TTL up to the age that the page names', async (stage) => {
   const disk = code('--transport disk');
-  const ages = [['', 7], [disk, 1], [`${disk} ${code('--disk.max_age')}`, 30]];
-  await Promise.all(ages.map(async ([flags, days]) => {
-    const node = await start(stage, flags);
-    assert.match(node.shell.output, /warning kernel protocol-keeps/);
-    const statusOf = async (seconds) => (await create(node, 'a', { 'stream-ttl': String(seconds) })).status;
-    assert.deepEqual([await statusOf(days * 86400 + 1), await statusOf(days * 86400)], [400, 201], flags);
-  }));
+  const ages = [
+    ['', 7],
+    [disk, 1],
+    [`${disk} ${code('--disk.max_age')}`, 30],
+  ];
+  await Promise.all(
+    ages.map(async ([flags, days]) => {
+      const node = await start(stage, flags);
+      assert.match(node.shell.output, /warning kernel protocol-keeps/);
+      const statusOf = async (seconds) => (await create(node, 'a', { 'stream-ttl': String(seconds) })).status;
+      assert.deepEqual([await statusOf(days * 86400 + 1), await statusOf(days * 86400)], [400, 201], flags);
+    }),
+  );
 });
 
 scenario('a stream that has lost its beginning is 410, and a gap and the rest for an EventSource', async (stage) => {
@@ -180,5 +198,8 @@ scenario('a page of another origin is let in only by the flags for CORS', async 
     return [status, headers['access-control-allow-origin']];
   };
   const answers = await Promise.all(['', code('--http.cors.origins')].map(answerOf));
-  assert.deepEqual(answers, [[403, undefined], [201, origin]]);
+  assert.deepEqual(answers, [
+    [403, undefined],
+    [201, origin],
+  ]);
 });

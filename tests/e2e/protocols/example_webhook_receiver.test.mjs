@@ -5,23 +5,27 @@ import { build, ctest, noBuild } from '../../harness/examples.mjs';
 import { assertProblem, call, text } from '../../harness/http.mjs';
 import { scenario } from '../../harness/stage.mjs';
 
-scenario('a webhook is an event of its channel, and a name that is none is refused', async (stage) => {
-  await ctest('example_protocol');
-  const path = join(build, 'example-protocol/build/plugins');
-  const node = await stage.node({ protocol: ['hooks'], hooks: { event: 'push' } }, { env: { PLUGINS_PATH: path } });
-  const readers = [
-    await stage.subscribe(node, '/hooks/news', { raw: true }),
-    await stage.subscribe(node, '/subscribe/news'),
-  ];
-  assert.equal((await call(node, 'POST', '/hooks/news', { body: 'a\nb', headers: text })).status, 202);
-  for (const reader of readers) {
-    const { event, data } = await reader.next();
-    assert.deepEqual([event, data], ['push', 'a\nb']);
-  }
-  for (const name of ['%01', 'a%00b', '%FF', '%0A']) {
-    for (const method of ['GET', 'POST']) {
-      const refused = await call(node, method, `/hooks/${name}`, { body: method === 'POST' ? 'x' : undefined });
-      assert.match(assertProblem(refused, 400).detail, /^channel: name: .*256 bytes/);
+scenario(
+  'a webhook is an event of its channel, and a name that is none is refused',
+  async (stage) => {
+    await ctest('example_protocol');
+    const path = join(build, 'example-protocol/build/plugins');
+    const node = await stage.node({ protocol: ['hooks'], hooks: { event: 'push' } }, { env: { PLUGINS_PATH: path } });
+    const readers = [
+      await stage.subscribe(node, '/hooks/news', { raw: true }),
+      await stage.subscribe(node, '/subscribe/news'),
+    ];
+    assert.equal((await call(node, 'POST', '/hooks/news', { body: 'a\nb', headers: text })).status, 202);
+    for (const reader of readers) {
+      const { event, data } = await reader.next();
+      assert.deepEqual([event, data], ['push', 'a\nb']);
     }
-  }
-}, { skip: noBuild, seconds: 300 });
+    for (const name of ['%01', 'a%00b', '%FF', '%0A']) {
+      for (const method of ['GET', 'POST']) {
+        const refused = await call(node, method, `/hooks/${name}`, { body: method === 'POST' ? 'x' : undefined });
+        assert.match(assertProblem(refused, 400).detail, /^channel: name: .*256 bytes/);
+      }
+    }
+  },
+  { skip: noBuild, seconds: 300 },
+);

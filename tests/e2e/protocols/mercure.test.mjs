@@ -77,7 +77,10 @@ for (const anonymous of [true, false]) {
 
 scenario('a token with rights of our own reads as they say, and what everybody reads', async (stage) => {
   const token = signed({ sse: { subscribe: ['a'] } });
-  for (const [anonymous, status] of [[false, 403], [true, 200]]) {
+  for (const [anonymous, status] of [
+    [false, 403],
+    [true, 200],
+  ]) {
     const node = await stage.node(hubConfig({ mercure: { anonymous } }));
     assert.equal((await listen(stage, node, ['a'], { token })).status, 200);
     assert.equal((await listen(stage, node, ['b'], { token })).status, status);
@@ -192,32 +195,40 @@ scenario('where everybody may read everything, nobody gets private updates by ou
   assert.deepEqual(await again.take(1), ['public']);
 });
 
-released('a node without this plugin tells a gap in place of private and joint updates', async (stage, old) => {
-  const ports = [await freePort(), await freePort()];
-  const peers = ports.map((port) => `127.0.0.1:${port}`);
-  const { cluster, ...hub } = hubConfig();
-  const nodes = [
-    stage.prepare({ ...hub, cluster, http: { port: ports[0] }, hosts: { peers }, node: { name: 'now' } }),
-    stage.prepare({ cluster, http: { port: ports[1] }, hosts: { peers }, node: { name: 'old' } }, old.options),
-  ];
-  await Promise.all(nodes.map((node) => node.start()));
-  await linked(nodes);
-  const [now, before] = nodes;
-  const reader = await stage.subscribe(before, '/subscribe/a');
-  await update(now, ['a'], 'private', secretly);
-  assert.equal((await reader.next()).event, 'gap');
-  await update(now, ['a', 'b'], 'several');
-  assert.equal((await reader.next()).event, 'gap');
-  await update(now, ['a'], 'public');
-  assert.deepEqual(await reader.take(1), ['public']);
-  const theirs = await listen(stage, now, 'match=a&last_event_id=earliest');
-  await publish(before, '/publish/a', { data: 1 });
-  assert.deepEqual(await theirs.take(3), ['several', 'public', '1']);
-}, { only: (release) => !release.has('protocol-mercure') });
+released(
+  'a node without this plugin tells a gap in place of private and joint updates',
+  async (stage, old) => {
+    const ports = [await freePort(), await freePort()];
+    const peers = ports.map((port) => `127.0.0.1:${port}`);
+    const { cluster, ...hub } = hubConfig();
+    const nodes = [
+      stage.prepare({ ...hub, cluster, http: { port: ports[0] }, hosts: { peers }, node: { name: 'now' } }),
+      stage.prepare({ cluster, http: { port: ports[1] }, hosts: { peers }, node: { name: 'old' } }, old.options),
+    ];
+    await Promise.all(nodes.map((node) => node.start()));
+    await linked(nodes);
+    const [now, before] = nodes;
+    const reader = await stage.subscribe(before, '/subscribe/a');
+    await update(now, ['a'], 'private', secretly);
+    assert.equal((await reader.next()).event, 'gap');
+    await update(now, ['a', 'b'], 'several');
+    assert.equal((await reader.next()).event, 'gap');
+    await update(now, ['a'], 'public');
+    assert.deepEqual(await reader.take(1), ['public']);
+    const theirs = await listen(stage, now, 'match=a&last_event_id=earliest');
+    await publish(before, '/publish/a', { data: 1 });
+    assert.deepEqual(await theirs.take(3), ['several', 'public', '1']);
+  },
+  { only: (release) => !release.has('protocol-mercure') },
+);
 
 scenario('ids: the publisher’s own or the hub’s, each of which a client resumes by', async (stage) => {
   const nodes = await stage.pair(hubConfig({ publish: { wait: 'peers' } }));
-  const own = await update(nodes[0], ['a'], '1', [['id', 'urn:uuid:1'], ['type', 'book'], ['retry', '5']]);
+  const own = await update(nodes[0], ['a'], '1', [
+    ['id', 'urn:uuid:1'],
+    ['type', 'book'],
+    ['retry', '5'],
+  ]);
   assert.equal(own, 'urn:uuid:1');
   const made = await update(nodes[0], ['a'], '2');
   await update(nodes[0], ['a'], '3');
@@ -246,7 +257,10 @@ scenario('a stream has events and comments, and nothing else', async (stage) => 
   await node.stop();
   await reader.end();
   assert.deepEqual(reader.datas, ['1']);
-  assert.deepEqual(reader.blocks.filter(({ id, data }) => id && !data), []);
+  assert.deepEqual(
+    reader.blocks.filter(({ id, data }) => id && !data),
+    [],
+  );
 });
 
 scenario('a subscriber of * reads every topic, also after it was away, and none that was deleted', async (stage) => {

@@ -23,7 +23,10 @@ scenario('Symfony publishes and reads: each update once, private ones by right',
   ]);
   assert.equal(ids.length, 3);
   const seen = await until('two events', () => events().length >= 2 && events());
-  assert.deepEqual(seen.map(([, data]) => data), ['one\ntwo', '{"a":1}']);
+  assert.deepEqual(
+    seen.map(([, data]) => data),
+    ['one\ntwo', '{"a":1}'],
+  );
 });
 
 const { EventSourcePolyfill } = createRequire(import.meta.url)('event-source-polyfill');
@@ -52,7 +55,11 @@ for (const [name, open] of Object.entries(clients)) {
     await until('all events', async () => (await datas()).length === 3);
     const { port } = nodes[0];
     await nodes[0].stop();
-    for (const data of ['4', '5']) await post(nodes[1], token, [['topic', topics[0]], ['data', data]]);
+    for (const data of ['4', '5'])
+      await post(nodes[1], token, [
+        ['topic', topics[0]],
+        ['data', data],
+      ]);
     assert.equal(nodes[0].port, port);
     await nodes[0].start();
     await until('the rest', async () => (await datas()).length >= 5, 15000);

@@ -58,7 +58,10 @@ for (const transport of selectTransports({ persistent: true })) {
 }
 
 scenario('the header is `earliest` if the event log is needed and cannot be read', async (stage) => {
-  const { nodes: [node], server } = await startCluster(stage, transports.redis, smallHub);
+  const {
+    nodes: [node],
+    server,
+  } = await startCluster(stage, transports.redis, smallHub);
   const ids = await publishUpdates(node, 0, 5);
   await server.kill();
   const headerAfter = async (id) => (await listen(stage, node, ['a'], { lastEventId: id })).headers;

@@ -2,7 +2,15 @@
 import assert from 'node:assert/strict';
 import { call } from '../../harness/http.mjs';
 import {
-  accessToken, hub, hubConfig, hubNodes, legacyToken, listen, post, signed, withToken,
+  accessToken,
+  hub,
+  hubConfig,
+  hubNodes,
+  legacyToken,
+  listen,
+  post,
+  signed,
+  withToken,
 } from '../../harness/mercure.mjs';
 import { released } from '../../harness/released.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -88,34 +96,58 @@ scenario('who is in a room with a long name is listed and told, to those with a 
     const path = `${base}/exact/${encodeURIComponent(topic)}`;
     const token = accessToken(nodes[1], { subscribe: [{ match: about(topic), match_type: 'urlpattern' }] });
     const answer = await list(nodes[1], path, token);
-    assert.deepEqual(answer.json().subscriptions.map(({ match }) => match), [topic]);
+    assert.deepEqual(
+      answer.json().subscriptions.map(({ match }) => match),
+      [topic],
+    );
     reader.close();
   }
-  const none = await list(nodes[1], `${base}/exact/${encodeURIComponent(long[1])}`, accessToken(nodes[1], {
-    subscribe: [{ match: about(long[0]), match_type: 'urlpattern' }],
-  }));
+  const none = await list(
+    nodes[1],
+    `${base}/exact/${encodeURIComponent(long[1])}`,
+    accessToken(nodes[1], {
+      subscribe: [{ match: about(long[0]), match_type: 'urlpattern' }],
+    }),
+  );
   assert.equal(none.status, 403);
   for (const watcher of watchers) {
     const told = (await watcher.take(2)).map((data) => JSON.parse(data));
-    assert.deepEqual(told.map(({ match, active }) => [match, active]), [[long[0], true], [long[0], false]]);
+    assert.deepEqual(
+      told.map(({ match, active }) => [match, active]),
+      [
+        [long[0], true],
+        [long[0], false],
+      ],
+    );
   }
 });
 
-released('a room with a long name comes between no nodes of two versions', async (stage, old) => {
-  const [now, before] = await hubNodes(stage, 2, config, old.options);
-  const topic = `https://example.com/${'комната-'.repeat(13)}`;
-  const readers = [];
-  for (const node of [now, before]) readers.push(await listen(stage, node, query({ match: topic }), { token: every }));
-  for (const node of [now, before]) {
-    const both = async () => (await list(node)).json().subscriptions.length === 2;
-    await until('both are listed', both);
-  }
-  const answer = await post(now, legacyToken(['*'], []), [['topic', topic], ['data', 'hello']]);
-  assert.equal(answer.status, 200);
-  for (const reader of readers) assert.deepEqual(await reader.take(1), ['hello']);
-  const { cluster } = await before.status();
-  assert.deepEqual(cluster.nodes.filter(({ address }) => address).map(({ link }) => link), ['connected']);
-}, { only: (release) => release.has('protocol-mercure') });
+released(
+  'a room with a long name comes between no nodes of two versions',
+  async (stage, old) => {
+    const [now, before] = await hubNodes(stage, 2, config, old.options);
+    const topic = `https://example.com/${'комната-'.repeat(13)}`;
+    const readers = [];
+    for (const node of [now, before])
+      readers.push(await listen(stage, node, query({ match: topic }), { token: every }));
+    for (const node of [now, before]) {
+      const both = async () => (await list(node)).json().subscriptions.length === 2;
+      await until('both are listed', both);
+    }
+    const answer = await post(now, legacyToken(['*'], []), [
+      ['topic', topic],
+      ['data', 'hello'],
+    ]);
+    assert.equal(answer.status, 200);
+    for (const reader of readers) assert.deepEqual(await reader.take(1), ['hello']);
+    const { cluster } = await before.status();
+    assert.deepEqual(
+      cluster.nodes.filter(({ address }) => address).map(({ link }) => link),
+      ['connected'],
+    );
+  },
+  { only: (release) => release.has('protocol-mercure') },
+);
 
 scenario('a payload as long as a token can hold is told', async (stage) => {
   const node = await stage.node(config);

@@ -12,7 +12,7 @@ const aud = `https://${host}${hub}`;
 const rows = {
   'the proxy, which it trusts': [{ http: { trusted_proxies: ['127.0.0.1'] } }, 200],
   'mercure.audience': [{ mercure: { audience: [aud] } }, 200],
-  'nothing': [{}, 401],
+  nothing: [{}, 401],
 };
 
 for (const name of ['nginx', 'haproxy']) {

@@ -83,7 +83,7 @@ scenario('a password that no plugin asked for hides neither tokens nor what stra
   }
 });
 
-scenario('a browser that adds a password by itself lets no other page take its user\'s stream', async (stage) => {
+scenario("a browser that adds a password by itself lets no other page take its user's stream", async (stage) => {
   const key = await newToken({ name: 'boss', subscribe: '*' });
   const node = await stage.node({ auth: ['token'], token: { file: new TokenFile(stage, key).path } });
   const path = '/channel/news/client/boss';

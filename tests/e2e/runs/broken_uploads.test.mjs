@@ -11,22 +11,25 @@ import { until, within } from '../../harness/wait.mjs';
 const writerState = async (node) =>
   (await call(node, 'HEAD', '/publish/c', { headers: key() })).headers['writer-state'];
 
-onEachTransport('a writer ends its run as lost at once and for good, with a text', async (stage, [a, b, c], { transport }) => {
-  const writer = new Put(stage, a, '/publish/c?writer_timeout=1h', key()).write('one');
-  await has(b, 'c', 3);
-  assert.equal(await writerState(b), 'connected');
-  const detail = 'it "broke"\n\n: ended done';
-  assert.equal((await stop(b, 'c', `lost&detail=${encodeURIComponent(detail)}`)).status, 200);
-  assert.equal((await writer.answer()).ended, 'lost');
-  await isIn(c, 'c', 'lost');
-  if (!transport.clustered) await c.restart();
-  assert.equal((await put(c, '/publish/c', 'one two', key())).ended, 'lost');
-  assert.equal((await stop(c, 'c', 'lost')).status, 200);
-  assert.equal(await writerState(c), 'lost');
-  const reader = await readAll(stage, c, '/subscribe/c');
-  assert.deepEqual(shown(reader), ['one', '[lost]']);
-  assert.deepEqual(JSON.parse(reader.datas[1]), { channel: 'c', reason: 'lost', detail });
-});
+onEachTransport(
+  'a writer ends its run as lost at once and for good, with a text',
+  async (stage, [a, b, c], { transport }) => {
+    const writer = new Put(stage, a, '/publish/c?writer_timeout=1h', key()).write('one');
+    await has(b, 'c', 3);
+    assert.equal(await writerState(b), 'connected');
+    const detail = 'it "broke"\n\n: ended done';
+    assert.equal((await stop(b, 'c', `lost&detail=${encodeURIComponent(detail)}`)).status, 200);
+    assert.equal((await writer.answer()).ended, 'lost');
+    await isIn(c, 'c', 'lost');
+    if (!transport.clustered) await c.restart();
+    assert.equal((await put(c, '/publish/c', 'one two', key())).ended, 'lost');
+    assert.equal((await stop(c, 'c', 'lost')).status, 200);
+    assert.equal(await writerState(c), 'lost');
+    const reader = await readAll(stage, c, '/subscribe/c');
+    assert.deepEqual(shown(reader), ['one', '[lost]']);
+    assert.deepEqual(JSON.parse(reader.datas[1]), { channel: 'c', reason: 'lost', detail });
+  },
+);
 
 onEachTransport(
   'a stop that names its run stops that one alone, also if it begins later at another node',

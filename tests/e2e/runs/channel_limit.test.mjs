@@ -49,23 +49,30 @@ scenario('runs cannot exceed the limit, or keep other channels out', async (stag
   assert.ok((await call(node, 'GET', '/channels?limit=1000')).json().channels.length <= 40);
 });
 
-scenario('redis: a stream receives a run that is evicted again while the node reads another one', async (stage) => {
-  const { nodes: [writing, reading], proxy } = await startWithCutOff(stage, transports.redis, { config });
-  const lines = 3000;
-  assert.equal((await put(writing, '/publish/short', 'text')).status, 200);
-  assert.equal((await put(writing, '/publish/long', '1\n'.repeat(lines), ndjson)).status, 200);
-  await has(reading, 'long', 2 * lines);
-  await flood(reading);
+scenario(
+  'redis: a stream receives a run that is evicted again while the node reads another one',
+  async (stage) => {
+    const {
+      nodes: [writing, reading],
+      proxy,
+    } = await startWithCutOff(stage, transports.redis, { config });
+    const lines = 3000;
+    assert.equal((await put(writing, '/publish/short', 'text')).status, 200);
+    assert.equal((await put(writing, '/publish/long', '1\n'.repeat(lines), ndjson)).status, 200);
+    await has(reading, 'long', 2 * lines);
+    await flood(reading);
 
-  proxy.throttle(() => 200);
-  const reader = new Follower(stage, '/subscribe?channel=short&channel=long', () => reading);
-  await has(reading, 'short', 4);
-  await flood(reading);
+    proxy.throttle(() => 200);
+    const reader = new Follower(stage, '/subscribe?channel=short&channel=long', () => reading);
+    await has(reading, 'short', 4);
+    await flood(reading);
 
-  await within('both runs have ended', reader.done, 60_000);
-  assert.deepEqual(shown(reader).slice(0, 3), ['text', '[done]', '1']);
-  assert.equal(reader.events.length, lines + 3);
-}, { seconds: 90 });
+    await within('both runs have ended', reader.done, 60_000);
+    assert.deepEqual(shown(reader).slice(0, 3), ['text', '[done]', '1']);
+    assert.equal(reader.events.length, lines + 3);
+  },
+  { seconds: 90 },
+);
 
 scenario('disk: a request is rejected temporarily if its runs are evicted after every recovery', async (stage) => {
   const node = await diskNode(stage, { grow: { max_ended: 1 } });

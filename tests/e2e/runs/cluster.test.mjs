@@ -78,19 +78,22 @@ onEachTransport('a stop at any node ends the writer, and one channel serves a wh
   await until('the runs before go', async () => (await call(a, 'GET', '/channels/run')).json().events === 2);
 });
 
-onEachTransport('a writer goes on after kill -9 of its node, or is told as lost', async (stage, [a, b, c], { transport }) => {
-  new Put(stage, a, '/publish/run', key()).write('one ');
-  new Put(stage, a, '/publish/left?writer_timeout=1s').write('x');
-  await Promise.all([has(b, 'run', 4), has(c, 'left', 1)]);
-  await a.kill();
-  if (!transport.clustered) await a.start();
-  assert.equal((await put(b, '/publish/run', 'one two', key())).status, 200);
-  assert.deepEqual(await late(stage, c), ['one ', 'two', '[done]']);
-  for (const node of [b, c]) assert.deepEqual(shown(await readAll(stage, node, '/subscribe/left')), ['x', '[lost]']);
-  if (transport.clustered) await a.start();
-  assert.deepEqual(await late(stage, a), ['one ', 'two', '[done]']);
-  assert.equal((await put(a, '/publish/left', 'y')).status, 409);
-});
+onEachTransport(
+  'a writer goes on after kill -9 of its node, or is told as lost',
+  async (stage, [a, b, c], { transport }) => {
+    new Put(stage, a, '/publish/run', key()).write('one ');
+    new Put(stage, a, '/publish/left?writer_timeout=1s').write('x');
+    await Promise.all([has(b, 'run', 4), has(c, 'left', 1)]);
+    await a.kill();
+    if (!transport.clustered) await a.start();
+    assert.equal((await put(b, '/publish/run', 'one two', key())).status, 200);
+    assert.deepEqual(await late(stage, c), ['one ', 'two', '[done]']);
+    for (const node of [b, c]) assert.deepEqual(shown(await readAll(stage, node, '/subscribe/left')), ['x', '[lost]']);
+    if (transport.clustered) await a.start();
+    assert.deepEqual(await late(stage, a), ['one ', 'two', '[done]']);
+    assert.equal((await put(a, '/publish/left', 'y')).status, 409);
+  },
+);
 
 onEachTransport('a POST from before the end may be repeated after it', async (stage, [node]) => {
   await put(node, '/publish/run?end=false', 'a');
@@ -99,62 +102,77 @@ onEachTransport('a POST from before the end may be repeated after it', async (st
   assert.equal(await publish(node, '/publish/run', { data: 1 }, key()), id);
 });
 
-onEachTransport('of writers that begin at the same time, all nodes show the same one', async (stage, nodes, { transport }) => {
-  const writers = nodes.map((node, i) => new Put(stage, node, '/publish/run').write(`w${i}`));
-  await until('two are refused', () => writers.filter(({ answered }) => answered?.status === 409).length === 2);
-  const winner = writers.findIndex(({ answered }) => !answered);
-  assert.equal((await writers[winner].end()).status, 200);
-  for (const node of nodes) {
-    // A node of the relay that has shown another writer first tells a gap.
-    const events = (await late(stage, node)).filter((event, i) => transport.persistent || i > 0 || event !== 'gap');
-    assert.deepEqual(events, [`w${winner}`, '[done]']);
-  }
-});
+onEachTransport(
+  'of writers that begin at the same time, all nodes show the same one',
+  async (stage, nodes, { transport }) => {
+    const writers = nodes.map((node, i) => new Put(stage, node, '/publish/run').write(`w${i}`));
+    await until('two are refused', () => writers.filter(({ answered }) => answered?.status === 409).length === 2);
+    const winner = writers.findIndex(({ answered }) => !answered);
+    assert.equal((await writers[winner].end()).status, 200);
+    for (const node of nodes) {
+      // A node of the relay that has shown another writer first tells a gap.
+      const events = (await late(stage, node)).filter((event, i) => transport.persistent || i > 0 || event !== 'gap');
+      assert.deepEqual(events, [`w${winner}`, '[done]']);
+    }
+  },
+);
 
-onEachTransport('a run that has left the memory is read from the log', async (stage, [a, b]) => {
-  const body = Array.from({ length: 3000 }, (_, i) => `${i}\n`).join('');
-  await put(a, '/publish/run', 'the run before');
-  assert.equal((await put(a, '/publish/run?new=true', body, ndjson)).events, 3000);
-  await has(b, 'run', body.length);
-  assert.equal((await late(stage, b)).join('\n'), `${body}[done]`);
-}, { config: { grow: { max_bytes: '10KiB' } }, where: { persistent: true } });
+onEachTransport(
+  'a run that has left the memory is read from the log',
+  async (stage, [a, b]) => {
+    const body = Array.from({ length: 3000 }, (_, i) => `${i}\n`).join('');
+    await put(a, '/publish/run', 'the run before');
+    assert.equal((await put(a, '/publish/run?new=true', body, ndjson)).events, 3000);
+    await has(b, 'run', body.length);
+    assert.equal((await late(stage, b)).join('\n'), `${body}[done]`);
+  },
+  { config: { grow: { max_bytes: '10KiB' } }, where: { persistent: true } },
+);
 
-scenario('disk: a node asks the log for channels that are older than what it read at its start', async (stage) => {
-  const node = await diskNode(stage);
-  const { id } = await put(node, '/publish/run', 'old');
-  await put(node, '/publish/ended', 'old');
-  for (const name of ['paused', 'open', 'fed']) await put(node, `/publish/${name}?end=false`, 'a');
-  await publish(node, '/publish/news', { data: 1 });
-  const filler = new Put(stage, node, '/publish/filler', ndjson);
-  filler.request.end('x\n'.repeat(200_100));
-  assert.equal((await filler.answer(150_000)).status, 200);
-  await publish(node, '/publish/fed', { data: 1 });
-  await node.stop();
-  node.spawn();
-  await until('the node is ready', async () => (await node.probe('/readyz')) === 200, 60_000);
-  assert.deepEqual(await runStateOf(node, 'run'), {});
-  assert.equal((await stage.subscribe(node, '/subscribe/run', { lastEventId: id })).status, 204);
-  assert.deepEqual(await late(stage, node), ['old', '[done]']);
-  assertRefused(await put(node, '/publish/ended', 'x'), 409, /ended/);
-  assertRefused(await put(node, '/publish/news', 'x'), 409, /ordinary/);
-  assert.equal((await (await stage.subscribe(node, '/subscribe/paused?growing=true')).next()).data, 'a');
-  assert.deepEqual(await (await stage.subscribe(node, '/subscribe/fed?growing=true')).take(2), ['a', '1']);
-  assert.equal((await stop(node, 'open')).status, 200);
-  const reader = await stage.subscribe(node, '/subscribe/filler');
-  assert.notEqual((await reader.next()).event, 'gap');
-}, { seconds: 240 });
+scenario(
+  'disk: a node asks the log for channels that are older than what it read at its start',
+  async (stage) => {
+    const node = await diskNode(stage);
+    const { id } = await put(node, '/publish/run', 'old');
+    await put(node, '/publish/ended', 'old');
+    for (const name of ['paused', 'open', 'fed']) await put(node, `/publish/${name}?end=false`, 'a');
+    await publish(node, '/publish/news', { data: 1 });
+    const filler = new Put(stage, node, '/publish/filler', ndjson);
+    filler.request.end('x\n'.repeat(200_100));
+    assert.equal((await filler.answer(150_000)).status, 200);
+    await publish(node, '/publish/fed', { data: 1 });
+    await node.stop();
+    node.spawn();
+    await until('the node is ready', async () => (await node.probe('/readyz')) === 200, 60_000);
+    assert.deepEqual(await runStateOf(node, 'run'), {});
+    assert.equal((await stage.subscribe(node, '/subscribe/run', { lastEventId: id })).status, 204);
+    assert.deepEqual(await late(stage, node), ['old', '[done]']);
+    assertRefused(await put(node, '/publish/ended', 'x'), 409, /ended/);
+    assertRefused(await put(node, '/publish/news', 'x'), 409, /ordinary/);
+    assert.equal((await (await stage.subscribe(node, '/subscribe/paused?growing=true')).next()).data, 'a');
+    assert.deepEqual(await (await stage.subscribe(node, '/subscribe/fed?growing=true')).take(2), ['a', '1']);
+    assert.equal((await stop(node, 'open')).status, 200);
+    const reader = await stage.subscribe(node, '/subscribe/filler');
+    assert.notEqual((await reader.next()).event, 'gap');
+  },
+  { seconds: 240 },
+);
 
-scenario('redis: a node that cannot ask the log for a channel lets its reader come back', async (stage) => {
-  const server = await redisServer(stage);
-  const [node] = await redisNodes(stage, 1, { redis: { servers: [server.address] }, grow: { max_ended: 1 } });
-  for (const name of ['run', 'next']) await put(node, `/publish/${name}`, 'x');
-  await server.kill();
-  assert.equal((await call(node, 'GET', '/subscribe/run', { timeout: 30_000 })).status, 503);
-  await server.start();
-  await publish(node, '/publish/news', { data: 1 });
-  await server.cli('client', 'pause', '1500');
-  assert.deepEqual(await late(stage, node), ['x', '[done]']);
-}, { seconds: 60 });
+scenario(
+  'redis: a node that cannot ask the log for a channel lets its reader come back',
+  async (stage) => {
+    const server = await redisServer(stage);
+    const [node] = await redisNodes(stage, 1, { redis: { servers: [server.address] }, grow: { max_ended: 1 } });
+    for (const name of ['run', 'next']) await put(node, `/publish/${name}`, 'x');
+    await server.kill();
+    assert.equal((await call(node, 'GET', '/subscribe/run', { timeout: 30_000 })).status, 503);
+    await server.start();
+    await publish(node, '/publish/news', { data: 1 });
+    await server.cli('client', 'pause', '1500');
+    assert.deepEqual(await late(stage, node), ['x', '[done]']);
+  },
+  { seconds: 60 },
+);
 
 scenario('redis: a log that stands still holds the writer back', async (stage) => {
   const server = await redisServer(stage);
@@ -193,7 +211,10 @@ async function lagging(stage, index) {
 }
 
 scenario('relay: a writer moves while a third node lags, which keeps the order', async (stage) => {
-  const { nodes: [a, b, c], readers } = await lagging(stage, 2);
+  const {
+    nodes: [a, b, c],
+    readers,
+  } = await lagging(stage, 2);
   await a.kill();
   assert.equal((await put(b, '/publish/run', 'one two three', key())).status, 200);
   await assertEach(readers, ['one ', 'two ', 'three', '[done]']);
@@ -201,7 +222,10 @@ scenario('relay: a writer moves while a third node lags, which keeps the order',
 });
 
 scenario('relay: a writer moves to the node that lags, and each node shows the text once', async (stage) => {
-  const { nodes: [a, b], readers } = await lagging(stage, 1);
+  const {
+    nodes: [a, b],
+    readers,
+  } = await lagging(stage, 1);
   await a.kill();
   assert.equal((await put(b, '/publish/run', 'one two three', key())).status, 200);
   for (const reader of readers) {
@@ -224,7 +248,10 @@ scenario('relay: a node that stood still takes no writer for lost', async (stage
 });
 
 scenario('relay: a node that is cut off tells its readers `lost`, and ends the run for no others', async (stage) => {
-  const { nodes: [a, b], ways } = await relayNodes(stage, 2);
+  const {
+    nodes: [a, b],
+    ways,
+  } = await relayNodes(stage, 2);
   const readers = await readersAt(stage, [a, b]);
   const writer = new Put(stage, a, '/publish/run?writer_timeout=1s').write('one ');
   await readers[1].next();
@@ -250,9 +277,16 @@ async function assertPlain(stage, node, old) {
   await until('two signs of life', async () => (await arrived()) >= before + 2);
   await writer.end('two\n');
   await reader.take(2);
-  assert.deepEqual(reader.events.map(({ event, data }) => [event, data]), plain);
+  assert.deepEqual(
+    reader.events.map(({ event, data }) => [event, data]),
+    plain,
+  );
 }
-const plain = [[undefined, 'one'], [undefined, 'two'], ['end', '[DONE]']];
+const plain = [
+  [undefined, 'one'],
+  [undefined, 'two'],
+  ['end', '[DONE]'],
+];
 const hasLogs = (release) => release.has('transport-disk');
 
 released('relay: it shows every piece and a plain end', async (stage, release) => {
@@ -260,19 +294,30 @@ released('relay: it shows every piece and a plain end', async (stage, release) =
 });
 
 for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
-  released(`${transport.name}: it shows every piece and a plain end`, async (stage, release) => {
-    const cluster = await startCluster(stage, transport, { size: 1 });
-    await assertPlain(stage, cluster.nodes[0], await cluster.addNode({ process: release.options }));
-  }, { only: (release) => release.has(`transport-${transport.plugin}`), skip: transport.skip });
+  released(
+    `${transport.name}: it shows every piece and a plain end`,
+    async (stage, release) => {
+      const cluster = await startCluster(stage, transport, { size: 1 });
+      await assertPlain(stage, cluster.nodes[0], await cluster.addNode({ process: release.options }));
+    },
+    { only: (release) => release.has(`transport-${transport.plugin}`), skip: transport.skip },
+  );
 }
 
-released('disk: it opens a file with a run', async (stage, release) => {
-  const disk = { path: folder(stage) };
-  const node = await diskNode(stage, { disk });
-  await put(node, '/publish/run', 'one\ntwo\n', ndjson);
-  await node.stop();
-  const old = await (await prepareDisk(stage, { disk }, release.options)).start();
-  const reader = await stage.subscribe(old, '/subscribe/run', { lastEventId: 'earliest' });
-  await reader.take(3);
-  assert.deepEqual(reader.events.map(({ event, data }) => [event, data]), plain);
-}, { only: hasLogs });
+released(
+  'disk: it opens a file with a run',
+  async (stage, release) => {
+    const disk = { path: folder(stage) };
+    const node = await diskNode(stage, { disk });
+    await put(node, '/publish/run', 'one\ntwo\n', ndjson);
+    await node.stop();
+    const old = await (await prepareDisk(stage, { disk }, release.options)).start();
+    const reader = await stage.subscribe(old, '/subscribe/run', { lastEventId: 'earliest' });
+    await reader.take(3);
+    assert.deepEqual(
+      reader.events.map(({ event, data }) => [event, data]),
+      plain,
+    );
+  },
+  { only: hasLogs },
+);

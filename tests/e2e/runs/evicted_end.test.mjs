@@ -53,40 +53,56 @@ async function expectEachEndOnce(stage, node) {
   assert.deepEqual(outcomesOf(resumed), ['stopped']);
 }
 
-onEachTransport('each run ends after history.budget has evicted its events', async (stage, [node]) => {
-  await finishRuns(node);
-  await fillBudget(node);
-  await expectEachEndOnce(stage, node);
-}, smallBudget);
+onEachTransport(
+  'each run ends after history.budget has evicted its events',
+  async (stage, [node]) => {
+    await finishRuns(node);
+    await fillBudget(node);
+    await expectEachEndOnce(stage, node);
+  },
+  smallBudget,
+);
 
-onEachTransport('each run ends after limits.channels has evicted its channel', async (stage, [node]) => {
-  await finishRuns(node);
-  await fillChannels(node);
-  await expectEachEndOnce(stage, node);
-}, fewChannels);
+onEachTransport(
+  'each run ends after limits.channels has evicted its channel',
+  async (stage, [node]) => {
+    await finishRuns(node);
+    await fillChannels(node);
+    await expectEachEndOnce(stage, node);
+  },
+  fewChannels,
+);
 
-onEachTransport('the browser client reports the outcome of each evicted run', async (stage, [node]) => {
-  await finishRuns(node);
-  await fillBudget(node);
-  const load = () => ({ lastEventId: unknownId });
-  const page = subscribe(['done', 'stopped'], { node: `http://127.0.0.1:${node.port}`, load });
-  stage.defer(() => page.close());
-  const ended = [];
-  page.onend = ({ channel, reason }) => ended.push(`${channel}: ${reason}`);
-  await within('the subscription finishes', page.finished);
-  assert.deepEqual(ended, ['done: done', 'stopped: stopped']);
-}, smallBudget);
+onEachTransport(
+  'the browser client reports the outcome of each evicted run',
+  async (stage, [node]) => {
+    await finishRuns(node);
+    await fillBudget(node);
+    const load = () => ({ lastEventId: unknownId });
+    const page = subscribe(['done', 'stopped'], { node: `http://127.0.0.1:${node.port}`, load });
+    stage.defer(() => page.close());
+    const ended = [];
+    page.onend = ({ channel, reason }) => ended.push(`${channel}: ${reason}`);
+    await within('the subscription finishes', page.finished);
+    assert.deepEqual(ended, ['done: done', 'stopped: stopped']);
+  },
+  smallBudget,
+);
 
-onEachTransport('a client that has the ends does not receive them again at another node', async (stage, [first, second]) => {
-  const reader = await stage.subscribe(first, path);
-  await finishRuns(first);
-  await fillBudget(first);
-  await publish(first, 'news', 'before');
-  await until('the event after the runs arrives', () => shown(reader).includes('before'));
-  assert.deepEqual(outcomesOf(reader), ['done', 'stopped']);
-  const resumed = await readUntilLive(stage, second, reader.events.at(-1).id);
-  assert.deepEqual(shown(resumed), ['live']);
-}, { ...smallBudget, where: { persistent: true } });
+onEachTransport(
+  'a client that has the ends does not receive them again at another node',
+  async (stage, [first, second]) => {
+    const reader = await stage.subscribe(first, path);
+    await finishRuns(first);
+    await fillBudget(first);
+    await publish(first, 'news', 'before');
+    await until('the event after the runs arrives', () => shown(reader).includes('before'));
+    assert.deepEqual(outcomesOf(reader), ['done', 'stopped']);
+    const resumed = await readUntilLive(stage, second, reader.events.at(-1).id);
+    assert.deepEqual(shown(resumed), ['live']);
+  },
+  { ...smallBudget, where: { persistent: true } },
+);
 
 scenario('redis: each run ends after the event log has dropped it too', async (stage) => {
   const redis = { servers: [(await redisServer(stage)).address], max_bytes: '1MiB' };
@@ -102,42 +118,50 @@ scenario('redis: each run ends after the event log has dropped it too', async (s
   assert.deepEqual(outcomesOf(reader), ['done', 'stopped']);
 });
 
-onEachTransport('polls that alternate between nodes do not go back to the ID of a lost run', async (stage, nodes) => {
-  const [first] = nodes;
-  const reader = await stage.subscribe(first, '/subscribe?channel=run&channel=news');
-  await put(first, '/publish/run?end=pause&writer_timeout=1s', 'text', key());
-  await until('the run is lost', () => outcomesOf(reader).includes('lost'));
-  await fillBudget(first);
-  await publish(first, 'news', 'before');
-  await until('the event after the run arrives', () => shown(reader).includes('before'));
-  let { id } = reader.events.at(-1);
-  const polled = [];
-  for (const node of [...nodes.slice(1), ...nodes]) {
-    const page = (await call(node, 'GET', `/events?channel=run&channel=news&wait=100ms&last_event_id=${id}`)).json();
-    polled.push(...page.events.map(({ data }) => data));
-    id = page.last_event_id;
-  }
-  assert.ok(!polled.includes('before'), polled.join(' '));
-}, { ...smallBudget, where: { persistent: false } });
+onEachTransport(
+  'polls that alternate between nodes do not go back to the ID of a lost run',
+  async (stage, nodes) => {
+    const [first] = nodes;
+    const reader = await stage.subscribe(first, '/subscribe?channel=run&channel=news');
+    await put(first, '/publish/run?end=pause&writer_timeout=1s', 'text', key());
+    await until('the run is lost', () => outcomesOf(reader).includes('lost'));
+    await fillBudget(first);
+    await publish(first, 'news', 'before');
+    await until('the event after the run arrives', () => shown(reader).includes('before'));
+    let { id } = reader.events.at(-1);
+    const polled = [];
+    for (const node of [...nodes.slice(1), ...nodes]) {
+      const page = (await call(node, 'GET', `/events?channel=run&channel=news&wait=100ms&last_event_id=${id}`)).json();
+      polled.push(...page.events.map(({ data }) => data));
+      id = page.last_event_id;
+    }
+    assert.ok(!polled.includes('before'), polled.join(' '));
+  },
+  { ...smallBudget, where: { persistent: false } },
+);
 
-onEachTransport('polls that alternate between nodes wait, although each one repeats a gap', async (stage, nodes) => {
-  const [first] = nodes;
-  await finishRuns(first);
-  await put(first, '/publish/open?end=false', 'text');
-  await fillBudget(first);
-  const poll = async (node, query) => (await call(node, 'GET', `/events?${query}`)).json();
-  const isEvicted = async (node) => (await poll(node, 'channel=open&wait=1s')).events[0]?.event === 'gap';
-  for (const node of nodes) await until('the newest run is evicted', () => isEvicted(node));
-  const pollInTurn = async (channels) => {
-    let { last_event_id: id } = await poll(first, `${channels}&wait=1s`);
-    // The browser client polls without `wait` after an `end`.
-    const begun = performance.now();
-    for (const node of nodes.slice(1)) ({ last_event_id: id } = await poll(node, `${channels}&last_event_id=${id}`));
-    const elapsedMs = performance.now() - begun;
-    assert.ok(elapsedMs > 900, `two polls of ${channels} took ${elapsedMs} ms`);
-  };
-  await Promise.all(['channel=done&channel=news', 'channel=done&channel=stopped', 'channel=open'].map(pollInTurn));
-}, { ...smallBudget, where: { persistent: false } });
+onEachTransport(
+  'polls that alternate between nodes wait, although each one repeats a gap',
+  async (stage, nodes) => {
+    const [first] = nodes;
+    await finishRuns(first);
+    await put(first, '/publish/open?end=false', 'text');
+    await fillBudget(first);
+    const poll = async (node, query) => (await call(node, 'GET', `/events?${query}`)).json();
+    const isEvicted = async (node) => (await poll(node, 'channel=open&wait=1s')).events[0]?.event === 'gap';
+    for (const node of nodes) await until('the newest run is evicted', () => isEvicted(node));
+    const pollInTurn = async (channels) => {
+      let { last_event_id: id } = await poll(first, `${channels}&wait=1s`);
+      // The browser client polls without `wait` after an `end`.
+      const begun = performance.now();
+      for (const node of nodes.slice(1)) ({ last_event_id: id } = await poll(node, `${channels}&last_event_id=${id}`));
+      const elapsedMs = performance.now() - begun;
+      assert.ok(elapsedMs > 900, `two polls of ${channels} took ${elapsedMs} ms`);
+    };
+    await Promise.all(['channel=done&channel=news', 'channel=done&channel=stopped', 'channel=open'].map(pollInTurn));
+  },
+  { ...smallBudget, where: { persistent: false } },
+);
 
 const bothRuns = 'channel=older&channel=newer';
 
@@ -180,27 +204,34 @@ const olderRuns = {
 };
 
 for (const [olderRun, prepare] of Object.entries(olderRuns)) {
-  onEachTransport(`${olderRun} does not make a client that changes nodes read a newer run again`, async (stage, nodes) => {
-    const firstId = await publish(nodes[0], 'news', 'first');
-    await prepare(nodes);
-    // A node reads that many chunks in several rounds.
-    const chunks = ['newer text', ...Array(1000).fill('more')].map((text) => `"${text}"\n`).join('');
-    await put(nodes[0], '/publish/newer', chunks, ndjson);
-    await catchUp(stage, nodes);
-    for (const [client, request] of Object.entries(clients)) {
-      let response = await request(nodes[0], firstId);
-      assert.match(response.text, /newer text/);
-      for (const node of [...nodes.slice(1), ...nodes]) {
-        response = (await request(node, response.id)) ?? { id: response.id, text: '' };
-        assert.doesNotMatch(response.text, /newer text|more/, client);
+  onEachTransport(
+    `${olderRun} does not make a client that changes nodes read a newer run again`,
+    async (stage, nodes) => {
+      const firstId = await publish(nodes[0], 'news', 'first');
+      await prepare(nodes);
+      // A node reads that many chunks in several rounds.
+      const chunks = ['newer text', ...Array(1000).fill('more')].map((text) => `"${text}"\n`).join('');
+      await put(nodes[0], '/publish/newer', chunks, ndjson);
+      await catchUp(stage, nodes);
+      for (const [client, request] of Object.entries(clients)) {
+        let response = await request(nodes[0], firstId);
+        assert.match(response.text, /newer text/);
+        for (const node of [...nodes.slice(1), ...nodes]) {
+          response = (await request(node, response.id)) ?? { id: response.id, text: '' };
+          assert.doesNotMatch(response.text, /newer text|more/, client);
+        }
+        assert.equal(await request(nodes.at(-1), response.id), undefined, `${client}: the same node returns 204`);
       }
-      assert.equal(await request(nodes.at(-1), response.id), undefined, `${client}: the same node returns 204`);
-    }
-  }, { ...smallBudget, where: { persistent: false } });
+    },
+    { ...smallBudget, where: { persistent: false } },
+  );
 }
 
 scenario('relay: a partitioned node sends a gap, not 204, for a run that only it considers lost', async (stage) => {
-  const { nodes: [home, partitioned], ways } = await relayNodes(stage, 2);
+  const {
+    nodes: [home, partitioned],
+    ways,
+  } = await relayNodes(stage, 2);
   const writer = new Put(stage, home, '/publish/older?writer_timeout=1s').write('first');
   await has(partitioned, 'older', 5);
   const reader = await stage.subscribe(home, `/subscribe?${bothRuns}`);

@@ -51,7 +51,11 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
   for (const [kind, begin] of Object.entries(runs)) {
     const play = async (stage) => {
       const config = { protocol: ['durable'] };
-      const { nodes: [near, far], proxy: way, storage } = await startWithCutOff(stage, transport, { config });
+      const {
+        nodes: [near, far],
+        proxy: way,
+        storage,
+      } = await startWithCutOff(stage, transport, { config });
       const live = await stage.subscribe(far, '/subscribe/run');
       const { write, end } = await begin(stage, near);
       await live.next();
@@ -69,7 +73,10 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
     `${transport.name}: neither the node nor the log has the beginning`,
     async (stage) => {
       const config = { grow: { max_bytes: '1KiB' } };
-      const { nodes: [node], storage } = await startCluster(stage, transport, { size: 1, config });
+      const {
+        nodes: [node],
+        storage,
+      } = await startCluster(stage, transport, { size: 1, config });
       const { put, write } = writerAt(stage, node);
       for (const line of '123456789') await write(line);
       await put.end();
@@ -80,18 +87,22 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
   );
 }
 
-onEachTransport('a node reads behind a trim that no other has noticed yet', async (stage, [near, far], { storage }) => {
-  const live = await stage.subscribe(far, '/subscribe/run');
-  const { put, write } = writerAt(stage, near);
-  await write('1');
-  await live.next();
-  await far.program.freeze();
-  for (const line of '2345') await write(line);
-  await storage.keepLastEntry();
-  far.program.signal('SIGCONT');
-  await put.end();
-  await live.end();
-  for (const got of [shown(live).join(' '), ...(await lateReaders(stage, far))]) {
-    assert.match(got, /^1 (2 )?gap 5 \[done]$/);
-  }
-}, { where: { plugin: 'redis' }, allFormats: true, size: 2 });
+onEachTransport(
+  'a node reads behind a trim that no other has noticed yet',
+  async (stage, [near, far], { storage }) => {
+    const live = await stage.subscribe(far, '/subscribe/run');
+    const { put, write } = writerAt(stage, near);
+    await write('1');
+    await live.next();
+    await far.program.freeze();
+    for (const line of '2345') await write(line);
+    await storage.keepLastEntry();
+    far.program.signal('SIGCONT');
+    await put.end();
+    await live.end();
+    for (const got of [shown(live).join(' '), ...(await lateReaders(stage, far))]) {
+      assert.match(got, /^1 (2 )?gap 5 \[done]$/);
+    }
+  },
+  { where: { plugin: 'redis' }, allFormats: true, size: 2 },
+);

@@ -79,60 +79,80 @@ const failOverWithinBody = (stage) =>
     },
   );
 
-scenario('a node that saw the lost requests delivers every later one', async (stage) => {
-  const { ahead, behind, reconnect } = await failOverBetweenBodies(stage);
-  await reconnect();
-  for (const body of ['4,', '5,', '6,', '7,']) await write(behind, open, body);
-  await write(behind, '/publish/run', '8');
-  assert.equal(await textAt(stage, behind), '0,gap4,5,6,7,8[done]');
-  assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5,6,7,8[done]');
-}, options);
+scenario(
+  'a node that saw the lost requests delivers every later one',
+  async (stage) => {
+    const { ahead, behind, reconnect } = await failOverBetweenBodies(stage);
+    await reconnect();
+    for (const body of ['4,', '5,', '6,', '7,']) await write(behind, open, body);
+    await write(behind, '/publish/run', '8');
+    assert.equal(await textAt(stage, behind), '0,gap4,5,6,7,8[done]');
+    assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5,6,7,8[done]');
+  },
+  options,
+);
 
-scenario('it also delivers a request that began before its node knew of the failover', async (stage) => {
-  const { ahead, behind, reconnect } = await failOverBetweenBodies(stage);
-  const waiting = write(behind, open, '4,');
-  await until('the request waits for Redis', async () => (await behind.metric('sse_log_waiting')) > 0);
-  await reconnect();
-  await waiting;
-  for (const body of ['5,', '6,', '7,']) await write(behind, open, body);
-  await write(behind, '/publish/run', '8');
-  assert.equal(await textAt(stage, behind), '0,gap4,5,6,7,8[done]');
-  assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5,6,7,8[done]');
-}, options);
+scenario(
+  'it also delivers a request that began before its node knew of the failover',
+  async (stage) => {
+    const { ahead, behind, reconnect } = await failOverBetweenBodies(stage);
+    const waiting = write(behind, open, '4,');
+    await until('the request waits for Redis', async () => (await behind.metric('sse_log_waiting')) > 0);
+    await reconnect();
+    await waiting;
+    for (const body of ['5,', '6,', '7,']) await write(behind, open, body);
+    await write(behind, '/publish/run', '8');
+    assert.equal(await textAt(stage, behind), '0,gap4,5,6,7,8[done]');
+    assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5,6,7,8[done]');
+  },
+  options,
+);
 
-scenario('a request that its client has abandoned during the failover does not displace the retry', async (stage) => {
-  const paths = Array.from({ length: 40 }, (_, i) => (i === 0 ? '/publish/run' : `/publish/run/${i}`));
-  const begin = (node) => Promise.all(paths.map((path) => write(node, `${path}?end=pause`, '0,', from(0))));
-  const { behind, reconnect } = await failOver(stage, begin, () => {});
-  const send = async (count) => {
-    const requests = paths.map((path) => new Put(stage, behind, path, from(2)).write('1,'));
-    await until('the requests wait for Redis', async () => (await behind.metric('sse_log_waiting')) >= count);
-    return requests;
-  };
-  const abandoned = await send(paths.length);
-  const retries = await send(2 * paths.length);
-  await reconnect();
-  const isDecided = (_, i) => abandoned[i].answered ?? retries[i].answered;
-  await until('one request of each run is displaced', () => paths.every(isDecided), 30_000);
-  for (const request of retries) assert.equal((await request.end('2')).status, 200);
-}, options);
+scenario(
+  'a request that its client has abandoned during the failover does not displace the retry',
+  async (stage) => {
+    const paths = Array.from({ length: 40 }, (_, i) => (i === 0 ? '/publish/run' : `/publish/run/${i}`));
+    const begin = (node) => Promise.all(paths.map((path) => write(node, `${path}?end=pause`, '0,', from(0))));
+    const { behind, reconnect } = await failOver(stage, begin, () => {});
+    const send = async (count) => {
+      const requests = paths.map((path) => new Put(stage, behind, path, from(2)).write('1,'));
+      await until('the requests wait for Redis', async () => (await behind.metric('sse_log_waiting')) >= count);
+      return requests;
+    };
+    const abandoned = await send(paths.length);
+    const retries = await send(2 * paths.length);
+    await reconnect();
+    const isDecided = (_, i) => abandoned[i].answered ?? retries[i].answered;
+    await until('one request of each run is displaced', () => paths.every(isDecided), 30_000);
+    for (const request of retries) assert.equal((await request.end('2')).status, 200);
+  },
+  options,
+);
 
-scenario('a writer that resends the lost bytes can continue at either node', async (stage) => {
-  const { ahead, behind, reconnect } = await failOverWithinBody(stage);
-  await reconnect();
-  await write(behind, paused, '1,', from(2));
-  await until('both nodes have the same bytes', async () => (await runStateOf(ahead, 'run')).bytes === 4);
-  await write(ahead, paused, '2,3,4,', from(4));
-  await write(behind, '/publish/run', '5', from(10));
-  assert.equal(await textAt(stage, behind), '0,gap1,2,3,4,5[done]');
-  assert.equal(await textAt(stage, ahead), '0,1,2,3,gap1,2,3,4,5[done]');
-}, options);
+scenario(
+  'a writer that resends the lost bytes can continue at either node',
+  async (stage) => {
+    const { ahead, behind, reconnect } = await failOverWithinBody(stage);
+    await reconnect();
+    await write(behind, paused, '1,', from(2));
+    await until('both nodes have the same bytes', async () => (await runStateOf(ahead, 'run')).bytes === 4);
+    await write(ahead, paused, '2,3,4,', from(4));
+    await write(behind, '/publish/run', '5', from(10));
+    assert.equal(await textAt(stage, behind), '0,gap1,2,3,4,5[done]');
+    assert.equal(await textAt(stage, ahead), '0,1,2,3,gap1,2,3,4,5[done]');
+  },
+  options,
+);
 
-scenario('a writer that continues after the lost bytes ends the run on both nodes', async (stage) => {
-  const { ahead, behind, reconnect } = await failOverWithinBody(stage);
-  await reconnect();
-  await write(ahead, paused, '4,', from(8));
-  await write(behind, '/publish/run', '5', from(10));
-  assert.equal(await textAt(stage, behind), '0,gap4,5[done]');
-  assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5[done]');
-}, options);
+scenario(
+  'a writer that continues after the lost bytes ends the run on both nodes',
+  async (stage) => {
+    const { ahead, behind, reconnect } = await failOverWithinBody(stage);
+    await reconnect();
+    await write(ahead, paused, '4,', from(8));
+    await write(behind, '/publish/run', '5', from(10));
+    assert.equal(await textAt(stage, behind), '0,gap4,5[done]');
+    assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5[done]');
+  },
+  options,
+);

@@ -23,7 +23,10 @@ async function expectGapAt(stage, node) {
 
 for (const transport of selectTransports({ hasServer: true }, { allFormats: true })) {
   const play = async (stage) => {
-    const { nodes: [current, behind], proxy } = await startWithCutOff(stage, transport, { retain: '16MiB' });
+    const {
+      nodes: [current, behind],
+      proxy,
+    } = await startWithCutOff(stage, transport, { retain: '16MiB' });
     const stayed = await stage.subscribe(behind, '/subscribe/run');
     await put(current, '/publish/run?end=false&writer_timeout=5m', 'first');
     await stayed.take(1);
@@ -38,19 +41,23 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
   scenario(`${transport.name}: the reader receives a gap if the log evicted the chunk`, play, { seconds: 90, skip });
 }
 
-scenario('redis: the reader receives a gap at a node that started after a failover lost the chunk', async (stage) => {
-  const master = await redisServer(stage, ['--repl-diskless-sync-delay', '0']);
-  const replica = await redisServer(stage, ['--replicaof', '127.0.0.1', String(master.port)]);
-  const [before] = await redisNodes(stage, 1, { redis: { servers: [master.address] } });
-  await put(before, '/publish/run?end=false&writer_timeout=5m', 'first');
-  const infoOf = (server) => server.cli('info', 'replication');
-  const offsetOf = async (server) => Number((await infoOf(server)).match(/master_repl_offset:(\d+)/)[1]);
-  await until('the replica is linked', async () => /link_status:up/.test(await infoOf(replica)), 30_000);
-  const written = await offsetOf(master);
-  await until('the replica has the chunk', async () => (await offsetOf(replica)) >= written);
-  await replica.cli('replicaof', 'no', 'one');
-  await append(before, 'second');
-  await before.kill();
-  const [after] = await redisNodes(stage, 1, { redis: { servers: [replica.address] } });
-  await expectGapAt(stage, after);
-}, { seconds: 90 });
+scenario(
+  'redis: the reader receives a gap at a node that started after a failover lost the chunk',
+  async (stage) => {
+    const master = await redisServer(stage, ['--repl-diskless-sync-delay', '0']);
+    const replica = await redisServer(stage, ['--replicaof', '127.0.0.1', String(master.port)]);
+    const [before] = await redisNodes(stage, 1, { redis: { servers: [master.address] } });
+    await put(before, '/publish/run?end=false&writer_timeout=5m', 'first');
+    const infoOf = (server) => server.cli('info', 'replication');
+    const offsetOf = async (server) => Number((await infoOf(server)).match(/master_repl_offset:(\d+)/)[1]);
+    await until('the replica is linked', async () => /link_status:up/.test(await infoOf(replica)), 30_000);
+    const written = await offsetOf(master);
+    await until('the replica has the chunk', async () => (await offsetOf(replica)) >= written);
+    await replica.cli('replicaof', 'no', 'one');
+    await append(before, 'second');
+    await before.kill();
+    const [after] = await redisNodes(stage, 1, { redis: { servers: [replica.address] } });
+    await expectGapAt(stage, after);
+  },
+  { seconds: 90 },
+);

@@ -18,7 +18,10 @@ const withoutPacks = (plugin) => (release) =>
 
 /** A server, and `config(more)` for a node that packs there. */
 async function engineOf(stage, transport) {
-  const { server, config } = await startCluster(stage, withPacks(transport), { size: 0, serverSettings: { redis: [] } });
+  const { server, config } = await startCluster(stage, withPacks(transport), {
+    size: 0,
+    serverSettings: { redis: [] },
+  });
   return { server, config: (more = {}) => merge(config, more) };
 }
 
@@ -65,7 +68,7 @@ for (const transport of selectTransports({ canPack: true })) {
         assert.deepEqual(raw(named.events), raw(events.slice(i)), `behind ${i}, with ${kept} in memory`);
         const matched = await stage.subscribe(node, `/subscribe?match=r*`, { lastEventId: id ?? 'earliest' });
         await matched.take(events.length - i);
- assert.deepEqual(raw(matched.events), raw(events.slice(i)));
+        assert.deepEqual(raw(matched.events), raw(events.slice(i)));
         matched.close();
         const last = await readAll(stage, node, `/subscribe/run?last=${events.length - i}`);
         assert.deepEqual(raw(last.events), raw(events.slice(i)), `the last ones, with ${kept} in memory`);
@@ -123,7 +126,10 @@ for (const transport of selectTransports({ canPack: true })) {
         assert.equal((await put(writer, `/publish/run-${i}`, bodyOf(lines), ndjson)).events, lines.length);
         const [own, other] = await Promise.all(nodes.map((node) => readAll(stage, node, `/subscribe/run-${i}`)));
         assert.deepEqual(shown(own), [...lines, '[done]']);
-        assert.deepEqual(other.events.map(({ raw }) => raw), own.events.map(({ raw }) => raw));
+        assert.deepEqual(
+          other.events.map(({ raw }) => raw),
+          own.events.map(({ raw }) => raw),
+        );
       }
     },
     { ...options, only: (release) => release.supports(`${plugin}-packs`) },

@@ -97,10 +97,38 @@ scenario('a pause leaves an unfinished line, block or character to the next requ
   const node = await stage.node();
   const long = 'x'.repeat(300_000);
   for (const [channel, headers, text, cuts, events] of [
-    ['character', {}, 'a€b', [[2, 1], [3, 1]], ['a', '€b']],
+    [
+      'character',
+      {},
+      'a€b',
+      [
+        [2, 1],
+        [3, 1],
+      ],
+      ['a', '€b'],
+    ],
     ['crlf', {}, 'a\r\nb', [[2, 1]], ['a', '\nb']],
-    ['line', ndjson, `1\n${long}\n`, [[100_000, 2], [300_002, 2]], ['1', long]],
-    ['block', blocks, ': hi\n\ndata: {"a":1}\n\n', [[6, 0], [14, 0], [20, 0]], ['{"a":1}']],
+    [
+      'line',
+      ndjson,
+      `1\n${long}\n`,
+      [
+        [100_000, 2],
+        [300_002, 2],
+      ],
+      ['1', long],
+    ],
+    [
+      'block',
+      blocks,
+      ': hi\n\ndata: {"a":1}\n\n',
+      [
+        [6, 0],
+        [14, 0],
+        [20, 0],
+      ],
+      ['{"a":1}'],
+    ],
   ]) {
     const writer = writerOf(channel, { headers });
     const body = Buffer.from(text);

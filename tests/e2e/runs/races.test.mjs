@@ -37,17 +37,21 @@ async function whileBehind(node, way, change, request) {
   return response;
 }
 
-onEachTransport('a dead request that a frozen node wakes does not end the living writer', async (stage, [a, b]) => {
-  await a.program.freeze();
-  const dead = new Put(stage, a, '/publish/run', key()).write('one ');
-  const living = new Put(stage, b, '/publish/run', key()).write('one two ');
-  await has(b, 'run', 8);
-  a.program.signal('SIGCONT');
-  await until('one of the two is ousted', () => living.answered ?? dead.answered);
-  assertRefused(living.answered ?? dead.answered, 503, /taken over/);
-  assert.equal((await put(b, '/publish/run', 'one two three', key())).status, 200);
-  assert.equal((await late(stage, b)).join(''), 'one two three[done]');
-}, { where: { clustered: true } });
+onEachTransport(
+  'a dead request that a frozen node wakes does not end the living writer',
+  async (stage, [a, b]) => {
+    await a.program.freeze();
+    const dead = new Put(stage, a, '/publish/run', key()).write('one ');
+    const living = new Put(stage, b, '/publish/run', key()).write('one two ');
+    await has(b, 'run', 8);
+    a.program.signal('SIGCONT');
+    await until('one of the two is ousted', () => living.answered ?? dead.answered);
+    assertRefused(living.answered ?? dead.answered, 503, /taken over/);
+    assert.equal((await put(b, '/publish/run', 'one two three', key())).status, 200);
+    assert.equal((await late(stage, b)).join(''), 'one two three[done]');
+  },
+  { where: { clustered: true } },
+);
 
 scenario('redis: a Begin that is stored after its retry has finished wipes nothing', async (stage) => {
   const { a, b, way } = await farAndNear(stage);
@@ -64,7 +68,12 @@ scenario('redis: a Begin that is stored after its retry has finished wipes nothi
 scenario('redis: a last event ends its run at a node that has not read the Begin', async (stage) => {
   const { a, b, way } = await farAndNear(stage);
   const end = (channel) => publish(a, `/publish/${channel}?end=true`, { data: 2 });
-  await whileBehind(a, way, () => put(b, '/publish/run?end=false', '1'), () => end('run'));
+  await whileBehind(
+    a,
+    way,
+    () => put(b, '/publish/run?end=false', '1'),
+    () => end('run'),
+  );
   assert.equal((await runStateOf(a, 'run')).state, 'done');
   assert.deepEqual(await late(stage, b), ['1', '2', '[done]']);
   await end('news');
@@ -100,64 +109,97 @@ scenario('redis: a body is no repeat at a node that has not read the deletion of
   assert.deepEqual(await late(stage, a), ['the answer', '[done]']);
 });
 
-scenario('redis: a writer has its whole timeout once a full log takes events again', async (stage) => {
-  const { server, nodes: [node] } = await nodesOfRedis(stage, 1);
-  const writer = new Put(stage, node, '/publish/run?writer_timeout=5s', key()).write('one ');
-  await has(node, 'run', 4);
-  writer.break();
-  await until('the writer has gone', async () => (await runStateOf(node, 'run')).writer.connected === false);
-  await server.cli('config', 'set', 'maxmemory', '1');
-  await until('the End is refused', async () => (await node.metric('sse_log_failed_total')) > 0, 20_000);
-  await pause(4000); // most of another timeout
-  await server.cli('config', 'set', 'maxmemory', '0');
-  await pause(2500); // half of the timeout
-  assert.equal((await runStateOf(node, 'run')).state, 'growing');
-  await until('the run is lost', async () => (await runStateOf(node, 'run')).state === 'lost', 20_000);
-  assert.deepEqual(await late(stage, node), ['one ', '[lost]']);
-}, { seconds: 60 });
+scenario(
+  'redis: a writer has its whole timeout once a full log takes events again',
+  async (stage) => {
+    const {
+      server,
+      nodes: [node],
+    } = await nodesOfRedis(stage, 1);
+    const writer = new Put(stage, node, '/publish/run?writer_timeout=5s', key()).write('one ');
+    await has(node, 'run', 4);
+    writer.break();
+    await until('the writer has gone', async () => (await runStateOf(node, 'run')).writer.connected === false);
+    await server.cli('config', 'set', 'maxmemory', '1');
+    await until('the End is refused', async () => (await node.metric('sse_log_failed_total')) > 0, 20_000);
+    await pause(4000); // most of another timeout
+    await server.cli('config', 'set', 'maxmemory', '0');
+    await pause(2500); // half of the timeout
+    assert.equal((await runStateOf(node, 'run')).state, 'growing');
+    await until('the run is lost', async () => (await runStateOf(node, 'run')).state === 'lost', 20_000);
+    assert.deepEqual(await late(stage, node), ['one ', '[lost]']);
+  },
+  { seconds: 60 },
+);
 
-scenario('redis: an outage of the log does not count for writer_timeout', async (stage) => {
-  const { server, nodes } = await nodesOfRedis(stage, 2);
-  const writer = new Put(stage, nodes[0], '/publish/run?writer_timeout=3s', key()).write('one ');
-  await has(nodes[1], 'run', 4);
-  await server.kill();
-  writer.break();
-  await pause(6000); // twice the writer's timeout
-  await server.start();
-  await Promise.all(nodes.map((node) => publish(node, '/publish/news', { data: 1 })));
-  assert.equal((await put(nodes[1], '/publish/run', 'one two', key())).status, 200);
-  assert.deepEqual(await late(stage, nodes[0]), ['one ', 'two', '[done]']);
-}, { seconds: 60 });
+scenario(
+  'redis: an outage of the log does not count for writer_timeout',
+  async (stage) => {
+    const { server, nodes } = await nodesOfRedis(stage, 2);
+    const writer = new Put(stage, nodes[0], '/publish/run?writer_timeout=3s', key()).write('one ');
+    await has(nodes[1], 'run', 4);
+    await server.kill();
+    writer.break();
+    await pause(6000); // twice the writer's timeout
+    await server.start();
+    await Promise.all(nodes.map((node) => publish(node, '/publish/news', { data: 1 })));
+    assert.equal((await put(nodes[1], '/publish/run', 'one two', key())).status, 200);
+    assert.deepEqual(await late(stage, nodes[0]), ['one ', 'two', '[done]']);
+  },
+  { seconds: 60 },
+);
 
-scenario('redis: a log that stalls now and then keeps no dead writer alive', async (stage) => {
-  const { server, nodes: [node] } = await nodesOfRedis(stage, 1);
-  const writer = new Put(stage, node, '/publish/run?writer_timeout=5s').write('one ');
-  await has(node, 'run', 4);
-  writer.break();
-  await until('the run is lost', async () => {
-    await server.cli('client', 'pause', '2200');
-    await server.cli('ping');
-    await pause(300); // between two stalls
-    return (await runStateOf(node, 'run')).state === 'lost';
-  }, 30_000);
-}, { seconds: 60 });
+scenario(
+  'redis: a log that stalls now and then keeps no dead writer alive',
+  async (stage) => {
+    const {
+      server,
+      nodes: [node],
+    } = await nodesOfRedis(stage, 1);
+    const writer = new Put(stage, node, '/publish/run?writer_timeout=5s').write('one ');
+    await has(node, 'run', 4);
+    writer.break();
+    await until(
+      'the run is lost',
+      async () => {
+        await server.cli('client', 'pause', '2200');
+        await server.cli('ping');
+        await pause(300); // between two stalls
+        return (await runStateOf(node, 'run')).state === 'lost';
+      },
+      30_000,
+    );
+  },
+  { seconds: 60 },
+);
 
-scenario('redis: a slow log slows a hundred writers, and refuses neither them nor a POST', async (stage) => {
-  const { server, nodes: [node] } = await nodesOfRedis(stage, 1);
-  const writers = Array.from({ length: 100 }, (_, i) => new Put(stage, node, `/publish/run${i}`, ndjson).write('x\n'));
-  for (const i of writers.keys()) await has(node, `run${i}`, 2);
-  await server.program.freeze();
-  for (const writer of writers) writer.request.end('x\n'.repeat(300));
-  await until('writers wait for room', async () => (await node.metric('sse_log_writer_waits_total')) > 0);
-  const { response } = await sendUntilRead(node, () => publish(node, '/publish/news', { data: 1 }));
-  server.program.signal('SIGCONT');
-  await response;
-  for (const writer of writers) assert.equal((await writer.answer(60_000)).events, 301);
-  assert.equal(await node.metric('sse_log_refused_total'), 0);
-}, { seconds: 120 });
+scenario(
+  'redis: a slow log slows a hundred writers, and refuses neither them nor a POST',
+  async (stage) => {
+    const {
+      server,
+      nodes: [node],
+    } = await nodesOfRedis(stage, 1);
+    const writers = Array.from({ length: 100 }, (_, i) =>
+      new Put(stage, node, `/publish/run${i}`, ndjson).write('x\n'),
+    );
+    for (const i of writers.keys()) await has(node, `run${i}`, 2);
+    await server.program.freeze();
+    for (const writer of writers) writer.request.end('x\n'.repeat(300));
+    await until('writers wait for room', async () => (await node.metric('sse_log_writer_waits_total')) > 0);
+    const { response } = await sendUntilRead(node, () => publish(node, '/publish/news', { data: 1 }));
+    server.program.signal('SIGCONT');
+    await response;
+    for (const writer of writers) assert.equal((await writer.answer(60_000)).events, 301);
+    assert.equal(await node.metric('sse_log_refused_total'), 0);
+  },
+  { seconds: 120 },
+);
 
 scenario('redis: readers of several channels get a run that their node has forgotten', async (stage) => {
-  const { nodes: [node] } = await nodesOfRedis(stage, 1, { grow: { max_ended: 1 } });
+  const {
+    nodes: [node],
+  } = await nodesOfRedis(stage, 1, { grow: { max_ended: 1 } });
   for (const name of ['run', 'next']) await put(node, `/publish/${name}`, name);
   await until('the run is forgotten', async () => (await runStateOf(node, 'run')).state === undefined);
   const reader = await stage.subscribe(node, '/subscribe?channel=run&channel=news');
@@ -166,7 +208,10 @@ scenario('redis: readers of several channels get a run that their node has forgo
 });
 
 scenario('relay: a body with end=false is answered when the peers have it, so the next may go there', async (stage) => {
-  const { nodes: [a, b], ways } = await relayNodes(stage, 2);
+  const {
+    nodes: [a, b],
+    ways,
+  } = await relayNodes(stage, 2);
   const release = ways[1].delay();
   const first = new Put(stage, a, '/publish/run?end=false');
   first.request.end('one ');
@@ -184,7 +229,10 @@ scenario('relay: a body with end=false is answered when the peers have it, so th
 });
 
 scenario('relay: a DELETE waits for the peers as a publish does', async (stage) => {
-  const { nodes: [a], ways } = await relayNodes(stage, 2, { publish: { wait: 'peers' } });
+  const {
+    nodes: [a],
+    ways,
+  } = await relayNodes(stage, 2, { publish: { wait: 'peers' } });
   const release = ways[1].delay();
   const answer = call(a, 'DELETE', '/channel/news');
   assert.equal(await Promise.race([answer, pause(300).then(() => 'waits')]), 'waits');
@@ -193,7 +241,10 @@ scenario('relay: a DELETE waits for the peers as a publish does', async (stage) 
 });
 
 scenario('relay: a reader is told a gap between two runs that knew nothing of each other', async (stage) => {
-  const { nodes: [a, b], ways } = await relayNodes(stage, 2);
+  const {
+    nodes: [a, b],
+    ways,
+  } = await relayNodes(stage, 2);
   const reader = await stage.subscribe(a, '/subscribe/run');
   const release = ways[1].delay();
   new Put(stage, a, '/publish/run').write('old');
@@ -205,7 +256,10 @@ scenario('relay: a reader is told a gap between two runs that knew nothing of ea
 });
 
 scenario('relay: a reader that has more than its dead node passed on is told a gap', async (stage) => {
-  const { nodes: [a, b], ways } = await relayNodes(stage, 2);
+  const {
+    nodes: [a, b],
+    ways,
+  } = await relayNodes(stage, 2);
   const reader = await stage.subscribe(a, '/subscribe/run');
   const writer = new Put(stage, a, '/publish/run', key()).write('one ');
   await Promise.all([reader.next(), has(b, 'run', 4)]);
@@ -217,25 +271,38 @@ scenario('relay: a reader that has more than its dead node passed on is told a g
   assert.deepEqual(await late(stage, b, { lastEventId: id }), ['gap', 'two three', '[done]']);
 });
 
-scenario('relay: a node that was cut off ends no channel that lives by POSTs elsewhere', async (stage) => {
-  const { nodes: [a, b], ways } = await relayNodes(stage, 2);
-  await put(a, '/publish/run?end=false&ttl=4s', 'first');
-  ways[1].cut();
-  const feed = () => publish(a, '/publish/run', { data: 1 });
-  await until('the node that is cut off says `lost`', async () => {
-    await feed();
-    return (await runStateOf(b, 'run')).state === 'lost';
-  });
-  ways[1].restore();
-  await until('it grows there again', async () => {
-    await feed();
-    return (await runStateOf(b, 'run')).state === 'growing';
-  }, 20_000);
-  assert.equal((await runStateOf(a, 'run')).state, 'growing');
-}, { seconds: 60 });
+scenario(
+  'relay: a node that was cut off ends no channel that lives by POSTs elsewhere',
+  async (stage) => {
+    const {
+      nodes: [a, b],
+      ways,
+    } = await relayNodes(stage, 2);
+    await put(a, '/publish/run?end=false&ttl=4s', 'first');
+    ways[1].cut();
+    const feed = () => publish(a, '/publish/run', { data: 1 });
+    await until('the node that is cut off says `lost`', async () => {
+      await feed();
+      return (await runStateOf(b, 'run')).state === 'lost';
+    });
+    ways[1].restore();
+    await until(
+      'it grows there again',
+      async () => {
+        await feed();
+        return (await runStateOf(b, 'run')).state === 'growing';
+      },
+      20_000,
+    );
+    assert.equal((await runStateOf(a, 'run')).state, 'growing');
+  },
+  { seconds: 60 },
+);
 
 scenario('relay: a node that starts after a run was dropped tells its readers a gap', async (stage) => {
-  const { nodes: [a, b] } = await relayNodes(stage, 2, { history: { budget: '1MiB' } });
+  const {
+    nodes: [a, b],
+  } = await relayNodes(stage, 2, { history: { budget: '1MiB' } });
   await b.stop();
   await put(a, '/publish/run', 'the answer');
   for (let i = 0; i < 40; i++) await publish(a, `/publish/filler${i}`, { data: 'x'.repeat(50_000) });
@@ -245,7 +312,10 @@ scenario('relay: a node that starts after a run was dropped tells its readers a 
 });
 
 scenario('relay: a client that is ahead of its next node gets no event twice', async (stage) => {
-  const { nodes: [a, b, c], ways } = await relayNodes(stage, 3);
+  const {
+    nodes: [a, b, c],
+    ways,
+  } = await relayNodes(stage, 3);
   // While `c` still copies from `b`, the events of `a` reach it that way too.
   const warm = await stage.subscribe(c, '/subscribe/warm');
   for (const node of [b, a, b]) await Promise.all([publish(node, '/publish/warm', { data: 0 }), warm.next()]);
@@ -260,5 +330,8 @@ scenario('relay: a client that is ahead of its next node gets no event twice', a
   const { response: polled } = await sendUntilRead(c, () => poll('25s', first.last_event_id));
   release();
   await publish(a, '/publish/news', { data: 2 });
-  assert.deepEqual((await polled).json().events.map(({ data }) => data), ['2']);
+  assert.deepEqual(
+    (await polled).json().events.map(({ data }) => data),
+    ['2'],
+  );
 });

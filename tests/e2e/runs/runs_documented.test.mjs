@@ -32,7 +32,11 @@ for (const writer of ['-- my-model', 'my-model | sse-cluster', 'my-model | curl'
     assert.equal(await statusOf(shell), 0, shell.output);
     await until('it has closed', async () => (await source.state()).readyState === 2);
     const events = (await source.state()).events.map(({ type, data }) => [type, data]);
-    assert.deepEqual(events, [['message', 'Hel'], ['message', 'lo\nyou'], ['end', '[DONE]']]);
+    assert.deepEqual(events, [
+      ['message', 'Hel'],
+      ['message', 'lo\nyou'],
+      ['end', '[DONE]'],
+    ]);
   });
 }
 

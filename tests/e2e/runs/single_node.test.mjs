@@ -115,7 +115,7 @@ scenario('a run without a writer lives by its POSTs, and is lost after its ttl',
   await put(node, '/publish/run?end=false&ttl=3s', '');
   let data = 0;
   // The POSTs go on for longer than the ttl.
-  for (const begun = Date.now(); Date.now() - begun < 4000; ) {
+  for (const begun = Date.now(); Date.now() - begun < 4000;) {
     await pause(100);
     await publish(node, '/publish/run', { data: (data += 1) });
   }

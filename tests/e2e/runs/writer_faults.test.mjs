@@ -60,7 +60,10 @@ class MovingWriter {
 /** Between two gaps `reader` has a part of `text` without a hole or an overlap. Each word occurs once in that. */
 function assertWholeBetweenGaps(reader, text) {
   const events = shown(reader);
-  const parts = events.map((event) => (event === 'gap' ? '\0' : event)).join('').split('\0');
+  const parts = events
+    .map((event) => (event === 'gap' ? '\0' : event))
+    .join('')
+    .split('\0');
   const whole = `${text}[done]`;
   assert.ok(whole.startsWith(parts[0]) && whole.endsWith(parts.at(-1)), 'the beginning and the end');
   assert.equal(events.at(-1), '[done]');
@@ -87,28 +90,34 @@ for (const transport of [...selectTransports(), ...selectTransports({ canPack: t
   const faults = faultsFor(transport);
   // The other formats store several chunks together, so the writer sends bursts, which readers get from the log.
   const pack = !transport.defaultFormat;
-  scenario(`${transport.name}: a writer moves through kills, stops and cuts`, async (stage) => {
-    const lab = new Lab(stage, { engine, config: pack ? { [engine]: options, history: { budget: '1MiB' } } : {} });
-    await lab.start();
-    const follow = (at) => new Follower(stage, '/subscribe/run', () => at);
-    const staying = lab.nodes.map(follow);
-    let turn = 0;
-    const hopping = [1, 2].map(() => new Follower(stage, '/subscribe/run', () => lab.nodes[turn++ % lab.nodes.length]));
-    const hops = setInterval(() => hopping[turn % 2].hop(), 400);
-    stage.defer(() => clearInterval(hops));
-    lab.writer = new MovingWriter(stage, lab.nodes, pack);
-    for (const fault of faults) {
-      await pause(500); // while the writer writes
-      await fault(lab);
-    }
-    await lab.writer.stop();
-    clearInterval(hops);
-    assert.ok(lab.writer.requests > faults.length / 2, 'the faults were felt');
-    const late = lab.nodes.map(follow);
-    for (const [i, reader] of [...late, ...staying, ...hopping].entries()) {
-      await within(`reader ${i} has the end`, reader.done, 60_000);
-      assertWholeBetweenGaps(reader, lab.writer.text);
-      if (lab.oneLog || late.includes(reader)) assert.ok(!shown(reader).includes('gap'), `reader ${i} has a gap`);
-    }
-  }, { seconds: 180, skip: missing() ?? transport.skip });
+  scenario(
+    `${transport.name}: a writer moves through kills, stops and cuts`,
+    async (stage) => {
+      const lab = new Lab(stage, { engine, config: pack ? { [engine]: options, history: { budget: '1MiB' } } : {} });
+      await lab.start();
+      const follow = (at) => new Follower(stage, '/subscribe/run', () => at);
+      const staying = lab.nodes.map(follow);
+      let turn = 0;
+      const hopping = [1, 2].map(
+        () => new Follower(stage, '/subscribe/run', () => lab.nodes[turn++ % lab.nodes.length]),
+      );
+      const hops = setInterval(() => hopping[turn % 2].hop(), 400);
+      stage.defer(() => clearInterval(hops));
+      lab.writer = new MovingWriter(stage, lab.nodes, pack);
+      for (const fault of faults) {
+        await pause(500); // while the writer writes
+        await fault(lab);
+      }
+      await lab.writer.stop();
+      clearInterval(hops);
+      assert.ok(lab.writer.requests > faults.length / 2, 'the faults were felt');
+      const late = lab.nodes.map(follow);
+      for (const [i, reader] of [...late, ...staying, ...hopping].entries()) {
+        await within(`reader ${i} has the end`, reader.done, 60_000);
+        assertWholeBetweenGaps(reader, lab.writer.text);
+        if (lab.oneLog || late.includes(reader)) assert.ok(!shown(reader).includes('gap'), `reader ${i} has a gap`);
+      }
+    },
+    { seconds: 180, skip: missing() ?? transport.skip },
+  );
 }

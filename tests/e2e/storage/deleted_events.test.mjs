@@ -91,7 +91,7 @@ async function readToEnd(stage, node, path) {
   let events = [];
   const hasEnded = () => events.some(({ data }) => data === 'end');
   if (path.startsWith('/events')) {
-    for (let id = 'earliest'; !hasEnded(); ) {
+    for (let id = 'earliest'; !hasEnded();) {
       const poll = (await call(node, 'GET', `${path}&wait=5s&last_event_id=${id}`)).json();
       events.push(...poll.events);
       id = poll.last_event_id;
@@ -145,7 +145,12 @@ for (const transport of formats) {
     `${name}: a pattern loses the deleted events that it has kept for longer than their channel`,
     async (stage) => {
       // A relay node with peers would keep the events for them.
-      const { nodes } = await start(stage, transport, { channels: [{ match: 'u/short-*', history: { max_events: 1 } }] }, 1);
+      const { nodes } = await start(
+        stage,
+        transport,
+        { channels: [{ match: 'u/short-*', history: { max_events: 1 } }] },
+        1,
+      );
       await stage.subscribe(nodes[0], '/subscribe?match=u/*');
       await publishLines(nodes[0], [
         { channels: ['u/short-1', 'u/long'], text: 'shared' },
@@ -238,7 +243,10 @@ scenario(
     await publishLines(node, [{ channel: 'u/8/a', text: 'end' }]);
     behind.program.signal('SIGCONT');
     await until('the last event', () => reader.datas.includes('end'), 30_000);
-    assert.deepEqual(reader.events.map(({ data }) => data.length), [...Array(20).fill(400_000), 3]);
+    assert.deepEqual(
+      reader.events.map(({ data }) => data.length),
+      [...Array(20).fill(400_000), 3],
+    );
   },
   { skip: noNats, seconds: 60 },
 );
@@ -276,7 +284,13 @@ scenario(
     await publishLines(node, Array(400).fill({ channel: 'small', text: 'x' }));
     for (let i = 0; i < 20; i++) await publishLines(node, [{ channel: 'large', text: 'x'.repeat(400_000) }]);
     const texts = Array.from({ length: 400 }, (_, i) => String(i));
-    await publishLines(node, texts.flatMap((text) => [{ channel: 'gone', text }, { channel: 'kept', text }]));
+    await publishLines(
+      node,
+      texts.flatMap((text) => [
+        { channel: 'gone', text },
+        { channel: 'kept', text },
+      ]),
+    );
     await deleteChannels(node, 'gone');
 
     catchUp();

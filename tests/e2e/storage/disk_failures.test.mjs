@@ -123,16 +123,13 @@ scenario('an event of a kind that only a later version knows is told as a gap, n
   assert.deepEqual(await reader.take(1), ['4']);
 });
 
-scenario(
-  'a folder without the right to write is refused at start',
-  async (stage) => {
-    const path = folder(stage);
-    chmodSync(path, 0o500);
-    // Root may write everywhere, by this capability.
-    const prefix = process.getuid() === 0 ? ['setpriv', '--bounding-set=-dac_override', '--inh-caps=-all'] : [];
-    const node = await prepareDisk(stage, { disk: { path } }, { prefix });
-    node.spawn();
-    assert.notEqual((await node.program.exited).code, 0);
-    assert.match(node.log, /disk\.path: .*may write to/);
-  },
-);
+scenario('a folder without the right to write is refused at start', async (stage) => {
+  const path = folder(stage);
+  chmodSync(path, 0o500);
+  // Root may write everywhere, by this capability.
+  const prefix = process.getuid() === 0 ? ['setpriv', '--bounding-set=-dac_override', '--inh-caps=-all'] : [];
+  const node = await prepareDisk(stage, { disk: { path } }, { prefix });
+  node.spawn();
+  assert.notEqual((await node.program.exited).code, 0);
+  assert.match(node.log, /disk\.path: .*may write to/);
+});

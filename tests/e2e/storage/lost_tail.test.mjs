@@ -17,7 +17,10 @@ async function startOnRedis(stage, config = {}) {
   /** Runs `work`, and then loses everything that Redis has stored since. Returns the result of `work`. */
   const losing = async (work) => {
     const folder = join(server.store, 'appendonlydir');
-    const file = join(folder, readdirSync(folder).find((name) => name.endsWith('.incr.aof')));
+    const file = join(
+      folder,
+      readdirSync(folder).find((name) => name.endsWith('.incr.aof')),
+    );
     const { size } = statSync(file);
     const result = await work();
     await Promise.all([node.kill(), server.kill()]);

@@ -19,45 +19,53 @@ const path = (...channels) => `/subscribe?${channels.map((name) => `channel=${en
 const withEngine = (name, body, config) =>
   onEachTransport(name, body, { where: { persistent: true }, allFormats: true, size: 2, config });
 
-withEngine('an event of several channels comes once, live and from the log', async (stage, nodes) => {
-  const [first, last] = [nodes[0], nodes.at(-1)];
-  const live = await stage.subscribe(last, path('a b', 'c'));
-  const start = await publish(first, '/publish/c', { data: 0 });
-  for (const data of range(1, 40)) {
-    const { id } = await publishTo(first, data % 2 ? ['a b', 'c', 'd'] : ['d', 'c'], data);
-    assert.ok(id);
-  }
-  await publishAll(first, '/publish/other', range(1, 20));
-  await publish(first, '/publish/c', { data: 41 });
-  assert.deepEqual(await live.take(42), numbers(0, 41));
-  const odd = numbers(1, 40).filter((_, i) => i % 2 === 0);
-  for (const [channels, expected] of [
-    [['c'], numbers(1, 41)],
-    [['c', 'a b', 'd'], numbers(1, 41)],
-    [['a b'], odd],
-  ]) {
-    const reader = await stage.subscribe(last, path(...channels), { lastEventId: start });
-    assert.deepEqual(await reader.take(expected.length), expected);
-  }
-  const pattern = await stage.subscribe(last, '/subscribe?match=a*', { lastEventId: start });
-  assert.deepEqual(await pattern.take(20), odd);
-  const newest = await stage.subscribe(last, `${path('a b')}&last=8`);
-  assert.deepEqual(await newest.take(8), odd.slice(-8));
-}, { history: { max_events: 5 } });
+withEngine(
+  'an event of several channels comes once, live and from the log',
+  async (stage, nodes) => {
+    const [first, last] = [nodes[0], nodes.at(-1)];
+    const live = await stage.subscribe(last, path('a b', 'c'));
+    const start = await publish(first, '/publish/c', { data: 0 });
+    for (const data of range(1, 40)) {
+      const { id } = await publishTo(first, data % 2 ? ['a b', 'c', 'd'] : ['d', 'c'], data);
+      assert.ok(id);
+    }
+    await publishAll(first, '/publish/other', range(1, 20));
+    await publish(first, '/publish/c', { data: 41 });
+    assert.deepEqual(await live.take(42), numbers(0, 41));
+    const odd = numbers(1, 40).filter((_, i) => i % 2 === 0);
+    for (const [channels, expected] of [
+      [['c'], numbers(1, 41)],
+      [['c', 'a b', 'd'], numbers(1, 41)],
+      [['a b'], odd],
+    ]) {
+      const reader = await stage.subscribe(last, path(...channels), { lastEventId: start });
+      assert.deepEqual(await reader.take(expected.length), expected);
+    }
+    const pattern = await stage.subscribe(last, '/subscribe?match=a*', { lastEventId: start });
+    assert.deepEqual(await pattern.take(20), odd);
+    const newest = await stage.subscribe(last, `${path('a b')}&last=8`);
+    assert.deepEqual(await newest.take(8), odd.slice(-8));
+  },
+  { history: { max_events: 5 } },
+);
 
-withEngine('a deleted channel loses such events, and the others keep them', async (stage, nodes) => {
-  const [first, last] = [nodes[0], nodes.at(-1)];
-  const start = await publish(first, '/publish/a', { data: 0 });
-  await publish(first, '/publish/b', { data: 0 });
-  for (const data of range(1, 20)) await publishTo(first, ['a', 'b'], data);
-  assert.equal((await call(first, 'DELETE', '/channel/a')).status, 204);
-  for (const data of range(21, 40)) await publishTo(first, ['b', 'a'], data);
-  const b = await stage.subscribe(last, path('b'), { lastEventId: start });
-  assert.deepEqual(await b.take(41), numbers(0, 40));
-  const a = await stage.subscribe(last, path('a'), { lastEventId: start });
-  assert.equal((await a.next()).event, 'gap');
-  assert.deepEqual(await a.take(20), numbers(21, 40));
-}, { history: { max_events: 5 } });
+withEngine(
+  'a deleted channel loses such events, and the others keep them',
+  async (stage, nodes) => {
+    const [first, last] = [nodes[0], nodes.at(-1)];
+    const start = await publish(first, '/publish/a', { data: 0 });
+    await publish(first, '/publish/b', { data: 0 });
+    for (const data of range(1, 20)) await publishTo(first, ['a', 'b'], data);
+    assert.equal((await call(first, 'DELETE', '/channel/a')).status, 204);
+    for (const data of range(21, 40)) await publishTo(first, ['b', 'a'], data);
+    const b = await stage.subscribe(last, path('b'), { lastEventId: start });
+    assert.deepEqual(await b.take(41), numbers(0, 40));
+    const a = await stage.subscribe(last, path('a'), { lastEventId: start });
+    assert.equal((await a.next()).event, 'gap');
+    assert.deepEqual(await a.take(20), numbers(21, 40));
+  },
+  { history: { max_events: 5 } },
+);
 
 withEngine('an Idempotency-Key counts for such an event, too', async (stage, nodes) => {
   const headers = { 'idempotency-key': 'order-17' };
@@ -84,23 +92,27 @@ scenario(
 /** What a reader without rights gets of the events 2 and 3. NATS plugins older than runs do not know their kinds. */
 const shownBy = (release) => (release.supports('runs') ? ['2'] : ['gap', 'gap']);
 
-released('a released node on the same NATS shows such events, or tells a gap in their place', async (stage, old) => {
-  const server = await NatsServer.start(stage);
-  const config = { history: { max_events: 5 } };
-  const [now] = await natsNodes(stage, server, 1, config);
-  const before = await prepareNode(stage, server, 'b', config, old.options);
-  await before.start();
-  const live = await stage.subscribe(before, path('a'));
-  const start = await publish(now, '/publish/a', { data: 1 });
-  await publishTo(now, ['a', 'b'], 2);
-  await publishTo(now, ['a', 'b'], 3, { restricted: true });
-  await publishAll(now, '/publish/a', range(4, 20));
-  for (const reader of [live, await stage.subscribe(before, path('a'), { lastEventId: start })]) {
-    if (reader === live) assert.deepEqual(await reader.take(1), ['1']);
-    for (const expected of shownBy(old)) {
-      const { event, data } = await reader.next();
-      assert.equal(event ?? data, expected);
+released(
+  'a released node on the same NATS shows such events, or tells a gap in their place',
+  async (stage, old) => {
+    const server = await NatsServer.start(stage);
+    const config = { history: { max_events: 5 } };
+    const [now] = await natsNodes(stage, server, 1, config);
+    const before = await prepareNode(stage, server, 'b', config, old.options);
+    await before.start();
+    const live = await stage.subscribe(before, path('a'));
+    const start = await publish(now, '/publish/a', { data: 1 });
+    await publishTo(now, ['a', 'b'], 2);
+    await publishTo(now, ['a', 'b'], 3, { restricted: true });
+    await publishAll(now, '/publish/a', range(4, 20));
+    for (const reader of [live, await stage.subscribe(before, path('a'), { lastEventId: start })]) {
+      if (reader === live) assert.deepEqual(await reader.take(1), ['1']);
+      for (const expected of shownBy(old)) {
+        const { event, data } = await reader.next();
+        assert.equal(event ?? data, expected);
+      }
+      assert.deepEqual(await reader.take(17), numbers(4, 20));
     }
-    assert.deepEqual(await reader.take(17), numbers(4, 20));
-  }
-}, { only: (release) => release.has('transport-nats'), skip: noNats });
+  },
+  { only: (release) => release.has('transport-nats'), skip: noNats },
+);

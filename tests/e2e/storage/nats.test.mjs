@@ -38,7 +38,10 @@ withServer('a client far behind leaves no consumer on the server', async (stage,
   const ids = await publishMany(node, 10);
   const reader = await stage.subscribe(node, '/subscribe?channel=c&channel=d', { lastEventId: ids[0] });
   await until('all have come', () => reader.events.length >= 8999);
-  assert.deepEqual(reader.events.map(({ id }) => id), ids.slice(1));
+  assert.deepEqual(
+    reader.events.map(({ id }) => id),
+    ids.slice(1),
+  );
   await until('only the node follows the stream', async () => {
     const { state } = JSON.parse(await server.request('$JS.API.STREAM.INFO.sse'));
     return state.consumer_count === 1;
@@ -56,7 +59,10 @@ for (const [what, harm] of [
     await until('the first have come', () => reader.events.length > 0);
     await harm(server);
     await until('all have come', () => reader.events.length >= 8999);
-    assert.deepEqual(reader.events.map(({ id }) => id), ids.slice(1));
+    assert.deepEqual(
+      reader.events.map(({ id }) => id),
+      ids.slice(1),
+    );
   });
 }
 
@@ -83,7 +89,10 @@ withServer('kill -9 of the server under load loses nothing, and no stream ends',
   await published(publishers, 400);
   await finish(watchers, publishers);
   assertSame(watchers, publishers);
-  assert.deepEqual(watchers.map(({ moves }) => moves), [0, 0, 0]);
+  assert.deepEqual(
+    watchers.map(({ moves }) => moves),
+    [0, 0, 0],
+  );
   for (const node of nodes) assert.equal(await node.probe('/readyz'), 200);
 });
 
@@ -143,7 +152,10 @@ for (const [what, left, harm] of [
     for (const reader of readers) assert.deepEqual(await reader.take(5), numbers(2, 6));
     await harm(server);
     const gaps = await Promise.all(readers.map((reader) => reader.next()));
-    assert.deepEqual(gaps.map(({ event }) => event), ['gap', 'gap', 'gap']);
+    assert.deepEqual(
+      gaps.map(({ event }) => event),
+      ['gap', 'gap', 'gap'],
+    );
     const ids = await Promise.all(nodes.map((node) => publish(node, '/publish/c', { data: 7 })));
     assert.equal(new Set(ids.map(logOf)).size, 1);
     assert.notEqual(logOf(ids[0]), logOf(old));
@@ -285,7 +297,10 @@ withServer('without the server publishes get 503 in time, and streams stay', asy
   assert.match(assertProblem(answer, 503).detail, /^nats: /);
   assert.ok(answer.headers['retry-after']);
   const { refused } = await node.status();
-  assert.deepEqual(refused.map(({ method, path }) => [method, path]), [['POST', '/publish/c']]);
+  assert.deepEqual(
+    refused.map(({ method, path }) => [method, path]),
+    [['POST', '/publish/c']],
+  );
   const warning = async () => (await node.status()).warnings.find(({ id }) => id === 'nats-lost');
   const { text } = await until('a warning', warning);
   assert.ok(text.includes(`${server.address}: `), text);
@@ -330,7 +345,10 @@ withServer('a publish succeeds if its event is deleted before the node can read 
   acknowledge();
 
   const ids = [first, await pending, reader.events[1].id, await publish(node, '/publish/c', { data: 4 })];
-  assert.deepEqual(ids, range(1, 4).map((number) => `${number}-${logOf(first)}`));
+  assert.deepEqual(
+    ids,
+    range(1, 4).map((number) => `${number}-${logOf(first)}`),
+  );
   assert.deepEqual(await reader.take(1), ['4']);
 });
 
@@ -399,5 +417,8 @@ withServer('deleting channels does not make concurrent requests fail', async (st
   };
   await Promise.all(range(0, clients - 1).map(publishAndDelete));
   const received = await reader.take(clients * rounds);
-  assert.deepEqual(received.sort((a, b) => a - b), numbers(0, clients * rounds - 1));
+  assert.deepEqual(
+    received.sort((a, b) => a - b),
+    numbers(0, clients * rounds - 1),
+  );
 });

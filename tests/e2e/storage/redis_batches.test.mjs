@@ -41,7 +41,10 @@ scenario('concurrent requests with one key store one event, and different conten
   for (const each of nodes) await until('the requests wait', async () => (await each.metric('sse_log_waiting')) === 6);
   server.program.signal('SIGCONT');
   const ids = (await Promise.all(pending)).map((response) => response.json().id);
-  assert.deepEqual(ids, ids.map((_, i) => ids[i % 3]));
+  assert.deepEqual(
+    ids,
+    ids.map((_, i) => ids[i % 3]),
+  );
   assertProblem(await call(node, 'POST', '/publish/c', { body: 'other', headers: withKey('0') }), 422);
   await publishLines(node, linesOf('c', ['end']));
   assert.deepEqual((await readUpTo(stage, node, 'channel=c', 'end')).sort(), ['0', '1', '2', 'end']);
@@ -83,7 +86,10 @@ scenario('a batch whose reply was lost is recognized in the log, and stored once
   cable.cut();
   cable.restore();
   node.program.signal('SIGCONT');
-  assert.deepEqual((await published).map((id) => id.split('-')[0]), numbers(1, 50));
+  assert.deepEqual(
+    (await published).map((id) => id.split('-')[0]),
+    numbers(1, 50),
+  );
   assert.equal(await head(server, 'last'), 50);
 });
 
@@ -114,7 +120,10 @@ scenario('a deletion hides events at once, and another node erases them if its n
 
 scenario('a thousand deletions in a burst are all erased', async (stage) => {
   const { server, node } = await start(stage, { index_span: 256 });
-  await publishLines(node, numbers(1, 1000).map((number) => ({ channel: `c${number}`, text: 'gone' })));
+  await publishLines(
+    node,
+    numbers(1, 1000).map((number) => ({ channel: `c${number}`, text: 'gone' })),
+  );
   const remove = async (first) => {
     for (const number of numbers(first, first + 49)) await deleteChannel(node, `c${number}`);
   };
@@ -125,7 +134,10 @@ scenario('a thousand deletions in a burst are all erased', async (stage) => {
 scenario('a channel that shares its hash with a deleted one is neither mixed up with it nor erased', async (stage) => {
   const { server, node } = await start(stage, { index_span: 4 });
   const [a, b] = collidingNames(await server.cli('hget', '{sse}:head', 'born'));
-  await publishLines(node, numbers(1, 10).flatMap((i) => [...linesOf(a, [`gone ${i}`]), ...linesOf(b, [i])]));
+  await publishLines(
+    node,
+    numbers(1, 10).flatMap((i) => [...linesOf(a, [`gone ${i}`]), ...linesOf(b, [i])]),
+  );
   const block = await until('a block is stored', async () => (await keysOf(server, 'block'))[0]);
   assert.equal(await server.cli('eval', countLists, '1', block), '1', 'both channels are in one list');
   assert.deepEqual(await readUpTo(stage, node, `channel=${b}`, '10'), numbers(1, 10));
@@ -212,7 +224,11 @@ scenario('batches, blocks and keys stay within the size limit, and evicted event
   const line = (i) => ({ channel: `c${i % 50}`, text: 'x'.repeat(400) });
   const [evicted] = await publishLines(node, linesOf('c0', ['first']));
   for (const key of numbers(1, 20)) {
-    await publishLines(node, Array.from({ length: 200 }, (_, i) => line(i)), { 'idempotency-key': key });
+    await publishLines(
+      node,
+      Array.from({ length: 200 }, (_, i) => line(i)),
+      { 'idempotency-key': key },
+    );
   }
   await publishLines(node, linesOf('c0', ['end']));
   const usage = `local sum = 0

@@ -108,7 +108,11 @@ class Model {
       const received = await this.#read(this.#pick(this.nodes), path, data);
       const missing = JSON.stringify(expected.find((event) => !received.includes(event.data)));
       const message = `seed ${seed}, ${when}: ${path}; the first missing event is ${missing}`;
-      assert.deepEqual(received, expected.map((event) => event.data), message);
+      assert.deepEqual(
+        received,
+        expected.map((event) => event.data),
+        message,
+      );
     }
   }
 

@@ -34,7 +34,10 @@ for (const batch of [false, true]) {
       await load.assertNothingLost();
       // A publish fails if it waits longer than `redis.timeout`, or if Redis does not respond for two seconds.
       const answers = load.publishers.flatMap((publisher) => publisher.answers);
-      assert.deepEqual(answers.filter(({ status, ms }) => status !== 200 && ms < 2000), []);
+      assert.deepEqual(
+        answers.filter(({ status, ms }) => status !== 200 && ms < 2000),
+        [],
+      );
     },
     slow,
   );

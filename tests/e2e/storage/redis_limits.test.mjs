@@ -124,7 +124,10 @@ scenario('at maxmemory, only existing channels can be deleted and existing value
   for (const path of ['/publish/s/none', '/channel/none']) assertProblem(await call(node, 'DELETE', path), 503);
   const removal = { channel: 's/2', event: 'sse-cluster-removed', data: '' };
   const { results } = (await batch(node, [{ channel: 's/4', data: 1 }, removal, { channel: 's/5', data: 1 }])).json();
-  assert.deepEqual(results.map(({ status }) => status ?? 200), [503, 200, 503]);
+  assert.deepEqual(
+    results.map(({ status }) => status ?? 200),
+    [503, 200, 503],
+  );
   await have(node, { 's/3': 'x' });
   await savedRows(1);
 });

@@ -77,46 +77,54 @@ for (const transport of selectTransports({ persistent: true }, { allFormats: tru
   const keepsValues = transport.plugin !== 'nats' || !tooOld;
   const config = durable(keepsValues ? latest : {});
 
-  scenario(`${transport.name}: a restored backup serves its runs, Durable Streams and values at once`, async (stage) => {
-    const storage = await setup(stage, transport, config);
-    const { node, path: store } = storage;
-    const backup = join(folder(stage), 'backup');
-    await storeData(stage, node);
-    await set(node, 's/1', 'saved');
-    await whileStopped(storage, () => cpSync(store, backup, { recursive: true }));
+  scenario(
+    `${transport.name}: a restored backup serves its runs, Durable Streams and values at once`,
+    async (stage) => {
+      const storage = await setup(stage, transport, config);
+      const { node, path: store } = storage;
+      const backup = join(folder(stage), 'backup');
+      await storeData(stage, node);
+      await set(node, 's/1', 'saved');
+      await whileStopped(storage, () => cpSync(store, backup, { recursive: true }));
 
-    await node.start();
-    await set(node, 's/1', 'lost');
-    const lostOffset = offsetOf(await expect(204, node, 'POST', 'open', 'lost'));
-    await whileStopped(storage, () => {
-      rmSync(store, { recursive: true });
-      cpSync(backup, store, { recursive: true });
-    });
-    await storage.newEpoch();
+      await node.start();
+      await set(node, 's/1', 'lost');
+      const lostOffset = offsetOf(await expect(204, node, 'POST', 'open', 'lost'));
+      await whileStopped(storage, () => {
+        rmSync(store, { recursive: true });
+        cpSync(backup, store, { recursive: true });
+      });
+      await storage.newEpoch();
 
-    await node.start();
-    await assertServes(stage, node);
-    await assertRuns(stage, node);
-    await assertDurableStreams(node);
-    await expect(410, node, 'GET', `open?offset=${lostOffset}`);
-    await set(node, 's/2', 'new');
-    if (keepsValues) await have(node, { 's/1': 'saved', 's/2': 'new' });
-  }, options);
+      await node.start();
+      await assertServes(stage, node);
+      await assertRuns(stage, node);
+      await assertDurableStreams(node);
+      await expect(410, node, 'GET', `open?offset=${lostOffset}`);
+      await set(node, 's/2', 'new');
+      if (keepsValues) await have(node, { 's/1': 'saved', 's/2': 'new' });
+    },
+    options,
+  );
 
   if (!transport.hasServer) continue;
 
-  scenario(`${transport.name}: a running node keeps its runs and Durable Streams across a new epoch`, async (stage) => {
-    const { node, server, newEpoch } = await setup(stage, transport, durable());
-    await storeData(stage, node);
-    const { tag } = (await node.status()).log;
-    await newEpoch();
-    // The node checks the epoch when it reconnects.
-    await server.kill();
-    await server.start();
-    await until('the node follows the new epoch', async () => (await node.status()).log.tag !== tag, 30_000);
-    await until('it accepts events', () => set(node, 'other', '1').catch(() => false));
-    await assertServes(stage, node);
-    await assertRuns(stage, node);
-    await assertDurableStreams(node);
-  }, options);
+  scenario(
+    `${transport.name}: a running node keeps its runs and Durable Streams across a new epoch`,
+    async (stage) => {
+      const { node, server, newEpoch } = await setup(stage, transport, durable());
+      await storeData(stage, node);
+      const { tag } = (await node.status()).log;
+      await newEpoch();
+      // The node checks the epoch when it reconnects.
+      await server.kill();
+      await server.start();
+      await until('the node follows the new epoch', async () => (await node.status()).log.tag !== tag, 30_000);
+      await until('it accepts events', () => set(node, 'other', '1').catch(() => false));
+      await assertServes(stage, node);
+      await assertRuns(stage, node);
+      await assertDurableStreams(node);
+    },
+    options,
+  );
 }

@@ -9,7 +9,11 @@ import { until } from '../../harness/wait.mjs';
 
 for (const transport of selectTransports({ hasServer: true }, { allFormats: true })) {
   const play = async (stage) => {
-    const { nodes: [current, behind], proxy, storage } = await startWithCutOff(stage, transport);
+    const {
+      nodes: [current, behind],
+      proxy,
+      storage,
+    } = await startWithCutOff(stage, transport);
     const send = (data) => publish(current, '/publish/news', { data });
     const first = await stage.subscribe(current, '/subscribe/news');
     const stayed = await stage.subscribe(behind, '/subscribe/news');
@@ -33,7 +37,10 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
     for (const data of later) await send(data);
     await until('the last event', () => moved.datas.includes('108'));
     assert.equal(moved.events[0].event, 'gap');
-    assert.deepEqual(moved.events.filter(({ event }) => event !== 'gap').map(({ data }) => Number(data)), later);
+    assert.deepEqual(
+      moved.events.filter(({ event }) => event !== 'gap').map(({ data }) => Number(data)),
+      later,
+    );
   };
   const { skip } = transport;
   scenario(`${transport.name}: the client receives a gap if the log is then replaced`, play, { seconds: 90, skip });
@@ -41,7 +48,11 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
 
 async function resumeFromLostEvent(stage, transport) {
   const serverSettings = { redis: ['--appendonly', 'no'] };
-  const { nodes: [current, behind], server, proxy } = await startWithCutOff(stage, transport, { serverSettings });
+  const {
+    nodes: [current, behind],
+    server,
+    proxy,
+  } = await startWithCutOff(stage, transport, { serverSettings });
   const stayed = await stage.subscribe(behind, '/subscribe/news');
   await publish(current, '/publish/private', { data: 'secret' });
   await put(current, '/publish/run?end=false', 'first');

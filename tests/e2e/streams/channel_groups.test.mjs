@@ -56,7 +56,11 @@ scenario('a subscriber that stops reading gets the latest price, on the same con
   const reader = await stage.subscribe(node, '/subscribe/prices/eur');
   reader.response.pause();
   const note = 'x'.repeat(100000);
-  await publishAll(node, '/publish/prices/eur', Array.from({ length: 300 }, (_, i) => ({ price: i + 1, note })));
+  await publishAll(
+    node,
+    '/publish/prices/eur',
+    Array.from({ length: 300 }, (_, i) => ({ price: i + 1, note })),
+  );
   reader.response.resume();
   const prices = [];
   while (prices.at(-1) !== 300) prices.push(JSON.parse((await reader.next()).data).price);

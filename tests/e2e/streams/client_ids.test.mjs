@@ -136,7 +136,10 @@ scenario('a page whose client id was taken by a resuming one waits for it, and m
   assert.ok(!second.ended, 'it is not taken back');
   second.close();
   await until('the first has all', async () => (await first.state()).events.length === 2);
-  assert.deepEqual((await first.state()).events.map((event) => event.data), ['1', '2']);
+  assert.deepEqual(
+    (await first.state()).events.map((event) => event.data),
+    ['1', '2'],
+  );
 });
 
 scenario('an EventSource is told to come back for an id in use, which goes to one that resumes', async (stage) => {
@@ -207,8 +210,7 @@ scenario(
     const { config, headers } = await knowsAnn(stage);
     const [node] = hostsWithNodes(stage, 1, () => config);
     await node.start();
-    const open = (from) =>
-      stage.subscribe(Object.assign(Object.create(node), { from }), pathOf('ann'), { headers });
+    const open = (from) => stage.subscribe(Object.assign(Object.create(node), { from }), pathOf('ann'), { headers });
     const [gone, asleep] = [addressBefore(), addressBefore(252)];
     const phone = await open(asleep);
     node.on.loseTo({ address: asleep });

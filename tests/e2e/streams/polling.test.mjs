@@ -127,22 +127,29 @@ scenario('a poll with presence gets the list, is not on it, and waits for a chan
   assert.deepEqual([joined.event, joined.channels, JSON.parse(joined.data).client], ['client-joined', ['room'], 'ann']);
 });
 
-onEachTransport('a client that asks the nodes in turn gets each event once', async (stage, nodes, { transport }) => {
-  let answer = await poll(nodes[0], 'channel=a');
-  const sent = Array.from({ length: 600 }, (_, n) => `${n}${'x'.repeat(4000)}`);
-  const publishing = (async () => {
-    for (let from = 0; from < sent.length; from += 200) {
-      const body = sent.slice(from, from + 200).map((data) => JSON.stringify({ channel: 'a', data })).join('\n');
-      assert.equal((await call(nodes[0], 'POST', '/publish', { body, headers: ndjson })).status, 200);
+onEachTransport(
+  'a client that asks the nodes in turn gets each event once',
+  async (stage, nodes, { transport }) => {
+    let answer = await poll(nodes[0], 'channel=a');
+    const sent = Array.from({ length: 600 }, (_, n) => `${n}${'x'.repeat(4000)}`);
+    const publishing = (async () => {
+      for (let from = 0; from < sent.length; from += 200) {
+        const body = sent
+          .slice(from, from + 200)
+          .map((data) => JSON.stringify({ channel: 'a', data }))
+          .join('\n');
+        assert.equal((await call(nodes[0], 'POST', '/publish', { body, headers: ndjson })).status, 200);
+      }
+    })();
+    if (transport.persistent) await publishing;
+    const got = [];
+    for (let turn = 1; got.length < sent.length; turn += 1) {
+      answer = await poll(nodes[turn % 3], `channel=a&wait=5s&${after(answer)}`);
+      assert.ok(answer.events.length > 0 && answer.events.length < 550, `${answer.events.length} events`);
+      got.push(...datas(answer).map((data) => JSON.parse(data)));
     }
-  })();
-  if (transport.persistent) await publishing;
-  const got = [];
-  for (let turn = 1; got.length < sent.length; turn += 1) {
-    answer = await poll(nodes[turn % 3], `channel=a&wait=5s&${after(answer)}`);
-    assert.ok(answer.events.length > 0 && answer.events.length < 550, `${answer.events.length} events`);
-    got.push(...datas(answer).map((data) => JSON.parse(data)));
-  }
-  await publishing;
-  assert.deepEqual(got, sent);
-}, { config: { history: { max_bytes: '8MiB' } } });
+    await publishing;
+    assert.deepEqual(got, sent);
+  },
+  { config: { history: { max_bytes: '8MiB' } } },
+);

@@ -66,7 +66,11 @@ scenario('a compressed body is 415 and tells what is taken', async (stage) => {
   const { node, reader } = await channel(stage);
   const body = gzipSync('{"data":1}');
   for (const coding of ['gzip', 'x-gzip', 'deflate', 'br', 'zstd', 'compress', 'snappy', 'identity, GZIP']) {
-    for (const [path, type] of [['/publish/c', json], ['/publish/c', text], ['/publish', ndjson]]) {
+    for (const [path, type] of [
+      ['/publish/c', json],
+      ['/publish/c', text],
+      ['/publish', ndjson],
+    ]) {
       const answer = await post(node, body, { ...type, 'content-encoding': coding }, path);
       assert.match(assertProblem(answer, 415).detail, /^content-encoding: /);
       assert.equal(answer.headers['accept-encoding'], 'identity');
@@ -172,7 +176,11 @@ scenario('much of what means nothing is named in short', async (stage) => {
 scenario('curl reads over HTTP/2 that a body is too large', async (stage) => {
   const { url, reader } = await channel(stage, { limits: { body: '100KiB' } });
   const file = join(folder(stage), 'large');
-  for (const [size, chunked] of [[102401, false], [5_000_000, false], [5_000_000, true]]) {
+  for (const [size, chunked] of [
+    [102401, false],
+    [5_000_000, false],
+    [5_000_000, true],
+  ]) {
     writeFileSync(file, 'x'.repeat(size));
     const more = chunked ? ['-H', 'Content-Length:'] : [];
     const answer = await curl('--http2-prior-knowledge', ...more, '--data-binary', `@${file}`, url);

@@ -57,7 +57,10 @@ scenario('a line of a batch may have text in place of data', async (stage) => {
   const lines = [{ text: html }, { text: '' }, { text: 7, data: 'a' }, { text: 7 }, { text: null }, { text: '\ud800' }];
   const body = lines.map((line) => JSON.stringify({ channel: 'c', ...line })).join('\n');
   const { results, ignored } = (await call(node, 'POST', '/publish?event=e', { body, headers: ndjson })).json();
-  assert.deepEqual(results.map((line) => line.status ?? line.ignored), [undefined, undefined, ['text'], 400, 400, 400]);
+  assert.deepEqual(
+    results.map((line) => line.status ?? line.ignored),
+    [undefined, undefined, ['text'], 400, 400, 400],
+  );
   assert.deepEqual(ignored, ['event']);
   assert.deepEqual(await reader.take(3), [html, '', '"a"']);
   assertProblem(await call(node, 'POST', '/publish/c', { body: '{"text":"a"}', headers: json }), 400);

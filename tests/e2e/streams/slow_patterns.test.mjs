@@ -11,22 +11,25 @@ import { until } from '../../harness/wait.mjs';
 const fitting = `/s/${'1'.repeat(201)}x39`;
 
 for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
-  scenario(`a reader by slow patterns gets an event or a gap, and others get the event: ${transport.name}`, async (stage) => {
-    const { nodes } = await startCluster(stage, transport, { size: 2 });
-    const path = `/subscribe?${slowPatterns('/s')}`;
-    const [slow] = await Promise.all(nodes.map((node) => stage.subscribe(node, path)));
-    const usual = await stage.subscribe(nodes[0], '/subscribe?match_urlpattern=/s/*x39');
-    const lastEventId = (await slow.firstBlock()).id;
-    const channels = JSON.parse(longNames('/s', 1)).channels.with(-1, fitting);
-    await call(nodes[0], 'POST', '/publish', { body: JSON.stringify({ channels, data: 1 }), headers: ndjson });
-    assert.equal((await usual.next()).data, '1');
-    await until('the reader is told or sent away', () => slow.ended || slow.events.length > 0);
-    for (const node of nodes) {
-      await until('it is counted', async () => (await node.metric('sse_channel_patterns_untried_total')) > 1000);
-      const first = await (await stage.subscribe(node, path, { lastEventId })).next(20_000);
-      assert.ok(first.event === 'gap' || first.data === '1');
-    }
-  });
+  scenario(
+    `a reader by slow patterns gets an event or a gap, and others get the event: ${transport.name}`,
+    async (stage) => {
+      const { nodes } = await startCluster(stage, transport, { size: 2 });
+      const path = `/subscribe?${slowPatterns('/s')}`;
+      const [slow] = await Promise.all(nodes.map((node) => stage.subscribe(node, path)));
+      const usual = await stage.subscribe(nodes[0], '/subscribe?match_urlpattern=/s/*x39');
+      const lastEventId = (await slow.firstBlock()).id;
+      const channels = JSON.parse(longNames('/s', 1)).channels.with(-1, fitting);
+      await call(nodes[0], 'POST', '/publish', { body: JSON.stringify({ channels, data: 1 }), headers: ndjson });
+      assert.equal((await usual.next()).data, '1');
+      await until('the reader is told or sent away', () => slow.ended || slow.events.length > 0);
+      for (const node of nodes) {
+        await until('it is counted', async () => (await node.metric('sse_channel_patterns_untried_total')) > 1000);
+        const first = await (await stage.subscribe(node, path, { lastEventId })).next(20_000);
+        assert.ok(first.event === 'gap' || first.data === '1');
+      }
+    },
+  );
 }
 
 scenario('300 readers whose expressions are slow at first lose nothing of a batch for new channels', async (stage) => {

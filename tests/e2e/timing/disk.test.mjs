@@ -28,7 +28,7 @@ scenario(
     const left = () => sql(node.events, "SELECT count(*) FROM event WHERE channel = 'big'")[0];
     let slowest = 0;
     const publishFor = async (ms) => {
-      for (const end = Date.now() + ms; Date.now() < end; ) {
+      for (const end = Date.now() + ms; Date.now() < end;) {
         const start = performance.now();
         assert.equal((await post(node, 'in time')).status, 200);
         slowest = Math.max(slowest, performance.now() - start);

@@ -25,5 +25,8 @@ scenario('a stream ends without a control event when its token expires', async (
   assert.equal((await post(node, admin, { topic: 'a', data: '1' })).status, 200);
   await reader.end();
   assert.deepEqual(reader.datas, ['1']);
-  assert.deepEqual(reader.blocks.filter(({ id, data }) => id && !data), []);
+  assert.deepEqual(
+    reader.blocks.filter(({ id, data }) => id && !data),
+    [],
+  );
 });

@@ -13,14 +13,22 @@ async function stay(nodes, statuses, seconds) {
 
 for (const mutual of [false, true]) {
   const how = mutual ? 'that list each other' : 'of which the second lists the first';
-  scenario(`of two nodes with one name ${how} the first alone is ready for 20 s`, async (stage) => {
-    const { a, b } = await namesakes(stage, mutual);
-    await stay([a, b], [200, 503], 20);
-  }, { seconds: 60 });
+  scenario(
+    `of two nodes with one name ${how} the first alone is ready for 20 s`,
+    async (stage) => {
+      const { a, b } = await namesakes(stage, mutual);
+      await stay([a, b], [200, 503], 20);
+    },
+    { seconds: 60 },
+  );
 }
 
-scenario('a newcomer with the name of another stays unready for 35 s', async (stage) => {
-  const cluster = await withTwin(stage);
-  await stay([cluster.a, cluster.b, cluster.twin], [200, 200, 503], 35);
-  await goesWithoutHarm(cluster);
-}, { seconds: 90 });
+scenario(
+  'a newcomer with the name of another stays unready for 35 s',
+  async (stage) => {
+    const cluster = await withTwin(stage);
+    await stay([cluster.a, cluster.b, cluster.twin], [200, 200, 503], 35);
+    await goesWithoutHarm(cluster);
+  },
+  { seconds: 90 },
+);

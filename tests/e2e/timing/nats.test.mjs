@@ -24,7 +24,10 @@ scenario(
     }
     await finish(watchers, publishers);
     assertSame(watchers, publishers);
-    assert.deepEqual(watchers.map(({ moves }) => moves), [0, 0, 0]);
+    assert.deepEqual(
+      watchers.map(({ moves }) => moves),
+      [0, 0, 0],
+    );
   },
   { skip: missing, seconds: 60 + rounds * 3 },
 );
@@ -44,17 +47,27 @@ scenario(
     await published(publishers, publishers[0].acknowledged.length + 50);
     await finish(watchers, publishers);
     assertSame(watchers, publishers);
-    assert.deepEqual(watchers.map(({ moves }) => moves), [0, 0, 0]);
+    assert.deepEqual(
+      watchers.map(({ moves }) => moves),
+      [0, 0, 0],
+    );
   },
   { skip: missing, seconds: 90 },
 );
 
 const upToDate = (server) =>
-  until('all servers are up to date', async () => {
-    // Without a leader several servers answer, or none.
-    const { cluster } = await server.request('$JS.API.STREAM.INFO.sse').then(JSON.parse).catch(() => ({}));
-    return cluster?.leader && cluster.replicas.length > 0 && cluster.replicas.every(({ current }) => current);
-  }, 60000);
+  until(
+    'all servers are up to date',
+    async () => {
+      // Without a leader several servers answer, or none.
+      const { cluster } = await server
+        .request('$JS.API.STREAM.INFO.sse')
+        .then(JSON.parse)
+        .catch(() => ({}));
+      return cluster?.leader && cluster.replicas.length > 0 && cluster.replicas.every(({ current }) => current);
+    },
+    60000,
+  );
 
 scenario(
   'nodes leave a server that has lost the others, and nothing is lost',
@@ -66,7 +79,10 @@ scenario(
     for (const isolated of servers) {
       await published(publishers, publishers[0].acknowledged.length + 50);
       const others = servers.filter((server) => server !== isolated);
-      const cables = others.flatMap((other) => [[isolated.on, other.on], [other.on, isolated.on]]);
+      const cables = others.flatMap((other) => [
+        [isolated.on, other.on],
+        [other.on, isolated.on],
+      ]);
       for (const [from, to] of cables) from.loseTo(to);
       const wanted = publishers.map((publisher) => publisher.acknowledged.length + 100);
       const goOn = () => publishers.every((publisher, i) => publisher.acknowledged.length >= wanted[i]);

@@ -99,11 +99,7 @@ scenario(
     nodes.forEach((node, i) => crowd(stage, node, 100 + i));
     await all(nodes, 201, 20000);
     proxies.forEach((proxy) => proxy.cut());
-    await until(
-      'each lists its own',
-      async () => String(await Promise.all(nodes.map(total))) === '100,101',
-      20000,
-    );
+    await until('each lists its own', async () => String(await Promise.all(nodes.map(total))) === '100,101', 20000);
     await pause(60000);
     proxies.forEach((proxy) => proxy.restore());
     const seconds = await timed(all(nodes, 201, 30000));

@@ -75,14 +75,20 @@ async function added(stage, name, count, changes) {
   );
 }
 
-const proxies = [['nginx', missing], ['haproxy', missing]];
+const proxies = [
+  ['nginx', missing],
+  ['haproxy', missing],
+];
 for (const name of ['caddy', 'traefik', 'envoy']) proxies.push([name, missingOf(name)]);
 for (const [name, skip] of proxies) {
   scenario(
     `${name} adds less than 20 ms to an event`,
     async (stage) => {
       const medians = await added(stage, name, 100);
-      assert.ok(Object.values(medians).every((median) => median < 20), JSON.stringify(medians));
+      assert.ok(
+        Object.values(medians).every((median) => median < 20),
+        JSON.stringify(medians),
+      );
     },
     { skip, seconds: 60 },
   );

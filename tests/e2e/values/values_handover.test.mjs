@@ -79,8 +79,11 @@ scenario('a stopping node waits for a restarted peer that has not linked yet', (
   waitsForRestartedPeer(stage, {}),
 );
 
-released('a stopping node waits for a restarted peer of this release', (stage, { options }) =>
-  waitsForRestartedPeer(stage, { options }), { only: withValues });
+released(
+  'a stopping node waits for a restarted peer of this release',
+  (stage, { options }) => waitsForRestartedPeer(stage, { options }),
+  { only: withValues },
+);
 
 scenario('a stopping node waits for a peer with other groups, and warns that it may keep less', async (stage) => {
   const channels = [...latest.channels, { match: 't/*', latest: true }];
@@ -109,49 +112,61 @@ scenario('two nodes that stop together do not count on each other', async (stage
   await hasAll(a);
 });
 
-scenario('values survive restarts in turn that wait for nothing but the exit', async (stage) => {
-  const nodes = await clusterOf(stage, [{}, {}, {}]);
-  for (const node of [...nodes, ...nodes]) {
-    await until('it handles signals', () => node.program.output.includes('"listening"'));
-    await node.stop();
-    node.spawn();
-  }
-  await linked(nodes);
-  for (const node of nodes) await hasAll(node);
-  for (const node of nodes) assert.doesNotMatch(node.log, /values-left-behind/);
-}, { seconds: 60 });
+scenario(
+  'values survive restarts in turn that wait for nothing but the exit',
+  async (stage) => {
+    const nodes = await clusterOf(stage, [{}, {}, {}]);
+    for (const node of [...nodes, ...nodes]) {
+      await until('it handles signals', () => node.program.output.includes('"listening"'));
+      await node.stop();
+      node.spawn();
+    }
+    await linked(nodes);
+    for (const node of nodes) await hasAll(node);
+    for (const node of nodes) assert.doesNotMatch(node.log, /values-left-behind/);
+  },
+  { seconds: 60 },
+);
 
-scenario('a node gets all values from a peer that is still copying them', async (stage) => {
-  const [a, b, c] = await clusterOf(stage, [{}, {}, {}]);
-  c.proxies[0].cut();
-  await restartIsolated(a);
-  await restartIsolated(b);
-  a.proxies[1].restore();
-  b.proxies[2].restore();
-  b.proxies[2].throttle(() => 200);
-  await beginStop(c);
-  await exitsCleanly(c);
-  b.program.signal('SIGTERM');
-  await exitsCleanly(b);
-  await hasAll(a);
-}, { seconds: 60 });
+scenario(
+  'a node gets all values from a peer that is still copying them',
+  async (stage) => {
+    const [a, b, c] = await clusterOf(stage, [{}, {}, {}]);
+    c.proxies[0].cut();
+    await restartIsolated(a);
+    await restartIsolated(b);
+    a.proxies[1].restore();
+    b.proxies[2].restore();
+    b.proxies[2].throttle(() => 200);
+    await beginStop(c);
+    await exitsCleanly(c);
+    b.program.signal('SIGTERM');
+    await exitsCleanly(b);
+    await hasAll(a);
+  },
+  { seconds: 60 },
+);
 
-released('a link to this release is not `connected` until its values are copied', async (stage, { options }) => {
-  const [a, b] = await clusterOf(stage, [{}, { options }]);
-  await restartIsolated(a);
-  a.proxies[1].restore();
-  a.proxies[1].throttle(() => 200);
-  const peer = async () => (await a.status()).cluster.nodes.find(({ address }) => address);
-  const copying = await until('the copy is shown', async () => {
-    const row = await peer();
-    return row.copying_values && row;
-  });
-  assert.equal(copying.link, 'connecting');
-  await linked([a, b]);
-  assert.equal((await peer()).copying_values, undefined);
-  await b.kill();
-  await hasAll(a);
-}, { only: withValues });
+released(
+  'a link to this release is not `connected` until its values are copied',
+  async (stage, { options }) => {
+    const [a, b] = await clusterOf(stage, [{}, { options }]);
+    await restartIsolated(a);
+    a.proxies[1].restore();
+    a.proxies[1].throttle(() => 200);
+    const peer = async () => (await a.status()).cluster.nodes.find(({ address }) => address);
+    const copying = await until('the copy is shown', async () => {
+      const row = await peer();
+      return row.copying_values && row;
+    });
+    assert.equal(copying.link, 'connecting');
+    await linked([a, b]);
+    assert.equal((await peer()).copying_values, undefined);
+    await b.kill();
+    await hasAll(a);
+  },
+  { only: withValues },
+);
 
 scenario('a node logs an error if its peer does not return within drain.flush', async (stage) => {
   const [a, b] = await clusterOf(stage, [{}, { config: { drain: { flush: '200ms' } } }]);

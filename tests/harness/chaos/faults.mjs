@@ -6,12 +6,14 @@ import { publishBulk } from './features/bulk_values.mjs';
 import { exclusively, isReadyAndConnected, markIsolated, respawn, terminate } from './processes.mjs';
 import { enableBatches, eventually, now, useSmallDiskSpans } from './world.mjs';
 
-const restartAfter = (signal) => (world, { node, ms }) =>
-  exclusively(node, async () => {
-    await terminate(world, node, signal);
-    await pause(ms);
-    respawn(node);
-  });
+const restartAfter =
+  (signal) =>
+  (world, { node, ms }) =>
+    exclusively(node, async () => {
+      await terminate(world, node, signal);
+      await pause(ms);
+      respawn(node);
+    });
 
 const peersOf = (world, node) => world.nodes.filter((other) => other !== node);
 

@@ -53,7 +53,10 @@ async function converge() {
 }
 
 async function run() {
-  await world.start(features.map(({ config }) => config ?? {}), releaseOptions);
+  await world.start(
+    features.map(({ config }) => config ?? {}),
+    releaseOptions,
+  );
   world.python = new PythonProcess(world, python);
   await recover(world);
   for (const feature of features) world.histories[feature.name] = await feature.start(world);

@@ -7,7 +7,12 @@ const table = {
     title: 'pages show the right users after a node has lost its storage for longer than presence waits',
     transport: 'redis',
     userIntervalMs: 400,
-    groups: [[{ kind: 'partition', node: 0, ms: 25_000 }, { kind: 'kill', node: 1, ms: 2500, delayMs: 21_000 }]],
+    groups: [
+      [
+        { kind: 'partition', node: 0, ms: 25_000 },
+        { kind: 'kill', node: 1, ms: 2500, delayMs: 21_000 },
+      ],
+    ],
   },
   'paused-through-new-epoch': {
     title: 'runs end for a page whose node is paused while Redis loses its tail',
@@ -15,7 +20,12 @@ const table = {
     config: smallHistory,
     runIntervalMs: 400,
     valueIntervalMs: 50,
-    groups: [[{ kind: 'loseTail', ms: 1500 }, { kind: 'pause', node: 0, ms: 25_000 }]],
+    groups: [
+      [
+        { kind: 'loseTail', ms: 1500 },
+        { kind: 'pause', node: 0, ms: 25_000 },
+      ],
+    ],
   },
   'cancelled-migration': {
     title: 'commands that a partition delays until a slot migration has been cancelled write nothing',
@@ -23,13 +33,24 @@ const table = {
     redisCluster: true,
     batches: true,
     // TCP retransmits the commands after about 13 s, between the cancellation and the repair.
-    groups: [[{ kind: 'partition', node: 0, ms: 10_000 }, { kind: 'cancelMigration', ms: 10_000, delayMs: 1000 }]],
+    groups: [
+      [
+        { kind: 'partition', node: 0, ms: 10_000 },
+        { kind: 'cancelMigration', ms: 10_000, delayMs: 1000 },
+      ],
+    ],
   },
   'switch-to-batches': {
     title: 'enabling batches node by node loses nothing, and readers receive a gap after a failover',
     transport: 'redis',
     config: smallHistory,
-    groups: [[{ kind: 'switchToBatches' }], [{ kind: 'failover', ms: 1500 }, { kind: 'killAll', ms: 300 }]],
+    groups: [
+      [{ kind: 'switchToBatches' }],
+      [
+        { kind: 'failover', ms: 1500 },
+        { kind: 'killAll', ms: 300 },
+      ],
+    ],
   },
   'values-fill-redis': {
     title: 'accepted values survive a full Redis and a restarting node',
@@ -52,7 +73,12 @@ const table = {
     transport: 'relay',
     config: smallHistory,
     evicts: true,
-    groups: [[{ kind: 'partition', node: 0, ms: 17_000 }, { kind: 'stop', node: 1, ms: 1500, delayMs: 14_000 }]],
+    groups: [
+      [
+        { kind: 'partition', node: 0, ms: 17_000 },
+        { kind: 'stop', node: 1, ms: 1500, delayMs: 14_000 },
+      ],
+    ],
   },
   'rolling-upgrade': {
     title: 'a rolling upgrade keeps all values, however long they take to copy',
@@ -67,7 +93,12 @@ const table = {
     transport: 'relay',
     waitsForPeers: false,
     valueIntervalMs: 300,
-    groups: [[{ kind: 'pause', node: 0, ms: 11_000 }, { kind: 'pause', node: 1, ms: 11_000 }]],
+    groups: [
+      [
+        { kind: 'pause', node: 0, ms: 11_000 },
+        { kind: 'pause', node: 1, ms: 11_000 },
+      ],
+    ],
   },
   'returning-master': {
     title: 'readers receive new events after the old Redis master has returned',
@@ -77,7 +108,12 @@ const table = {
   'redis-power-failure': {
     title: 'readers drop the values that Redis has lost in a power failure',
     transport: 'redis',
-    groups: [[{ kind: 'powerFailure', ms: 3000 }, { kind: 'pause', node: 0, ms: 2500 }]],
+    groups: [
+      [
+        { kind: 'powerFailure', ms: 3000 },
+        { kind: 'pause', node: 0, ms: 2500 },
+      ],
+    ],
   },
   'copy-deleted-after-loss': {
     title: 'running nodes restore the saved values, which the log no longer has after losing its tail',
@@ -95,29 +131,47 @@ const table = {
     transport: 'redis',
     runKinds: ['stoppedEarly'],
     runIntervalMs: 300,
-    groups: [0, 1].map((node) => [{ kind: 'pause', node, ms: 3500 }, { kind: 'fullStorage', ms: 3000, delayMs: 2500 }]),
+    groups: [0, 1].map((node) => [
+      { kind: 'pause', node, ms: 3500 },
+      { kind: 'fullStorage', ms: 3000, delayMs: 2500 },
+    ]),
   },
   deletion: {
     title: 'deleted events stay deleted when NATS and all nodes restart',
     transport: 'nats',
     config: smallHistory,
     groups: [
-      [{ kind: 'partition', node: 0, ms: 1500 }, { kind: 'pause', node: 1, ms: 1500 }],
-      [{ kind: 'killStorage', ms: 1500 }, { kind: 'killAll', ms: 300, delayMs: 500 }],
+      [
+        { kind: 'partition', node: 0, ms: 1500 },
+        { kind: 'pause', node: 1, ms: 1500 },
+      ],
+      [
+        { kind: 'killStorage', ms: 1500 },
+        { kind: 'killAll', ms: 300, delayMs: 500 },
+      ],
     ],
   },
   failover: {
     title: 'readers receive a gap after a Redis failover, and values survive the crash of all processes',
     transport: 'redis',
     config: smallHistory,
-    groups: [[{ kind: 'failover', ms: 1500 }], [{ kind: 'killStorage', ms: 500 }, { kind: 'killAll', ms: 300 }]],
+    groups: [
+      [{ kind: 'failover', ms: 1500 }],
+      [
+        { kind: 'killStorage', ms: 500 },
+        { kind: 'killAll', ms: 300 },
+      ],
+    ],
   },
   restore: {
     title: 'a restored backup serves at once',
     transport: 'disk',
     runIntervalMs: 400,
     groups: [
-      [{ kind: 'fullStorage', ms: 2500 }, { kind: 'kill', node: 0, ms: 300 }],
+      [
+        { kind: 'fullStorage', ms: 2500 },
+        { kind: 'kill', node: 0, ms: 300 },
+      ],
       [{ kind: 'restore', ms: 1500 }],
     ],
   },
@@ -125,7 +179,12 @@ const table = {
     title: 'stuck readers of values use little memory',
     transport: 'disk',
     config: smallHistory,
-    groups: [[{ kind: 'stuckReaders', node: 0, ms: 5000 }, { kind: 'kill', node: 0, ms: 300 }]],
+    groups: [
+      [
+        { kind: 'stuckReaders', node: 0, ms: 5000 },
+        { kind: 'kill', node: 0, ms: 300 },
+      ],
+    ],
   },
   'mixed-versions': {
     title: 'a cluster with a released node survives a kill and a rolling restart',

@@ -65,17 +65,19 @@ async function lengthenTail(world) {
 }
 
 /** The server restarts without what it stored in the last `ms`. In a power failure, the nodes die with it. */
-const loseTail = (nodesDie) => async (world, { ms }) => {
-  const from = now();
-  const copy = await backUp(world);
-  if (world.transport === 'nats') await lengthenTail(world);
-  await pause(ms);
-  await Promise.all([world.server.kill(), nodesDie && terminateAll(world, 'SIGKILL')]);
-  replaceFiles(storeOf(world), copy);
-  await world.server.start();
-  addLoss(world, from, nodesDie);
-  if (nodesDie) world.nodes.forEach(respawn);
-};
+const loseTail =
+  (nodesDie) =>
+  async (world, { ms }) => {
+    const from = now();
+    const copy = await backUp(world);
+    if (world.transport === 'nats') await lengthenTail(world);
+    await pause(ms);
+    await Promise.all([world.server.kill(), nodesDie && terminateAll(world, 'SIGKILL')]);
+    replaceFiles(storeOf(world), copy);
+    await world.server.start();
+    addLoss(world, from, nodesDie);
+    if (nodesDie) world.nodes.forEach(respawn);
+  };
 
 function swapMaster({ lab }) {
   [lab.servers[0], lab.standby] = [lab.standby, lab.servers[0]];

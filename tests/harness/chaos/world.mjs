@@ -48,7 +48,9 @@ export function useSmallDiskSpans(node) {
 /** Like `until`, but polls rarely, because many runs wait at the same time. A probe that throws counts as false. */
 export async function eventually(what, probe, ms = 60_000) {
   for (const began = now(); ; await pause(250)) {
-    const value = await Promise.resolve().then(probe).catch(() => false);
+    const value = await Promise.resolve()
+      .then(probe)
+      .catch(() => false);
     if (value) return value;
     if (now() - began > stretched(ms)) throw new Error(`timed out after ${now() - began} ms waiting until ${what}`);
   }

@@ -51,15 +51,19 @@ const only = (release) => release.sdkRevision >= 22 && hasSameToolchain(release)
 
 // With another compiler, the node rejects all released plugins, as released_binaries.test.mjs verifies.
 for (const name of selectedReleases.some(only) ? files : []) {
-  released(`its ${name} tests pass with its plugins in today's node`, async (stage, release) => {
-    const program = installation(stage, release);
-    await assertLoadedFiles(stage, release, program);
-    const env = { ...process.env, SSE_BINARY: program, SSE_RELEASED: undefined, NODE_TEST_CONTEXT: undefined };
-    const args = ['--test', '--test-reporter=tap', testFile(stage, release, name)];
-    const finished = promisify(execFile)(process.execPath, args, { env, maxBuffer: 64 << 20 });
-    const { stdout, code } = await finished.catch((error) => error);
-    assert.equal(code, undefined, stdout);
-    assert.match(stdout, /^# pass [1-9]/m);
-    console.log(`note: ${release.commit}, ${name}: ${stdout.match(/(?<=^# )(pass|skipped) \d+/gm).join(', ')}`);
-  }, { only, seconds: 600 });
+  released(
+    `its ${name} tests pass with its plugins in today's node`,
+    async (stage, release) => {
+      const program = installation(stage, release);
+      await assertLoadedFiles(stage, release, program);
+      const env = { ...process.env, SSE_BINARY: program, SSE_RELEASED: undefined, NODE_TEST_CONTEXT: undefined };
+      const args = ['--test', '--test-reporter=tap', testFile(stage, release, name)];
+      const finished = promisify(execFile)(process.execPath, args, { env, maxBuffer: 64 << 20 });
+      const { stdout, code } = await finished.catch((error) => error);
+      assert.equal(code, undefined, stdout);
+      assert.match(stdout, /^# pass [1-9]/m);
+      console.log(`note: ${release.commit}, ${name}: ${stdout.match(/(?<=^# )(pass|skipped) \d+/gm).join(', ')}`);
+    },
+    { only, seconds: 600 },
+  );
 }
