@@ -16,7 +16,7 @@ constexpr Duration kMaxBacklog{20'000};    ///< replaces kBusy while data keeps 
 }  // namespace
 
 void Health::begin(Time now) {
-  heard_ = now;
+  hear(now);
   followed_by_ = ask_at_ = requested_at_ = leaderless_since_ = kNever;
 }
 
@@ -44,6 +44,8 @@ bool Health::ask(Time now) {
 }
 
 bool Health::answered(Time now, bool led) {
+  // Heartbeats may be queued after a slow response, so the wait for it does not count as the consumer's silence.
+  if (!replicated_ && requested_at_ != kNever) silent_since_ += now - std::max(requested_at_, heard_);
   requested_at_ = kNever;
   leaderless_since_ = led ? kNever : std::min(leaderless_since_, now);
   if (!led) ask_at_ = now;
@@ -51,7 +53,7 @@ bool Health::answered(Time now, bool led) {
 }
 
 bool Health::isOverdue(Time now) const {
-  const bool is_consumer_late = now > heard_ + kSilence || now > followed_by_;
+  const bool is_consumer_late = now > silent_since_ + kSilence || now > followed_by_;
   if (requested_at_ == kNever) return is_consumer_late;
   // The response and the heartbeats may be queued after the data that is arriving. A new connection to the same server
   // would be no faster. In a cluster, another server may be, and data does not prove that this one has a leader.

@@ -14,7 +14,7 @@ class Health {
   /// A connection begins, or ends.
   void begin(Time now);
   /// The connection made progress: the consumer sent something, or the stream was found.
-  void hear(Time now) { heard_ = now; }
+  void hear(Time now) { heard_ = silent_since_ = now; }
   /// When that was last.
   [[nodiscard]] Time heard() const { return heard_; }
   /// Bytes of any kind have arrived, even if they do not complete a message.
@@ -45,6 +45,7 @@ class Health {
   static constexpr Duration kShort{750};
 
   Time heard_;
+  Time silent_since_;  ///< `heard_`, plus the time since then that a single server took to respond
   Time data_at_;
   Time followed_by_ = kNever;
   Time ask_at_ = kNever;

@@ -36,14 +36,15 @@ async function assertDelivers(node, reader) {
   assert.deepEqual(await reader.take(1), ['1']);
 }
 
-/** Starts a proxy that passes on only five of the server's bytes per second while its `isSlow` is true. */
-async function startLink(stage, server) {
+/** Starts a proxy that passes on only `bytesPerSecond` from the server while its `isSlow` is true. */
+async function startLink(stage, server, bytesPerSecond) {
+  const step = bytesPerSecond / 5;
   const link = { isSlow: false };
   const carry = async (upstream, client) => {
     for await (const chunk of upstream) {
       let sent = 0;
-      for (; link.isSlow && sent < chunk.length; sent += 1) {
-        client.write(chunk.subarray(sent, sent + 1));
+      for (; link.isSlow && sent < chunk.length; sent += step) {
+        client.write(chunk.subarray(sent, sent + step));
         await pause(200);
       }
       client.write(chunk.subarray(sent));
@@ -102,14 +103,16 @@ scenario(
 );
 
 // Each backlog lasts longer than the transport waits for the response of a silent server.
-for (const { transport, startServer, backlogMs, skip } of [
-  { transport: 'nats', startServer: NatsServer.start, backlogMs: 11_000, skip: missing },
-  { transport: 'redis', startServer: redisServer, backlogMs: 7000 },
+// At the higher rate, a response arrives during the backlog, and heartbeats are still queued after it.
+for (const { transport, startServer, bytesPerSecond, backlogMs, skip } of [
+  { transport: 'nats', startServer: NatsServer.start, bytesPerSecond: 5, backlogMs: 11_000, skip: missing },
+  { transport: 'nats', startServer: NatsServer.start, bytesPerSecond: 140, backlogMs: 14_000, skip: missing },
+  { transport: 'redis', startServer: redisServer, bytesPerSecond: 5, backlogMs: 7000 },
 ]) {
   scenario(
-    `${transport}: a node keeps its connection while a slow link delivers a backlog`,
+    `${transport}: a node keeps its connection while a link delivers ${bytesPerSecond} bytes per second`,
     async (stage) => {
-      const link = await startLink(stage, await startServer(stage));
+      const link = await startLink(stage, await startServer(stage), bytesPerSecond);
       const { node, reader, newLog } = await startNode(stage, transport, link.address);
       link.isSlow = true;
       await pause(backlogMs);

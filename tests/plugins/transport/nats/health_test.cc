@@ -82,12 +82,18 @@ TEST_CASE("a single server gets up to 20 seconds to respond while its data keeps
   CHECK(health.isOverdue(at(20'001)));
 }
 
-TEST_CASE("other data does not excuse a silent consumer once the server has responded, or in a cluster") {
-  for (const bool replicated : {false, true}) {
-    auto health = following(replicated);
-    CHECK(health.ask(at(2'000)));
-    health.onData(at(3'000));
-    if (!replicated) CHECK(health.answered(at(3'000), true));
-    CHECK(health.isOverdue(at(3'501)));
-  }
+TEST_CASE("the wait for a single server's response does not count as its consumer's silence") {
+  auto health = following(false);
+  CHECK(health.ask(at(2'000)));
+  health.onData(at(9'000));
+  CHECK(health.answered(at(9'000), true));
+  CHECK_FALSE(health.isOverdue(at(10'500)));
+  CHECK(health.isOverdue(at(10'501)));
+}
+
+TEST_CASE("other data does not excuse a silent consumer in a cluster") {
+  auto health = following(true);
+  CHECK(health.ask(at(2'000)));
+  health.onData(at(3'000));
+  CHECK(health.isOverdue(at(3'501)));
 }
