@@ -1,6 +1,5 @@
 // Prints the test files that the suite `releases` runs: those that import harness/released.mjs, directly or indirectly.
-import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 process.chdir(join(import.meta.dirname, '../..'));
@@ -11,8 +10,16 @@ function importsOf(file) {
   return [...matches].map(([, path]) => join(dirname(file), path));
 }
 
-const listed = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*.mjs'], { encoding: 'utf8' });
-const files = listed.split('\n').filter((file) => existsSync(file));
+/** @param {string} folder @returns {string[]} */
+function modulesIn(folder) {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : modulesIn(path);
+    return path.endsWith('.mjs') ? [path] : [];
+  });
+}
+
+const files = ['clients', 'tests'].flatMap(modulesIn);
 const imports = new Map(files.map((file) => [file, importsOf(file)]));
 
 // The loop also visits the files that it adds.
