@@ -40,8 +40,6 @@ jobs:
     env:
       LANG: C.UTF-8
       XDG_CACHE_HOME: /cache
-      # `releases` compiles every release.
-      SSE_SUITE_SECONDS: ${{ matrix.suite == 'releases' && 10800 || 5400 }}
     steps:
       - name: Install git
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git

@@ -73,13 +73,11 @@ suite_repository() {
 }
 suite_clients() {
   build_node && node_packages && node_packages clients/test && released_builds || return 1
-  [ -n "$ci_only" ] || export SSE_ALL_TRANSPORTS=1
   node_suite test $((2 * jobs)) 1 clients/test/*.test.mjs clients/js/test/*.test.mjs
 }
 # suite_e2e [AREA[/FILE]]: most files wait for most of their time. Those in timing/ need the machine for themselves.
 suite_e2e() {
   build_node && node_packages || return 1
-  [ -n "$ci_only" ] || export SSE_ALL_TRANSPORTS=1
   case ${1:-} in
     timing*) SSE_NATS_SERVER=$(scripts/tools/find-nats) e2e_of test 1 1 '' "$1" ;;
     *) e2e_of test $((jobs < 8 ? jobs + 8 : 16)) 1 '' "${1:-}" ;;

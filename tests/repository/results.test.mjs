@@ -122,6 +122,11 @@ test('an area or a file of the end-to-end suite can be run alone', (t) => {
   assert.match(stdout, /selected:values: 1 passed[^]*selected:values\/saved: 1 passed/);
 });
 
+test('--ci rejects a suite that CI does not run, instead of running a part of it', (t) => {
+  const { status, stderr } = run(t, { first: 'true', names: ['--ci', 'asan'] });
+  assert.deepEqual([status, stderr], [2, "test: 'asan' is not a part of --ci; run it without that option\n"]);
+});
+
 test('an unknown area is an error that lists the areas', (t) => {
   for (const name of ['e2e/value', 'e2e/./values']) {
     const { status, stderr } = run(t, { first: 'true', names: [name] });
