@@ -48,12 +48,12 @@ function cmakeWithout(...packages) {
   return `case $1 in --build) echo "would run: $*" ;; *) exec /usr/bin/cmake "$@" ${absent} ;; esac`;
 }
 
-test('on macOS it says at once that Docker is the way', (t) => {
+test('on macOS it recommends Docker before building anything', (t) => {
   const folder = checkout(t);
   const PATH = programs(t, { instead: { uname: 'echo Darwin' } });
   const { status, output } = run(folder, ['scripts/run'], { PATH, HTTP_PORT: '1' });
   assert.equal(status, 1);
-  assert.match(output, /Docker is the way.*\n {2}docker build .*\n {2}docker run /);
+  assert.match(output, /Use Docker instead.*\n {2}docker build .*\n {2}docker run /);
   assert.ok(!existsSync(join(folder, 'build')));
 });
 

@@ -96,7 +96,7 @@ for (const [name, [first, expected]] of Object.entries(outcomes)) {
 test('a suite that runs out of time has failed', (t) => {
   const { status, stdout } = run(t, { first: 'run_file a true; tail -f /dev/null', env: { SSE_SUITE_SECONDS: '2' } });
   assert.equal(status, 1);
-  assert.match(stdout, /^failed in unit: not at its end after 2 s$/m);
+  assert.match(stdout, /^failed in unit: timed out after 2 s$/m);
 });
 
 test('a program that cannot run here is skipped, and in CI has failed', (t) => {
