@@ -43,7 +43,7 @@ async function scene(stage, transport, cuts = 0) {
   const pgbench = () => database.tool('pgbench', ['-n', '-c', '6', '-R', '250', '-T', '2', '-f', file]);
   const load = () => repeat(stage, pgbench);
   const nodes = cuts ? await cuttable(stage, cuts, reading(database)) : await cluster(stage, transport, database);
-  return { server, database, pgbench, load, ...nodes };
+  return { ...nodes, server, database, pgbench, load };
 }
 
 /**
