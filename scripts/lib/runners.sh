@@ -50,7 +50,7 @@ build() { step configure "$1" && step compile "$@"; }
 build_node() { build "${1:-test}" node; }
 
 # Unpacks or compiles the earlier releases that tests start. Call it after build_node, so that ccache can help.
-released_builds() { step scripts/tools/find-release; }
+released_builds() { step scripts/tools/find-release 2>&3; }
 
 # ctest_entry BUILD NAME: the timeout only catches a hang. In `checked`, runs_simulator takes about 700 s.
 ctest_entry() { run_file "$2" ctest --test-dir "build/$1" -R "^$2\$" --verbose --no-tests=error --timeout 1800; }
