@@ -129,6 +129,7 @@ export const model = new MockLanguageModelV3({ doStream: async () => ({ stream }
 
 /** What a framework and useChat would do. Then it tries what the page's token does not allow. */
 const chat = `
+import { createDurableChatTransport } from '@durable-streams/aisdk-transport';
 import { goOn } from './app.js';
 import { POST } from './route.js';
 
