@@ -79,6 +79,19 @@ export class Proxy {
     for (const socket of this.#sockets) socket.unpipe().removeAllListeners('close');
   }
 
+  /** Discards the server's data on an existing connection once its client sends `text`. Resolves when that begins. */
+  silenceAfter(text) {
+    return new Promise((resolve) => {
+      for (const [from, to] of this.#pairs) {
+        from.on('data', (chunk) => {
+          if (!chunk.includes(text)) return;
+          to.unpipe(from).resume();
+          resolve();
+        });
+      }
+    });
+  }
+
   /** What servers send waits until the function that this gives is called. */
   delay() {
     const pairs = [...this.#pairs];

@@ -37,6 +37,7 @@ constexpr Duration kReconnectDelay{250};
 constexpr int kPollsPerRefresh = 30;  ///< between two requests for the server's settings
 constexpr int kPollsPerLoginRetry = 5;
 constexpr int kMaxUnansweredPolls = 5;            ///< after which the connection counts as broken
+constexpr int kMaxSilentFeedTicks = 10;           ///< the same for the feed, whose reads block for a second
 constexpr const char* kSignIntervalMs = "10000";  ///< between two proofs that the server accepts writes
 constexpr Duration kHealthyAfter{5'000};          ///< without a rejected write
 constexpr Duration kMinTimeAtServer{30'000};      ///< at a server without replicas, before the others are tried again
@@ -168,7 +169,7 @@ void Redis::confirm() {
 void Redis::connected() {
   following_ = false;
   has_written_ = false;
-  unanswered_polls_ = polls_in_flight_ = 0;
+  unanswered_polls_ = silent_feed_ticks_ = polls_in_flight_ = 0;
   connected_at_ = host_->loop().now();
   if (session_->mayLackKeys()) gap_after_ = feed_->reached();
   resolver_->settle();
@@ -183,6 +184,10 @@ void Redis::tick() {
   if (session_->takeActivity()) unanswered_polls_ = 0;
   if (unanswered_polls_ >= kMaxUnansweredPolls)
     return session_->fail({Code::Timeout, "no response for several seconds"});
+  // The feed has its own connection, which a firewall or proxy can drop while commands still work.
+  silent_feed_ticks_ = session_->takeFeedSilence() ? silent_feed_ticks_ + 1 : 0;
+  if (silent_feed_ticks_ >= kMaxSilentFeedTicks)
+    return session_->fail({Code::Timeout, "no response on the connection that reads events"});
   if (++polls_ % kPollsPerRefresh == 0) session_->refresh([this] { checkServer(); });
   if (login_ == Login::Outdated || (login_ == Login::Rejected && polls_ % kPollsPerLoginRetry == 0)) reauthenticate();
   checkMaster();

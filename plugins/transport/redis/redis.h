@@ -121,6 +121,7 @@ class Redis final : public Transport {
   int polls_ = 0;
   int polls_in_flight_ = 0;
   int unanswered_polls_ = 0;        ///< since data last arrived
+  int silent_feed_ticks_ = 0;       ///< consecutive ticks in which the feed waited and received nothing
   bool following_ = false;          ///< the feed uses the current session
   bool has_written_ = false;        ///< a poll of this session has written, so no number is issued twice
   bool started_ = false;            ///< the node has read the newest events at least once

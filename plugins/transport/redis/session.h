@@ -111,6 +111,8 @@ class Session {
   [[nodiscard]] bool foundCluster() const { return info_.mode == "cluster" && !isInCluster(); }
   /// Whether any part of a reply to a command or script has arrived since the last call. [control]
   [[nodiscard]] bool takeActivity() { return commands_->takeActivity(); }
+  /// Whether the feed is waiting for a reply, and has received no data since the last call. [control]
+  [[nodiscard]] bool takeFeedSilence() { return !feed_->takeActivity() && feed_->isBusy(); }
 
  private:
   [[nodiscard]] bool isInCluster() const { return !place_.cluster_run.empty(); }

@@ -1,10 +1,11 @@
-// A node keeps its connection to storage that is only slow, and replaces a NATS consumer that is broken.
+// A node keeps its connection to storage that is only slow, and replaces one that no longer delivers events.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import net from 'node:net';
 import { publish } from '../../harness/http.mjs';
 import { missing, NatsServer } from '../../harness/nats.mjs';
 import { NatsProxy } from '../../harness/nats_proxy.mjs';
+import { Proxy } from '../../harness/proxy.mjs';
 import { redisServer } from '../../harness/redis.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { pause, until } from '../../harness/wait.mjs';
@@ -145,3 +146,19 @@ for (const { fault, isDropped, reason } of [
     withNats,
   );
 }
+
+scenario(
+  'redis: a node reconnects if only the connection that reads events is silent',
+  async (stage) => {
+    const server = await redisServer(stage);
+    const { node: other } = await startNode(stage, 'redis', server.address);
+    const proxy = await Proxy.to(server);
+    stage.defer(() => proxy.close());
+    const { node, reader } = await startNode(stage, 'redis', `127.0.0.1:${proxy.port}`);
+    await proxy.silenceAfter('XREAD');
+    await publish(other, '/publish/c', { data: 1 });
+    assert.deepEqual(await reader.take(1, 20_000), ['1']);
+    await node.logged(/no response on the connection that reads events/);
+  },
+  { seconds: 60 },
+);
