@@ -15,7 +15,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::size_t kMostAbout = 8192;  ///< as PresentClient::about
+constexpr std::size_t kMostAbout = 8192;  ///< size limit of PresentClient::about, in bytes
 
 /// Everything but letters, digits and -._~ becomes a percent escape.
 std::string escaped(std::string_view text) {
@@ -47,10 +47,12 @@ Json jsonOf(const PresentClient& subscription, bool active) {
   return json;
 }
 
-/// Longer texts become digests. A subscriber's id is shorter, and a path without a longer text fits a channel's name.
+/// Longer path segments are replaced with digests. A subscriber ID is below this limit, and a path whose segments are
+/// all within it fits into a channel name.
 constexpr std::size_t kLongestText = 100;
 
-/// Of a text that is longer than itself. Whoever may choose names must find no second one with the same digest.
+/// Returns a short replacement for a long segment. The hash is cryptographic, so that clients that choose their own
+/// topics cannot find two with the same digest.
 std::string digestOf(std::string_view text) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> bytes{};
   EVP_Digest(text.data(), text.size(), bytes.data(), nullptr, EVP_sha256(), nullptr);

@@ -22,7 +22,7 @@ constexpr std::array<std::pair<char32_t, char32_t>, 23> kInvisible = {{
     {0x1D173, 0x1D17A}, {0xE0001, 0xE0001}, {0xE0020, 0xE007F},
 }};
 
-/// Takes the first character off `text`; false if no UTF-8 begins there.
+/// Decodes the first character of `text` and removes it. Returns false if it is not valid UTF-8.
 bool takeCharacter(std::string_view& text, char32_t& character) {
   const auto first = static_cast<std::uint8_t>(text.front());
   const std::size_t size = first < 0x80 ? 1 : first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : first >= 0xC2 ? 2 : 0;
@@ -45,7 +45,7 @@ bool isScheme(std::string_view text) {
   });
 }
 
-/// The path that a topic names when it is resolved against the hub's URL; empty: none, as of `urn:isbn:1`.
+/// Resolves a topic against the hub's URL and returns the path. It is empty for a topic such as `urn:isbn:1`.
 std::string pathOf(std::string_view topic) {
   std::string text(topic.substr(0, topic.find_first_of("?#")));
   std::ranges::replace(text, '\\', '/');
@@ -63,7 +63,7 @@ std::string pathOf(std::string_view topic) {
   return std::string(rest);
 }
 
-/// `path` decoded and without its dot segments.
+/// Percent-decodes `path` and resolves its `.` and `..` segments.
 std::string resolved(std::string_view path) {
   std::string decoded;
   percentDecode(path, false, decoded);
