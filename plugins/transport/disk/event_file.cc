@@ -212,8 +212,8 @@ void EventFile::checkpointAfter(std::uint64_t pages) {
   scrubber_->checkpointAfter(std::min(pages, volume_.walBytes() / kPageBytes));
 }
 
-/// An event with several channels has all of them in one text, which is no channel's name, and a row in `also` for
-/// each.
+/// For an event with several channels, the column `channel` holds the whole list, which cannot equal any channel name.
+/// Each of its channels also gets a row in the table `also`.
 void EventFile::insert(const EventView& event, std::uint64_t number, std::int64_t time) {
   std::string list;
   if (hasChannelList(event.kind)) list.append(event.channel).append("\n").append(event.more_channels);

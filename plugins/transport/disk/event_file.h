@@ -26,7 +26,7 @@ enum class Sync : std::uint8_t {
 };
 
 struct Terms {
-  std::string path;  ///< of the file
+  std::string path;  ///< path of the database file
   Sync sync = Sync::Always;
   Duration max_age{};
   std::uint64_t max_bytes = 0;
@@ -41,9 +41,9 @@ struct Stored {
   bool repeated = false;     ///< its key is known, and `number` is that of the earlier event
 };
 
-/// Figures for metrics, and what has happened since they were last taken.
+/// Current values for metrics, and what has happened since the last call of EventFile::takeStatus.
 struct Status {
-  std::size_t index_bytes = 0;  ///< of memory
+  std::size_t index_bytes = 0;  ///< memory used by the channel index
   std::size_t index_blocks = 0;
   std::vector<log_index::Range> repairs;  ///< parts of the index that were missing or damaged
   std::size_t keys = 0;

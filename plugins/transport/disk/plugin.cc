@@ -382,7 +382,7 @@ class Disk final : public Transport {
     });
   }
 
-  /// After a failure, the next second brings another attempt.
+  /// Scrubs removed values from the files. A failed step is retried by the maintenance timer within a second.
   void scrubValues() {
     if (scrubbing_values_ || !current_ || !values_->needsScrub()) return;
     scrubbing_values_ = true;
@@ -406,7 +406,7 @@ class Disk final : public Transport {
              });
   }
 
-  /// The last reference closes a file, which may take a while.
+  /// Replaces the connections. The old ones are released on a worker, because closing a file can be slow.
   void setFile(File writer, Reader reader) {
     std::swap(writer_, writer);
     std::swap(reader_, reader);
@@ -423,7 +423,7 @@ class Disk final : public Transport {
   File writer_;
   Reader reader_;
   std::shared_ptr<ValueFile> values_;
-  bool copy_lags_ = false;                 ///< as CopyLagChanged
+  bool copy_lags_ = false;                 ///< the last value of CopyLagChanged::lags
   std::vector<EventsOffered> offered_;     ///< the next group to write
   std::vector<OlderEventsWanted> wanted_;  ///< to be read next
   Identity delivered_;                     ///< the journal has the events of this file up to here

@@ -25,12 +25,12 @@
 namespace sse::disk {
 namespace {
 
-// As https://sqlite.org/fileformat2.html tells.
+// Header sizes in bytes, from https://sqlite.org/fileformat2.html.
 constexpr std::size_t kWalHeader = 32;
 constexpr std::size_t kFrameHeader = 24;
 constexpr std::size_t kIndexHeader = 136;
 
-/// Number `index` of those in `bytes`.
+/// Treats `bytes` as an array of 32-bit integers, and returns the element at `index`.
 std::uint32_t numberIn(std::string_view bytes, std::size_t index, bool big_endian = true) {
   std::uint32_t number = 0;
   std::memcpy(&number, bytes.data() + index * sizeof number, sizeof number);
@@ -46,7 +46,7 @@ std::string bytesAt(int file, std::int64_t offset, std::size_t size) {
   return bytes;
 }
 
-/// The checksum that each frame of a WAL goes on with.
+/// The cumulative checksum of a WAL. Each frame continues the checksum of the previous one.
 struct Checksum {
   void add(std::string_view bytes) {
     for (std::size_t i = 0; i < bytes.size() / 4; i += 2) {
@@ -59,9 +59,9 @@ struct Checksum {
   std::uint32_t second = 0;
 };
 
-/// The pages of a database, past SQLite, so that a full volume gets room that SQLite cannot give it. Nobody else may
-/// write to the database but one connection of the caller. Close that first, as this closes the file, and with it every
-/// lock on it. Errors as of `Failure`.
+/// Accesses the pages of a database directly, to free space on a full volume in ways that SQLite cannot. The only other
+/// writer may be one connection of the caller. Close that connection first: the destructor closes the file, which
+/// releases all of the process's locks on it. Methods throw as described at `Failure`.
 class PageFile {
  public:
   explicit PageFile(const std::string& path) : path_(path), file_(::open(path.c_str(), O_RDWR | O_CLOEXEC)) {
@@ -77,8 +77,8 @@ class PageFile {
   PageFile(const PageFile&) = delete;
   PageFile& operator=(const PageFile&) = delete;
 
-  /// Gives the room of free pages back to the volume: they become holes in the file.
-  /// Page 1 begins the list of free pages. Some of them hold the list, and stay.
+  /// Returns the space of free pages to the file system by punching holes into the file. Page 1 points to the freelist.
+  /// The trunk pages, which store that list, are kept.
   void dropFree() {
     readWal();
     const auto first = content(1);
@@ -95,11 +95,12 @@ class PageFile {
     }
   }
 
-  /// Writes the WAL back into the file, and takes the room from the WAL by which the file grows. No connection may be
-  /// open. Of a power cut in these milliseconds the file is damaged, but not of kill -9.
-  /// What the file has room for goes first, as it can be repeated. The rest is in memory alone once the WAL is empty.
-  /// So a process of its own writes it, which lives on if the node is killed, and keeps the lock of the file until it
-  /// is done.
+  /// Checkpoints the WAL on a full volume, using the WAL's own space to let the database file grow. No connection may
+  /// be open. A power failure during these milliseconds corrupts the database, but kill -9 does not.
+  ///
+  /// Pages within the file's current size are written first, because that step can be repeated. Once the WAL is
+  /// truncated, the remaining pages exist only in memory. A child process therefore writes them: it survives if the
+  /// node is killed, and holds the file lock until it has finished.
   void absorbWal() {
     readWal();
     const auto here = static_cast<std::uint32_t>(std::filesystem::file_size(path_) / kPageBytes);
@@ -109,7 +110,7 @@ class PageFile {
       if (page <= here) store(content(page), page);
     }
     if (::fsync(file_) != 0) throw Failure{{Code::System, std::strerror(errno)}};
-    // Other programs may have the database open. With zeros in its head, the index of the WAL is made anew.
+    // Other programs may have the database open. Zeroing the header of the WAL index makes SQLite rebuild that index.
     const std::string unknown(kIndexHeader, '\0');
     const int index = ::open((path_ + "-shm").c_str(), O_RDWR | O_CLOEXEC);
     const auto child = ::fork();
@@ -129,7 +130,7 @@ class PageFile {
   }
 
  private:
-  /// Finds the newest copy of each page up to the last whole transaction.
+  /// Finds the newest version of each page in the WAL, up to the last committed transaction.
   void readWal() {
     newer_.clear();
     size_ = 0;
@@ -169,13 +170,13 @@ class PageFile {
   const std::string path_;
   int file_ = -1;
   int wal_ = -1;
-  std::unordered_map<std::uint32_t, std::int64_t> newer_;  ///< pages that the WAL has, and where
-  std::uint32_t size_ = 0;                                 ///< of the database in pages, as the WAL has it
+  std::unordered_map<std::uint32_t, std::int64_t> newer_;  ///< the offset in the WAL of each page that it contains
+  std::uint32_t size_ = 0;                                 ///< database size in pages, according to the WAL
 };
 
 constexpr std::uint64_t kBite = 512UL << 10;  ///< bytes of events that are deleted at a time
 
-/// The database while nobody else writes to it.
+/// A database on a full volume. There must be no other writer.
 class FullFile {
  public:
   explicit FullFile(const std::string& path) : path_(path), volume_(path), pages_(path) { connect(); }
@@ -194,7 +195,7 @@ class FullFile {
         connect();
         continue;
       }
-      // Where a WAL has no room, SQLite keeps in memory what it would need to take a deletion back.
+      // If there is no space for a WAL, keep the rollback journal for the deletion in memory.
       if (volume_.free() < kBite + kBite / 2) connection_->exec("PRAGMA journal_mode = MEMORY");
       eraseOldest();
       if (writeBack()) pages_.dropFree();
@@ -205,14 +206,14 @@ class FullFile {
  private:
   void connect() {
     connection_ = std::make_unique<SQLite::Database>(path_, SQLite::OPEN_READWRITE | SQLite::OPEN_NOMUTEX);
-    // SQLite makes no file for shared memory then, for which there may be no room.
+    // In exclusive mode SQLite does not create the shared-memory file, for which there may be no space.
     if (bytesTaken(path_ + "-shm") == 0) connection_->exec("PRAGMA locking_mode = EXCLUSIVE");
     connection_->exec("PRAGMA wal_autocheckpoint = 0; PRAGMA cache_spill = OFF; PRAGMA secure_delete = OFF");
   }
   std::uint64_t pages(const char* pragma) {
     return static_cast<std::uint64_t>(connection_->execAndGet(pragma).getInt64());
   }
-  /// Empties the WAL into the file. False: the file cannot grow.
+  /// Checkpoints and truncates the WAL. Returns false if the database file has no space to grow.
   bool writeBack() {
     bool busy = false;
     try {

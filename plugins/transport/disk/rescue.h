@@ -7,9 +7,9 @@
 
 namespace sse::disk {
 
-/// Makes so much room on a volume that is full because of the events in `path`: it writes the WAL back, and deletes the
-/// oldest events if that is not enough. DELETE alone needs room itself, and gives none back. Nobody else may use the
-/// database.
+/// Frees space on a volume that the event database at `path` has filled, until `room` bytes are available. It
+/// checkpoints the WAL, and deletes the oldest events if that is not enough. A plain DELETE would not help, because it
+/// needs free space itself and returns none to the file system. The caller must have exclusive use of the database.
 Result<void> rescue(const std::string& path, std::uint64_t room);
 
 }  // namespace sse::disk

@@ -7,7 +7,7 @@
 namespace sse::disk {
 namespace {
 
-/// What the system said last when the WAL or the file was used; 0: nothing is known.
+/// Returns the last errno of an operation on the WAL or the database file, or 0 if it is unknown.
 int reasonOf(sqlite3* database) {
   int reason = 0;
   for (const int which : {SQLITE_FCNTL_JOURNAL_POINTER, SQLITE_FCNTL_FILE_POINTER}) {

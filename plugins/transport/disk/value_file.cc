@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kAnswerRows = 1000;
 constexpr std::size_t kAnswerBytes = 1 << 20;
-/// The state is the row without a channel.
+/// The state record is stored in the row with an empty channel name.
 constexpr std::string_view kOfState;
 
 bool hasMoved(const SQLite::Database& database) {
@@ -39,7 +39,8 @@ void ValueFile::open() {
 /// Called only when all rows were read or saved, because a damaged file must stay unchanged.
 void ValueFile::updateNeedsScrub() { needs_scrub_ = needs_new_pass_ || scrubber_->isRunning(); }
 
-/// A damaged file stays as it is: unlike events, values cannot be told as a gap.
+/// Opens the database if necessary and runs `work`. A damaged file is not replaced, because lost values, unlike lost
+/// events, cannot be reported to clients as a gap.
 template <typename Work>
 auto ValueFile::attempt(Work work) -> Result<decltype(work())> {
   const std::scoped_lock lock(mutex_);

@@ -12,9 +12,9 @@
 
 namespace sse::disk {
 
-/// The saved copy of the current values: a database of its own, as one table more among the events would count for
-/// their size. It is opened when it is needed, and anew after each failure. Only for the node that has the EventFile.
-/// Every call blocks. [worker]
+/// The saved copy of the current values. It is a separate database, because a table in the event database would count
+/// toward the size limit for events. The file is opened on demand, and reopened after each failure. Only the node that
+/// has locked the EventFile may use it. Every call blocks. [worker]
 class ValueFile {
  public:
   explicit ValueFile(std::string path) : path_(std::move(path)) {}
