@@ -9,7 +9,7 @@ namespace sse::nats {
 namespace {
 
 constexpr const char* kExpected = "Nats-Expected-Last-Sequence";
-constexpr std::uint64_t kMostFilled = 8'192;  ///< at a time
+constexpr std::uint64_t kMostFilled = 8'192;  ///< maximum number of messages per call of fillClaim
 
 }  // namespace
 

@@ -35,17 +35,17 @@
 
 namespace sse::nats {
 
-/// Ends calls of the library that hang: with TLS it waits inside a call until the other side has sent, or taken, the
-/// rest of a record. Has a thread of its own, which polls four times a second. Owned by Line.
+/// Interrupts calls into the NATS client library that hang. With TLS, the library blocks until the server has sent or
+/// received the rest of a record. The watchdog's own thread checks four times a second. Owned by Line.
 class Watchdog {
  public:
-  /// Breaks the connection of `socket` if a call takes longer than 3 s. The socket has to outlive this object.
+  /// Shuts down `socket` if a call takes longer than 3 s. The socket must outlive this object.
   explicit Watchdog(int socket);
   ~Watchdog();
   Watchdog(const Watchdog&) = delete;
   Watchdog& operator=(const Watchdog&) = delete;
 
-  /// Calls the library. One call at a time.
+  /// Runs a library call under the time limit. Calls must not overlap.
   template <typename Call>
   void watch(const Call& call) {
     current_ = ++calls_;
@@ -57,7 +57,7 @@ class Watchdog {
   void run(int socket);
 
   std::uint64_t calls_ = 0;
-  std::atomic<std::uint64_t> current_{0};  ///< the call that is under way; 0: none
+  std::atomic<std::uint64_t> current_{0};  ///< number of the call in progress, or 0
   std::binary_semaphore over_{0};
   std::thread thread_;
 };
@@ -65,7 +65,7 @@ class Watchdog {
 namespace {
 
 constexpr Duration kWatchdogInterval{250};
-constexpr int kMaxStalledPolls = 12;  ///< at the same call
+constexpr int kMaxStalledPolls = 12;  ///< consecutive polls that find the same call in progress
 
 }  // namespace
 
@@ -88,23 +88,23 @@ void Watchdog::run(int socket) {
 
 namespace {
 
-constexpr timeval kHandshake{2, 0};  ///< of a server during the handshake
+constexpr timeval kHandshake{2, 0};  ///< timeout for each read and write during the TLS handshake
 
-/// The newest context of this thread. The library does not hand out its own.
+/// The TLS context that this thread created last. The NATS library does not expose the context that it creates.
 thread_local SSL_CTX* newest = nullptr;
 
 void remember(void* context, void* /*data*/, CRYPTO_EX_DATA* /*all*/, int /*index*/, long /*number*/, void* /*more*/) {
   newest = static_cast<SSL_CTX*>(context);
 }
 
-/// During the handshake the socket blocks, so these limits count. Later it does not, and they have no effect.
+/// Sets socket timeouts when the TLS handshake starts. They have no effect afterward, when the socket is non-blocking.
 void limit(const SSL* connection, int what, int /*value*/) {
   if ((what & SSL_CB_HANDSHAKE_START) == 0) return;
   for (const int name : {SO_RCVTIMEO, SO_SNDTIMEO})
     ::setsockopt(SSL_get_fd(connection), SOL_SOCKET, name, &kHandshake, sizeof kHandshake);
 }
 
-/// A file that only this process has: the library reads credentials from files alone.
+/// An anonymous in-memory file. It is needed because the NATS library reads credentials only from files.
 class MemoryFile {
  public:
   explicit MemoryFile(const std::string& text) : fd_(::memfd_create("credentials", MFD_CLOEXEC)) {
@@ -120,7 +120,7 @@ class MemoryFile {
   std::string path_ = "/proc/self/fd/" + std::to_string(fd_);
 };
 
-/// They must exist until the connection is made, because the library may read them during the handshake.
+/// These files must exist until the connection is established, because the library may read them during the handshake.
 struct AccessFiles {
   explicit AccessFiles(const Access& access)
       : credentials(access.credentials),
@@ -134,9 +134,9 @@ struct AccessFiles {
   MemoryFile key;
 };
 
-/// Turns on TLS, with the certificates in `access`. The library has no limit of its own for a handshake, and writes
-/// all that it has before it returns. With these options a silent server ends the handshake after some seconds, and a
-/// call writes 16 KiB at most. [worker]
+/// Enables TLS with the certificates in `access`. By default, the library has no handshake timeout, and writes its
+/// whole buffer before it returns. With these options, a handshake with an unresponsive server fails after a few
+/// seconds, and each call writes at most 16 KiB. [worker]
 natsStatus setTls(natsOptions* options, const Access& access, const AccessFiles& files) {
   [[maybe_unused]] static const int index = SSL_CTX_get_ex_new_index(0, nullptr, remember, nullptr, nullptr);
   newest = nullptr;
@@ -154,15 +154,15 @@ natsStatus setTls(natsOptions* options, const Access& access, const AccessFiles&
 
 }  // namespace
 
-/// The subject of messages that tell what the server has forbidden this client: a publish, for example. Their text
-/// names it. They come from the library and not from a server.
+/// The subject of messages that report a permission error, such as a rejected publish. They contain the error text, and
+/// are created locally by the library's error callback.
 inline constexpr const char* kForbidden = "forbidden";
 
-/// Answers on their way from the library's thread to the control thread. [any]
+/// Passes responses from the library's thread to the control thread. [any]
 class Mailbox {
  public:
-  /// Called whenever there is an answer after there was none, but not for one that the feed makes known as well. Set
-  /// before the first one comes.
+  /// Sets the callback for the first response after each `take`. Acknowledgements of new events do not trigger it,
+  /// because the feed delivers those events anyway. Set it before the first response arrives.
   void onNews(std::function<void()> news);
   void add(Message message);
   [[nodiscard]] std::vector<Message> take();
@@ -171,44 +171,45 @@ class Mailbox {
   std::mutex mutex_;
   std::vector<Message> messages_;
   std::function<void()> news_;
-  bool told_ = false;  ///< since the last `take`
+  bool told_ = false;  ///< `news_` has been triggered since the last `take`
 };
 
-/// What comes for one subject. It must not outlive its Line, which tells the server of its end with what is sent next.
+/// The deleter of a Subscription, which must not outlive its Line. The Line sends the unsubscribe command to the server
+/// with its next write.
 struct Unsubscribe {
   void operator()(natsSubscription* subscription) const { natsSubscription_Destroy(subscription); }
 };
 using Subscription = std::unique_ptr<natsSubscription, Unsubscribe>;
 
-/// The library's side of a connection. The control thread moves its bytes, so that a publish wakes no other thread.
-/// Owned by Connection; lives on the control thread once it has been started.
+/// Wraps a connection of the NATS client library. The control thread performs the socket I/O, so that a publish wakes
+/// no other thread. Owned by Connection; lives on the control thread once it has been started.
 class Line {
  public:
-  /// Connects, logs in, and subscribes to `feed` and `answers`. Takes one of `access.avoided` only if no other
-  /// server is found. Blocks. [worker]
+  /// Connects, authenticates, and subscribes to `feed` and `answers`. Uses a server in `access.avoided` only if no
+  /// other one is found. Blocks. [worker]
   static Result<std::unique_ptr<Line>> open(const Access& access, const std::string& feed, const std::string& answers);
   ~Line();
   Line(const Line&) = delete;
   Line& operator=(const Line&) = delete;
 
-  /// Begins to move messages. `news` is called whenever there may be some to `take`, and when the connection is closed;
-  /// it may be called once more after the end of this object.
+  /// Starts sending and receiving. `news` is called whenever `take` may have messages, and when the connection closes.
+  /// It may be called once more after this object is destroyed.
   void start(Loop& loop, std::function<void()> news);
-  /// After `start`. A closed connection drops them.
+  /// Queues messages for sending. Requires `start`. A closed connection drops them.
   void send(std::vector<Message> messages);
-  /// The same, before all that still waits for room.
+  /// Like `send`, but puts the message at the front of the queue.
   void sendFirst(Message message);
-  /// Null: the connection is closed.
+  /// Returns null if the connection is closed.
   [[nodiscard]] Subscription subscribe(const std::string& subject);
-  /// What has come since the last call, but for such subscriptions.
+  /// Returns the responses and feed messages received since the last call, but not the messages of a Subscription.
   [[nodiscard]] std::vector<Message> take();
   [[nodiscard]] bool takeActivity() { return std::exchange(has_read_, false); }
   [[nodiscard]] bool isClosed() const;
   /// Why the connection is closed.
   [[nodiscard]] std::string problem() const;
-  /// The id of the server.
+  /// The server's ID.
   [[nodiscard]] const std::string& server() const { return server_; }
-  /// Its address, as host:port.
+  /// The server's address, as host:port.
   [[nodiscard]] const std::string& address() const { return address_; }
   [[nodiscard]] std::size_t maxPayload() const;
 
@@ -226,11 +227,11 @@ class Line {
   int socket_ = -1;  ///< open until this object closes it, whatever the library does
   std::string server_;
   std::string address_;
-  std::optional<Watchdog> watchdog_;  ///< with TLS
+  std::optional<Watchdog> watchdog_;  ///< set only with TLS
   const std::shared_ptr<Mailbox> answered_ = std::make_shared<Mailbox>();
   Loop* loop_ = nullptr;  ///< set by `start`
   std::function<void()> news_;
-  std::deque<Message> waiting_;  ///< for room in the library's buffer
+  std::deque<Message> waiting_;  ///< messages that wait for space in the library's buffer
   std::uint32_t interest_ = 0;
   bool has_read_ = false;  ///< since the last `takeActivity`
   Registration watch_;
@@ -238,10 +239,10 @@ class Line {
 
 namespace {
 
-constexpr int kConnectTime = 2'000;     ///< for one server, in milliseconds
+constexpr int kConnectTime = 2'000;     ///< connect timeout per server, in milliseconds
 constexpr int kBuffer = 256 << 10;      ///< bytes read at a time
-constexpr int kMostBuffered = 1 << 20;  ///< bytes that the library holds for a socket that takes no more
-constexpr int kTries = 5;               ///< for a server that is not to be avoided
+constexpr int kMostBuffered = 1 << 20;  ///< limit of the library's write buffer, in bytes
+constexpr int kTries = 5;               ///< attempts to reach a server outside Access::avoided
 
 struct FreeOptions {
   void operator()(natsOptions* options) const { natsOptions_Destroy(options); }
@@ -250,23 +251,23 @@ using Options = std::unique_ptr<natsOptions, FreeOptions>;
 
 const char* orNull(const std::string& text) { return text.empty() ? nullptr : text.c_str(); }
 
-/// Of the last call of the library on this thread.
+/// Returns the error of this thread's last library call.
 Error lastError() {
   natsStatus status = NATS_OK;
   const char* known = nats_GetLastError(&status);
   std::string_view text = known == nullptr ? "" : known;
-  // It begins with a line of the library's source.
+  // Strip the source location that the library puts at the start.
   if (text.starts_with('(')) text.remove_prefix(std::min(text.size(), text.find("): ") + 3));
   return {Code::Unavailable, std::string(text.empty() ? natsStatus_GetText(status) : text)};
 }
 
-/// `nats://nats-1:4222` without what stands before the host.
+/// Removes the scheme from a URL such as `nats://nats-1:4222`.
 std::string addressOf(std::string_view url) {
   const auto place = url.find("://");
   return std::string(place == std::string_view::npos ? url : url.substr(place + 3));
 }
 
-/// Why no server took this client: what the last one said.
+/// Returns the error for a failed connection attempt, with the reason from the last server that was tried.
 Error notConnected(const Access& access) {
   natsStatus status = NATS_OK;
   nats_GetLastError(&status);
@@ -286,22 +287,22 @@ natsStatus setLogin(natsOptions* options, const Access& access, const MemoryFile
   return outcome;
 }
 
-/// Since 3.9.2 the library leaves it to the owner of the loop to close the socket. Before, it does so at any time.
+/// Since version 3.9.2, the library lets the event loop's owner close the socket. Older versions close it at any time.
 constexpr bool kSocketIsOurs = NATS_VERSION_NUMBER >= 0x030902;
 
-/// The library calls this with the socket of the server that took us.
+/// The library calls this with the socket once a server has accepted the connection.
 natsStatus attach(void** data, void* loop, natsConnection* /*connection*/, natsSock socket) {
   *data = loop;
   *static_cast<int*>(loop) = kSocketIsOurs ? socket : ::fcntl(socket, F_DUPFD_CLOEXEC, 0);
   return *static_cast<int*>(loop) < 0 ? NATS_SYS_ERROR : NATS_OK;
 }
 
-/// The line knows by itself what it waits for.
+/// Ignores the library's requests to watch the socket, because Line tracks its own read and write interest.
 natsStatus ignore(void* /*data*/, bool /*add*/) { return NATS_OK; }
 natsStatus detach(void* /*data*/) { return NATS_OK; }
 
-/// Who is told what a server forbids, by connection. The library's threads may have something to tell after its end.
-/// [any]
+/// Maps each connection to the mailbox for its permission errors. The library's threads may report such an error after
+/// the connection has been destroyed. [any]
 class Listeners {
  public:
   void add(const natsConnection* connection, std::shared_ptr<Mailbox> mailbox) {
@@ -312,7 +313,7 @@ class Listeners {
     const std::lock_guard lock(mutex_);
     mailboxes_.erase(connection);
   }
-  /// Null: the connection has ended.
+  /// Returns null if the connection has been destroyed.
   std::shared_ptr<Mailbox> find(const natsConnection* connection) {
     const std::lock_guard lock(mutex_);
     const auto place = mailboxes_.find(connection);
@@ -324,7 +325,7 @@ class Listeners {
   std::map<const natsConnection*, std::shared_ptr<Mailbox>> mailboxes_;
 };
 
-/// Never destroyed, for those threads.
+/// The instance is never destroyed, because the library's threads may still use it while the process exits.
 Listeners& listeners() {
   static auto* const all = new Listeners;
   return *all;
@@ -357,7 +358,7 @@ Result<Options> optionsOf(const Access& access, const AccessFiles& files, int* s
   return options;
 }
 
-/// Whether it acknowledges a new event, and nothing else. The feed brings that event too.
+/// Whether `message` acknowledges a newly stored event, which the feed also delivers. False for duplicates and errors.
 bool saysStored(const Message& message) {
   const auto subject = message.subject();
   const auto data = message.data();
@@ -366,12 +367,12 @@ bool saysStored(const Message& message) {
          !has("\"error\"");
 }
 
-/// Called by a thread of the library, with what `subscribe` gave it.
+/// Called on a library thread for each response. `mailbox` is the pointer that Line::subscribe registered.
 void receive(natsConnection* /*connection*/, natsSubscription* /*from*/, natsMsg* message, void* mailbox) {
   (*static_cast<std::shared_ptr<Mailbox>*>(mailbox))->add(Message(message));
 }
 
-/// Called once no message comes any more.
+/// Called by the library once the subscription can deliver no more messages.
 void forget(void* mailbox) { delete static_cast<std::shared_ptr<Mailbox>*>(mailbox); }
 
 }  // namespace
@@ -394,7 +395,8 @@ std::vector<Message> Mailbox::take() {
   return std::exchange(messages_, {});
 }
 
-/// The library tries the servers in any order, and one name may stand for several of them.
+/// Avoiding a server takes retries, because the library tries servers in any order, and one host name may resolve to
+/// several of them.
 Result<std::unique_ptr<Line>> Line::open(const Access& access, const std::string& feed, const std::string& answers) {
   const AccessFiles files(access);
   for (int tries = 1;; ++tries) {
@@ -416,8 +418,8 @@ Result<std::unique_ptr<Line>> Line::open(const Access& access, const std::string
   }
 }
 
-/// Answers go through a thread of the library: "nobody takes this subject" is told there together with the message that
-/// it belongs to.
+/// Responses use an asynchronous subscription, which runs on a library thread, because the library then delivers a "no
+/// responders" status together with the message that it belongs to.
 Result<void> Line::subscribe(const std::string& feed, const std::string& answers) {
   auto outcome = natsConnection_SubscribeSync(&feed_, connection_, feed.c_str());
   if (outcome == NATS_OK) outcome = natsSubscription_SetPendingLimits(feed_, -1, -1);
@@ -429,8 +431,8 @@ Result<void> Line::subscribe(const std::string& feed, const std::string& answers
   return outcome == NATS_OK ? Result<void>() : lastError();
 }
 
-/// The library would wait for an answer before it closes a connection that has something to send. A broken one it
-/// closes at once.
+/// Shuts down the socket first, because the library closes a broken connection immediately. On an intact connection
+/// with unsent data, it would wait for the server's response.
 Line::~Line() {
   watch_.cancel();
   listeners().remove(connection_);
@@ -438,7 +440,7 @@ Line::~Line() {
     ::shutdown(socket_, SHUT_RDWR);
     while (!isClosed()) natsConnection_ProcessReadEvent(connection_);
 #if NATS_VERSION_NUMBER >= 0x030B00
-    natsConnection_ProcessDetachedEvent(connection_);  // gives back the reference that it has taken for the loop
+    natsConnection_ProcessDetachedEvent(connection_);  // releases the library's reference for the event loop
 #endif
   }
   natsSubscription_Destroy(feed_);
@@ -467,7 +469,7 @@ void Line::sendFirst(Message message) {
 
 void Line::write() {
   do {
-    // A message that the library does not take is one of a connection that is closed.
+    // The result is ignored, because the library rejects a message only if the connection is closed.
     for (; !waiting_.empty() && natsConnection_Buffered(connection_) < kMostBuffered; waiting_.pop_front())
       natsConnection_PublishMsg(connection_, waiting_.front().get());
     if (natsConnection_Buffered(connection_) > 0) call(natsConnection_ProcessWriteEvent);
@@ -490,10 +492,10 @@ void Line::onReady(std::uint32_t ready) {
   if ((ready & kReadable) == 0) return;
   has_read_ = true;
   call(natsConnection_ProcessReadEvent);
-  // The library has put its answer to a ping there. Servers end the connection of a client that never answers.
+  // The library may have buffered a PONG. Servers disconnect a client that does not respond to their pings.
   if (natsConnection_Buffered(connection_) > 0) write();
   if (isClosed()) watch_.cancel();
-  // The call may end this object.
+  // The callback may destroy this object, so call a copy.
   const auto news = news_;
   news();
 }
@@ -505,7 +507,7 @@ Subscription Line::subscribe(const std::string& subject) {
   return Subscription(subscription);
 }
 
-/// What has come since the last call. [control]
+/// Removes and returns the queued messages of a subscription. [control]
 static std::vector<Message> takeFrom(natsSubscription* subscription) {
   std::vector<Message> messages;
   std::uint64_t count = 0;
@@ -536,7 +538,7 @@ std::size_t Line::maxPayload() const { return static_cast<std::size_t>(natsConne
 
 namespace {
 
-/// Subjects that no other client uses.
+/// Returns a random subject prefix that no other client uses.
 std::string newInbox() {
   std::random_device random;
   std::string bytes(12, '\0');
@@ -603,7 +605,7 @@ Registration Connection::listen(const std::string& subject, std::function<void(s
     const auto connection = self.lock();
     const auto inbox = connection ? connection->inboxes_.extract(number) : decltype(connection->inboxes_)::node_type();
     if (!inbox) return;
-    // Its callback may run now, and so keep it.
+    // Unsubscribe explicitly, because the Reading stays alive if its callback is running now.
     inbox.mapped()->subscription.reset();
     connection->send(std::vector<Message>());
   };

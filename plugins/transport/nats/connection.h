@@ -13,10 +13,10 @@
 
 namespace sse::nats {
 
-/// Whom to connect to, and as whom. Empty texts: not used.
+/// The servers and credentials for a connection. Empty strings are ignored.
 struct Access {
   std::vector<std::string> servers;  ///< URLs
-  std::string name;                  ///< of this client, for those who look at the server
+  std::string name;                  ///< client name, shown in the server's monitoring
   std::string user;
   std::string password;
   std::string token;
@@ -25,66 +25,68 @@ struct Access {
   std::string client_certificate;
   std::string client_key;
   bool tls = false;
-  std::vector<std::string> avoided;  ///< ids of servers that are to be taken only if there is no other
+  std::vector<std::string> avoided;  ///< IDs of servers to use only if no other one is found
 };
 
 class Line;
 
-/// One connection to one server. It ends when it breaks: another one is then opened anew, so that what happened to
-/// messages on their way is always known to be unknown. Owned by the plugin; lives on the control thread.
+/// One connection to one server. It never reconnects: after a failure the owner opens a new Connection, and therefore
+/// always knows which messages were in flight and have an unknown outcome. Owned by the plugin; lives on the control
+/// thread.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  /// What came since the last call.
+  /// The messages received since the last call of Handlers::arrived.
   struct Arrived {
-    std::vector<Message> feed = {};                                        ///< for `feedSubject`, in its order
-    std::vector<std::pair<std::uint64_t, Message>> acknowledgements = {};  ///< with the ticket of `publish`
-    std::vector<Message> forbidden = {};  ///< texts of the server: one for each message that it has not let pass
+    std::vector<Message> feed = {};                                        ///< sent to `feedSubject`, in order
+    std::vector<std::pair<std::uint64_t, Message>> acknowledgements = {};  ///< with the ticket passed to `replyTo`
+    std::vector<Message> forbidden = {};  ///< the server's permission errors, one for each rejected message
   };
   struct Handlers {
     std::function<void(Arrived)> arrived;
-    std::function<void(const std::string& reason)> broken;  ///< called once, and nothing after it
+    std::function<void(const std::string& reason)> broken;  ///< called once; no callback follows it
   };
   using Answer = std::function<void(const Message&)>;
 
-  /// Connects and logs in; blocks for some seconds at most. The error says why no server took this client. [worker]
+  /// Connects and authenticates, blocking for a few seconds at most. An error explains why no server accepted the
+  /// connection. [worker]
   static Result<std::shared_ptr<Connection>> open(const Access& access);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  /// Begins to send and to receive. [control]
+  /// Starts sending and receiving. [control]
   void start(Loop& loop, Handlers handlers);
-  /// No handler and no answer is called any more. [control]
+  /// Suppresses all further calls of handlers and response callbacks. [control]
   void silence();
 
-  /// The server's answer comes by Handlers::arrived with `ticket`; `replyTo(ticket)` is to be the message's reply
-  /// subject. [control]
+  /// Returns the reply subject to use for a published message. The server's acknowledgement is then passed to
+  /// Handlers::arrived together with `ticket`. [control]
   [[nodiscard]] std::string replyTo(std::uint64_t ticket) const;
   void send(Message message);                ///< [control]
   void send(std::vector<Message> messages);  ///< [control]
-  /// Sends `body` to `subject`, before events that still wait, and calls `answer` with what comes back, if something
-  /// does. [control]
+  /// Sends `body` to `subject`, ahead of any queued events. Calls `answer` with the response, if one arrives. [control]
   void request(const std::string& subject, const std::string& body, Answer answer);
 
-  /// A subject of its own. `arrived` gets what comes there until `open` ends, which the server is told. [control]
+  /// A subscription to a unique subject. The callback `arrived` receives its messages until the registration `open`
+  /// ends, which unsubscribes at the server. [control]
   struct Inbox {
     std::string subject = {};
     Registration open = {};
   };
   [[nodiscard]] Inbox openInbox(std::function<void(std::vector<Message>)> arrived);
-  /// The same for `subject`, which other clients may use. [control]
+  /// Like `openInbox`, but subscribes to `subject`, which other clients may share. [control]
   [[nodiscard]] Registration listen(const std::string& subject, std::function<void(std::vector<Message>)> arrived);
 
   /// Whether any bytes have arrived since the last call. [control]
   [[nodiscard]] bool takeActivity();
 
-  /// Where a consumer is to send to. [any]
+  /// The delivery subject for the feed's consumer. [any]
   [[nodiscard]] const std::string& feedSubject() const { return feed_; }
-  /// The largest message that the server takes. [control]
+  /// The size of the largest message that the server accepts, in bytes. [control]
   [[nodiscard]] std::size_t maxPayload() const;
-  /// The id of the server. [any]
+  /// The server's ID. [any]
   [[nodiscard]] const std::string& server() const;
-  /// Its address, as host:port. [any]
+  /// The server's address, as host:port. [any]
   [[nodiscard]] const std::string& address() const;
 
  private:
@@ -97,7 +99,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const std::string inbox_;
   const std::string feed_;
   Handlers handlers_;
-  std::map<std::uint64_t, Answer> answers_;  ///< by question
+  std::map<std::uint64_t, Answer> answers_;  ///< response callbacks, by request number
   std::uint64_t last_question_ = 0;
   struct Reading;
   std::map<std::uint64_t, std::shared_ptr<Reading>> inboxes_;

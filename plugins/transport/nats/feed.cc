@@ -9,7 +9,7 @@ namespace {
 
 constexpr const char* kMissing = "the JetStream consumer missed messages";
 
-/// How many messages the consumer has sent, as its heartbeat tells; 0: this is no heartbeat.
+/// Returns how many messages the consumer has sent according to a heartbeat, or 0 if `message` is not a heartbeat.
 std::uint64_t sentBy(const Message& message) {
   const auto text = message.status() == "100" ? message.header("Nats-Last-Consumer") : std::string_view();
   std::uint64_t count = 0;

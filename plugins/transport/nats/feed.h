@@ -16,25 +16,27 @@
 
 namespace sse::nats {
 
-/// Makes the events of the log from what consumers send, one consumer after the other: in the order of their numbers,
-/// none twice, and with a lost range where some are missing that nobody has deleted. Owned by the plugin; lives on the
-/// control thread. Only News::events have the numbers of events; all others here are those of messages (Layout).
+/// Converts the messages of successive JetStream consumers into the events of the log, in order and without duplicates.
+/// Messages that are missing although nobody deleted them become a lost range. Only News::events uses event numbers;
+/// all other numbers here are sequence numbers of messages (see Layout). Owned by the plugin; lives on the control
+/// thread.
 class Feed {
  public:
   explicit Feed(const std::string& stream, Layout layout = {})
       : stream_(stream), layout_(layout), marks_(marksOf(stream)), events_(stream, {}) {}
 
-  /// Follows `log` from now on, from the event behind number `after`.
+  /// Starts following the epoch `log`, after the sequence number `after`.
   void enter(const Tag& log, std::uint64_t after);
-  /// A new consumer begins. Returns the number from which it is to send: the last event that is here has to come again,
-  /// which shows that the log still has it. `stream_end` is the stream's newest number before the consumer is created.
+  /// Prepares for a new consumer, and returns the number at which it must start. The last received message is requested
+  /// again, to verify that the log still has it. `stream_end` is the stream's newest number before the consumer is
+  /// created.
   std::uint64_t restart(std::uint64_t stream_end = 0);
 
-  /// Takes what a consumer sent. Code::Conflict: the log has lost events that are here, and gives their numbers to
-  /// others. Code::Unavailable: something has not arrived, so begin with a new consumer.
+  /// Processes messages from the consumer. Returns Code::Conflict if the log has lost events that this node received,
+  /// and is reusing their numbers. Returns Code::Unavailable if a delivery was missed, which requires a new consumer.
   Result<void> take(std::vector<Message> messages);
-  /// True if numbers are missing: `setFirst` has to tell the log's first number as it is now. Until then no further
-  /// events come.
+  /// Whether numbers are missing, so that the caller must pass the log's current first number to `setFirst`. The feed
+  /// produces no further events until then.
   [[nodiscard]] bool wantsFirst() const { return wants_first_; }
   Result<void> setFirst(std::uint64_t first);
 
@@ -47,19 +49,20 @@ class Feed {
   /// How many of the waiting messages need that check.
   [[nodiscard]] std::size_t countJumps() const;
 
-  /// The log begins with number `first` now, and its consumer has nothing to send: what is missing before is lost.
+  /// Reports the undelivered messages before `first`, the log's current first number, as lost. Use it when the consumer
+  /// has nothing to send.
   void passOver(std::uint64_t first);
 
   struct News {
     EventBatch events = {};
-    std::vector<std::pair<Publish, Identity>> publishes = {};  ///< what of it which node has published
-    std::vector<std::string> replies = {};  ///< subjects to which an empty message is due: the consumer waits for it
-    bool marked = false;                    ///< some node says that the log may be another one
+    std::vector<std::pair<Publish, Identity>> publishes = {};  ///< the publishes that these events came from
+    std::vector<std::string> replies = {};  ///< flow control: the consumer awaits an empty message on each subject
+    bool marked = false;                    ///< a marker message says that the log's epoch may have changed
   };
-  /// What came since the last call.
+  /// Returns what has accumulated since the last call.
   News news();
 
-  /// The newest event that was handed over, or the one before the first.
+  /// The newest message that was processed, or the starting point that was passed to `enter`.
   [[nodiscard]] const Identity& last() const { return last_; }
   /// True if the consumer had nothing more to send when it sent its last message.
   [[nodiscard]] bool atEnd() const { return waiting_.empty() && at_end_; }
@@ -74,7 +77,7 @@ class Feed {
   StoredEvents events_;
   News news_;
   Identity last_;
-  std::uint64_t time_ = 0;  ///< when the last event was stored; 0: it never was here
+  std::uint64_t time_ = 0;  ///< the server's timestamp of message `last_`, or 0 if it was never received
   std::uint64_t sent_ = 0;  ///< how many messages this consumer has sent
   bool at_end_ = false;
   std::deque<std::pair<Place, Message>> waiting_;
@@ -82,8 +85,8 @@ class Feed {
   std::uint64_t trusted_upto_ = 0;  ///< deletions up to this number cannot have moved the consumer
   std::uint64_t jump_ = 0;          ///< the message that waits for `confirmJump`, or 0
   bool is_jump_taken_ = false;
-  std::uint64_t asked_ = 0;    ///< the newest number that was here when the first one was asked for
-  std::uint64_t checked_ = 0;  ///< up to this number, what is missing is lost if it stands before `first_`
+  std::uint64_t asked_ = 0;    ///< the newest received number when `wants_first_` was set
+  std::uint64_t checked_ = 0;  ///< up to this number, a missing message is lost only if it precedes `first_`
   std::uint64_t first_ = 0;
 };
 

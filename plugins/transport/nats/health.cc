@@ -6,11 +6,11 @@
 namespace sse::nats {
 namespace {
 
-constexpr Duration kSilence{3'500};        ///< a consumer says something each second
-constexpr Duration kNext{2'000};           ///< between questions about the stream
-constexpr Duration kNoQuorumGrace{1'500};  ///< for which a stream may have no leader
-constexpr Duration kAnswer{4'500};         ///< for which a cluster may leave one unanswered
-constexpr Duration kBusy{8'000};           ///< the same for a single server, as there is no other one
+constexpr Duration kSilence{3'500};        ///< timeout for a consumer, which sends a heartbeat every second
+constexpr Duration kNext{2'000};           ///< interval between requests for the stream's state
+constexpr Duration kNoQuorumGrace{1'500};  ///< how long a stream may have no leader
+constexpr Duration kAnswer{4'500};         ///< timeout for a state request in a cluster
+constexpr Duration kBusy{8'000};           ///< the same for a single server; longer, as there is no alternative
 constexpr Duration kMaxBacklog{20'000};    ///< replaces kBusy while data keeps arriving
 
 }  // namespace

@@ -4,40 +4,41 @@
 
 namespace sse::nats {
 
-/// Tells when a server has been silent for too long, and when to ask it how the stream is. A server that hangs or has
-/// lost its cluster may keep the connection, and even send heartbeats. Owned by the plugin; lives on the control
-/// thread. All times are readings of a RunningClock.
+/// Decides when a server has timed out, and when to poll the stream's state. Polling is needed because a server that
+/// hangs or has lost contact with its cluster may keep the connection open, and even send heartbeats. Owned by the
+/// plugin; lives on the control thread. All times are readings of a RunningClock.
 class Health {
  public:
   using Time = Clock::time_point;
 
-  /// A connection begins, or ends.
+  /// Resets the deadlines. Call it when a connection opens or closes.
   void begin(Time now);
   /// The connection made progress: the consumer sent something, or the stream was found.
   void hear(Time now) { heard_ = silent_since_ = now; }
-  /// When that was last.
+  /// The time of the last progress.
   [[nodiscard]] Time heard() const { return heard_; }
   /// Bytes of any kind have arrived, even if they do not complete a message.
   void onData(Time now) { data_at_ = now; }
 
-  /// A consumer is asked for. `replicated`: several servers have the stream. They may choose one for the consumer that
-  /// does not answer, and choose anew the next time. So the first try is short, the next two are longer, and then it
-  /// begins again.
+  /// Records that a consumer was requested. If the stream is `replicated`, the cluster may assign the consumer to an
+  /// unresponsive server, and chooses again on each attempt. The first attempt therefore has a short timeout, the next
+  /// two have longer ones, and then the cycle repeats.
   void follow(Time now, bool replicated);
   void followed(Time now);
   [[nodiscard]] bool isFollowing() const { return followed_by_ != kNever; }
-  /// The node has the newest events.
+  /// Resets the timeout for creating a consumer. Call it when the node has caught up.
   void settle() { patience_ = kShort; }
 
   /// True every two seconds while there is a consumer.
   [[nodiscard]] bool isTimeToAsk(Time now);
-  /// The stream's state is asked for; false: it is already.
+  /// Records a request for the stream's state. Returns false if one is already outstanding.
   [[nodiscard]] bool ask(Time now);
-  /// It is known. `led` as in StreamState. False if no leader has answered for some time. Servers that have lost it
-  /// answer as well, with an old state, so the next answer may be better.
+  /// Records the response to that request; `led` is StreamState::led. Returns false if no leader has responded for a
+  /// grace period. Servers that have lost their leader also respond, with stale state, so one such response is not yet
+  /// a failure.
   [[nodiscard]] bool answered(Time now, bool led);
 
-  /// True if the server should have answered, or sent something.
+  /// Whether a response or a message from the consumer has timed out.
   [[nodiscard]] bool isOverdue(Time now) const;
 
  private:
@@ -49,10 +50,10 @@ class Health {
   Time data_at_;
   Time followed_by_ = kNever;
   Time ask_at_ = kNever;
-  Time requested_at_ = kNever;  ///< of the outstanding request for the stream's state
-  Duration patience_ = kShort;  ///< with the next try to make a consumer
+  Time requested_at_ = kNever;  ///< when the outstanding request for the stream's state was sent
+  Duration patience_ = kShort;  ///< timeout for the next attempt to create a consumer
   bool replicated_ = false;
-  Time leaderless_since_ = kNever;  ///< no leader has answered since
+  Time leaderless_since_ = kNever;  ///< when the current series of responses without a leader began
 };
 
 }  // namespace sse::nats

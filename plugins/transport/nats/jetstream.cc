@@ -17,9 +17,11 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::int64_t kKeyLife = 120'000'000'000;  ///< an Idempotency-Key counts for two minutes
-constexpr std::int64_t kNanoseconds = 1'000'000;    ///< of a millisecond
-constexpr std::int64_t kRecent = 2'500'000'000;     ///< servers hear each other each second, and elect anew after 4 s
+constexpr std::int64_t kKeyLife = 120'000'000'000;  ///< how long an Idempotency-Key is remembered, in ns
+constexpr std::int64_t kNanoseconds = 1'000'000;    ///< per millisecond
+/// A replica counts as reachable if it was active within this many nanoseconds. Servers exchange heartbeats every
+/// second, and elect a new leader after 4 s.
+constexpr std::int64_t kRecent = 2'500'000'000;
 
 /// Error numbers of JetStream.
 enum : int {
@@ -39,7 +41,7 @@ enum : int {
   kMaxBytesRequired = 10113,
 };
 
-/// Why a server that restarts or copies its data stores nothing for a moment.
+/// Temporary storage errors of a server that is restarting or taking a snapshot.
 constexpr std::string_view kPassing[] = {"store is closed", "snapshot in progress"};
 
 Error errorOf(const Json& error) {
@@ -63,7 +65,7 @@ Error errorOf(const Json& error) {
   }
 }
 
-/// The answer's JSON, or the error that it tells.
+/// Returns the JSON of a response, or the error that the response reports.
 Result<Json> read(const Message& answer) {
   if (answer.status() == "503") return Error{Code::Unavailable, "no server responds for JetStream or for the stream"};
   auto json = Json::parse(answer.data(), nullptr, false);
@@ -72,7 +74,7 @@ Result<Json> read(const Message& answer) {
   return json;
 }
 
-/// What a broken answer lacks throws, and is told as an error.
+/// Applies `what` to the JSON of a response. Exceptions caused by missing or malformed fields are returned as errors.
 template <typename Read>
 auto reading(const Message& answer, Read what) -> Result<decltype(what(Json()))> {
   auto json = read(answer);
@@ -86,7 +88,7 @@ auto reading(const Message& answer, Read what) -> Result<decltype(what(Json()))>
 
 constexpr std::string_view kTagDigits = "0123456789abcdefghijklmnopqrstuv";
 
-/// Eight characters for a text.
+/// Hashes `text` into an epoch of eight characters.
 Tag tagOf(const std::string& text) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   EVP_Digest(text.data(), text.size(), digest.data(), nullptr, EVP_sha256(), nullptr);
@@ -95,7 +97,7 @@ Tag tagOf(const std::string& text) {
   return tag;
 }
 
-/// `text`: "NATS/1.0", then lines with a name and a value.
+/// Parses a header block into `message`. `text` is the line "NATS/1.0", followed by `name: value` lines.
 void setHeaders(Message& message, std::string_view text) {
   for (;;) {
     text.remove_prefix(std::min(text.size(), text.find("\r\n") + 2));
@@ -107,9 +109,10 @@ void setHeaders(Message& message, std::string_view text) {
   }
 }
 
-/// A description that ends with `log 2 0a1b2c3d`, taken apart. Whoever restores a backup writes `log 2` alone.
+/// A parsed stream description, which ends with a counter and the epoch, as in `log 2 0a1b2c3d`. An operator who
+/// restores a backup writes only `log 2`.
 struct Description {
-  std::string own;  ///< the text before that
+  std::string own;  ///< the text before `log`
   unsigned count = 0;
   std::optional<Tag> tag;
 
@@ -135,7 +138,7 @@ struct Description {
   }
 };
 
-/// Whether the stream has a leader that has just heard a majority of its servers.
+/// Whether the stream has a leader that has recently heard from a majority of its replicas.
 bool isLed(const Json& stream) {
   const auto cluster = stream.value("cluster", Json::object());
   const auto others = cluster.value("replicas", Json::array());
@@ -293,7 +296,8 @@ Acknowledgement readAcknowledgement(const Message& answer) {
   return outcome ? *outcome : Acknowledgement{.problem = outcome.error()};
 }
 
-/// `$JS.ACK.`, since 2.11 perhaps two further parts, then stream, consumer, deliveries, number, sent, time, pending.
+/// The subject is `$JS.ACK.<stream>.<consumer>.<deliveries>.<number>.<sent>.<time>.<pending>`. Since NATS 2.11, two
+/// more tokens may precede the stream.
 std::optional<Place> placeOf(std::string_view reply) {
   if (!reply.starts_with("$JS.ACK.")) return std::nullopt;
   std::array<std::string_view, 16> parts;

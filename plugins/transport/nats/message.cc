@@ -9,9 +9,9 @@
 namespace sse::nats {
 namespace {
 
-constexpr std::size_t kFrame = std::string_view("NATS/1.0\r\n\r\n").size();  ///< around the headers
+constexpr std::size_t kFrame = std::string_view("NATS/1.0\r\n\r\n").size();  ///< fixed size of a header block
 
-/// For each message that is freed, the library wakes a thread. So they are freed many at a time. [any]
+/// Frees messages in batches, because the library wakes a thread whenever a message is freed. [any]
 class Spent {
  public:
   void add(natsMsg* message) {
@@ -40,7 +40,7 @@ std::string_view textOf(const char* text) { return text == nullptr ? std::string
 }  // namespace
 
 Message::Message(const std::string& subject, const std::string& reply, std::string_view data) : size_(data.size()) {
-  // Freeing one needs a part of the library that a connection would start only later.
+  // Freeing a message requires an initialized library, and no connection may have initialized it yet.
   [[maybe_unused]] static const auto begun = nats_Open(-1);
   natsMsg* message = nullptr;
   const auto* to = reply.empty() ? nullptr : reply.c_str();

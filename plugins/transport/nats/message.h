@@ -8,26 +8,26 @@
 
 namespace sse::nats {
 
-/// A message from a server or for one. Its texts are good for as long as it lives. Belongs to one thread at a time, as
-/// the library takes the headers apart when one is first asked for.
+/// An incoming or outgoing NATS message. The views that it returns are valid for its lifetime. It is not thread-safe,
+/// even for reading, because the library parses the headers on first access.
 class Message {
  public:
-  /// Takes over a message of the library.
+  /// Takes ownership of `message`.
   explicit Message(natsMsg* message) : message_(message) {}
-  /// `reply`: the subject for an answer; empty: none is wanted.
+  /// `reply` is the subject for the response, or empty if none is wanted.
   Message(const std::string& subject, const std::string& reply, std::string_view data);
 
-  /// Headers hold no line breaks.
+  /// Sets a header, which must not contain line breaks.
   void set(const char* name, const std::string& value);
 
   [[nodiscard]] std::string_view subject() const;
   [[nodiscard]] std::string_view reply() const;
   [[nodiscard]] std::string_view data() const;
-  /// Empty: there is none.
+  /// Returns an empty string if the header is missing.
   [[nodiscard]] std::string_view header(const char* name) const;
-  /// What the server itself says, as by HTTP: "100" of a heartbeat, "503" where nobody takes the subject; else empty.
+  /// The status code of a server's control message: "100" for a heartbeat, "503" for "no responders". Otherwise empty.
   [[nodiscard]] std::string_view status() const { return data().empty() ? header("Status") : std::string_view(); }
-  /// Bytes that count for the server's limit. Known of messages that were made here.
+  /// The bytes that count toward the server's max_payload. Known only for outgoing messages.
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] natsMsg* get() const { return message_.get(); }
 

@@ -30,7 +30,7 @@ std::string subjectPart(std::string_view text) {
   std::string out;
   out.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
-    // Between two dots there has to be something.
+    // A subject must not have empty tokens, so leading, trailing and repeated dots are escaped.
     const bool empty = text[i] == '.' && (i == 0 || i + 1 == text.size() || text[i - 1] == '.');
     isPlain(text[i]) && !empty ? void(out += text[i]) : addCode(out, text[i]);
   }

@@ -5,16 +5,17 @@
 
 namespace sse::nats {
 
-/// A text as a part of a subject. What may stand in a subject stays as it is, so that other programs can name most
-/// channels; the rest is `=` and two hexadecimal digits: `orders.42` → `orders.42`, `a b` → `a=20b`, `.a` → `=2Ea`.
+/// Escapes `text` for use in a subject. Valid characters are kept, so that other programs can address most channels by
+/// name. Any other byte becomes `=` and two hexadecimal digits:
+/// `orders.42` → `orders.42`, `a b` → `a=20b`, `.a` → `=2Ea`.
 std::string subjectPart(std::string_view text);
-/// A text as a header has it: the same, but for dots.
+/// Escapes `text` for use in a header. Unlike `subjectPart`, it never escapes dots.
 std::string headerPart(std::string_view text);
-/// The text that `part` stands for. What is no such code stays as it is.
+/// Reverses `subjectPart` or `headerPart`. Invalid escape sequences are left unchanged.
 std::string textOf(std::string_view part);
 
 std::string hexOf(std::string_view bytes);
-/// The bytes that `hexOf` was given. Empty if `digits` is no such text.
+/// Reverses `hexOf`. Returns an empty string if `digits` is not valid hexadecimal.
 std::string bytesOf(std::string_view digits);
 
 }  // namespace sse::nats

@@ -9,12 +9,12 @@ namespace sse::nats {
 namespace {
 
 constexpr const char* kRefused = "nats-presence-refused";
-constexpr Duration kDeaf{3'000};   ///< without a notice, before this node subscribes anew
-constexpr Duration kOver{10'000};  ///< without a refusal, after which the login has the right
+constexpr Duration kDeaf{3'000};   ///< the node resubscribes after this long without a notice
+constexpr Duration kOver{10'000};  ///< a permission error counts as resolved if it does not recur for this long
 
 }  // namespace
 
-/// A stream has the subjects `<name>.>`, so none has one without a dot.
+/// These subjects have no dot, so they cannot overlap with a stream's subjects, which are `<name>.>`.
 Notices::Notices(Host& host, const std::string& stream)
     : host_(host),
       subject_(stream + "-presence"),
@@ -59,7 +59,7 @@ bool Notices::forbidden(std::string_view text) {
   const auto subject = '"' + subject_ + '"';
   const auto place = text.find(subject);
   if (place == std::string_view::npos) return false;
-  // The number of the subscription may follow.
+  // Cut off the subscription ID that may follow the subject.
   const std::string refusal(text.substr(0, place + subject.size()));
   if (!refusals_.insert_or_assign(refusal, host_.loop().now()).second) return true;
   const std::string problem = "presence is not shared between nodes, because the NATS user lacks a permission";

@@ -11,13 +11,15 @@
 
 namespace sse::nats {
 
-/// Carries notices between nodes as plain messages, on a subject that belongs to no stream. Uses it only where presence
-/// is told, so a login needs no right to it elsewhere. Owned by the plugin; lives on the control thread.
+/// Carries notices between nodes as core NATS messages, on a subject outside any stream. The subject is used only if
+/// presence is enabled, so the NATS user otherwise needs no permission for it. Owned by the plugin; lives on the
+/// control thread.
 ///
-/// A server that refuses or ends a subscription does not begin it again when the login gets the right. So this node
-/// subscribes anew while nothing comes, not even what it sends itself.
+/// A server that has rejected or ended a subscription does not restore it when the user gains the permission. The node
+/// therefore keeps resubscribing while it receives no notices, not even its own.
 ///
-/// Look-ups have a second subject. A login without the right to it gets no warning: the look-up itself tells.
+/// Lookups use a second subject. A missing permission for it causes no warning, because the lookup itself reports the
+/// failure.
 class Notices {
  public:
   Notices(Host& host, const std::string& stream);
@@ -25,9 +27,9 @@ class Notices {
   Notices(const Notices&) = delete;
   Notices& operator=(const Notices&) = delete;
 
-  /// Sends and receives by `connection` from now on; null: not at all.
+  /// Sends and receives via `connection` from now on. Null suspends both.
   void use(std::shared_ptr<Connection> connection);
-  /// True if `text`, by which the server refuses something, is about notices. Then it warns.
+  /// Returns true if the server's permission error `text` concerns notices or lookups. For notices, it also warns.
   bool forbidden(std::string_view text);
 
  private:
@@ -40,8 +42,8 @@ class Notices {
   const std::string subject_;
   const std::string lookup_subject_;
   std::shared_ptr<Connection> connection_;
-  Clock::time_point heard_{};                          ///< when a notice came, or this node subscribed
-  std::map<std::string, Clock::time_point> refusals_;  ///< what the server says, and when it did so last
+  Clock::time_point heard_{};                          ///< time of the last received notice or subscription
+  std::map<std::string, Clock::time_point> refusals_;  ///< permission errors, and when each last occurred
   StandingWarnings warnings_;
   Registration arriving_;
   Registration sending_;

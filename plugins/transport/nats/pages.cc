@@ -21,27 +21,27 @@
 namespace sse::nats {
 
 struct Page {
-  EventBatch events = {};  ///< of these channels and to all channels, in their order
-  std::uint64_t upto = 0;  ///< nothing is left out up to this number
+  EventBatch events = {};  ///< events of the requested channels and broadcasts, in order
+  std::uint64_t upto = 0;  ///< the page is complete up to this number
   std::uint64_t lost = 0;  ///< the stream has dropped events up to this number, all of them from before `events`
   bool failed = false;
 };
 
-/// Reads older events of some channels, page by page, and keeps what it has read ahead for the next page. Owned by
-/// Pages; lives on the control thread.
+/// Reads older events of some channels page by page, and keeps prefetched messages for the next page. Owned by Pages;
+/// lives on the control thread.
 class Reader : public std::enable_shared_from_this<Reader> {
  public:
-  /// Begins behind number `after` of `log`. `asking` outlives this object.
+  /// Starts after number `after` of `log`. `asking` must outlive this object.
   Reader(const Asking& asking, const Tag& log, std::vector<std::string> channels, std::uint64_t after);
 
-  /// Reads the next page, of events up to `until`. Calls `done` once, which may end this object.
+  /// Reads the next page of events up to `until`. Calls `done` once, which may destroy this object.
   void read(std::uint64_t until, std::function<void(Page)> done);
 
-  /// Whether the next page is the one of these channels behind `after`.
+  /// Whether this reader is for `channels` and its next page starts after `after`.
   [[nodiscard]] bool isAt(std::uint64_t after, const std::vector<std::string>& channels) const {
     return at_ == after && channels_ == channels;
   }
-  /// Whether it may have read ahead events of this channel.
+  /// Whether this reader may have prefetched events of `channel`.
   [[nodiscard]] bool reads(std::string_view channel) const { return isOfAll() || by_channel_.contains(channel); }
 
  private:
@@ -57,25 +57,25 @@ class Reader : public std::enable_shared_from_this<Reader> {
 
   const Asking& asking_;
   const std::vector<std::string> channels_;
-  std::vector<std::shared_ptr<Source>> sources_;            ///< the first one has what several channels share
-  std::map<std::string, Source*, std::less<>> by_channel_;  ///< empty: the only source has all channels
+  std::vector<std::shared_ptr<Source>> sources_;            ///< the first reads the subject that channels share
+  std::map<std::string, Source*, std::less<>> by_channel_;  ///< empty if a single source reads all channels
   StoredEvents events_;
   std::function<void(Page)> done_;
   std::uint64_t until_ = 0;
-  std::uint64_t at_;         ///< up to here everything has been handed over, or is in `events_`
+  std::uint64_t at_;         ///< all events up to this number have been returned or are in `events_`
   std::uint64_t lost_ = 0;   ///< the stream has dropped events up to here
-  std::uint64_t told_ = 0;   ///< what of that this page tells
-  std::uint64_t began_ = 0;  ///< from here on messages have just been read
-  std::size_t open_ = 0;     ///< sources that read on
-  std::size_t looked_ = 0;   ///< messages for this page, also those that are not wanted
+  std::uint64_t told_ = 0;   ///< the value of Page::lost for the current page
+  std::uint64_t began_ = 0;  ///< the lowest number at which the last fetch started
+  std::size_t open_ = 0;     ///< number of sources that are still fetching
+  std::size_t looked_ = 0;   ///< messages examined for this page, including unwanted ones
 };
 
 namespace {
 
-constexpr std::size_t kEvents = 256;     ///< in a page
-constexpr std::size_t kBytes = 1 << 20;  ///< the same; one event more is taken
-constexpr std::size_t kLooked = 4'096;   ///< messages for a page
-constexpr std::size_t kAhead = 8;        ///< a source that has fewer reads on together with others
+constexpr std::size_t kEvents = 256;     ///< a page ends once it has this many events
+constexpr std::size_t kBytes = 1 << 20;  ///< a page ends with the event that reaches this size
+constexpr std::size_t kLooked = 4'096;   ///< maximum number of messages examined per page
+constexpr std::size_t kAhead = 8;        ///< a source with fewer prefetched messages joins the next fetch
 constexpr std::size_t kFollowing = 8;    ///< sources of one reader that may have a consumer at a time
 
 }  // namespace
@@ -103,14 +103,14 @@ void Reader::read(std::uint64_t until, std::function<void(Page)> done) {
   goOn();
 }
 
-/// What is lost is told by a page that begins behind it.
+/// Skips the lost range, which is reported by the page that starts after it.
 void Reader::passLost() {
   if (lost_ > at_) told_ = at_ = std::min(lost_, until_);
 }
 
 void Reader::goOn() { take() ? finish(false) : fetch(); }
 
-/// Moves messages to the page, the lowest number first. False if a source has to read on before that.
+/// Merges the sources' messages into the page in order. Returns false if a source must fetch more messages first.
 bool Reader::take() {
   while (events_.size() < kEvents && events_.bytes() < kBytes && looked_ < kLooked) {
     Source* next = nullptr;
@@ -134,7 +134,7 @@ bool Reader::take() {
   return true;
 }
 
-/// An event for several channels is in those of them that were not deleted since.
+/// An event with several channels is wanted only if one of them was requested and has not been deleted since.
 bool Reader::isWanted(const EventView& event) const {
   if (isOfAll() || (event.kind != EventKind::Several && event.kind != EventKind::Restricted)) return true;
   const auto has = [this](std::string_view name) {
@@ -161,7 +161,7 @@ void Reader::fetch() {
   fetched();
 }
 
-/// What the stream has dropped is asked last, as it may have dropped something meanwhile.
+/// The stream's first number is requested after all sources have finished, because messages may expire during a fetch.
 void Reader::fetched() {
   if (--open_ > 0) return;
   if (std::ranges::any_of(sources_, &Source::failed)) return finish(true);
@@ -173,14 +173,14 @@ void Reader::fetched() {
   });
 }
 
-/// Of what stood before `first`, some messages may have been read and others not. So all of it counts as lost: then one
-/// gap tells it, and stands before the events that are left.
+/// The fetch may have read only some of the messages before `first`, the stream's first number. All of them are treated
+/// as lost, so that clients receive a single gap before the remaining events.
 void Reader::checkForLoss(std::uint64_t first) {
   const auto deleted = [](const auto& each) {
     const auto& ahead = each.second->messages();
     return !ahead.empty() && isDeletion(ahead.front().message);
   };
-  // A deletion can make the first number grow, too, and tells what is missing before it.
+  // Deleting a channel can also raise the first number. The deletion event then explains the missing messages.
   if (first <= began_ || (!isOfAll() && std::ranges::all_of(by_channel_, deleted))) return goOn();
   lost_ = first - 1;
   for (const auto& source : sources_) source->skip(first);
@@ -195,10 +195,10 @@ void Reader::finish(bool failed) {
 
 namespace {
 
-constexpr std::size_t kMost = 64;           ///< the kernel asks for as many pages at a time, and forgets older ones
-constexpr std::size_t kMostKept = 32;       ///< readers between two pages
-constexpr Duration kKept{5'000};            ///< since the last page of any client
-constexpr std::uint64_t kCounted = 10'000;  ///< messages that `last` goes back
+constexpr std::size_t kMost = 64;           ///< the kernel's limit of concurrent requests; it forgets older ones
+constexpr std::size_t kMostKept = 32;       ///< maximum number of idle readers
+constexpr Duration kKept{5'000};            ///< idle readers are dropped this long after the last one was added
+constexpr std::uint64_t kCounted = 10'000;  ///< how many messages a request with `last` searches backward
 
 }  // namespace
 
@@ -299,7 +299,8 @@ void Pages::count(std::uint64_t ticket, const Page& page) {
   done_({.ticket = ticket, .upto = upto});
 }
 
-/// Who asks beyond the end for the last event of all channels wants to know where the log ends: any event counts.
+/// A request for the last event of all channels, with a bound beyond the known end, asks where the log ends. Events of
+/// every kind count for it.
 void Pages::askEnd(const OlderEventsWanted& wanted) {
   asking_.ask(asking_.api("STREAM.INFO"), "",
               [this, ticket = wanted.ticket, after = wanted.after](const Message& answer) {
@@ -309,7 +310,7 @@ void Pages::askEnd(const OlderEventsWanted& wanted) {
               });
 }
 
-/// Not every message is an event, and the node would wait in vain for another one.
+/// Skips messages that are not events, because the node would wait for them in vain.
 void Pages::findEvent(std::uint64_t ticket, std::uint64_t first, std::uint64_t last) {
   if (last < first || !open_.contains(ticket)) return tell({.ticket = ticket});
   asking_.ask(asking_.api("STREAM.MSG.GET"), messageAt(last), [=, this](const Message& answer) {
@@ -317,7 +318,7 @@ void Pages::findEvent(std::uint64_t ticket, std::uint64_t first, std::uint64_t l
     if (!found && found.error().code != Code::NotFound) return tell({.ticket = ticket, .failed = true});
     StoredEvents events(asking_.stream, {});
     if (found) events.add(last, std::move(found->message));
-    // One that is gone was erased by a later event, which the node gets as well.
+    // A missing message was erased by a later event, which the node will also receive.
     if (!found || events.size() > 0) return tell({.ticket = ticket, .upto = asking_.layout.numberOf(last) - 1});
     findEvent(ticket, first, last - 1);
   });
@@ -327,7 +328,8 @@ void Pages::tell(OlderEventsRead answer) {
   if (open_.erase(answer.ticket) > 0) done_(std::move(answer));
 }
 
-/// Of an event that is older than that, only the channel's own subject tells.
+/// The fallback if `count` finds no event: requests each channel's newest message. It can find only events on the
+/// channel's own subject.
 void Pages::askNewest(const OlderEventsWanted& wanted) {
   struct Search {
     std::size_t asked = 0;

@@ -23,36 +23,36 @@ namespace sse::nats {
 class Reader;
 struct Page;
 
-/// Answers the node's questions for older events. Each client that reads on from page to page has a Reader, which is
-/// kept between two of its pages. Owned by the plugin; lives on the control thread. Questions and answers
-/// have the numbers of events, and a Reader has those of messages (Layout).
+/// Serves the node's requests for older events. Each client that pages through the history has a Reader, which is
+/// cached between pages. Requests and responses use event numbers, whereas a Reader uses the sequence numbers of
+/// messages (see Layout). Owned by the plugin; lives on the control thread.
 class Pages {
  public:
   using Done = std::function<void(OlderEventsRead)>;
 
   Pages(Asking asking, Done done) : window_(std::move(asking)), asking_(window_.asking()), done_(std::move(done)) {}
 
-  /// Answers once there is a connection. `newest`: the stream has had a message with this number.
+  /// Serves a request as soon as there is a connection. `newest` is a sequence number that the stream has reached.
   void read(const OlderEventsWanted& wanted, std::uint64_t newest);
-  /// There is a connection, and the stream is `log`. Begins all pages anew that were not read to their end.
+  /// Restarts all unfinished requests. Call it when a connection is ready; `log` is the stream's epoch.
   void begin(const Tag& log);
-  /// No answer comes any more to what was asked.
+  /// Suspends all requests until `begin`, because the connection has ended and their responses will never arrive.
   void pause();
   /// The node follows a new log, and will report every deletion after the event `number`.
   void enterLog(std::uint64_t number) { deletions_.beginAfter(number); }
-  /// The event `number` has deleted the channel, so what was read ahead of it is discarded.
+  /// Records that the event `number` has deleted `channel`, and discards the channel's prefetched events.
   void forget(std::string_view channel, std::uint64_t number);
 
  private:
   struct Open {
     OlderEventsWanted wanted;
-    bool beyond = false;  ///< events are wanted that may not exist yet
+    bool beyond = false;  ///< the request includes events that may not exist yet
     std::shared_ptr<Reader> reader = {};
-    std::vector<std::uint64_t> found = {};  ///< numbers of events, where `last` asks for them
+    std::vector<std::uint64_t> found = {};  ///< the event numbers found so far, for a request with `last`
     bool outdated = false;                  ///< the reader has events of a channel that was deleted since
   };
 
-  /// The message behind which a Reader begins for this question.
+  /// The sequence number after which a Reader starts for this request.
   [[nodiscard]] std::uint64_t startOf(const OlderEventsWanted& wanted) const;
   void start(Open& open);
   void readOn(Open& open);
@@ -60,7 +60,7 @@ class Pages {
   void deliver(OlderEventsRead page);
   void count(std::uint64_t ticket, const Page& page);
   void askEnd(const OlderEventsWanted& wanted);
-  /// Tells the number before the newest event in the messages `first` to `last`; 0: there is none.
+  /// Responds with the number before the newest event in the messages `first` to `last`, or with 0 if they have none.
   void findEvent(std::uint64_t ticket, std::uint64_t first, std::uint64_t last);
   void tell(OlderEventsRead answer);
   void askNewest(const OlderEventsWanted& wanted);
@@ -71,9 +71,9 @@ class Pages {
   const Done done_;
   DeletionFilter deletions_{asking_};
   std::map<std::uint64_t, Open> open_;       ///< by ticket
-  std::list<std::shared_ptr<Reader>> kept_;  ///< between two pages, the newest last
+  std::list<std::shared_ptr<Reader>> kept_;  ///< idle readers, with the most recently used one last
   Registration forget_;
-  std::optional<Tag> log_;  ///< none: there is no connection
+  std::optional<Tag> log_;  ///< the epoch; unset while there is no connection
 };
 
 }  // namespace sse::nats

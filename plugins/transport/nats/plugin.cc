@@ -42,19 +42,18 @@ Result<void> checkStreamName(const std::string& name) {
 
 constexpr Duration kTick{250};
 static_assert(kTick < RunningClock::kMaxStep);
-constexpr Duration kPause{100};  ///< before the next try to connect, and up to as much again
-constexpr Duration kHealthyAfter{
-    5'000};                          ///< without a refusal, before the server is asked whether it stores events again
-constexpr std::uint64_t kTrial = 0;  ///< ticket of the mark that asks this: events have others
-constexpr Duration kSettled{500};    ///< after which the server has read what an earlier connection sent
-constexpr Duration kResend{250};     ///< before anything is sent after the server has refused an event
-constexpr std::size_t kMostSent = 4096;     ///< without an answer: servers refuse more than 10,000 of all nodes
-constexpr std::uint64_t kNewest = 200'000;  ///< events that are read at start; history.* says what of them stays
+constexpr Duration kPause{100};             ///< reconnect delay; jitter adds up to the same amount
+constexpr Duration kHealthyAfter{5'000};    ///< time without a rejected write before a test write is sent
+constexpr std::uint64_t kTrial = 0;         ///< ticket of that test write; no event uses it
+constexpr Duration kSettled{500};           ///< time for the server to process what an earlier connection sent
+constexpr Duration kResend{250};            ///< delay before sending again after the server has rejected an event
+constexpr std::size_t kMostSent = 4096;     ///< limit of unacknowledged messages; servers allow 10,000 in total
+constexpr std::uint64_t kNewest = 200'000;  ///< events read at startup; `history.*` limits how many are kept
 constexpr std::size_t kMaxJumps = 8;        ///< checking more ranges than this takes longer than a new connection
 constexpr Duration kAskAgain{500};
-constexpr Duration kElection{1'500};  ///< for which a stream may have no leader before another server is asked
-constexpr Duration kFresh{1'000};     ///< for which a new stream has to stay the same
-constexpr Duration kDoubt{4'000};     ///< before a former name of the stream counts as valid again
+constexpr Duration kElection{1'500};  ///< how long a stream may have no leader before another server is tried
+constexpr Duration kFresh{1'000};     ///< how long a new stream's epoch must stay unchanged before it is used
+constexpr Duration kDoubt{4'000};     ///< a former epoch that persists for this long indicates a restored stream
 
 /// How many messages hold about kNewest events.
 std::uint64_t readAtStart(const StreamState& stream, Layout layout) {
@@ -62,7 +61,7 @@ std::uint64_t readAtStart(const StreamState& stream, Layout layout) {
   return layout.packs ? kNewest * kUsualPiece / std::max(stream.mean_bytes, kUsualPiece) : kNewest;
 }
 
-/// What to do if the server makes no stream, and says `why`.
+/// Returns advice for the operator if creating the stream has failed with the error `why`.
 const char* adviceOn(const std::string& why) {
   if (why.find("storage") != std::string::npos) return ". See nats.max_bytes";
   if (why.find("overlap") == std::string::npos) return "";
@@ -77,11 +76,11 @@ Duration pauseBeforeConnecting() {
 
 }  // namespace
 
-/// Keeps the events of all nodes in a stream of NATS JetStream, which numbers them. Each node follows the whole stream,
-/// and its journal has the newest part. Lives on the control thread.
+/// Stores the events of all nodes in a NATS JetStream stream, which numbers them. Each node follows the whole stream,
+/// and keeps the newest part in its journal. Lives on the control thread.
 ///
-/// There is one way to mend whatever goes wrong: the connection is closed, and a new one begins with the question which
-/// log the stream is and how far it goes.
+/// There is one way to recover from any failure: the plugin closes the connection, opens a new one, and requests the
+/// stream's epoch and last number.
 class Nats final : public Transport {
  public:
   Result<void> configure(Host& host, std::string_view settings_json) override;
@@ -100,8 +99,8 @@ class Nats final : public Transport {
             .max_bytes = terms_.max_bytes,
             .values = true};
   }
-  /// Ready from the first time that the newest events are in the journal: an outage later must not take all nodes out
-  /// of their balancer, as streams go on.
+  /// The node is ready once the newest events are in the journal. A later outage must not remove all nodes from their
+  /// load balancer, because client streams stay open.
   [[nodiscard]] Readiness ready() const override;
 
  private:
@@ -117,7 +116,7 @@ class Nats final : public Transport {
   void ask(const std::string& what, const std::string& body, Connection::Answer answer);
   void follow(const StreamState& stream);
 
-  // Which log the stream is.
+  // These functions determine the stream's epoch.
   void askStream();
   void makeStream(unsigned replicas);
   void found(const StreamState& stream);
@@ -179,18 +178,18 @@ class Nats final : public Transport {
   Registration retry_;
   std::shared_ptr<Connection> connection_;
   std::uint64_t head_ = 0;                   ///< the stream's newest number when the connection began
-  bool current_ = false;                     ///< the journal has everything up to there, and events may be sent
-  Tag fresh_{};                              ///< of a stream without events, as it was last
-  bool started_ = false;                     ///< that was so once
-  bool differs_ = false;                     ///< the log has given numbers again that are here
+  bool current_ = false;                     ///< the journal has reached `head_`, and events may be sent
+  Tag fresh_{};                              ///< the epoch last seen on an empty, replicated stream
+  bool started_ = false;                     ///< `current_` has been true at least once
+  bool differs_ = false;                     ///< the log has reused numbers that this node has already received
   bool needs_new_consumer_ = false;          ///< see `checkJump`
-  std::set<Tag> former_;                     ///< names of the stream that are no longer valid
-  Clock::time_point ask_again_at_ = kNever;  ///< what the stream is, if there is no answer by then
-  Clock::time_point doubt_until_ = kNever;   ///< by then a former name has to be gone
-  Clock::time_point settle_at_ = kNever;     ///< when it is known what became of publishes from before
-  Clock::time_point try_at_ = kNever;        ///< whether the server stores again what it refused
-  Forbidden forbidden_;                      ///< what the server forbade last, but for events and notices
-  std::string problem_;                      ///< why events cannot be stored; empty: they can
+  std::set<Tag> former_;                     ///< epochs of the stream that are no longer valid
+  Clock::time_point ask_again_at_ = kNever;  ///< when to repeat `askStream`
+  Clock::time_point doubt_until_ = kNever;   ///< deadline for the servers to stop reporting a former epoch
+  Clock::time_point settle_at_ = kNever;     ///< when unconfirmed publishes of earlier connections count as lost
+  Clock::time_point try_at_ = kNever;        ///< when to test whether the server accepts writes again
+  Forbidden forbidden_;                      ///< the last permission error not caused by an event, notice or value
+  std::string problem_;                      ///< why events cannot be stored, or empty
 };
 
 Result<void> Nats::configure(Host& host, std::string_view settings_json) {
@@ -297,7 +296,7 @@ void Nats::arrived(Connection::Arrived arrived) {
   answer();
 }
 
-/// There is one text for each event, and no other answer.
+/// Handles a permission error. The server sends one for each rejected event, instead of an acknowledgement.
 void Nats::forbidden(std::string_view text) {
   if (notices_->forbidden(text) || values_->forbidden(text)) return;
   const auto ticket =
@@ -309,7 +308,7 @@ void Nats::forbidden(std::string_view text) {
 }
 
 void Nats::acknowledged(std::uint64_t ticket, const Message& answer) {
-  // Mostly the feed was faster.
+  // Usually the feed has already delivered the event, which completed its publish.
   if (ticket != kTrial && !outbox_->isOpen(ticket)) return;
   const auto said = readAcknowledgement(answer);
   if (ticket == kTrial) return said.number == 0 ? refused(said.problem.text) : markHealthy();
@@ -344,7 +343,7 @@ void Nats::confirmDeleted(std::uint64_t ticket, std::uint64_t number) {
   });
 }
 
-/// Whether the event that has the same key is the same one.
+/// Handles a duplicate idempotency key by checking whether the original event at `number` has the same content.
 void Nats::recognise(std::uint64_t ticket, std::uint64_t number) {
   ask("STREAM.MSG.GET", messageAt(number), [this, ticket, number](const Message& answer) {
     const auto first = readFound(answer);
@@ -367,7 +366,7 @@ void Nats::fed(const Result<void>& outcome) {
   if (!current_ && (feed_->atEnd() || feed_->last().number >= head_)) becomeCurrent();
 }
 
-/// The journal gets the events before their publishers get an answer.
+/// The journal receives the events before their publishers receive a response.
 void Nats::deliver() {
   auto news = feed_->news();
   for (const auto& subject : news.replies) connection_->send(Message(subject, "", ""));
@@ -388,7 +387,7 @@ void Nats::deliver() {
   if (const auto target = feed_->takeJump()) checkJump(*target);
 }
 
-/// While the stream is followed: is it still the same, and what has it dropped?
+/// Polls the state of the followed stream, to detect a new epoch and evicted messages.
 void Nats::checkStream() {
   const auto now = runningTime();
   if (health_.ask(now))
@@ -480,7 +479,7 @@ void Nats::tick() {
   const auto now = host_->loop().now();
   if (connection_ && connection_->takeActivity()) health_.onData(runningTime());
   if (connection_ && health_.isOverdue(runningTime())) {
-    // It explains the silence only if nothing was heard since.
+    // A permission error explains the timeout only if there has been no progress since.
     const bool forbidden = forbidden_.at >= health_.heard();
     fail("the NATS server is not responding" + (forbidden ? ": " + forbidden_.text : ""));
   }
@@ -507,7 +506,7 @@ void Nats::reconnectIfIdle() {
   ask("STREAM.INFO", "", [](const Message&) {});
 }
 
-/// What was sent on the old connection and is stored comes with the feed of the new one.
+/// Events that were sent on the old connection and were stored will arrive through the new connection's feed.
 void Nats::reconnect(Duration pause) {
   notices_->use(nullptr);
   values_->use(nullptr);
@@ -527,7 +526,7 @@ void Nats::fail(const std::string& reason) {
   reconnect(pauseBeforeConnecting());
 }
 
-/// The connection is well, and the server stores nothing.
+/// Reports that the server rejects writes although the connection works, and schedules a test write.
 void Nats::refused(const std::string& reason) {
   try_at_ = host_->loop().now() + kHealthyAfter;
   warn(reason);
@@ -553,9 +552,9 @@ void Nats::markHealthy() {
   warnings_.withdraw("nats-lost", terms_.name);
 }
 
-// Which log the stream is, before the node follows it: its name, and whether it still has what the node has.
+// Before the node follows the stream, it determines the epoch and checks that none of the events it knows were lost.
 
-/// While several servers choose a leader nobody answers. So the question is repeated, and the first answer counts.
+/// No server responds during a leader election, so the request is repeated and the first response is used.
 void Nats::askStream() {
   ask_again_at_ = host_->loop().now() + kAskAgain;
   ask("STREAM.INFO", "", [this](const Message& answer) {
@@ -563,14 +562,14 @@ void Nats::askStream() {
     const auto stream = readStream(answer);
     if (stream && stream->led) return found(*stream);
     const auto now = host_->loop().now();
-    // Servers that have lost the leader answer as well. The next answer may be better.
+    // Servers that have lost their leader also respond, so a retry may reach one that has not.
     if (stream && runningTime() < health_.heard() + kElection) return void(ask_again_at_ = now);
     if (stream) return fail(kNoQuorum);
     stream.error().code == Code::NotFound ? makeStream(kReplicas) : fail(stream.error().text);
   });
 }
 
-/// Every node may do this at the same time: the server makes one stream.
+/// All nodes may call this concurrently, because the server creates the stream only once.
 void Nats::makeStream(unsigned replicas) {
   ask("STREAM.CREATE", newStream(terms_, replicas), [this, replicas](const Message& answer) {
     const auto outcome = readOutcome(answer);
@@ -581,7 +580,8 @@ void Nats::makeStream(unsigned replicas) {
   });
 }
 
-/// Another log is entered. Of the same one the events must still be there that are here.
+/// Switches to the stream's epoch if it is new. If it is unchanged, the stream must still extend to the last event that
+/// this node has received.
 void Nats::found(const StreamState& stream) {
   health_.hear(runningTime());
   compare(stream);
@@ -589,7 +589,7 @@ void Nats::found(const StreamState& stream) {
   const bool same = feed_->last().origin == stream.log;
   if (same && stream.last >= feed_->last().number && !differs_) return follow(stream);
   if (same || former_.contains(stream.log)) return prove(stream);
-  // Nodes that make it at the same moment may change the time of its creation, if it is on several servers.
+  // Nodes that create a replicated stream concurrently may change its creation time, so wait for a stable epoch.
   if (stream.replicated && stream.last == 0 && std::exchange(fresh_, stream.log) != stream.log) {
     ask_again_at_ = host_->loop().now() + kFresh;
     return;
@@ -605,8 +605,8 @@ void Nats::found(const StreamState& stream) {
   follow(stream);
 }
 
-/// The server that answered may be behind the others. Only a majority of them can give a mark its number, which tells
-/// how long the stream really is.
+/// Verifies that the stream has lost events, because the responding server may merely lag behind. Storing a marker
+/// message requires a majority of the replicas, so its sequence number shows where the stream really ends.
 void Nats::prove(const StreamState& stream) {
   if (doubt_until_ == kNever) doubt_until_ = host_->loop().now() + kDoubt;
   connection_->request(marksOf(terms_.name), "", [this, stream](const Message& answer) {
@@ -618,7 +618,8 @@ void Nats::prove(const StreamState& stream) {
   });
 }
 
-/// Numbers that are here will be given again, or have been. So the log gets another tag, and a message tells all nodes.
+/// Gives the log a new epoch, because it has reused or will reuse numbers that this node has received. A marker message
+/// notifies the other nodes.
 void Nats::rename(const StreamState& stream) {
   host_->log().write(
       Level::Error, "nats-events-lost", "the stream has lost events; clients that resume will receive a gap",
@@ -626,8 +627,8 @@ void Nats::rename(const StreamState& stream) {
   describe(stream);
 }
 
-/// Puts the log's tag into the stream's description, or another one. The time of its creation is no name: each of
-/// several servers may tell another one.
+/// Writes the log's first or next epoch into the stream's description. The creation time cannot serve as the epoch,
+/// because each replica may report a different one.
 void Nats::describe(const StreamState& stream) {
   ask("STREAM.UPDATE", renamed(stream, feed_->last().origin), [this](const Message& answer) {
     if (const auto outcome = readOutcome(answer); !outcome)

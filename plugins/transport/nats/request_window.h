@@ -20,7 +20,7 @@ class RequestWindow {
   static constexpr std::size_t kInitial = 8;
   static constexpr std::size_t kMin = 1;
   static constexpr std::size_t kMax = 256;
-  static constexpr Duration kTimeout{1'000};  ///< without any response, after which the requests count as lost
+  static constexpr Duration kTimeout{1'000};  ///< requests count as lost after this long without any response
 
   explicit RequestWindow(Asking direct) : direct_(std::move(direct)) {}
   RequestWindow(const RequestWindow&) = delete;

@@ -6,12 +6,12 @@
 namespace sse::nats {
 namespace {
 
-constexpr std::size_t kFew = 4;    ///< questions before a consumer is worth its cost
-constexpr std::size_t kMany = 16;  ///< questions where there must be none
+constexpr std::size_t kFew = 4;    ///< requests before a consumer is worth its cost
+constexpr std::size_t kMany = 16;  ///< requests per fetch if no consumer may be used
 /// A request returns its message as base64 in JSON, so a consumer is cheaper after one message of this size.
 constexpr std::size_t kLargeMessage = 64 << 10;
-/// A cluster also gives consumers to a server that is down. All of a stream is too much for questions, so a source of
-/// all subjects soon tries another consumer.
+/// A cluster may assign a consumer to a server that is down. Reading a whole stream with single requests is too slow,
+/// so a source for all subjects uses a short timeout and tries several consumers.
 constexpr int kTriesForAll = 7;
 constexpr Duration kLeastPatience{250};
 
@@ -52,7 +52,8 @@ void Source::answered(Result<Found> found) {
   long_ ? end() : ask();
 }
 
-/// Nobody acknowledges its messages, so the consumer sends some and no more. It ends once its inbox is closed.
+/// Creates a consumer. Its messages are never acknowledged, so it stops after at most `most_` of them. The server
+/// deletes it once its inbox is closed.
 void Source::follow() {
   const std::weak_ptr<Source> self = weak_from_this();
   if (asking_.turns->taken == Turns::kMost) return asking_.turns->waiting.push_back(self);
@@ -78,7 +79,7 @@ void Source::follow() {
 void Source::arrived(std::vector<Message> messages) {
   for (auto& message : messages) {
     const auto place = placeOf(message.reply());
-    // It waits until somebody says that there is room for more.
+    // This is a flow control request. The consumer sends nothing more without a response, so the fetch ends.
     if (!place && !message.reply().empty()) return end();
     if (!place) continue;
     if (place->sent != ++sent_) return end();
@@ -108,8 +109,8 @@ void Source::wait(Duration patience) {
   });
 }
 
-/// For each message that a filter lets pass near the end of the stream, NATS 2.9.10 counts all that follow. Without a
-/// filter it is fast.
+/// Abandons a slow or failed consumer, and toggles filtering for the next one. For each message that matches a filter
+/// near the end of the stream, NATS 2.9.10 counts all later messages, whereas an unfiltered consumer is fast.
 void Source::giveUp() {
   if (sent_ == 0) ++failures_;
   patience_ = std::min(2 * patience_, Turns::kPatience);

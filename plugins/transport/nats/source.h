@@ -16,34 +16,34 @@ namespace sse::nats {
 
 struct Asking;
 
-/// The messages of one subject from a number on. Some of them are read ahead, in one of two ways. A question gets one
-/// message from the server that leads the stream, which alone knows whether there is a further one. A consumer gets a
-/// thousand at once, and may run on a server that lags behind. So a source asks first, then follows a consumer, and
-/// asks again where that ends. Owned by its reader; lives on the control thread.
+/// Prefetches the messages of one subject, starting at a sequence number, in one of two ways. A request returns one
+/// message from the stream's leader, the only server that knows whether more exist. A consumer delivers thousands at
+/// once, but may run on a replica that lags behind. A source therefore starts with requests, switches to a consumer,
+/// and returns to requests where the consumer ends. Owned by its reader; lives on the control thread.
 class Source : public std::enable_shared_from_this<Source> {
  public:
-  static constexpr std::size_t kMost = 4'096;  ///< messages that consumers send for one client at a time
+  static constexpr std::size_t kMost = 4'096;  ///< limit of the messages that consumers send per client and fetch
 
-  /// `asking` outlives this object.
+  /// `asking` must outlive this object.
   Source(const Asking& asking, std::string subject, std::uint64_t from);
   ~Source() { endTurn(); }
   Source(const Source&) = delete;
   Source& operator=(const Source&) = delete;
 
-  /// Reads on, beyond `until` only by accident, and calls `done`. `most`: how many messages a consumer may send; 0:
-  /// there must be none.
+  /// Fetches more messages up to `until`, and calls `done`. The last message may lie beyond `until`. `most` is the
+  /// number of messages that a consumer may send; 0 forbids using a consumer.
   void fetch(std::uint64_t until, std::size_t most, std::function<void()> done);
-  /// Whether it would like to follow a consumer next.
+  /// Whether the next fetch should use a consumer.
   [[nodiscard]] bool isLong() const { return long_; }
-  /// The number from which it reads on.
+  /// The sequence number at which the next fetch starts.
   [[nodiscard]] std::uint64_t from() const { return from_; }
-  /// Whether all messages up to `number` are here or have been taken.
+  /// Whether all messages up to `number` have been fetched.
   [[nodiscard]] bool has(std::uint64_t number) const { return number < from_; }
   [[nodiscard]] bool failed() const { return failed_; }
 
-  /// Drops what stands before `first`.
+  /// Skips the messages before `first`, including prefetched ones.
   void skip(std::uint64_t first);
-  /// What is read ahead, in its order.
+  /// The prefetched messages, in order.
   [[nodiscard]] std::deque<Found>& messages() { return messages_; }
 
  private:
@@ -66,41 +66,41 @@ class Source : public std::enable_shared_from_this<Source> {
   std::function<void()> done_;
   std::uint64_t until_ = 0;
   std::size_t most_ = 0;
-  std::size_t left_ = 0;    ///< questions in this turn
-  std::uint64_t sent_ = 0;  ///< messages of the consumer
+  std::size_t left_ = 0;    ///< requests that remain in this fetch
+  std::uint64_t sent_ = 0;  ///< messages received from the current consumer
   Connection::Inbox inbox_;
   Registration timer_;
   Clock::time_point followed_at_;
-  Duration patience_;  ///< until the next consumer's first message
-  int failures_ = 0;   ///< consumers in a row that have brought nothing
+  Duration patience_;  ///< timeout for the next consumer's first message
+  int failures_ = 0;   ///< consecutive consumers that have delivered nothing
   bool has_turn_ = false;
   bool long_ = false;
-  bool filtered_;  ///< whether a consumer sends this subject alone
+  bool filtered_;  ///< whether consumers filter by subject on the server
   bool failed_ = false;
 };
 
-/// Who follows a consumer now, and who waits for that. All messages come by one connection, also new events: these must
-/// not wait behind those of many consumers.
+/// Limits how many sources use a consumer at a time, and queues the others. New events arrive on the same connection,
+/// and must not be delayed by the messages of many consumers.
 struct Turns {
   static constexpr std::size_t kMost = 2;
-  static constexpr Duration kPatience{2'000};  ///< until a consumer's first message comes; then questions go on
-  static constexpr Duration kSlow{300};        ///< from the first to the last; a fast consumer takes a tenth of it
+  static constexpr Duration kPatience{2'000};  ///< timeout for a consumer's first message; then requests take over
+  static constexpr Duration kSlow{300};        ///< timeout for all further messages; a fast consumer needs a tenth
   std::size_t taken = 0;
   std::deque<std::weak_ptr<Source>> waiting = {};
 };
 
-/// How older events are asked for. Nothing that it was given is called once the connection has ended.
+/// The access to the server that is needed to read stored messages. No callback runs after its connection has ended.
 struct Asking {
   std::string stream;
   Loop& loop;
-  /// As Connection::request.
+  /// See Connection::request.
   std::function<void(const std::string& subject, const std::string& body, Connection::Answer answer)> ask;
-  /// As Connection::openInbox.
+  /// See Connection::openInbox.
   std::function<Connection::Inbox(std::function<void(std::vector<Message>)> arrived)> open;
   Layout layout = {};
   std::shared_ptr<Turns> turns = std::make_shared<Turns>();
 
-  /// Asks by whichever connection is in `connection` at the time, which outlives the result.
+  /// Returns an Asking that always uses the current value of `connection`. That variable must outlive the result.
   static Asking by(const std::shared_ptr<Connection>& connection, std::string stream, Loop& loop, Layout layout = {});
 
   /// The subject of a request about the stream, such as "STREAM.INFO".

@@ -15,8 +15,8 @@ constexpr const char* kChannels = "Sse-Channels";
 constexpr const char* kId = "Sse-Id";
 constexpr const char* kKey = "Nats-Msg-Id";
 constexpr const char* kContent = "Sse-Content";
-constexpr unsigned kPackKind = 128;   ///< in place of an EventKind
-constexpr std::size_t kKeyName = 16;  ///< bytes of an idempotency that name the key; those behind them tell the content
+constexpr unsigned kPackKind = 128;   ///< identifies a pack, in place of an EventKind
+constexpr std::size_t kKeyName = 16;  ///< leading bytes of `idempotency` for the key; the rest is for the content
 
 std::string contentOf(std::string_view idempotency) {
   return hexOf(idempotency.substr(std::min(idempotency.size(), kKeyName)));
@@ -45,8 +45,8 @@ std::optional<Mark> markOf(std::string_view text) {
   return mark;
 }
 
-/// Whether this version knows the kind, on the subject where it belongs. `shared`: that of all channels; `listed`: with
-/// a list of channels.
+/// Whether this version knows `kind` and expects it in such a message. `shared` means that the message is on the
+/// subject of `sharedOf`, and `listed` that it has a channel list.
 bool isKnown(unsigned kind, bool shared, bool listed) {
   if (kind == static_cast<unsigned>(EventKind::Broadcast)) return shared && !listed;
   if (kind == static_cast<unsigned>(EventKind::Several)) return shared && listed;
@@ -54,14 +54,14 @@ bool isKnown(unsigned kind, bool shared, bool listed) {
   return kind < static_cast<unsigned>(EventKind::Hole) && !shared;
 }
 
-/// All channels of an event as a header has them: one space between two names.
+/// Encodes all channels of an event as a space-separated header value.
 std::string listOf(const EventView& event) {
   auto list = headerPart(event.channel);
   forEachName(event.more_channels, [&list](std::string_view name) { list.append(" ").append(headerPart(name)); });
   return list;
 }
 
-/// Text of another program, as the `data` lines of an event.
+/// Converts a payload that another program has published into the `data` lines of an event.
 std::string dataLines(std::string_view text) {
   std::string lines;
   lines.reserve(text.size() + 8);
@@ -73,10 +73,10 @@ std::string dataLines(std::string_view text) {
   }
 }
 
-/// Whether the header Sse-Channels tells the channels of the event.
+/// Whether the event's channels are stored in the header Sse-Channels.
 bool isListed(const EventView& event) { return !event.more_channels.empty(); }
 
-/// An event to several channels that has one is one to a channel, which older versions know as well.
+/// An EventKind::Several with only one channel is stored as EventKind::Channel, which older versions also understand.
 EventKind kindOf(const EventView& event) {
   return event.kind == EventKind::Several && !isListed(event) ? EventKind::Channel : event.kind;
 }
@@ -94,7 +94,7 @@ std::string subjectOf(const std::string& stream, const EventView& event) {
   return shared ? sharedOf(stream) : subjectOf(stream, event.channel);
 }
 
-/// `Permissions Violation for Publish to "sse.c.news"`
+/// The error has the form `Permissions Violation for Publish to "sse.c.news"`.
 bool forbids(std::string_view text, std::string_view subject) {
   constexpr std::string_view kBegin = " for Publish to \"";
   const auto place = text.find(kBegin);
@@ -152,9 +152,9 @@ void StoredEvents::setChannels(EventView& event, std::string_view list) {
   event.more_channels = texts_->others.emplace_back(textOf(more + "\n"));
 }
 
-/// Gives the event its idempotency back if that is a mark of a channel that grows, or the key of an input.
+/// Restores `event.idempotency` from the headers if it holds a mark, such as a run's metadata, or the key of an input.
 void StoredEvents::setMark(EventView& event, const Message& message) {
-  constexpr std::size_t kContentOfKey = 16;  // digits
+  constexpr std::size_t kContentOfKey = 16;  // hex digits of Sse-Content for an ordinary idempotency key
   const auto content = message.header(kContent);
   if (content.size() <= kContentOfKey && !message.header(kKey).starts_with(hexOf(kInputKey))) return;
   auto whole = bytesOf(std::string(message.header(kKey)).append(content));

@@ -18,46 +18,46 @@ namespace sse::nats {
 /// Which publish a stored event comes from.
 struct Publish {
   Tag node{};                ///< the process that published it
-  std::uint64_t ticket = 0;  ///< what that process calls it
+  std::uint64_t ticket = 0;  ///< identifies the publish within that process
 };
 
-/// The subject of a channel's events in `stream`. README.md tells how events are stored.
+/// The subject of a channel's events in `stream`. README.md describes how events are stored.
 std::string subjectOf(const std::string& stream, std::string_view channel);
-/// The subject of events to all channels, and of those to several.
+/// The subject of broadcasts and of events with several channels.
 std::string sharedOf(const std::string& stream);
 /// The subject of an event.
 std::string subjectOf(const std::string& stream, const EventView& event);
-/// Whether the server says by `text` that the client may not publish to `subject`. It may end in the middle of it.
+/// Whether the server's error `text` denies publishing to `subject`. The text may be truncated within the subject.
 bool forbids(std::string_view text, std::string_view subject);
-/// The subject of the message that tells nodes to ask which log this is.
+/// The subject of marker messages, which make nodes check the log's epoch.
 std::string marksOf(const std::string& stream);
 
-/// An event as the stream keeps it.
+/// Encodes an event as a message for the stream.
 Message stored(const std::string& stream, const EventView& event, const Publish& publish, const std::string& reply);
-/// The same for a pack, as LogOutbox gives it.
+/// Encodes a pack from LogOutbox as a message for the stream.
 Message storedPack(const std::string& stream, const EventView& pack, const Publish& publish, const std::string& reply);
-/// Whether the message deletes its channel: it has replaced all earlier ones there.
+/// Whether the message deletes its channel. Such a message replaces all earlier ones on its subject.
 bool isDeletion(const Message& stored);
-/// Whether a stored event has the content that `idempotency` tells.
+/// Whether a stored event matches the part of `idempotency` that identifies the content.
 bool hasContent(const Message& stored, std::string_view idempotency);
 
-/// Makes events of messages of the stream, and keeps their texts. Each `number` is that of a message.
+/// Decodes messages of the stream into events, and owns their strings. Each `number` is a message's sequence number.
 class StoredEvents {
  public:
   StoredEvents(std::string stream, const Tag& log, Layout layout = {});
 
-  /// Adds what is an event. An event of a kind that only a later version knows is missing here: its readers are told a
-  /// gap. Returns which publish it comes from, if a node stored it.
+  /// Adds the events in `message`, if any. A kind that only a later version knows becomes a hole, so readers receive a
+  /// gap. Returns the publish that the message came from, if a node stored it.
   std::optional<Publish> add(std::uint64_t number, Message message);
-  /// The event that was added last, and away with it. There is one.
+  /// Return and remove the most recently added event, respectively. At least one event must exist.
   [[nodiscard]] const EventView& last() const { return batch_.events.back(); }
   void dropLast();
-  /// Events up to `number` are lost.
+  /// Adds a hole, which reports the events up to `number` as lost.
   void addLost(std::uint64_t number);
 
   [[nodiscard]] std::size_t size() const { return batch_.events.size(); }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  /// The events in the order in which they were added. Begins anew.
+  /// Removes and returns all events, in the order in which they were added.
   EventBatch take();
 
  private:

@@ -15,16 +15,16 @@ namespace {
 constexpr std::uint64_t kEnd = UINT64_MAX - 1;
 constexpr std::size_t kPageRows = 2000;
 constexpr std::size_t kPageBytes = 1 << 20;
-constexpr std::int64_t kForRemoval = 2;   ///< messages that are compacted
-constexpr Duration kAbandoned{1'000};     ///< without a new message of a chain
-constexpr Duration kBeforePurge{10'000};  ///< for nodes that began to load at the floor before
+constexpr std::int64_t kForRemoval = 2;   ///< messages to compact for each removal
+constexpr Duration kAbandoned{1'000};     ///< a chain counts as abandoned after this long without a new message
+constexpr Duration kBeforePurge{10'000};  ///< delay of a purge, for nodes still loading from the previous floor
 constexpr Duration kCatchUp{2'000};       ///< how long a compaction may read the saves of other nodes
 
 Error away() { return {Code::Unavailable, "the connection to NATS was closed"}; }
 Error busy() { return {Code::Conflict, "another node is saving"}; }
 Error unreadable() { return {Code::Unavailable, "the values stream cannot be read"}; }
 
-/// What a floor or a claim says; 0 if there is none.
+/// Returns the number in a floor or claim message, or 0 if there is no such message.
 Result<std::uint64_t> readNumber(const Message& answer) {
   const auto found = readFound(answer);
   if (!found && found.error().code != Code::NotFound) return found.error();
@@ -98,7 +98,8 @@ void ValueStream::answer(CopyAnswered answer) {
   if (answer.ticket != 0) host_.bus().publish(std::move(answer));
 }
 
-/// The version comes first: a save between the two questions then makes this node's fail.
+/// Reads the version (the stream's last number) before the state record. If another node saves between the two
+/// requests, the version is outdated, and this node's next save fails.
 void ValueStream::readState() {
   source_.reset();
   recent_.reset();
@@ -161,14 +162,15 @@ void ValueStream::onFetched() {
   for (const auto& [number, message] : std::exchange(scan_->messages(), {})) {
     if (!message.subject().starts_with(of_rows_)) continue;
     page.rows.push_back({textOf(message.subject().substr(of_rows_.size())), std::string(message.data())});
-    // Where removals outnumber the values, a node has stopped before it had compacted them.
+    // If removals outnumber the values, some node stopped before it had compacted them.
     compaction_.owed += message.data().empty() ? kForRemoval : -kForRemoval;
   }
   if (page.next.empty()) compaction_.owed = std::max<std::int64_t>(compaction_.owed, 0);
   answer(std::move(page));
 }
 
-/// Only another program or an older node can have stored an event so near the limit. It must not hold up all others.
+/// Returns the bytes to store for a row. An oversized row is stored as a removal, so that it does not block all other
+/// rows. Only another program or an older node can have published an event so close to max_payload.
 std::string_view ValueStream::storedOf(const CopyRow& row) const {
   if (row.bytes.size() + Chain::kHeaders <= connection_->maxPayload()) return row.bytes;
   const std::string text =
@@ -285,11 +287,11 @@ void ValueStream::purgeLater(std::uint64_t first) {
   compaction_.purge = host_.loop().after(kBeforePurge, [this, floor = compaction_.floor] { purge(floor); });
 }
 
-/// One that fails is made up for by the next.
+/// A failed purge needs no retry, because the next one covers the same messages.
 void ValueStream::purge(std::uint64_t floor) {
   compaction_.purge.cancel();
   if (!compaction_.may_purge) return;
-  // The stream may have been made anew meanwhile.
+  // Check the floor again, because the stream may have been recreated in the meantime.
   asking_.ask(asking_.api("STREAM.MSG.GET"), newestOf(of_floor_), [this, floor](const Message& message) {
     const auto stored = readNumber(message);
     if (!stored || *stored < floor) return;

@@ -15,11 +15,11 @@ namespace {
 
 constexpr Duration kAgain{60'000};
 constexpr Duration kAgainIfUnknown{3'000};
-constexpr int kSilentProbes = 3;  ///< before a warning, as servers may start together with the node
+constexpr int kSilentProbes = 3;  ///< failed probes before a warning, as servers may start together with the node
 constexpr std::size_t kMostText = 64 << 10;
-const Poco::Timespan kPatience(2, 0);  ///< with each server
+const Poco::Timespan kPatience(2, 0);  ///< connect and read timeout for each server
 
-/// The numbers of "2.12.4-RC.1".
+/// Parses the major, minor and patch numbers of a version such as "2.12.4-RC.1".
 std::array<int, 3> numbersOf(std::string_view version) {
   std::array<int, 3> numbers{};
   for (int& number : numbers) {

@@ -11,17 +11,18 @@
 
 namespace sse::nats {
 
-/// From here on the servers of a cluster keep one order if a part of the network between them fails. 2.9 does not, and
-/// the first versions of 2.10 were not tried.
+/// From this version on, the servers of a cluster agree on the order of messages despite a partial network partition.
+/// NATS 2.9 does not, and earlier releases of 2.10 are untested.
 constexpr std::string_view kGoodVersion = "2.10.27";
 
-/// What a server says to each client before the login, `greeting`, names a cluster and an older version: then the
-/// server's name and version, "nats-1 2.9.10". Else empty. For current values a single server is too old as well: after
-/// a crash it may drop a subject's newest message in place of an older one. [any]
+/// Checks the `greeting` that a server sends to each client before authentication. If the server is in a cluster and
+/// older than kGoodVersion, returns its name and version, such as "nats-1 2.9.10"; otherwise returns an empty string.
+/// With `has_values`, an old standalone server is also reported, because after a crash it may drop a subject's newest
+/// message instead of an older one. [any]
 std::string tooOld(std::string_view greeting, bool has_values = false);
 
-/// Whether the greeting names that version or a later one. An older server, also a single one, miscounts the messages
-/// of subjects after a purge. Then it drops a new message as the one too many, or does not find it. [any]
+/// Whether the greeting reports kGoodVersion or later. An older server, even a standalone one, miscounts the messages
+/// per subject after a purge. It then drops a new message as exceeding the limit, or fails to find it. [any]
 bool purgesSafely(std::string_view greeting);
 
 /// Warns of servers that are too old, for as long as there are some. Owned by the plugin; lives on the control thread.
@@ -30,8 +31,8 @@ bool purgesSafely(std::string_view greeting);
 /// replica, so it prevents purges, with a warning.
 class Versions {
  public:
-  /// Asks `servers` at once, and then every minute, or more often while a version is needed and unknown.
-  /// Each time, `checked` is told whether all of them purge safely.
+  /// Probes `servers` immediately and then every minute, or more often while a required version is unknown. After each
+  /// round, `checked` receives whether all of them purge safely.
   Versions(Host& host, std::vector<std::string> servers, bool has_values, std::function<void(bool)> checked);
   ~Versions() { warnings_.clear(); }
   Versions(const Versions&) = delete;
@@ -47,7 +48,7 @@ class Versions {
   const std::vector<std::string> servers_;
   const bool has_values_;
   const std::function<void(bool)> checked_;
-  std::vector<std::string> greetings_;  ///< the last of each server; empty: none yet
+  std::vector<std::string> greetings_;  ///< each server's last greeting; empty until it has sent one
   int silent_probes_ = 0;
   StandingWarnings warnings_;
   std::string told_;
