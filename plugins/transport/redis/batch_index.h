@@ -51,7 +51,7 @@ class BatchIndex : public std::enable_shared_from_this<BatchIndex> {
   [[nodiscard]] bool mayContain(std::string_view channel) const;
 
   [[nodiscard]] const log_index::LogIndex& index() const { return index_; }
-  /// Queries find nothing up to this number, so their readers must be told that it was evicted.
+  /// Queries find nothing up to this number, so callers must report that range as evicted.
   [[nodiscard]] std::uint64_t evicted() const { return evicted_; }
   /// Whether the stored blocks have been loaded.
   [[nodiscard]] bool isLoaded() const { return listed_ && unloaded_.empty(); }
@@ -80,7 +80,7 @@ class BatchIndex : public std::enable_shared_from_this<BatchIndex> {
   std::deque<std::uint64_t> damaged_;               ///< stored blocks that are still to be deleted
   std::optional<log_index::BlockBuilder> rebuilt_;  ///< the part of a missing range that has been scanned
   bool busy_ = false;                               ///< a background step is in flight
-  bool failed_ = false;                             ///< the last one has failed
+  bool failed_ = false;                             ///< the last background step has failed
 };
 
 }  // namespace sse::redis

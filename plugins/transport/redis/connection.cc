@@ -7,9 +7,9 @@ namespace sse::redis {
 namespace {
 
 constexpr std::size_t kReadAtOnce = 1 << 16;
-constexpr std::size_t kMostTaken = 1 << 20;  ///< bytes that were written and are still kept
+constexpr std::size_t kMostTaken = 1 << 20;  ///< written bytes after which the output buffer is compacted
 
-/// Which code an error has, by its first word.
+/// Maps the first word of an error reply to its code.
 constexpr std::pair<std::string_view, Code> kCodes[] = {
     {"OOM", Code::LimitReached},        {"NOAUTH", Code::Unauthenticated},  {"WRONGPASS", Code::Unauthenticated},
     {"NOPERM", Code::PermissionDenied}, {"OTHERLOG", Code::Conflict},       {"NEWER", Code::Unsupported},
@@ -22,7 +22,7 @@ constexpr std::pair<std::string_view, Code> kCodes[] = {
 }  // namespace
 
 Error errorOf(std::string_view text) {
-  text = text.substr(0, text.find(" script: "));  // our own, of which no reader knows
+  text = text.substr(0, text.find(" script: "));  // the location in the plugin's script means nothing to users
   const auto word = text.substr(0, text.find(' '));
   for (const auto& [known, code] : kCodes) {
     if (word != known) continue;
@@ -74,7 +74,7 @@ void Connection::send(std::span<const std::string_view> words, Done done, Leave 
   commands_.push_back({std::move(done), written_ + output_.size() - taken_});
   output_.append(command, static_cast<std::size_t>(size));
   redisFreeCommand(command);
-  // Else the watch writes on, once there is room.
+  // If the socket is full, `onReady` continues writing when it becomes writable.
   if (leave == Leave::Now && stream_ && (interest_ & kWritable) == 0) write();
 }
 
@@ -82,7 +82,7 @@ void Connection::write() {
   while (!output_.empty()) {
     const iovec part{output_.data() + taken_, output_.size() - taken_};
     const auto put = stream_->write(std::span<const iovec>(&part, 1));
-    // Not at once, as `send` may be on the stack of who is told.
+    // Defer the failure, because the code that it notifies may be in the middle of calling `send`.
     if (!put) {
       return host_.loop().post([this, error = put.error(), alive = std::weak_ptr<bool>(alive_)] {
         if (!alive.expired()) fail(error);
@@ -103,7 +103,7 @@ void Connection::read() {
   has_read_ = true;
   std::array<char, kReadAtOnce> buffer;
   std::size_t size = buffer.size();
-  // With TLS there may be bytes of which the descriptor does not tell.
+  // TLS may have buffered bytes even though the descriptor is no longer readable.
   while (size == buffer.size()) {
     const auto got = stream_->read(buffer);
     if (!got) return fail(got.error());
@@ -118,7 +118,7 @@ void Connection::read() {
   if (reader_->err != 0) fail({Code::System, "expected a Redis server: " + std::string(reader_->errstr)});
 }
 
-/// Hands over the next reply that is whole; false if there is none.
+/// Passes the next complete reply to its callback. Returns false if there is none.
 bool Connection::answer() {
   void* got = nullptr;
   if (redisReaderGetReply(reader_.get(), &got) != REDIS_OK || got == nullptr) return false;

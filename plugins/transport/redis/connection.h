@@ -16,25 +16,26 @@
 
 namespace sse::redis {
 
-/// One connection to one address of a server. It sends commands and hands each its reply; hiredis does the encoding.
+/// One connection to one address of a server. It sends commands and passes each reply to its callback, using hiredis
+/// for the encoding.
 ///
 ///     connection.open();
-///     connection.send({"INFO"}, [](const Result<Reply>& reply) { ... });  // leaves once it is connected
+///     connection.send({"INFO"}, [](const Result<Reply>& reply) { ... });  // sent once it is connected
 ///
-/// - Replies come in the order of the commands.
-/// - A broken connection stays broken. Its owner makes a new one.
-/// - Replies have no time limit here. The owner sets one and calls `fail`.
+/// - Replies arrive in the order of the commands.
+/// - A broken connection never reconnects. Its owner creates a new one.
+/// - Replies have no timeout here. The owner enforces one by calling `fail`.
 ///
 /// Owned by a Session, a ServerQuery or the Sentinels. [control]
 class Connection {
  public:
-  /// The answer, or why there is none. Codes of errors that the server answered with: see errorOf. Where the connection
-  /// broke: Code::Unavailable if the command was never sent, Code::Timeout if the server may have run it.
+  /// Receives the reply or an error. See errorOf for the codes of the server's errors. If the connection broke, the
+  /// code is Code::Unavailable if the command was never sent, and Code::Timeout if the server may have run it.
   using Done = std::function<void(const Result<Reply>& reply)>;
   using Broken = std::function<void(const Error& error)>;
 
-  /// `address`: a numeric one of `endpoint`, whose name the certificate has. `tls`: null to go without. `broken` is
-  /// called once, after every `Done`, and may destroy this object.
+  /// `address` is an IP address of `endpoint`, whose host name the certificate must contain. A null `tls` disables TLS.
+  /// `broken` is called once, after all `Done` callbacks, and may destroy this object.
   Connection(Host& host, const Endpoint& endpoint, std::string address, std::shared_ptr<const TlsClient> tls,
              Broken broken);
   Connection(const Connection&) = delete;
@@ -42,19 +43,19 @@ class Connection {
 
   /// Begins to connect. [control]
   void open();
-  /// When a command leaves.
+  /// When a command is written to the socket.
   enum class Leave : std::uint8_t {
     Now,
-    WithNext,  ///< together with the next command, which follows at once
+    WithNext,  ///< together with the next command, which the caller must send immediately
   };
-  /// Sends a command, also before the connection is made. [control]
+  /// Sends a command, or queues it until the connection is established. [control]
   void send(std::span<const std::string_view> words, Done done, Leave leave = Leave::Now);
   void send(std::initializer_list<std::string_view> words, Done done, Leave leave = Leave::Now) {
     send(std::span<const std::string_view>(words.begin(), words.size()), std::move(done), leave);
   }
-  /// Ends it as if it had broken. [control]
+  /// Closes the connection as if it had broken with `error`. [control]
   void fail(const Error& error);
-  /// False once it has broken. [control]
+  /// Returns false once the connection has broken. [control]
   [[nodiscard]] bool isOpen() const { return broken_ != nullptr; }
   /// Whether a command has not received its reply yet. [control]
   [[nodiscard]] bool isBusy() const { return !commands_.empty(); }
@@ -64,7 +65,7 @@ class Connection {
  private:
   struct Command {
     Done done;
-    std::uint64_t begin = 0;  ///< place of its first byte among all that were sent
+    std::uint64_t begin = 0;  ///< offset of the command's first byte in the connection's total output
   };
 
   void watch(std::uint32_t interest);
@@ -82,17 +83,21 @@ class Connection {
   std::uint32_t interest_ = 0;
   bool has_read_ = false;  ///< since the last `takeActivity`
   std::string output_;
-  std::size_t taken_ = 0;      ///< bytes of `output_` that left this process
-  std::uint64_t written_ = 0;  ///< bytes that ever did
+  std::size_t taken_ = 0;      ///< bytes of `output_` that have been written to the socket
+  std::uint64_t written_ = 0;  ///< total bytes written to the socket
   std::deque<Command> commands_;
   std::unique_ptr<redisReader, void (*)(redisReader*)> reader_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-/// What an error that a server answered with means. Code::LimitReached: it has no memory left. Code::Unauthenticated:
-/// it wants another name or password. Code::PermissionDenied: this user may not do that. Code::Conflict: OTHERLOG.
-/// Code::Unsupported: NEWER. Code::Unavailable: it does not take commands now, another one may. Code::System: others.
-/// In all cases it did nothing. [any]
+/// Translates an error reply. In every case, the command had no effect. [any]
+///
+/// - Code::LimitReached: the server is out of memory.
+/// - Code::Unauthenticated: the user name or password is missing or wrong.
+/// - Code::PermissionDenied: the user lacks a permission.
+/// - Code::Conflict and Code::Unsupported: the scripts' errors OTHERLOG and NEWER, respectively.
+/// - Code::Unavailable: this server does not accept the command now, but another one may.
+/// - Code::System: any other error.
 Error errorOf(std::string_view text);
 
 }  // namespace sse::redis

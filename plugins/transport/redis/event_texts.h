@@ -12,38 +12,40 @@
 
 namespace sse::redis {
 
-/// How an event stands in the log: an entry of the stream, whose id is the event's number and time, with texts that are
-/// names and values in turn. The first name is the event's kind, the first value its channel. README.md has examples.
+/// An event is stored as an entry of a Redis stream. The entry's ID consists of the event's number and time, and its
+/// *texts* are alternating field names and values. The first name is the event's kind, and the first value is its
+/// channel. README.md has examples.
 
-/// Appends the texts of `event` to `words`. They point into `event`, and into `by`, which says who published it. [any]
+/// Appends the texts of `event` to `words`. They point into `event` and into `by`, which identifies the publisher.
+/// [any]
 void appendTexts(const EventView& event, std::string_view by, std::vector<std::string_view>& words);
 
-/// The same for a pack, as LogOutbox gives it. `count`: of its pieces, in digits. [any]
+/// Like appendTexts, for a pack from LogOutbox. `count` is its number of chunks, in decimal. [any]
 void appendPackTexts(const EventView& pack, std::string_view count, std::string_view by,
                      std::vector<std::string_view>& words);
 
 struct StoredEvent {
-  EventView event;      ///< points into the reply; without a tag
-  std::string_view by;  ///< as it was given to appendTexts
+  EventView event;      ///< points into the reply; its ID has no epoch
+  std::string_view by;  ///< the publisher, as passed to appendTexts
   bool is_pack = false;
   /// The events are in a string of their own. Until that has been read into `event.body`, the batch counts as lost.
   bool is_batch = false;
-  std::uint64_t count = 1;  ///< how many numbers the entry takes
-  std::uint64_t size = 0;   ///< of a batch's string, in bytes
+  std::uint64_t count = 1;  ///< how many event numbers the entry covers
+  std::uint64_t size = 0;   ///< size of a batch's string, in bytes
 
   [[nodiscard]] std::uint64_t firstNumber() const { return event.id.number - std::min(count, event.id.number) + 1; }
-  /// Appends the event, or the events of the pack or batch, as those of `log`.
+  /// Appends the event, or the events of the pack or batch, with the epoch `log` in their IDs.
   void appendTo(std::vector<EventView>& events, const Tag& log) const;
 };
 
-/// Reads one entry. An event of a kind that only a later version knows is a Hole: its readers are told a gap. None: the
-/// reply is no entry. [any]
+/// Parses one stream entry, or returns nothing if the reply is not an entry. A kind that only a later version knows
+/// becomes an EventKind::Hole, so readers receive a gap. [any]
 std::optional<StoredEvent> storedEventOf(const redisReply& entry);
 
-/// Reads entries, all of `log`. What is no entry is left out. [any]
+/// Parses an array of stream entries into events of the epoch `log`. Skips items that are not entries. [any]
 EventBatch eventsOf(const redisReply& entries, const Reply& storage, const Tag& log);
 
-/// The name of an Idempotency-Key in Redis, from the bytes that name it. [any]
+/// Hex-encodes the bytes that identify an Idempotency-Key, which gives its name in Redis. [any]
 std::string hexOf(std::string_view bytes);
 
 }  // namespace sse::redis

@@ -17,9 +17,10 @@
 
 namespace sse::redis {
 
-/// Asks all sentinels at once which server is the master. What most of them say counts: one that is cut off from the
-/// others goes on naming the old one. Who looks for a master waits for a dead sentinel once; from then on the others
-/// suffice. Connections stay for the next question. Owned by the MasterResolver, lives on the control thread.
+/// Queries all sentinels in parallel for the master. The server with the most votes wins, because a sentinel that is
+/// partitioned from the others keeps reporting the old master. A search for the master waits for an unresponsive
+/// sentinel only once; later searches rely on the others. Connections stay open for the next query. Owned by the
+/// MasterResolver; lives on the control thread.
 class Sentinels {
  public:
   using Done = std::function<void(const Result<Endpoint>& master)>;
@@ -28,8 +29,8 @@ class Sentinels {
   Sentinels(const Sentinels&) = delete;
   Sentinels& operator=(const Sentinels&) = delete;
 
-  /// Calls `done` once, perhaps before it returns; not at all if another question follows first. `known`: the master
-  /// that is used, if there is one. It counts where as many sentinels name another one, and leaves time to hear all.
+  /// Calls `done` once, possibly before returning, unless another call cancels this query first. `known` is the master
+  /// in use, if any. It wins a tie. As the query is not urgent then, it also waits for sentinels that were late before.
   /// [control]
   void ask(const Endpoint& known, Done done);
 
@@ -48,12 +49,12 @@ class Sentinels {
   Endpoint known_;
   bool patient_ = false;
   Done done_;
-  std::shared_ptr<bool> round_;    ///< ends with the question
-  std::set<std::string> waiting_;  ///< addresses, and names that are looked up, of which no answer has come
-  std::set<std::string> late_;     ///< those that did not answer in time the last time
+  std::shared_ptr<bool> round_;    ///< exists while the query runs
+  std::set<std::string> waiting_;  ///< addresses and name lookups whose response is outstanding
+  std::set<std::string> late_;     ///< those that did not respond in time to an earlier query
   std::vector<Endpoint> named_;
   Error problem_;
-  std::map<std::string, std::vector<std::string>> addresses_;  ///< of each name
+  std::map<std::string, std::vector<std::string>> addresses_;  ///< resolved addresses of each sentinel
   std::map<std::string, std::shared_ptr<Connection>> connections_;
   Registration timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
@@ -61,8 +62,8 @@ class Sentinels {
 
 namespace {
 
-constexpr Duration kEach{500};        ///< for a sentinel where another one has answered
-constexpr Duration kPatience{5'000};  ///< for the first answer
+constexpr Duration kEach{500};        ///< timeout for the remaining sentinels if one has responded
+constexpr Duration kPatience{5'000};  ///< timeout for the first response
 
 }  // namespace
 
@@ -95,7 +96,7 @@ void Sentinels::ask(const Endpoint& sentinel) {
   for (const auto& address : addresses) question(sentinel, address, false);
 }
 
-/// Many sentinels want no password, and refuse one.
+/// Queries one sentinel. It authenticates only on demand, because many sentinels have no password and reject AUTH.
 void Sentinels::question(const Endpoint& sentinel, const std::string& address, bool log_in) {
   const auto who = Endpoint{address, sentinel.port}.text();
   auto connection = connections_[who];
@@ -135,7 +136,7 @@ void Sentinels::take(const std::string& who, const Result<Reply>& reply) {
   close(who, {});
 }
 
-/// Nothing more is to come from `who`.
+/// Stops waiting for `who`, which has responded or failed.
 void Sentinels::close(const std::string& who, const Error& problem) {
   if (!problem.text.empty()) problem_ = {problem.code, "sentinel " + who + ": " + problem.text};
   waiting_.erase(who);
@@ -164,13 +165,13 @@ void Sentinels::decide() {
   end()(master);
 }
 
-/// It may be on the stack.
+/// Defers destroying the connection, because one of its callbacks may be running.
 void Sentinels::drop(const std::string& who) {
   const auto found = connections_.extract(who);
   if (found) host_.loop().post([old = found.mapped()] {});
 }
 
-/// Ends the question, and gives whom to tell.
+/// Ends the query and returns its callback.
 Sentinels::Done Sentinels::end() {
   timer_.cancel();
   round_.reset();

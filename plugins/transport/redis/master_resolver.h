@@ -17,7 +17,7 @@ class SlotLocator;
 /// One address of a server.
 struct Place {
   Endpoint endpoint;
-  std::string address;           ///< numeric
+  std::string address;           ///< an IP address of `endpoint`
   std::string tls_name = {};     ///< the name that its certificate must contain; empty: the endpoint's host
   std::string cluster_run = {};  ///< in a Redis Cluster, the run ID of the slot's master; otherwise empty
   /// In a Redis Cluster, the run IDs of servers from which that master lacks no write, separated by spaces. If one of
@@ -27,9 +27,9 @@ struct Place {
   bool may_lack_keys = false;
 };
 
-/// Says which server is to be tried next: one of the list, in turn, or the one that the sentinels call the master. A
-/// name with several addresses is several servers. In a Redis Cluster, it is the master of the log's hash slot.
-/// Owned by the plugin, lives on the control thread.
+/// Chooses the server to try next: each configured server in turn, or the master that the sentinels report. Each
+/// address of a host name counts as a separate server. In a Redis Cluster, it chooses the master of the log's hash
+/// slot. Owned by the plugin; lives on the control thread.
 class MasterResolver {
  public:
   using Done = std::function<void(const Result<Place>& place)>;
@@ -37,18 +37,19 @@ class MasterResolver {
   MasterResolver(Host& host, const Terms& terms);
   ~MasterResolver();
 
-  /// Calls `done` once, perhaps before it returns. One question at a time. [control]
+  /// Finds the next server, and calls `done` once, possibly before returning. Calls must not overlap. [control]
   void find(Done done);
-  /// The last place is a member of a Redis Cluster, so `find` must look for the slot's master from now on. [control]
+  /// Makes `find` look for the slot's master from now on, because the last server is in a Redis Cluster. [control]
   void useCluster();
-  /// A session to the last place is open. Calls `done` with an error if it must not be used, perhaps before it returns.
-  /// The next `find` cancels this. See SlotLocator::confirm. [control]
+  /// Call this once a session to the last server is open. `done` receives an error if the session must not be used,
+  /// possibly before this returns. The next `find` cancels the check. See SlotLocator::confirm. [control]
   void confirm(Done done);
-  /// The last place was right: of its name, this address comes first from now on. [control]
+  /// Records that the last server works, so that its address is tried first among those of its host name. [control]
   void settle();
-  /// The master may be at another place of the list, so this one is tried last. False if there is no other. [control]
+  /// Makes the current address the last to be tried, because another configured server may have become the master.
+  /// Returns false if there is no other server to try. [control]
   bool leave();
-  /// Calls `moved` if the sentinels name another master than the last place. [control]
+  /// Calls `moved` if the sentinels report a master other than the server that was found last. [control]
   void check(std::function<void(const Endpoint& master)> moved);
 
  private:
@@ -61,11 +62,11 @@ class MasterResolver {
   std::unique_ptr<SlotLocator> locator_;  ///< null unless the servers are in cluster mode
   std::size_t next_ = 0;
   Done done_;
-  Place place_;                    ///< the last one
-  std::vector<std::string> rest_;  ///< addresses of its name that are still to be tried
-  std::size_t addresses_ = 0;      ///< that this name has
-  std::string known_;              ///< an address that was right
-  bool left_ = false;              ///< it is tried last
+  Place place_;                    ///< the server that was found last
+  std::vector<std::string> rest_;  ///< addresses of its host name that are still to be tried
+  std::size_t addresses_ = 0;      ///< total number of addresses of that host name
+  std::string known_;              ///< the last address that worked
+  bool left_ = false;              ///< `known_` is tried last instead of first
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

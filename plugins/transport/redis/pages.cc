@@ -15,7 +15,7 @@ namespace sse::redis {
 namespace {
 
 constexpr const char* kPageSize = "256";
-constexpr std::size_t kMaxLastEvents = 10'000;  ///< events that `?last=N` goes back
+constexpr std::size_t kMaxLastEvents = 10'000;  ///< upper limit of N in `?last=N`
 constexpr Duration kMaxSearchTime{15'000};      ///< for `?last=N`; the node has stopped waiting by then
 
 }  // namespace

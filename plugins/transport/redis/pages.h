@@ -35,7 +35,7 @@ class Pages {
     Clock::time_point received;
   };
   struct Lane {
-    int free_slots = 0;  ///< for further requests in flight
+    int free_slots = 0;  ///< how many more requests may be in flight
     std::deque<Request> waiting = {};
   };
 

@@ -34,13 +34,13 @@ constexpr const char* kUnlimitedAge = "9007199254740991";  ///< in ms
 constexpr const char* kCredentialRejected = "credential-rejected";
 constexpr Duration kPollInterval{1'000};
 constexpr Duration kReconnectDelay{250};
-constexpr int kPollsPerRefresh = 30;  ///< between two requests for the server's settings
+constexpr int kPollsPerRefresh = 30;  ///< polls between two requests for the server's settings
 constexpr int kPollsPerLoginRetry = 5;
-constexpr int kMaxUnansweredPolls = 5;            ///< after which the connection counts as broken
-constexpr int kMaxSilentFeedTicks = 10;           ///< the same for the feed, whose reads block for a second
-constexpr const char* kSignIntervalMs = "10000";  ///< between two proofs that the server accepts writes
-constexpr Duration kHealthyAfter{5'000};          ///< without a rejected write
-constexpr Duration kMinTimeAtServer{30'000};      ///< at a server without replicas, before the others are tried again
+constexpr int kMaxUnansweredPolls = 5;            ///< the connection counts as broken after this many
+constexpr int kMaxSilentFeedTicks = 10;           ///< the feed counts as broken after this many
+constexpr const char* kSignIntervalMs = "10000";  ///< interval between checks that the server accepts writes
+constexpr Duration kHealthyAfter{5'000};          ///< time without a rejected write before recovery is reported
+constexpr Duration kMinTimeAtServer{30'000};      ///< minimum interval between server changes for lack of replicas
 /// Before a node switches a log to batches, older nodes get this long to reconnect and to be detected. Detecting them
 /// requires a server that accepts writes.
 constexpr Duration kSwitchDelay{10'000};
@@ -347,7 +347,7 @@ void Redis::setIncompatible(bool incompatible) {
 
 void Redis::fail(const Error& error) {
   const bool found_cluster = session_ && session_->foundCluster();
-  // It is on the stack.
+  // Defer destroying the session, because it may be the caller.
   host_->loop().post([old = std::exchange(session_, nullptr)] {});
   if (found_cluster) {
     resolver_->useCluster();

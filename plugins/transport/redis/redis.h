@@ -63,7 +63,7 @@ class Redis final : public Transport {
     bool more = false;                 ///< there is more to evict or erase
     std::int64_t bytes = 0;            ///< size of the log
     std::string problem;               ///< why the server rejects writes, or empty
-    std::vector<NumberRange> skipped;  ///< by restarts of the server during this epoch
+    std::vector<NumberRange> skipped;  ///< numbers skipped by restarts of the server during this epoch
     Layout layout;
     bool has_older_node = false;  ///< a version without batches has recently polled the log
     std::int64_t pending_deletions = 0;
@@ -113,8 +113,8 @@ class Redis final : public Transport {
   std::unique_ptr<ValueHash> values_;
   std::shared_ptr<Session> session_;
   Registration timer_;
-  std::set<Tag> former_epochs_;  ///< that the node has followed before
-  Tag returned_epoch_{};         ///< one of them that is back and must be replaced, or zeros
+  std::set<Tag> former_epochs_;  ///< epochs that the node has followed before
+  Tag returned_epoch_{};         ///< a former epoch that has reappeared and must be replaced, or zeros
   /// Set while keys may have been lost and no poll has yet made sure that the log has a hole after this number.
   std::optional<std::uint64_t> gap_after_;
   Login login_ = Login::Current;

@@ -13,7 +13,7 @@ namespace sse::redis {
 /// Their sources in lua/ describe the other arguments and the results.
 enum class Script : std::uint8_t {
   Append,       ///< stores events
-  Poll,         ///< finds out which log there is, and deletes old events
+  Poll,         ///< returns the log's epoch and status, and evicts old events
   Page,         ///< reads older events
   Last,         ///< finds the last events of some channels
   Save,         ///< stores current values

@@ -7,7 +7,7 @@
 namespace sse::redis {
 namespace {
 
-constexpr int kOldest = 7;  ///< major version
+constexpr int kOldest = 7;  ///< oldest supported major version of Redis
 
 int majorOf(std::string_view version) {
   int major = 0;
@@ -35,7 +35,7 @@ ServerInfo ServerInfo::of(std::string_view text) {
     const auto name = line.substr(0, colon);
     const auto value = line.substr(colon + 1);
     if (name == "redis_version") info.version = value;
-    if (name == "redis_mode" || name == "server_mode") info.mode = value;  // Valkey says the latter
+    if (name == "redis_mode" || name == "server_mode") info.mode = value;  // Valkey uses server_mode
     if (name == "role") info.role = value;
     if (name == "run_id") info.run = value;
     if (name == "total_net_repl_input_bytes") info.was_replica = value != "0";
@@ -133,7 +133,7 @@ void Session::load(Script script) {
   });
 }
 
-/// A balancer may lead to another server the second time.
+/// Compares the run IDs, because a load balancer may route the second connection to a different server.
 void Session::openFeed() {
   feed_->open();
   logIn(*feed_, terms_, [this](const ServerInfo& info) {

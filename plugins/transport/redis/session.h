@@ -26,33 +26,33 @@ struct ReplicationHistory {
   std::int64_t length = 0;  ///< how many of its bytes the server has
 };
 
-/// What a server says about itself by INFO.
+/// The parsed reply to INFO.
 struct ServerInfo {
   std::string version;
   std::string mode;          ///< standalone, cluster or sentinel
   std::string role;          ///< master or slave
-  std::string run;           ///< names this run of the process
-  bool was_replica = false;  ///< in this run
+  std::string run;           ///< the run ID, which changes when the server restarts
+  bool was_replica = false;  ///< the server has been a replica since it started
   bool loading = false;
   std::uint64_t max_memory = 0;  ///< 0: no limit
-  std::string eviction;          ///< what it does at that limit
+  std::string eviction;          ///< its maxmemory-policy
   ReplicationHistory history;
   ReplicationHistory previous_history;  ///< the one before the last failover
 
   static ServerInfo of(std::string_view text);
 
-  /// Whether events can be kept there. Code::Unsupported: never. Code::Unavailable: not now. [any]
+  /// Checks whether the server can store events. Code::Unsupported is permanent, and Code::Unavailable temporary. [any]
   [[nodiscard]] Result<void> isFit() const;
-  /// Keys may be deleted, so events may be lost without a trace. [any]
+  /// Whether the server may evict keys, which would lose events silently. [any]
   [[nodiscard]] bool evicts() const { return max_memory > 0 && !eviction.empty() && eviction != "noeviction"; }
 };
 
 /// Authenticates and reads INFO. If either fails, it ends the connection instead of calling `done`. [control]
 void logIn(Connection& connection, const Terms& terms, std::function<void(const ServerInfo& info)> done);
 
-/// What this node has with one run of one server: a connection for commands, and one for the feed, which waits for
-/// events. They begin and end together, so nothing that was read is newer than what commands see. Owned by the plugin,
-/// lives on the control thread.
+/// This node's two connections to one server process: one for commands, and one for the feed, which blocks waiting for
+/// events. They open and close together, so the feed never reads anything newer than what commands see. Owned by the
+/// plugin; lives on the control thread.
 ///
 /// In a Redis Cluster, a redirect is an error like any other, after which the plugin looks for the slot's master again.
 /// The session never sends ASKING, so the target of a migration serves it only when it has all keys.
@@ -63,22 +63,22 @@ void logIn(Connection& connection, const Terms& terms, std::function<void(const 
 class Session {
  public:
   struct Events {
-    std::function<void()> ready;                     ///< both connections take commands
-    std::function<void(const Error& error)> broken;  ///< told once; must not destroy the session before it returns
+    std::function<void()> ready;                     ///< both connections accept commands
+    std::function<void(const Error& error)> broken;  ///< called once; must not destroy the session synchronously
   };
 
   Session(Host& host, const Terms& terms, Place place, Events events);
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  /// Begins to connect. It breaks if that takes longer than two seconds, so that another address is tried. [control]
+  /// Starts connecting. The session fails if that takes over two seconds, so that another address is tried. [control]
   void open();
   /// Runs a script. `words` are its arguments. While the hash slot is being migrated, Redis rejects the call with
   /// Code::Unavailable before the script starts, so a script sees either all keys or none. [control]
   void call(Script script, std::span<const std::string_view> words, Connection::Done done);
   /// Sends a command that may create a key. In a Redis Cluster, it is rejected whenever a script would be. [control]
   void write(std::initializer_list<std::string_view> words, Connection::Done done);
-  /// Sends another command on the same connection. [control]
+  /// Sends any other command on the command connection. [control]
   void command(std::initializer_list<std::string_view> words, Connection::Done done) {
     commands_->send(words, tracked(std::move(done)));
   }
@@ -90,7 +90,7 @@ class Session {
   void ask(std::initializer_list<std::string_view> words, Connection::Done done) {
     feed_->send(words, std::move(done));
   }
-  /// Asks again what `info` says, and calls `done` if it came. [control]
+  /// Updates `info` from the server, and calls `done` only if that succeeds. [control]
   void refresh(std::function<void()> done);
   /// Logs in again on both connections with the current credentials, so that the previous user can be deleted without
   /// breaking them. If the server rejects the credentials, the connections keep their previous user. Without a
@@ -130,7 +130,7 @@ class Session {
   const Place place_;
   Events events_;
   ServerInfo info_;
-  std::array<std::string, kScripts> scripts_;  ///< their names on the server, by Script
+  std::array<std::string, kScripts> scripts_;  ///< SHA-1 digests for EVALSHA, indexed by Script
   std::unique_ptr<Connection> commands_;
   std::unique_ptr<Connection> feed_;
   std::optional<Error> ending_;  ///< why it will end once `commands_` is idle

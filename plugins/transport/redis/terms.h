@@ -12,13 +12,14 @@
 
 namespace sse::redis {
 
-/// Where a server is.
+/// The host and port of a server.
 struct Endpoint {
   std::string host;  ///< a name or a numeric address
   std::uint16_t port = 0;
 
   [[nodiscard]] std::string text() const;
-  /// Of "host:port", where the port may be missing. Code::InvalidArgument says what was expected.
+  /// Parses "host:port", or "host" with `usual_port` as the default. On failure, returns Code::InvalidArgument with the
+  /// expected format.
   static Result<Endpoint> of(std::string_view text, std::uint16_t usual_port);
   bool operator==(const Endpoint&) const = default;
 };
@@ -26,24 +27,24 @@ struct Endpoint {
 /// The plugin's settings. Only `credentials` changes while the plugin runs. [control]
 struct Terms {
   std::vector<Endpoint> servers;    ///< tried in turn
-  std::vector<Endpoint> sentinels;  ///< they say where the master is; empty: `servers` count
-  std::string master;               ///< what the sentinels call it
+  std::vector<Endpoint> sentinels;  ///< queried for the master; if empty, `servers` is used
+  std::string master;               ///< the master's name in the sentinels' configuration
   NameService names = DialTarget().names;
   std::unique_ptr<Credentials> credentials = std::make_unique<Credentials>();  ///< never null
 
   std::string log;      ///< the key of the log
-  std::string head;     ///< the key of what is known about the log
+  std::string head;     ///< the key of the log's metadata
   std::string notices;  ///< the key of notices between nodes
   std::string values;   ///< the key of the saved current values
   std::string guard;    ///< a key that never exists, which detects a slot migration
-  Duration timeout{};   ///< for a publish
+  Duration timeout{};   ///< how long a publish may wait
   Duration max_age{};
   std::uint64_t max_bytes = 0;
   bool packs = false;
   bool batches = false;          ///< whether this node switches the log to batches
   std::uint64_t index_span = 0;  ///< event numbers per block of the index
 
-  /// Code::InvalidArgument names the option.
+  /// Reads and validates the settings. On failure, returns Code::InvalidArgument with the name of the option.
   static Result<Terms> of(const Settings& settings, Host& host);
 };
 

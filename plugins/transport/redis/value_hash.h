@@ -11,18 +11,19 @@
 
 namespace sse::redis {
 
-/// The saved copy of the current values: one hash, in which the state is the field without a name. Versions and cursors
-/// begin with the server's run, as they mean nothing to another one. Owned by the plugin, lives on the control thread.
+/// The saved copy of the current values: one Redis hash, whose field with the empty name holds the state record.
+/// Versions and cursors start with the server's run ID, because they are meaningless to another server process. Owned
+/// by the plugin; lives on the control thread.
 class ValueHash {
  public:
   ValueHash(Host& host, const Terms& terms);
   ValueHash(const ValueHash&) = delete;
   ValueHash& operator=(const ValueHash&) = delete;
 
-  /// Null: Redis is away. Call it only when the journal has all of this server's log, so that the node knows of a
-  /// takeover before it saves.
+  /// Uses `session` from now on; null means that Redis is unreachable. Pass a session only once the journal has caught
+  /// up with that server's log, so that the node learns of a failover before it saves.
   void use(std::shared_ptr<Session> session, const Tag& log);
-  /// As CopyLagChanged.
+  /// The last value of CopyLagChanged::lags.
   [[nodiscard]] bool lags() const { return lags_; }
 
  private:
