@@ -27,7 +27,7 @@ bool VectorFeed::want(const Frame& frame, Hello& theirs) {
   if (want == nullptr || answering_) return false;
   runs_ = theirs.runs;
   const Tag own = journal_.tag();
-  // In this order: an own event that comes between the two is beyond `now`, and among `versions`.
+  // The order matters: an own event published between these two calls lies after `now`, but is included in `versions`.
   const auto now = journal_.checkpoint();
   const auto versions = journal_.versions();
   const auto own_head = highestOf(versions, own);
@@ -52,8 +52,8 @@ bool VectorFeed::want(const Frame& frame, Hello& theirs) {
   return true;
 }
 
-/// The peer is handed the checkpoints that go with the events that it lacks. The newest own checkpoint of which it has
-/// everything is where the search for events of other epochs begins.
+/// Queues the checkpoints that belong to the events that the peer lacks. The search for events of other epochs starts
+/// at this node's newest checkpoint whose events the peer already has.
 void VectorFeed::chooseCheckpoints() {
   const Tag own = journal_.tag();
   const bool all = peer_.scope == Scope::All;
@@ -97,7 +97,7 @@ std::optional<Batch> VectorFeed::read() {
   return batch;
 }
 
-/// An event that the peer's decoder would not take is a lost range in its place.
+/// An event that the peer's decoder would reject is replaced with a lost range.
 Batch VectorFeed::encodeRead(JournalRead& got) {
   auto& events = got.batch.events;
   std::erase_if(events, [&got](const EventView& event) {

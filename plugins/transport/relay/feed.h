@@ -17,55 +17,59 @@ namespace sse::relay {
 inline constexpr std::size_t kBatchEvents = 512;
 inline constexpr std::size_t kBatchBytes = std::size_t{256} << 10;
 
-/// Frames that are written in one go.
+/// Encoded frames that are written together.
 struct Batch {
   std::shared_ptr<const std::string> frames;
-  std::uint64_t events = 0;  ///< how many are in them
+  std::uint64_t events = 0;  ///< number of events in the frames
 
   explicit Batch(std::string bytes, std::uint64_t events = 0)
       : frames(std::make_shared<const std::string>(std::move(bytes))), events(events) {}
 };
 
-/// The own events that were encoded last. Links that keep up all ask for the same ones, so each event is encoded once.
+/// Caches the last encoded batch of this node's own events. All links that keep up need the same batch, so each event
+/// is encoded only once.
 struct LastBatch {
   std::uint64_t after = 0;
   std::uint64_t next = 0;
   std::optional<Batch> batch;
 };
 
-/// Decides what one outbound link sends: the answers to the peer's Wants, and between them this node's own events as
-/// they come. It reads the journal and knows no socket. Owned by the Outbound; lives on the control thread.
+/// Decides what one outbound link sends: the responses to the peer's requests (Want frames), and otherwise this node's
+/// own events as they are published. It reads the journal and performs no I/O. Owned by the Outbound; lives on the
+/// control thread.
 class Feed {
  public:
   virtual ~Feed() = default;
 
-  /// Takes the peer's Want. False if `frame` is no Want, or comes out of turn. A v1 Want sets `theirs.age`.
+  /// Handles the peer's Want. Returns false if `frame` is not a Want, or none is allowed now. A v1 Want sets
+  /// `theirs.age`.
   virtual bool want(const Frame& frame, Hello& theirs) = 0;
-  /// The next frames. After an empty batch, call again. None: the peer has everything.
+  /// Returns the next frames, or nothing if there is no more to send. After an empty batch, call it again.
   virtual std::optional<Batch> next() = 0;
 
-  /// The peer has this node's own events up to this position, or they are on their way. It never goes back.
+  /// The position up to which this node's own events are at the peer or in flight. It never decreases.
   [[nodiscard]] std::uint64_t cursor() const { return cursor_; }
-  /// True while the answer to a Want is not complete.
+  /// Whether the response to a Want is still incomplete.
   [[nodiscard]] bool answering() const { return answering_; }
 
  protected:
-  /// Encodes the first of `checkpoints`, about one batch of them, and removes those.
+  /// Removes checkpoints from the front of the queue and encodes them, until `frames` has about the size of a batch.
   void encodeSome(std::string& frames, CheckpointQueue& checkpoints) const;
 
   std::uint64_t cursor_ = 0;
   bool answering_ = false;
-  bool runs_ = false;  ///< as in the peer's Hello
+  bool runs_ = false;  ///< the peer's Hello::runs
 };
 
 /// The feed of sse-relay/2.
 ///
-/// Example: the peer says `Want{have {a: 41}}`. This node is `a`, and has dropped 42 and 44 of `news`.
+/// For example, this node is `a`, and has evicted events 42 and 44 of `news`. It responds to `Want{have {a: 41}}` with:
 ///   Lost{news, 44}   Events{43 in orders, 45 in news}   checkpoints   Caught{a: 45}   Events{46} …
 ///
-/// Rules:
-/// - A lost range is sent before any later event. So the link may break anywhere, and any peer can go on.
-/// - The Want says which epochs the answer has. That does not change while the answer runs.
+/// Invariants:
+/// - A lost range is sent before any later event, so the link may break at any point and the receiver can resume from
+///   any peer.
+/// - The Want determines which epochs the response covers. That set does not change during the response.
 class VectorFeed final : public Feed {
  public:
   VectorFeed(const Journal& journal, Counters& counters, LastBatch& last)
@@ -84,12 +88,12 @@ class VectorFeed final : public Feed {
   Counters& counters_;
   LastBatch& last_;
   Lacking peer_;
-  std::uint64_t target_ = 0;  ///< the answer ends at this position
-  bool at_target_ = false;    ///< and the losses up to there are told
+  std::uint64_t target_ = 0;  ///< the response ends at this position
+  bool at_target_ = false;    ///< the events and losses up to `target_` have been sent
   Caught caught_;
   CheckpointQueue checkpoints_;          ///< still to be sent
-  std::map<Tag, std::uint64_t> handed_;  ///< for each node, the first position of which no checkpoint was sent
-  std::uint64_t own_lost_ = 0;           ///< the highest own number told as lost, until Caught names it
+  std::map<Tag, std::uint64_t> handed_;  ///< for each node, the position after its last queued checkpoint
+  std::uint64_t own_lost_ = 0;           ///< highest own number reported as lost, until a Caught covers it
 };
 
 }  // namespace sse::relay

@@ -102,7 +102,7 @@ void Inbound::onPeerStopping() {
   if (caught_ && !values_.running) wantValues();
 }
 
-/// A frame of an accepted peer. False if it does not belong here.
+/// Handles a frame after the handshake. Returns false if the frame is unexpected.
 bool Inbound::take(Frame& frame, const std::shared_ptr<const void>& storage) {
   if (auto* checkpoint = std::get_if<CheckpointFrame>(&frame)) {
     takeCheckpoint(std::move(checkpoint->checkpoint));
@@ -136,7 +136,8 @@ void Inbound::takePresence(Present present) {
     return;
   }
   hub_.host.bus().publish(PeerPresence{theirs_.tag, std::move(change)});
-  // Behind the bus, as the peer lets clients go on that expect to be listed here.
+  // Acknowledge only after the bus has delivered the change, because the peer then resumes clients that expect to be
+  // listed on this node.
   if (present.ticket != 0) link_.sendBehindBus(Taken{present.ticket});
 }
 
@@ -181,7 +182,8 @@ void Inbound::takeCaught(const Caught& caught) {
 }
 
 void Inbound::onReadTurn() {
-  // Behind the bus, as a publisher that waited for this may come here next.
+  // Acknowledge only after the bus has delivered the events, because a publisher that waits for this Ack may send its
+  // next request to this node.
   if (std::exchange(acked_, handed_.count) != handed_.count) link_.sendBehindBus(handed_);
 }
 

@@ -12,10 +12,10 @@
 
 namespace sse::relay {
 
-/// An inbound link: this node has connected to a peer, and gets its events.
+/// An inbound link: this node has connected to a peer, and receives its events.
 ///
-/// It greets the peer and then waits until Syncs says what to ask for. What comes goes to the bus in its order, and is
-/// confirmed after each read. Owned by a Member, one for each connection; lives on the control thread.
+/// After the handshake, the link waits until Syncs decides what to request. Received events are published on the bus in
+/// order, and acknowledged after each read. Owned by a Member, one for each connection; lives on the control thread.
 class Inbound : public LinkOwner {
  public:
   /// Why a link has ended.
@@ -25,22 +25,22 @@ class Inbound : public LinkOwner {
     Refused,     ///< the peer does not accept this node
     Distrusted,  ///< this node does not accept the peer
   };
-  /// Its functions must not destroy the link.
+  /// These callbacks must not destroy the link.
   class Owner {
    public:
     virtual ~Owner() = default;
-    /// The peer is accepted.
+    /// The handshake has succeeded.
     virtual void onGreeted() = 0;
-    /// The peer has answered the Want for `scope`, and has sent everything up to `reached`.
+    /// The peer has completed its response to the Want for `scope`, and has sent everything up to `reached`.
     virtual void onCaught(Scope scope, const std::vector<Identity>& reached) = 0;
-    /// The last call.
+    /// The link has closed. No callback follows this one.
     virtual void onClosed(End end, const std::string& reason) = 0;
   };
-  /// A pass reads the peer's table of current values from where the last one has ended.
+  /// A *pass* reads the peer's table of current values, starting where the previous pass ended.
   struct ValuePass {
     bool wanted = false;  ///< both nodes have such a table
     bool running = false;
-    bool has_ended = false;  ///< one pass has, on this link
+    bool has_ended = false;  ///< at least one pass has completed on this link
     bool urgent = false;     ///< the peer is stopping, and waits for a pass and its acknowledgment
     std::uint64_t after = 0;
     Clock::time_point asked_at = {};
@@ -48,47 +48,47 @@ class Inbound : public LinkOwner {
 
   Inbound(Hub& hub, Owner& owner, std::unique_ptr<Stream> stream, std::uint64_t version = kVersion);
 
-  /// Greets the peer. `received`: bytes that came behind the upgrade.
+  /// Starts the handshake. `received` holds the bytes that were already read after the HTTP upgrade.
   void start(std::string_view received);
-  /// Asks for events. Only when the peer is accepted, and not while `asking`.
+  /// Requests events. The handshake must have succeeded, and no other Want may be outstanding (see `asking`).
   void want(const Want& want);
-  /// Begins a pass. The first one ends with Owner::onCaught.
+  /// Starts a ValuePass. When the first pass completes, Owner::onCaught is called.
   void wantValues();
   /// Notifies the peer that this node is stopping, if the peer understands that.
   void announceStop();
-  /// Asks the peer what it counts.
+  /// Requests the peer's counts for some channels. The result is published as PeerCounted.
   void count(const PeerCountsWanted& asked);
-  /// Looks at the clock.
+  /// Checks the timeouts, and sends a ping if the link is idle.
   void tick(Clock::time_point now);
-  /// Ends without telling the owner.
+  /// Closes the link without notifying the owner.
   void close();
 
   [[nodiscard]] Link& link() { return link_; }
-  /// The scope of the Want that is not answered yet.
+  /// The scope of the outstanding Want, if there is one.
   [[nodiscard]] std::optional<Scope> asking() const { return asking_; }
-  /// A Want has been answered: the peer's own events come as they happen.
+  /// Whether a Want has completed, after which the peer sends its own events as they are published.
   [[nodiscard]] bool caught() const { return caught_; }
-  /// False if this link takes only one Want.
+  /// Returns false for sse-relay/1, which allows only one Want per connection.
   [[nodiscard]] bool takesMoreWants() const { return version_ != kReleasedVersion; }
   [[nodiscard]] const ValuePass& valuePass() const { return values_; }
   [[nodiscard]] const Hello& peer() const { return theirs_; }
-  /// How much older than this process the peer is, if it has said so.
+  /// How much older the peer is than this process, if it has reported its age.
   [[nodiscard]] std::optional<Duration> olderBy() const { return older_by_; }
   /// The peer's version vector in its newest checkpoint, sorted by epoch.
   [[nodiscard]] const std::vector<Identity>& held() const { return held_.highest; }
-  /// The same as it was when the first Want was answered.
+  /// The value of `held` when the first Want completed.
   [[nodiscard]] const std::vector<Identity>& heldFirst() const { return held_first_; }
 
  protected:
   /// Changes the Hello before it is sent.
   virtual void introduce(Hello& /*ours*/) {}
   virtual void sendWant(const Want& want) { link_.say(want); }
-  /// Takes a frame that answers a Want. False if it is none.
+  /// Handles a frame of the response to a Want. Returns false for any other frame.
   virtual bool takeAnswer(Frame& frame, const std::shared_ptr<const void>& storage);
 
-  /// Gives events and lost ranges to the node.
+  /// Publishes events and lost ranges on the node's bus.
   void handOver(PeerEvents message);
-  /// The next Ack confirms `events` more, and the peer's own events up to `position`.
+  /// Makes the next Ack cover `events` more events, and the peer's own events up to `position`.
   void confirm(std::uint64_t position, std::uint64_t events);
   void takeCheckpoint(Checkpoint checkpoint);
   void takeCaught(const Caught& caught);
@@ -124,7 +124,7 @@ class Inbound : public LinkOwner {
   ValuePass values_;
   std::optional<PresenceChange> partial_list_;  // the parts of a whole list, until its last part arrives
   Ack handed_;
-  std::uint64_t acked_ = 0;  // events
+  std::uint64_t acked_ = 0;  // the event count in the last Ack
 };
 
 }  // namespace sse::relay

@@ -11,8 +11,8 @@
 
 namespace sse::relay {
 
-/// All links of a node. Each peer has two: the inbound one of its Member, and an outbound one. Peers adds and removes
-/// them; Syncs and Progress look at them. Lives on the control thread.
+/// All links of a node. Each peer has two: the inbound link of its Member, and an outbound link. The class Peers adds
+/// and removes them, and Syncs and Progress use them. Lives on the control thread.
 struct Links {
   std::map<std::string, std::unique_ptr<Member>> members;  ///< by the key of PeerAdded
   std::vector<std::unique_ptr<Outbound>> outbound;
@@ -25,7 +25,7 @@ struct Links {
     }
     return found;
   }
-  /// True if the process `peer` reads this node.
+  /// Whether the process `peer` is reading this node's events.
   [[nodiscard]] bool feeds(const Tag& peer) const {
     return std::ranges::any_of(outbound, [&](const auto& link) { return link->feeding() && link->peer().tag == peer; });
   }

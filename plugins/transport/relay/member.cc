@@ -11,8 +11,8 @@
 namespace sse::relay {
 namespace {
 
-constexpr Duration kRedialInterval{10'000};  ///< at an address that leads to this node, or to one that has a link
-constexpr Duration kLongEnough{2'000};       ///< a connection to an original node that lasted so long was no failure
+constexpr Duration kRedialInterval{10'000};  ///< for members in the state Self or Alias
+constexpr Duration kLongEnough{2'000};       ///< a connection to an original node that lasts this long resets backoff
 
 }  // namespace
 
@@ -73,7 +73,7 @@ void Member::dialed(Result<Dialed> result, std::uint64_t version) {
 }
 
 void Member::onGreeted() {
-  // Another process has nothing of this node before it says so.
+  // A different process is assumed to have none of this node's events until it reports otherwise.
   if (reading.taken && inbound_->peer().tag != theirs_.tag) reading.taken = 0;
   reading.left = false;
   theirs_ = inbound_->peer();
@@ -116,7 +116,7 @@ void Member::markSynced() {
 void Member::onClosed(Inbound::End end, const std::string& reason) {
   reading.left = reading.left || end == Inbound::End::Left;
   if (end == Inbound::End::Distrusted) {
-    // The process that answers now has proved nothing. What was known of the one before does not hold for it.
+    // The process at this address is not authenticated, so the previous process's identity does not apply to it.
     theirs_ = {};
     owner_.onChanged();
   }
@@ -147,7 +147,7 @@ void Member::foundOriginal(Dialed dialed) {
   if (fresh) owner_.onChanged();
 }
 
-/// If the node has closed an idle connection, another process may be taking its place. That is no failure yet.
+/// It is not yet a failure if the original node closes an idle connection, because another process may be replacing it.
 void Member::onEnded(End end, const std::string& reason) {
   if (closed_) return;
   if (end == End::Broken) return broken(reason, false);
@@ -165,7 +165,7 @@ void Member::reportLag() {
 }
 
 void Member::broken(const std::string& reason, bool refused) {
-  // The address led back to this node, and nobody else has answered since.
+  // The address led back to this node, and no other process has responded there since.
   if (reported_->state == LinkChanged::State::Self && theirs_.tag == hub_.host.node().tag) {
     state_ = State::Self;
     since_ = hub_.host.loop().now();
@@ -224,7 +224,8 @@ void Member::report(LinkChanged::State state, const std::string& reason) {
   reportValueCopy();
 }
 
-/// The peer's subscribers get this node's events late or never, and nothing here fails.
+/// Warns if the peer does not read this node's events. Its subscribers then receive them late or never, although no
+/// operation on this node fails.
 void Member::checkUnread(Clock::time_point now) {
   const bool unread = state_ == State::Up && !reading.now && !awaited(now);
   if (unread == std::exchange(unread_, unread)) return;
@@ -245,7 +246,7 @@ void Member::tick(Clock::time_point now) {
 }
 
 void Member::close(bool goodbye) {
-  // The peer cannot tell otherwise whether this node will come back for more.
+  // Without this frame, the peer cannot know whether this node will reconnect for more events.
   if (goodbye && state_ == State::Up) inbound_->link().say(Refuse{std::string(kLeaving)});
   closed_ = true;
   warnings_.clear();

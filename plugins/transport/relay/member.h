@@ -15,28 +15,28 @@
 
 namespace sse::relay {
 
-/// One node that discovery knows. It is dialed for as long as it is a member, with back-off.
+/// One node that discovery has reported. It is dialed, with backoff, for as long as it is a member.
 ///
-/// Who answers decides what follows:
-/// - a node of ours gets an Inbound link: by sse-relay/2, or by sse-relay/1 if it does not know that
-/// - an original node gets a Poster
-/// - this node itself, or a process that is linked under another address, gets nothing, and is asked again every 10 s
+/// The next step depends on what responds at its address:
+/// - A node of this implementation gets an Inbound link, using sse-relay/2 or falling back to sse-relay/1.
+/// - An *original node*, which runs davidsbond/sse-cluster, gets a Poster.
+/// - This node itself, or a process that is linked under another address, gets no link and is redialed every 10 s.
 ///
-/// It has at most one connection. Owned by Peers, one for each PeerAdded; lives on the control thread.
+/// A member has at most one connection. Owned by Peers, one for each PeerAdded; lives on the control thread.
 class Member final : private Inbound::Owner, private PosterOwner {
  public:
   enum class State : std::uint8_t {
-    Idle,      ///< waits for the next try
-    Dialing,   ///< connecting and greeting
+    Idle,      ///< waiting for the next attempt
+    Dialing,   ///< connecting, or in the handshake
     Up,        ///< has an inbound link
     Alias,     ///< another member leads to the same process
     Self,      ///< leads back to this node
     Original,  ///< an original node; its poster may be without a connection
   };
-  /// What the member is known to be, whether it can be reached now or not.
+  /// Which implementation the member is known to run, even if it is unreachable now.
   enum class Kind : std::uint8_t { Unknown, Ours, Original };
 
-  /// Its functions must not destroy the member.
+  /// These callbacks must not destroy the member.
   class Owner {
    public:
     virtual ~Owner() = default;
@@ -44,24 +44,24 @@ class Member final : private Inbound::Owner, private PosterOwner {
     [[nodiscard]] virtual bool isLinked(const Tag& tag) const = 0;
     /// The member has a new inbound link, which waits for its Want.
     virtual void onUp(Member& member) = 0;
-    /// As Inbound::Owner::onCaught.
+    /// See Inbound::Owner::onCaught.
     virtual void onCaught(Scope scope, const std::vector<Identity>& reached) = 0;
-    /// A try has failed, or the link has ended.
+    /// A connection attempt has failed, or the link has closed.
     virtual void onDown(Member& member) = 0;
-    /// A member has another name, address or kind than before.
+    /// A member's name, address or kind has changed.
     virtual void onChanged() = 0;
-    /// An original node has taken events.
+    /// An original node has accepted events.
     virtual void onAcknowledged() = 0;
-    /// This node, all members and all peers.
+    /// Returns the names of this node, all members and all peers.
     virtual const NodeNames& names() = 0;
   };
 
-  /// What is known of the peer's link in the other direction. Kept by Progress.
+  /// The state of the link in the other direction, on which the peer reads this node's events. Maintained by Progress.
   struct Reading {
-    bool now = false;                    ///< it reads this node
-    Clock::time_point stopped = {};      ///< when it stopped, or when the inbound link came without it
-    std::optional<std::uint64_t> taken;  ///< up to where it had this node's events when it stopped
-    bool left = false;                   ///< it has said that it leaves, and is not back
+    bool now = false;                    ///< the peer is reading
+    Clock::time_point stopped = {};      ///< when it stopped, or when the inbound link came up while it was not reading
+    std::optional<std::uint64_t> taken;  ///< the position that it had acknowledged when it stopped
+    bool left = false;                   ///< it has announced that it is leaving, and has not returned
 
     void set(bool reads, Clock::time_point time) {
       now = reads;
@@ -73,16 +73,16 @@ class Member final : private Inbound::Owner, private PosterOwner {
 
   /// Dials now. [Idle, Alias or Self]
   void dial() { dialFor(Purpose::Ask, kVersion); }
-  /// Looks at the clock.
+  /// Checks the timeouts, and redials if that is due.
   void tick(Clock::time_point now);
-  /// Discovery has another name for the member.
+  /// Applies a new name that discovery has reported for the member.
   void rename(const std::string& name);
-  /// Tells the cluster that everything has arrived which the peer had.
+  /// Reports via LinkChanged that this node has received everything that the peer had.
   void markSynced();
-  /// Tells the cluster how far an original node is behind.
+  /// Reports via LinkChanged how far an original node lags behind.
   void reportLag();
-  /// Stops reading and dialing. With `goodbye` it tells the peer that this node leaves, and goes on posting to an
-  /// original node.
+  /// Stops reading and dialing. With `goodbye`, it notifies the peer that this node is leaving, and keeps posting
+  /// events to an original node.
   void close(bool goodbye);
 
   [[nodiscard]] State state() const { return state_; }
@@ -91,19 +91,19 @@ class Member final : private Inbound::Owner, private PosterOwner {
   [[nodiscard]] Inbound* inbound() const { return state_ == State::Up ? inbound_.get() : nullptr; }
   /// Null unless the member was found to be an original node.
   [[nodiscard]] Poster* poster() const { return poster_.get(); }
-  /// As the peer calls itself, or else as discovery does, or else its key.
+  /// The name that the peer has reported, or else its name from discovery, or else its key.
   [[nodiscard]] std::string name() const;
-  /// As canonicalAddress gives it; empty before the name is resolved.
+  /// The IP address in the format of canonicalAddress, or empty until the host name is resolved.
   [[nodiscard]] const std::string& numeric() const { return numeric_; }
-  /// What the peer said of itself on the last connection.
+  /// The peer's Hello from the last connection.
   [[nodiscard]] const Hello& peer() const { return theirs_; }
   /// When the connection was made.
   [[nodiscard]] Clock::time_point since() const { return since_; }
-  /// Up to where the peer has this node's events, if it has stopped reading them without leaving.
+  /// The position that the peer has acknowledged, if it has stopped reading this node's events without leaving.
   [[nodiscard]] std::optional<std::uint64_t> taken() const {
     return reading.now || reading.left ? std::nullopt : reading.taken;
   }
-  /// True if the peer does not read this node, and is expected to connect soon: for kSilentAfter.
+  /// Whether the peer is not reading this node's events, but is expected to connect soon. This lasts for kSilentAfter.
   [[nodiscard]] bool awaited(Clock::time_point now) const {
     return state_ == State::Up && !reading.now && now - reading.stopped < kSilentAfter;
   }
@@ -140,9 +140,9 @@ class Member final : private Inbound::Owner, private PosterOwner {
   Kind kind_ = Kind::Unknown;
   std::string numeric_;
   std::unique_ptr<Dial> dial_;
-  std::unique_ptr<Inbound> inbound_;  // a closed one stays until the next dial: it may be the caller
+  std::unique_ptr<Inbound> inbound_;  // kept after closing until the next dial, because it may be the caller
   std::unique_ptr<Poster> poster_;
-  std::uint64_t post_after_;  // where a poster begins
+  std::uint64_t post_after_;  // the journal position after which a new Poster starts
   Registration retry_;
   Duration backoff_ = kBackoffLeast;
   Clock::time_point since_;
@@ -151,10 +151,10 @@ class Member final : private Inbound::Owner, private PosterOwner {
   bool synced_ = false;
   bool closed_ = false;
   bool unread_ = false;
-  bool copying_values_ = false;       // as published last
-  const char* trouble_ = "";          // id of the log line that told why there is no link
-  StandingWarnings warnings_;         // of a missing link
-  StandingWarnings unread_warnings_;  // of a peer that does not read this node
+  bool copying_values_ = false;       // the last value published in ValueCopyChanged
+  const char* trouble_ = "";          // ID of the log message that explained why there is no link
+  StandingWarnings warnings_;         // about a missing link
+  StandingWarnings unread_warnings_;  // about a peer that does not read this node's events
   Hello theirs_;
   std::optional<Duration> older_by_;
   std::optional<LinkChanged> reported_;

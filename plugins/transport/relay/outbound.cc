@@ -41,7 +41,7 @@ void Outbound::onFrame(Frame frame, const std::shared_ptr<const void>& /*storage
   if (!up() || !take(frame)) link_.failUnexpected();
 }
 
-/// A frame of an accepted peer. False if it does not belong here.
+/// Handles a frame after the handshake. Returns false if the frame is unexpected.
 bool Outbound::take(const Frame& frame) {
   if (const auto* ack = std::get_if<Ack>(&frame)) {
     acked_ = std::min(ack->count, sent_);
@@ -172,7 +172,7 @@ void Outbound::tick(Clock::time_point now, const Checkpoint& checkpoint) {
   }
   if (now - link_.heard() > kSilentAfter) return link_.fail(kSilent);
   if (link_.pending() > 0) return;
-  // Events of other nodes raise the head without a word to transports: the cursor passes them here.
+  // Events of other nodes advance the journal's head without notifying transports, so move the cursor past them here.
   pump();
   if (!link_.open() || link_.pending() > 0) return;
   const bool quiet = now - link_.said() >= kPingAfter;

@@ -14,55 +14,55 @@
 
 namespace sse::relay {
 
-/// An outbound link: a peer has connected to this node, and is sent its events.
+/// An outbound link: a peer has connected to this node, and receives this node's events.
 ///
-/// It checks the peer's greeting, then writes what its Feed gives, a batch at a time, and checkpoints in between. A
-/// slow peer only has an old cursor. Owned by Peers; lives on the control thread.
+/// After the handshake, the link writes the frames from its Feed one batch at a time, with checkpoints in between.
+/// Events do not queue up for a slow peer; its cursor just falls behind. Owned by Peers; lives on the control thread.
 class Outbound final : private LinkOwner {
  public:
-  /// Its functions must not destroy the link.
+  /// These callbacks must not destroy the link.
   class Owner {
    public:
     virtual ~Owner() = default;
-    /// The peer has asked for events.
+    /// The peer has requested events for the first time on this link.
     virtual void onFeeding(Outbound& link) = 0;
-    /// The peer has confirmed events, or has everything.
+    /// The result of `acknowledged` may have advanced.
     virtual void onAcknowledged() = 0;
-    /// The peer has confirmed which clients this node has.
+    /// The peer has acknowledged a presence update.
     virtual void onPresenceTaken() = 0;
     /// The peer has requested current values.
     virtual void onValuesRequested() = 0;
-    /// The last call.
+    /// The link has closed. No callback follows this one.
     virtual void onClosed(Outbound& link) = 0;
   };
 
   Outbound(Hub& hub, Owner& owner, Upgraded upgraded);
 
-  /// Writes what the peer lacks, as far as there is room.
+  /// Writes the events that the peer lacks, until the socket is full.
   void pump();
-  /// Looks at the clock. Sends `checkpoint` if the journal has grown, or a sign of life.
+  /// Checks the timeouts. Sends `checkpoint` if the journal has grown, or a keepalive if the link is idle.
   void tick(Clock::time_point now, const Checkpoint& checkpoint);
-  /// Sends a checkpoint of this node, behind what is queued.
+  /// Sends a checkpoint of this node, after the frames that are already queued.
   void tell(const Checkpoint& checkpoint);
-  /// Sends which clients of this node came or went.
+  /// Sends a presence update, which lists the clients that have joined or left this node.
   void tell(std::uint64_t ticket, const PresenceChange& change);
-  /// Sends the text if it is for this peer, unless the peer cannot read it or is far behind.
+  /// Sends a lookup if it is addressed to this peer, unless the peer does not support lookups or is far behind.
   void tell(const LookupSent& lookup);
   /// Asks the peer to copy the current values now, because this node accepts no more publishes.
   void beginHandover();
-  /// Sends a checkpoint, and that the node leaves. The peer closes then.
+  /// Sends a checkpoint and announces that this node is leaving. The peer then closes the link.
   void leave();
-  /// Says why, and closes.
+  /// Sends `reason` to the peer and closes the link.
   void end(const std::string& reason);
 
-  /// The peer has not proved yet that it is a node.
+  /// Whether the peer has yet to complete the handshake.
   [[nodiscard]] bool unproven() const { return state_ == State::Greeting || state_ == State::Proving; }
   [[nodiscard]] bool up() const { return state_ == State::Linked || feeding(); }
   [[nodiscard]] bool feeding() const { return state_ == State::Feeding; }
   [[nodiscard]] bool closed() const { return state_ == State::Closed; }
-  /// The peer had asked for events, whatever became of the link.
+  /// Whether the peer has ever requested events on this link, even if it is closed now.
   [[nodiscard]] bool wasFed() const { return was_fed_; }
-  /// The peer has said that it leaves.
+  /// Whether the peer has announced that it is leaving.
   [[nodiscard]] bool left() const { return left_; }
   /// The peer has announced that it is stopping, although it still reads.
   [[nodiscard]] bool isPeerStopping() const { return peer_stopping_; }
@@ -73,20 +73,20 @@ class Outbound final : private LinkOwner {
   [[nodiscard]] const Hello& peer() const { return theirs_; }
   [[nodiscard]] const std::string& remote() const { return remote_; }
   [[nodiscard]] Link& link() { return link_; }
-  /// The state of this link, for the cluster.
+  /// Returns the bus message that describes this link's state.
   [[nodiscard]] LinkChanged report() const;
 
-  /// Up to here the journal was read for the peer.
+  /// The position up to which the journal has been read for the peer.
   [[nodiscard]] std::uint64_t cursor() const { return feed_->cursor(); }
-  /// The peer has this node's own events up to here.
+  /// The position up to which the peer has this node's own events.
   [[nodiscard]] std::uint64_t acknowledged() const { return sent_ == acked_ ? cursor() : acked_position_; }
-  /// Entries that the peer does not have yet. Exact for those on their way, an upper bound for the others.
+  /// The number of entries that the peer lacks. It is exact for entries in flight, and an upper bound for unsent ones.
   [[nodiscard]] std::uint64_t lag() const;
-  /// Everything that this node has is written.
+  /// Whether everything that this node has for the peer has been written to the socket.
   [[nodiscard]] bool written() const;
-  /// True once: when the peer has everything for the first time.
+  /// Returns true only once, when the peer has caught up for the first time.
   [[nodiscard]] bool hasCaughtUp() { return !caught_up_ && (caught_up_ = !feed_->answering() && lag() == 0); }
-  /// Up to which ticket the peer knows the clients of this node; none: it has nothing to learn.
+  /// The ticket of the last presence update that the peer has acknowledged, or nothing if no update is outstanding.
   [[nodiscard]] std::optional<std::uint64_t> knownPresence() const {
     return up() && presence_taken_ < presence_told_ ? std::optional(presence_taken_) : std::nullopt;
   }
@@ -121,11 +121,11 @@ class Outbound final : private LinkOwner {
   Hello theirs_;
   std::optional<Duration> older_by_;
 
-  std::uint64_t sent_ = 0;            // events
-  std::uint64_t acked_ = 0;           // of them
-  std::uint64_t acked_position_ = 0;  // where the last of those stands
+  std::uint64_t sent_ = 0;            // number of events sent
+  std::uint64_t acked_ = 0;           // number of events acknowledged
+  std::uint64_t acked_position_ = 0;  // position of the last acknowledged event
   std::uint64_t checkpoint_at_ = 0;   // position of the last checkpoint that `tick` has sent
-  std::uint64_t presence_told_ = 0;   // tickets
+  std::uint64_t presence_told_ = 0;   // ticket of the last presence update sent
   std::uint64_t presence_taken_ = 0;
 };
 

@@ -7,7 +7,7 @@ namespace {
 
 constexpr Duration kLagEvery{2'000};
 
-/// What both version vectors have. Each is sorted by epoch.
+/// Returns the element-wise minimum of two version vectors, which must be sorted by epoch.
 std::vector<Identity> common(const std::vector<Identity>& one, const std::vector<Identity>& other) {
   std::vector<Identity> both;
   for (auto id : one) {
@@ -87,13 +87,14 @@ void Progress::tellPresenceHeld() {
   if (held > presence_held_) hub_.host.bus().publish(PresenceHeld{presence_held_ = held});
 }
 
-/// True if one peer has this node's events up to `position`. Peers that come back later take them from there.
+/// Whether at least one peer has this node's events up to `position`. Peers that return later can copy them from it.
 bool Progress::keptElsewhere(std::uint64_t position) const {
   const auto has = [position](const auto& link) { return link->feeding() && link->acknowledged() >= position; };
   return std::ranges::any_of(links_.outbound, has);
 }
 
-/// A peer that has read this node is missed even when discovery has forgotten it: it may live on behind the cut.
+/// Reports whether this node is cut off from all peers. A former reader counts as missing even after discovery has
+/// dropped it, because it may still be running on the other side of a network partition.
 void Progress::tellReach() {
   if (!hub_.host.bus().wanted(ReachChanged::kTopic)) return;
   const auto may_live = [](const auto& entry) {
@@ -124,7 +125,7 @@ void Progress::tellAcknowledged() {
   for (const auto& [key, member] : links_.members) {
     if (member->awaited(now)) least = 0;
     if (for_absent) least = std::min(least, member->taken().value_or(least));
-    // Publishers never wait for an original node. A node that leaves waits for what that is about to take.
+    // Publishers never wait for an original node, but a leaving node waits for the events that are being posted to one.
     const bool leaving = hub_.state == NodeStateChanged::State::Leaving;
     if (leaving && member->poster() != nullptr) least = std::min(least, member->poster()->reached());
   }
@@ -134,7 +135,8 @@ void Progress::tellAcknowledged() {
   hub_.host.bus().publish(PeersAcknowledged{least});
 }
 
-/// Without an inbound link this node hears no checkpoints of a peer, so it cannot tell what that has.
+/// A peer's checkpoints arrive only on an inbound link. If a reading peer has none, its events are unknown, and the
+/// report is empty.
 void Progress::tellHeld() {
   if (!hub_.host.bus().wanted(PeersHold::kTopic)) return;
   auto held = hub_.host.journal().checkpoint().highest;
@@ -153,7 +155,7 @@ void Progress::tellHeld() {
   hub_.host.bus().publish(PeersHold{std::move(held)});
 }
 
-/// A peer that is not awaited any more comes back to the history that is left.
+/// Once a disconnected peer is no longer awaited, it receives only the remaining history when it returns.
 void Progress::tellFed() {
   const auto now = hub_.host.loop().now();
   auto least = hub_.host.journal().head();
@@ -166,7 +168,7 @@ void Progress::tellFed() {
   for (const auto& [key, member] : links_.members) {
     const auto taken = member->taken();
     if (!taken) continue;
-    // A new process has nothing, and takes what there is by its sync.
+    // Position 0 indicates a new process, which copies the available history in its initial sync.
     if (*taken != 0 && member->awaited(now)) least = std::min(least, *taken);
     everywhere = std::min(everywhere, *taken);
   }
@@ -175,7 +177,8 @@ void Progress::tellFed() {
   hub_.host.journal().fed(least, everywhere);
 }
 
-/// A link that has just begun was reported with the whole history as its lag. So it is reported when it has caught up.
+/// Reports the lag periodically, and also as soon as a new link has caught up, because its first report counted the
+/// whole history as lag.
 void Progress::tellLag(Clock::time_point now) {
   const bool due = now - lag_told_ >= kLagEvery;
   if (due) lag_told_ = now;
@@ -197,7 +200,7 @@ void Progress::tellLag(Clock::time_point now) {
 }
 
 void Progress::tick(Clock::time_point now) {
-  // As long as nobody reads, the events go with this node, however long ago the last reader was lost.
+  // Absent peers do not expire while no peer is reading, because the unread events would be lost with this node.
   const bool read = std::ranges::any_of(links_.outbound, [](const auto& link) { return link->feeding(); });
   if (read && !hub_.draining()) absentees_.expire(now);
   tellAcknowledged();

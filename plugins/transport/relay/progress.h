@@ -12,25 +12,26 @@
 
 namespace sse::relay {
 
-/// Tells the node how far its peers are. Publishers with `publish.wait: peers` wait for that, and so does a node that
-/// stops. The journal keeps what peers have not read yet.
+/// Reports the peers' replication progress to the node. Publishers with `publish.wait: peers` wait for these reports,
+/// and so does a stopping node. The journal keeps the events that peers have not read yet.
 ///
-/// Example: a has confirmed this node's events up to 40, and b up to 38. Then the node is told 38. If b's link breaks,
-/// the report stays at 38 for up to 15 s, as b is about to connect again, and then becomes 40. The README lists who
-/// waits for whom.
+/// For example, peer a has acknowledged this node's events up to 40, and peer b up to 38, so 38 is reported. If b's
+/// link breaks, the report stays at 38 for up to 15 s, because b is expected to reconnect, and then becomes 40. The
+/// README lists who waits for whom.
 ///
 /// Owned by Peers; lives on the control thread.
 class Progress {
  public:
   Progress(Hub& hub, const Links& links) : hub_(hub), links_(links) {}
 
-  /// The peer of `link` reads this node from now on.
+  /// Records that the peer of `link` has started reading this node's events.
   void feeding(const Outbound& link);
-  /// The peer of `link` reads this node no longer.
+  /// Records that the peer of `link` has stopped reading this node's events.
   void lost(const Outbound& link);
-  /// Discovery knows `member` no more.
+  /// Records that discovery no longer lists `member`.
   void removed(const Member& member);
-  /// The process `tag` has said that it leaves. It says so on one link, and may be known by several addresses.
+  /// Records that the process `tag` is leaving. It announces that on one link, but may be known under several
+  /// addresses.
   void left(const Tag& tag);
 
   /// Publishes ReachChanged and PeersAcknowledged, if they have changed.
@@ -39,15 +40,15 @@ class Progress {
   void tellHeld();
   /// Publishes PeersMissing, if it has changed.
   void tellMissing();
-  /// Calls Journal::fed, if it has changed.
+  /// Calls Journal::fed, if its arguments have changed.
   void tellFed();
-  /// Sends a change of this node's clients to the peers.
+  /// Sends a presence update to the peers.
   void sendPresence(const PresenceChanged& message);
   /// Publishes PresenceHeld, if it has changed.
   void tellPresenceHeld();
   /// True if a peer that discovery no longer lists is expected to return.
   [[nodiscard]] bool hasAbsentees() const { return absentees_.any(); }
-  /// Tells everything, and sets the metrics.
+  /// Publishes the reports that are due, and updates the metrics.
   void tick(Clock::time_point now);
 
  private:
@@ -60,14 +61,14 @@ class Progress {
   Hub& hub_;
   const Links& links_;
   Absentees absentees_;
-  std::optional<std::uint64_t> cut_off_at_;  ///< the newest position that no peer was there to read
-  bool lost_reader_ = false;                 ///< meanwhile, a peer that had read was missing
-  // As told last.
+  std::optional<std::uint64_t> cut_off_at_;  ///< the journal's head when this node last had no reading peer
+  bool lost_reader_ = false;                 ///< a former reader was missing during that partition
+  // The values that were reported last.
   std::optional<std::uint64_t> acknowledged_;
   std::optional<std::vector<Identity>> held_;
   std::optional<bool> missing_;
   std::pair<std::uint64_t, std::uint64_t> fed_;
-  std::uint64_t presence_sent_ = 0;  // tickets
+  std::uint64_t presence_sent_ = 0;  // ticket of the last presence update
   std::uint64_t presence_held_ = 0;
   Clock::time_point lag_told_;
 };

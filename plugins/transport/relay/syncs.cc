@@ -7,7 +7,7 @@
 
 namespace sse::relay {
 
-/// A Want that cannot be written ends its link, which leads here again.
+/// This function can be reentered, because a failure to write a Want closes its link.
 void Syncs::look() {
   again_ = true;
   if (hub_.stopping || std::exchange(looking_, true)) return;
@@ -56,7 +56,7 @@ void Syncs::caught(Scope scope, const std::vector<Identity>& reached) {
   }
 }
 
-/// What a peer has sent is on the bus before it is in the journal.
+/// Merges `reached_` into the journal's version vector, because received events may still be queued on the bus.
 void Syncs::updateHave() {
   have_ = hub_.host.journal().versions();
   std::erase_if(reached_,
@@ -71,7 +71,7 @@ bool Syncs::knows(const Tag& epoch) const { return std::ranges::binary_search(ha
 
 bool Syncs::lively(Inbound& link) const { return hub_.host.loop().now() - link.link().heard() < kStalledAfter; }
 
-/// A node that has begun to serve alone still takes its history from the first older peer that it meets.
+/// A node that has already started serving alone still copies the history from the first older peer that it meets.
 bool Syncs::isSource(const Inbound& link) const {
   if (copied_ || link.peer().starting) return false;
   return hub_.starting() || (!knows(link.peer().tag) && link.olderBy().value_or(Duration(1)) > Duration::zero());
@@ -87,8 +87,8 @@ void Syncs::begin(Inbound& link) {
   link.want({Scope::Own, {{link.peer().tag, highestOf(have_, link.peer().tag)}}});
 }
 
-/// Asking for an epoch that this node has forgotten would bring its old losses as new ones. An epoch that the peer has
-/// learned of since the link began cannot be such a one.
+/// Whether this node may have forgotten `epoch`. Requesting such an epoch would report its old losses as new ones. An
+/// epoch that the peer learned of after the link was established cannot have been forgotten.
 bool Syncs::isForgotten(const Inbound& link, const Tag& epoch) const {
   if (have_.size() < kCrowded || knows(epoch) || epoch == link.peer().tag) return false;
   return !link.caught() || highestOf(link.heldFirst(), epoch) > 0;
@@ -112,7 +112,7 @@ Want Syncs::restOf(const Inbound& link) const {
   return want;
 }
 
-/// One peer at a time, as several may show the same events.
+/// Requests missing events from one peer at a time, because several peers may have the same ones.
 void Syncs::askForRest(const std::vector<Member*>& up) {
   Inbound* chosen = nullptr;
   for (auto* member : up) {

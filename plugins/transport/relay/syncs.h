@@ -11,28 +11,29 @@
 
 namespace sse::relay {
 
-/// Decides what this node asks of each peer. Each request, a Want, says what the node has, so nothing comes twice.
+/// Decides what this node requests from each peer. Each request, a Want, lists what the node has, to avoid duplicates.
 ///
-/// 1. A fresh node asks one peer, its source, for everything, and the other links wait. So history arrives in one
-///    order, and old events cannot push new ones out of a full channel.
-/// 2. Every other new link asks for the peer's own events.
-/// 3. If a peer's checkpoint shows events that no link brings, that peer is asked for the rest. Example: z has crashed.
-///    This node has `{z: 5}`, and a shows `{z: 7}`. So a is asked, and sends 6 and 7.
+/// 1. A new node requests everything from one peer, its *source*, while the other links wait. The history thus arrives
+///    in a single order, and old events cannot evict new ones from a full channel.
+/// 2. Every other new link requests the peer's own events.
+/// 3. If a peer's checkpoint shows events that no link delivers, they are requested from that peer. For example, node z
+///    has crashed, this node has `{z: 5}`, and peer a reports `{z: 7}`. This node then requests 6 and 7 from a.
 ///
-/// This node counts on a link only if the peer has spoken on it within the last second. So the third rule also works
-/// around a cut that has not broken the connection yet. Owned by Peers; lives on the control thread.
+/// This node relies on a link only if it has received data on it within the last second. The third rule therefore also
+/// works around a network partition that has not broken the connection yet. Owned by Peers; lives on the control
+/// thread.
 class Syncs {
  public:
   static constexpr Duration kStalledAfter{1'000};
-  static constexpr std::size_t kMostEpochs = 1024;  ///< that a node remembers
-  static constexpr std::size_t kCrowded = 960;      ///< from this count on, the node may have forgotten some
+  static constexpr std::size_t kMostEpochs = 1024;  ///< maximum number of epochs that a node remembers
+  static constexpr std::size_t kCrowded = 960;      ///< with this many epochs, the node may have forgotten some
 
   Syncs(Hub& hub, const Links& links) : hub_(hub), links_(links) {}
 
-  /// Sends the Wants that are due, and tells the cluster how far the links are. Call it whenever a link comes, ends or
-  /// is caught up, and on each tick.
+  /// Sends the Wants that are due, and reports the links' sync state. Call it whenever a link opens, closes or catches
+  /// up, and on each tick.
   void look();
-  /// A peer has answered a Want. Call `look` afterwards.
+  /// Records that a peer has completed its response to a Want. Call `look` afterward.
   void caught(Scope scope, const std::vector<Identity>& reached);
 
  private:
@@ -49,14 +50,14 @@ class Syncs {
 
   Hub& hub_;
   const Links& links_;
-  std::vector<Identity> have_;            ///< this node's version vector, as of the last look
-  std::vector<Tag> brought_;              ///< epochs that come by a link of their own; likewise
+  std::vector<Identity> have_;            ///< this node's version vector, as of the last `look`
+  std::vector<Tag> brought_;              ///< epochs of the peers with an active link, as of the last `look`
   std::map<Tag, std::uint64_t> reached_;  ///< what peers have sent and the journal does not show yet
-  Tag source_{};                          ///< of the first sync, while Hub::first_sync
+  Tag source_{};                          ///< the source of the first sync; valid while Hub::first_sync is set
   bool copied_ = false;                   ///< a first sync has ended, and its source had events
-  bool running_ = false;                  ///< as published last
+  bool running_ = false;                  ///< the last value published in SyncChanged
   bool looking_ = false;
-  bool again_ = false;  ///< a link has ended during the look
+  bool again_ = false;  ///< `look` was reentered because a link closed, and must run again
   released::Recopies recopies_;
 };
 

@@ -10,11 +10,12 @@
 
 namespace sse::relay {
 
-/// The addresses at which an original node may take part: relay.original_nodes. Such a node can prove nothing. So the
-/// default is any address only if this node asks nobody for a secret or for credentials. A plain value.
+/// The addresses at which original nodes (davidsbond/sse-cluster) may join, from relay.original_nodes. Such nodes
+/// cannot authenticate, so the default allows any address only if this node requires neither a cluster secret nor
+/// credentials. A value type.
 struct AllowedOriginals {
   bool any = false;
-  std::vector<std::string> addresses;  ///< as canonicalAddress gives them
+  std::vector<std::string> addresses;  ///< in the format of canonicalAddress
 
   static Result<AllowedOriginals> from(const Settings& settings, const NodeInfo& node) {
     AllowedOriginals allowed;

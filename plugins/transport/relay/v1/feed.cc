@@ -8,7 +8,8 @@ namespace {
 
 constexpr std::size_t kFloorsPerFrame = 2048;  // channels and event ids together
 
-/// Position of the newest missing entry. A journal that does not tell it has lost what is before the first kept one.
+/// Returns the position of the newest lost entry, or 0. If the journal reports a hole without a position, everything
+/// before the first retained entry counts as lost.
 std::uint64_t lostUpTo(const JournalRead& got) {
   if (!got.hole) return 0;
   if (got.lost != 0) return got.lost;
@@ -53,9 +54,9 @@ std::optional<Batch> Feed::next() {
   return Batch(std::move(frames), count);
 }
 
-/// Events up to the position `next`; returns how many. One that the peer's decoder would not take is a Hole in its
-/// place. No frame names a position behind a Hole that follows it: if the link broke between them, the peer would go on
-/// behind the Hole.
+/// Encodes `events`, which extend to the position `next`, and returns how many were encoded. An event that the peer's
+/// decoder would reject is replaced with a Hole. No frame carries a position beyond a Hole that follows it: if the link
+/// broke between the two, the peer would resume after the Hole and miss it.
 std::uint64_t Feed::append(std::string& frames, std::uint64_t next, std::span<const EventView> events) const {
   std::uint64_t count = 0;
   while (!events.empty()) {
@@ -82,7 +83,7 @@ Batch Feed::finish() {
   return Batch(std::move(frames));
 }
 
-/// The floors are read behind the last event, so they have what was dropped before it could be sent.
+/// The floors are read after the last event, so that they cover the events that were evicted before they could be sent.
 void Feed::appendFloors(std::string& frames) {
   if (!floors_) floors_ = journal_.floors();
   auto& rest = floors_->channels;

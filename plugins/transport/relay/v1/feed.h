@@ -11,10 +11,10 @@
 
 namespace sse::relay::released {
 
-/// What a v1 node is sent. It asks once, by a position.
+/// The feed of sse-relay/1. The peer sends a single Want with a position, and the response depends on its scope:
 ///
-/// - For own events: events from there on, a Hole behind the kept events before it, and Filled.
-/// - For everything: all events, then Floors with what is gone, then all checkpoints, and Filled.
+/// - Scope::Own: the events after that position, and then Filled. A Hole follows the retained events that precede it.
+/// - Scope::All: all events, then Floors with the lost ranges, then all checkpoints, and then Filled.
 ///
 /// Owned by the Outbound; lives on the control thread.
 class Feed final : public relay::Feed {
@@ -32,12 +32,12 @@ class Feed final : public relay::Feed {
   const Journal& journal_;
   Counters& counters_;
   bool wanted_ = false;
-  bool labels_ = false;  ///< as Hello::Released::labels
+  bool labels_ = false;  ///< the peer's Hello::Released::labels
   Scope scope_ = Scope::Own;
   Checkpoint wanted_at_;
-  std::vector<Identity> reached_;  ///< the version vector of that moment
-  std::optional<Floors> floors_;   ///< as far as they are still to be sent
-  CheckpointQueue checkpoints_;    ///< likewise
+  std::vector<Identity> reached_;  ///< the version vector when the Want arrived
+  std::optional<Floors> floors_;   ///< the floors that are still to be sent
+  CheckpointQueue checkpoints_;    ///< the checkpoints that are still to be sent
 };
 
 }  // namespace sse::relay::released

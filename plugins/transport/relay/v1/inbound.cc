@@ -75,7 +75,8 @@ void Inbound::takeFloors(Floors floors) {
   }
 }
 
-/// The checkpoint has the peer's position as its own number. Hello has the number of an event, as other nodes know it.
+/// The number for the peer's own epoch comes from its Hello, which has an event number as other nodes know it. The
+/// checkpoint has the peer's journal position instead.
 void Inbound::takeFilled(Filled filled) {
   Caught caught{true, {{peer().tag, peer().head}}};
   if (copy_) {

@@ -14,17 +14,18 @@
 
 namespace sse::relay::released {
 
-/// An inbound link to a v1 node. It gives the node the same messages as a link of the current version.
+/// An inbound link to a v1 node. It publishes the same bus messages as a link of the current version.
 ///
-/// A v1 node tells what it has lost behind the events, and this node needs it before them. So the answer to a
-/// Want for everything is held until it is complete. If the link breaks, nothing of it counts. Beyond history.budget
-/// the oldest events that are held become a lost range.
+/// A v1 node reports its losses after the events, but this node needs them first. The response to a Want with
+/// Scope::All is therefore buffered until it is complete, and discarded if the link breaks. If the buffer exceeds
+/// history.budget, its oldest events become a lost range.
 ///
-/// Among its own events, a Hole comes behind the kept events before it. If the peer dies between the two, the loss is
-/// not told, as between two v1 nodes.
+/// Among the peer's own events, a Hole follows the retained events that precede it. If the peer crashes between the
+/// two, the loss is not reported, just as between two v1 nodes.
 ///
-/// It tells no ages either. What it had before the Want may be late history, unless it is young and published it
-/// itself. Owned by a Member; lives on the control thread.
+/// A v1 node does not send the ages of events. Events that it had before the Want may be old history, so their age is
+/// marked as unknown, unless the peer started recently and published them itself. Owned by a Member; lives on the
+/// control thread.
 class Inbound final : public relay::Inbound {
  public:
   Inbound(Hub& hub, Owner& owner, std::unique_ptr<Stream> stream)
@@ -33,7 +34,7 @@ class Inbound final : public relay::Inbound {
  private:
   struct Copy {
     std::vector<Identity> have;
-    std::deque<std::pair<EventBatch, std::size_t>> batches = {};  ///< with their bytes
+    std::deque<std::pair<EventBatch, std::size_t>> batches = {};  ///< each with its size in bytes
     std::vector<Loss> losses = {};
     std::map<Tag, std::uint64_t> lost_anywhere = {};
     std::size_t bytes = 0;
@@ -53,17 +54,17 @@ class Inbound final : public relay::Inbound {
   std::optional<Copy> copy_;
 };
 
-/// Decides when to copy everything from a v1 peer once more, because it has events that no link brings. That
-/// takes a new connection and the whole history. So the lack must have lasted kSettled, and copies are kApart apart.
-/// Owned by Syncs; lives on the control thread.
+/// Decides when to copy everything from a v1 peer again, because it has events that no link delivers. That requires a
+/// new connection and transfers the whole history, so the events must have been missing for kSettled, and the interval
+/// between copies is at least kApart. Owned by Syncs; lives on the control thread.
 class Recopies {
  public:
-  static constexpr Duration kSettled{15'000};  ///< by then a node that restarts is back
+  static constexpr Duration kSettled{15'000};  ///< long enough for a restarting node to return
   static constexpr Duration kApart{60'000};
 
-  /// `peer` shows events that are lacking; null: none does. True if its link is to be made anew now.
+  /// `peer` has events that this node lacks, or is null if no peer does. Returns true if its link should reconnect now.
   bool due(const Tag* peer, Clock::time_point now);
-  /// True once: if `peer` is the one that `due` has chosen.
+  /// Returns true if `due` has chosen `peer`, and then clears that choice.
   bool take(const Tag& peer) { return chosen_ == peer && std::exchange(chosen_, std::nullopt); }
 
  private:

@@ -6,9 +6,9 @@ namespace sse::relay::released {
 namespace {
 
 constexpr std::uint64_t kYoungMs = 60'000;
-constexpr std::size_t kLeastFloor = 1 + 1;  // text, count
+constexpr std::size_t kLeastFloor = 1 + 1;  // minimum encoded size: an empty channel name and a count
 
-// In the Hello of a receiver, the place of the age has the sum of these.
+// In a receiver's Hello, the age field holds these capability flags instead.
 constexpr std::uint64_t kReadsLabels = 1;
 constexpr std::uint64_t kReadsPresence = 2;
 
@@ -133,8 +133,9 @@ void openHello(Hello& ours) {
   ours.age = kReadsLabels + kReadsPresence;
 }
 
-/// A v1 node copies everything from a new peer, unless it knows the root of that peer's history. Named as the
-/// root itself, it asks for own events only. So only a node that is starting is told no root, and copies.
+/// A v1 node copies everything from a new peer, unless it knows the root of that peer's history. If it is named as the
+/// root itself, it requests only the peer's own events. The root is therefore omitted only for a starting node, which
+/// needs the full copy.
 void answerHello(Hello& theirs, Hello& ours) {
   const auto reads = std::exchange(theirs.age, std::nullopt).value_or(0);
   theirs.released.labels = (reads & kReadsLabels) != 0;

@@ -9,41 +9,42 @@
 #include "transport/relay/values.h"
 #include "transport/relay/wire.h"
 
-/// sse-relay/1, which the builds b6a2ee9 and 76c26de speak. This folder lets a cluster be upgraded from them, and back,
-/// node by node. It can go when those builds are given up. WIRE.md has the frames. [any]
+/// sse-relay/1, the protocol of previews 1 and 2 of version 0.1.0. This folder allows rolling upgrades from those
+/// releases and rollbacks to them, and can be removed when they are no longer supported. WIRE.md describes the frames.
+/// [any]
 namespace sse::relay::released {
 
-/// The receiver asks for events, once on a connection.
+/// The receiver's request for events, sent once per connection.
 struct Want {
   Scope scope = Scope::Own;
-  std::uint64_t after = 0;                ///< a position of the sender
-  std::optional<std::uint64_t> age = {};  ///< of the receiver in ms, if the sender reads it
+  std::uint64_t after = 0;                ///< a position in the sender's journal
+  std::optional<std::uint64_t> age = {};  ///< the receiver's age in ms, if the sender supports this field
 };
 
-/// Events of this epoch up to this number that have not come by now are lost, in any channel.
+/// Reports that the events of this epoch up to this number that have not arrived yet are lost, in any channel.
 struct Hole {
   Identity id;
 };
 
-/// The answer to the Want is complete. The checkpoint is of the moment when that came.
+/// Ends the response to the Want. The checkpoint was taken when the Want arrived.
 struct Filled {
   Checkpoint checkpoint;
 };
 
-/// Events have no ages here. Floors come in parts, behind the events of Scope::All.
+/// In this version, events have no ages. Floors are sent in parts, after the events of Scope::All.
 using Frame = std::variant<Want, Events, Hole, Filled, Floors>;
 
-/// None if it is malformed.
+/// Returns nothing if the frame is malformed.
 std::optional<Frame> decode(const ReleasedFrame& frame);
 /// Appends one whole frame to `out`.
 void encode(std::string& out, const Frame& frame);
 
-/// The Hello behind its version.
+/// Read and write the fields of a Hello that follow its version.
 Hello readHello(wire::Reader& in);
 void writeHello(wire::Writer& to, const Hello& hello);
-/// Makes `ours` the Hello of a receiver.
+/// Fills in the v1 fields of `ours` for the receiver, which opens the handshake.
 void openHello(Hello& ours);
-/// Reads `theirs` as the Hello of a receiver, and makes `ours` the answer to it.
+/// Interprets `theirs` as a receiver's Hello, and fills in the v1 fields of the response `ours`.
 void answerHello(Hello& theirs, Hello& ours);
 
 }  // namespace sse::relay::released
