@@ -9,21 +9,24 @@
 
 namespace sse::access {
 
-/// Shares out the last eighth of `grow.state_budget`, so that a publisher who has filled the rest shuts out nobody
-/// else. Each may add about a sixteenth of it in a day. Shared by all loops, one mutex.
+/// Rations the last eighth of `grow.state_budget`, so that a publisher that has filled the rest cannot lock out the
+/// others. Each publisher may add about a sixteenth of this reserve per day. Shared by all loops and guarded by one
+/// mutex.
 ///
-/// Example: of 256 MiB, one tenant's streams take 224. It gets 1,024 more today, and so does each other tenant.
+/// For example, one tenant's streams use 224 MiB of a 256 MiB budget. That tenant can create 1,024 more streams today,
+/// and so can every other tenant.
 class StateReserve {
  public:
-  /// `budget`: the whole of `grow.state_budget`. [any]
+  /// `budget` is the whole of `grow.state_budget`, in bytes. [any]
   void set(std::size_t budget);
-  /// Whether `who`, a name as RateLimit gives it, may add one more run, stream, fork or producer. That counts. [any]
+  /// Returns true if the publisher `who` may add one more run, stream, fork or producer, and charges it to the
+  /// publisher's daily share. `who` is a name created by RateLimit. [any]
   [[nodiscard]] bool admit(const std::string& who, Clock::time_point now);
 
  private:
   std::mutex mutex_;
   std::size_t share_ = 1;
-  std::unordered_map<std::string, std::size_t> admitted_;  ///< since `day_began_`
+  std::unordered_map<std::string, std::size_t> admitted_;  ///< requests per publisher since `day_began_`
   Clock::time_point day_began_;
 };
 

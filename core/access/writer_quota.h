@@ -11,18 +11,20 @@
 
 namespace sse::access {
 
-/// What the open `PUT`s of each publisher may take: `limits.writers_per_identity` of them, and for their unfinished
-/// lines half of `limits.unfinished_lines`, which all publishers share. Shared by all loops, one mutex. Outlives its
-/// places. A second one counts the bodies that are larger or slower than usual, by their address.
+/// Limits each publisher's open `PUT` requests. A publisher may have `limits.writers_per_identity` of them, and their
+/// unfinished lines may use half of `limits.unfinished_lines`, a budget that all publishers share. Another instance
+/// limits unusually large or slow request bodies by client address.
+///
+/// Shared by all loops and guarded by one mutex. It must outlive its Place objects.
 class WriterQuota {
  public:
   struct Limits {
     std::size_t writers = 20'000;
     std::size_t bytes = 64 << 20;
   };
-  static constexpr std::size_t kLeastShare = 64 << 10;  ///< bytes that each publisher gets, whatever the others hold
+  static constexpr std::size_t kLeastShare = 64 << 10;  ///< bytes guaranteed to each publisher, whatever the others use
 
-  /// What one writer has taken, until it is destroyed. [one thread]
+  /// One writer's slot in the quota. The destructor releases the slot and its bytes. [one thread]
   class Place final : public http::BodyRoom {
    public:
     Place(WriterQuota& quota, std::string who) : quota_(quota), who_(std::move(who)) {}
@@ -30,7 +32,7 @@ class WriterQuota {
     Place(const Place&) = delete;
     Place& operator=(const Place&) = delete;
 
-    /// Its unfinished line has so many bytes now. False if there is no room for them.
+    /// Sets the size of the writer's unfinished line. Returns false if that would exceed the quota.
     [[nodiscard]] bool resize(std::size_t bytes) override;
 
    private:
@@ -39,9 +41,10 @@ class WriterQuota {
     std::size_t bytes_ = 0;
   };
 
-  /// From now on. [any]
+  /// Changes the limits. Existing writers keep what they have reserved. [any]
   void set(const Limits& limits);
-  /// A place for one more writer of `who`, a name as RateLimit gives it; null if it has all. [any]
+  /// Reserves a slot for one more writer of `who`, a name created by RateLimit. Returns null if that publisher has
+  /// reached its limit. [any]
   [[nodiscard]] std::unique_ptr<Place> enter(const std::string& who);
 
  private:
