@@ -150,7 +150,7 @@ void Store::append(Entry& entry, StoredLog& log, const Arrival& arrival, std::si
   entry.newer_ = nullptr;
   (newest_ != nullptr ? newest_->newer_ : oldest_) = &entry;
   newest_ = &entry;
-  entry.indexed_ = ++appended_ % kMarkEvery == 0;  // not by position, of which a log may use every 256th
+  entry.indexed_ = ++appended_ % kMarkEvery == 0;  // counts entries, as an event log may use only every 256th position
   if (entry.indexed_) marks_.emplace_hint(marks_.end(), head_, &entry);
   if (entry.ephemeral_) ephemeral_.emplace_hint(ephemeral_.end(), head_, &entry);
   log.push(&entry, recent_bytes);
@@ -173,7 +173,7 @@ void Store::addBefore(Entry& entry, StoredLog& log, std::size_t recent_bytes) {
   more_logs_[tableOf(entry)][&entry].push_back(&log);
 }
 
-/// Gives the entry if `log`, which has removed it, was the last that had it.
+/// Called after `log` has removed the entry. Returns the store's reference if no other log contains the entry.
 EntryRef Store::letGo(Entry& entry, StoredLog& log) {
   publisher_ids_.remove(&log, &entry);
   auto& table = more_logs_[tableOf(entry)];
@@ -225,7 +225,7 @@ void Store::takeOut(Entry& entry, StoredLog& log) {
   if (auto last = letGo(entry, log)) removed_.push_back(std::move(last));
 }
 
-/// Starts at the nearest mark at or before the position instead of walking the whole list.
+/// Starts at the nearest indexed entry at or before the position instead of walking the whole list.
 const Entry* Store::firstAfter(std::uint64_t position) const {
   constexpr std::uint64_t kNearHead = 256;
   const Entry* entry = oldest_;

@@ -25,17 +25,17 @@
 
 namespace sse::channel {
 
-/// The channels without readers, in the order of their last use. Each link is in the log itself, so a change costs a
-/// few pointers. Owned by the Store, under the journal's lock.
+/// An LRU list of the channels that have no readers. The list is intrusive, so an update only changes a few pointers.
+/// Owned by the Store and guarded by the journal's lock.
 class IdleOrder {
  public:
-  /// `log` was used at `now_us`: it goes to the end.
+  /// Makes `log` the most recently used, as of `now_us`.
   void touch(StoredLog& log, std::int64_t now_us);
-  /// Nothing happens if `log` is not in the order.
+  /// Does nothing if `log` is not in the list.
   void remove(StoredLog& log);
-  /// The channel or view that was not used for longest; null if there is none.
+  /// Returns the least recently used channel or view, or null if there is none.
   [[nodiscard]] StoredLog* oldest() const;
-  /// The same among the views alone, and how many they are.
+  /// Returns the least recently used view, or null if there is none.
   [[nodiscard]] StoredLog* oldestView() const { return views_.oldest; }
   [[nodiscard]] std::size_t views() const { return views_.size; }
 
@@ -51,14 +51,14 @@ class IdleOrder {
   List views_;
 };
 
-/// Finds events by the ids that their publishers gave them, for clients that resume by such an id. Several events may
-/// have the same. Owned by the Store.
+/// Indexes events by their publisher-assigned IDs, for clients that resume from such an ID. The IDs need not be unique.
+/// Owned by the Store.
 class PublisherIds {
  public:
-  /// Entries without such an id are ignored.
+  /// Entries without a publisher's ID are ignored.
   void add(const Log* log, Entry* entry);
   void remove(const Log* log, const Entry* entry);
-  /// Has the processor fetch what `add` or `remove` will read.
+  /// Prefetches the memory that `add` or `remove` will read.
   void prefetch(const Log* log, const Entry& entry) const;
   /// The oldest entry of `log` with `id` for which `seen` is true, or null.
   [[nodiscard]] const Entry* oldest(const Log* log, std::string_view id,
@@ -66,29 +66,30 @@ class PublisherIds {
 
  private:
   struct Place {
-    std::uint64_t name;  ///< of log and id; two may share one
+    std::uint64_t name;  ///< hash of the log and the ID; collisions are possible
     std::uint64_t position;
     auto operator<=>(const Place&) const = default;
   };
   static std::uint64_t nameOf(const Log* log, std::string_view id);
 
-  HashIndex<Entry> oldest_;          ///< of each name
-  std::map<Place, Entry*> repeats_;  ///< all others
+  HashIndex<Entry> oldest_;          ///< the oldest entry for each hash
+  std::map<Place, Entry*> repeats_;  ///< all other entries
 };
 
-/// How an entry gets into the Store.
+/// Describes how and when an entry arrived at the Store.
 struct Arrival {
   Identity identity;
   std::int64_t now_us = 0;
-  bool from_sync = false;  ///< late history, or the `gap` behind it: see Arrivals
-  bool hidden = false;     ///< as Entry::hidden
+  bool from_sync = false;  ///< history that arrived late, or the `gap` that follows it; see Arrivals
+  bool hidden = false;     ///< see Entry::hidden
 };
 
-/// All entries of the node by position, and all channels by name. An entry is an event, a deletion or a lost range. The
-/// store only keeps them together: Retention decides what is kept. Owned by the journal; the caller of each function
-/// holds the journal's lock.
-/// Always holds: an entry is in the list of all entries, in the log of at least one of its channels and in every index,
-/// or in none of them.
+/// Holds the node's entries by position and its channels by name. An entry is an event, a deletion or a lost range. The
+/// store only maintains the data structures; Retention decides what to keep. Owned by the journal. Callers must hold
+/// the journal's lock.
+///
+/// Invariant: an entry is either in the global list, in the log of at least one of its channels and in every index, or
+/// in none of them.
 class Store {
  public:
   explicit Store(const PositionNames& names) : names_(names) {}
@@ -100,24 +101,24 @@ class Store {
 
   /// Null if the channel is not known.
   [[nodiscard]] StoredLog* find(std::string_view channel) const;
-  /// How far a search by a pattern has got.
+  /// The progress of an incremental pattern search.
   struct Search {
     std::string next_name;
     HashIndex<StoredLog>::Walk walk;
   };
-  /// Calls `visit` for the next channels that fit, after about `steps` steps. True if there are no more. A channel that
-  /// is there all the time comes at least once. It takes a step for each channel that begins like the pattern. The
-  /// first search with a beginning also sorts all channels.
+  /// Continues a search for about `steps` steps and calls `visit` for each matching channel. Returns true when the
+  /// search is complete. A channel that exists throughout the search is visited at least once. Each channel that has
+  /// the pattern's literal prefix costs one step. The first search with a prefix also sorts all channels.
   bool search(const match::Pattern& pattern, Search& search, std::size_t steps,
               const std::function<void(const StoredLog&)>& visit);
-  /// The logs of patterns.
+  /// The logs of pattern subscriptions.
   Views views;
-  /// A new channel, of which everything up to `floor` counts as gone.
+  /// Creates a channel whose events up to position `floor` are treated as evicted.
   StoredLog& make(std::string_view channel, std::uint64_t floor);
-  /// Forgets a channel without entries.
+  /// Destroys a channel, which must have no entries.
   void erase(StoredLog& log);
   [[nodiscard]] const HashIndex<StoredLog>& channels() const { return channels_; }
-  /// What every subscriber gets, whatever it reads.
+  /// The log of entries that every subscriber receives, regardless of its channels.
   [[nodiscard]] StoredLog& broadcasts() { return broadcasts_; }
   [[nodiscard]] const StoredLog& broadcasts() const { return broadcasts_; }
   /// Channels without readers, by last use.
@@ -125,20 +126,21 @@ class Store {
 
   // Entries.
 
-  /// Gives the entry the next position and adds it to `log`. `recent_bytes`: see StoredLog::push.
+  /// Assigns the next position to the entry and adds it to `log`. For `recent_bytes`, see StoredLog::push.
   void append(Entry& entry, StoredLog& log, const Arrival& arrival, std::size_t recent_bytes);
-  /// Adds the newest entry to one more log. It stays until the last of its logs has let go of it.
+  /// Adds the newest entry to another log. An entry stays in the store until all of its logs have removed it.
   void addTo(Entry& entry, StoredLog& log, std::size_t recent_bytes);
-  /// Adds an entry to one more log, before all that this has.
+  /// Adds an entry to the front of another log.
   void addBefore(Entry& entry, StoredLog& log, std::size_t recent_bytes);
   /// Moves the head by one without an entry, and returns that position.
   std::uint64_t skip() { return ++head_; }
-  /// The next entry gets `position`, unless the head is there already. For logs that leave out numbers.
+  /// Advances the head so that the next entry gets `position`, but never moves it back. Used for event logs that skip
+  /// numbers.
   void skipTo(std::uint64_t position) { head_ = std::max(head_, position - 1); }
-  /// Removes the oldest entry of `log` and raises the log's floor to it, unless nobody can miss the entry. The entry
-  /// lives until takeRemoved.
+  /// Removes the oldest entry of `log`. If a reader could miss it (`missed`), raises the log's floor to its position.
+  /// The entry stays valid until `takeRemoved`.
   const Entry& removeOldest(StoredLog& log, bool missed);
-  /// Removes an entry from one of its logs, if it is there. No floor rises.
+  /// Removes an entry from `log` if it is there, without raising the log's floor.
   void takeOut(Entry& entry, StoredLog& log);
   /// Hands over what was removed since the last call, so that the caller can free it without the lock.
   [[nodiscard]] std::vector<EntryRef> takeRemoved() { return std::exchange(removed_, {}); }
@@ -149,7 +151,7 @@ class Store {
   [[nodiscard]] const Entry* newest() const { return newest_; }
   [[nodiscard]] static const Entry* next(const Entry& entry) { return entry.newer_; }
   [[nodiscard]] static const Entry* previous(const Entry& entry) { return entry.older_; }
-  /// False if it was removed.
+  /// Returns false if the entry has been removed from the store.
   [[nodiscard]] static bool has(const Entry& entry) { return entry.log_ != nullptr; }
   /// The entry's log, or one of them.
   [[nodiscard]] static StoredLog& logOf(const Entry& entry) { return *entry.log_; }
@@ -157,7 +159,7 @@ class Store {
     const auto& table = more_logs_[tableOf(entry)];
     return !table.empty() && table.contains(&entry);
   }
-  /// Whether a channel other than `except` has the entry, and fits the pattern of `view`.
+  /// Returns true if a channel other than `except` contains the entry and matches the pattern of `view`.
   [[nodiscard]] bool belongsTo(const StoredLog& view, const Entry& entry, const StoredLog& except) const;
   /// The first entry after `position`, or null.
   [[nodiscard]] const Entry* firstAfter(std::uint64_t position) const;
@@ -165,7 +167,7 @@ class Store {
   [[nodiscard]] Entry* oldestEphemeral() const { return ephemeral_.empty() ? nullptr : ephemeral_.begin()->second; }
   [[nodiscard]] const PublisherIds& publisherIds() const { return publisher_ids_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  /// Of these, those that came into a channel with a run of writers.
+  /// The part of `bytes()` that was appended to channels with a run, excluding Ends and runs of Edits.
   [[nodiscard]] std::size_t runBytes() const { return run_bytes_; }
   [[nodiscard]] std::size_t events() const { return events_; }
 
@@ -177,22 +179,23 @@ class Store {
   EntryRef unlink(Entry& entry);
 
   const PositionNames& names_;
-  HashIndex<StoredLog> channels_;                      ///< by base::hashName; they are owned by the store
-  std::map<std::string_view, StoredLog*> sorted_;      ///< channels by name; all of them once `sorting_` is over
-  std::optional<HashIndex<StoredLog>::Walk> sorting_;  ///< none: nobody has asked for channels by their beginning
+  HashIndex<StoredLog> channels_;                      ///< keyed by base::hashName; the store owns the logs
+  std::map<std::string_view, StoredLog*> sorted_;      ///< channels by name; complete once `sorting_` has finished
+  std::optional<HashIndex<StoredLog>::Walk> sorting_;  ///< empty until the first search with a prefix
   StoredLog broadcasts_{"", 0};
   std::uint64_t head_ = 0;
   Entry* oldest_ = nullptr;
   Entry* newest_ = nullptr;
   std::map<std::uint64_t, Entry*> marks_;      ///< every 256th entry, to find a position
   std::map<std::uint64_t, Entry*> ephemeral_;  ///< by position
-  /// Besides Entry::log_. One table of a million entries would hold the lock for 100 ms when it grows.
+  /// The logs that contain an entry in addition to Entry::log_. Sharded, because rehashing a single table of a million
+  /// entries would hold the lock for 100 ms.
   std::array<std::unordered_map<const Entry*, std::vector<StoredLog*>>, kTables> more_logs_;
   PublisherIds publisher_ids_;
   std::size_t bytes_ = 0;
   std::size_t run_bytes_ = 0;
   std::size_t events_ = 0;
-  std::uint64_t appended_ = 0;  ///< entries since the start
+  std::uint64_t appended_ = 0;  ///< total number of entries ever appended
   std::vector<EntryRef> removed_;
 };
 

@@ -16,65 +16,65 @@ namespace sse::channel {
 
 class StoredLog;
 
-/// A channel's place among those without readers.
+/// A channel's links in IdleOrder.
 struct IdleLink {
   StoredLog* older = nullptr;
   StoredLog* newer = nullptr;
   std::int64_t last_used = 0;
 };
 
-/// The logs of the patterns that a channel fits, as Views knows them.
+/// The logs of the patterns that a channel matches, cached by Views.
 struct KnownViews {
-  std::uint64_t changes = 0;  ///< how many patterns had come and gone by then
+  std::uint64_t changes = 0;  ///< number of pattern additions and removals when `logs` was cached
   std::vector<StoredLog*> logs;
 };
 
-/// The group of channels that the log belongs to, as Policies knows it.
+/// The channel group of a log, cached by Policies.
 struct KnownGroup {
-  std::uint32_t changes = 0;  ///< how often the groups had changed by then
+  std::uint32_t changes = 0;  ///< number of changes to the groups when `index` was cached
   std::uint32_t index = 0;
 };
 
-/// A channel's place among those that have lost something (LossOrder).
+/// A channel's record in LossOrder, which lists the channels that have lost events.
 struct LossMark {
-  std::uint64_t stamp = 0;                ///< 0: it has lost nothing
-  std::int64_t published_at = INT64_MIN;  ///< of the newest event that it has lost
-  std::int64_t unplaced_at = INT64_MIN;   ///< the same among those that were gone before this node had its history
-  std::int64_t of_run_at = INT64_MIN;     ///< the same among those of a run that never came here
+  std::uint64_t stamp = 0;                ///< 0 if the channel has lost nothing
+  std::int64_t published_at = INT64_MIN;  ///< publish time of the newest lost event
+  std::int64_t unplaced_at = INT64_MIN;   ///< likewise, for events lost before this node received its history
+  std::int64_t of_run_at = INT64_MIN;     ///< likewise, for events of a run that this node never received
 };
 
 /// Sets of loops, one bit each.
 struct LoopBits {
   std::uint64_t readers = 0;  ///< loops with readers of this channel
-  std::uint64_t told = 0;     ///< of them, loops that were told of news and have not drained it yet
+  std::uint64_t told = 0;     ///< those of `readers` that were notified of new entries and have not read them all
 };
 
-/// What a log needs only once it has lost something, has a deadline of its own, or has met patterns.
+/// Fields that a log needs only after it has lost events, received its own deadline, or been matched against patterns.
 struct LogExtra {
-  VersionVector lost;  ///< for each epoch, the newest event that was dropped here or never came
+  VersionVector lost;  ///< for each epoch, the newest event that this node dropped or never received
   LossMark loss;
   KnownViews views;
-  std::int64_t due = 0;          ///< when AgeOrder looks at it; 0: it is not there
-  std::int64_t doubt_until = 0;  ///< as Runs::noteDoubt says
-  std::uint64_t left_out = 0;    ///< of a view: position of the newest event that it lacks and its channel has kept
+  std::int64_t due = 0;          ///< the log's deadline in AgeOrder, or 0 if it is not scheduled
+  std::int64_t doubt_until = 0;  ///< see Runs::noteDoubt
+  std::uint64_t left_out = 0;    ///< for a view: position of the newest event that it lacks but its channel retains
   // Only the log itself writes these.
   std::uint64_t backfill_floor = 0;
   std::uint64_t silent_floor = 0;
   std::uint64_t orders_floor = 0;
 };
 
-/// One channel as the journal keeps it: its events in the order of their positions. New ones are added at the end, old
-/// ones fall away at the front. Owned by the Store; the caller of each function holds the journal's lock.
+/// The journal's entries for one channel, ordered by position. New entries are appended at the end, and old ones are
+/// evicted from the front. Owned by the Store. Callers must hold the journal's lock.
 class StoredLog final : public Log {
  public:
-  /// Events up to `floor` count as gone.
+  /// Events up to position `floor` are treated as evicted.
   StoredLog(std::string name, std::uint64_t floor) : Log(std::move(name)), floor_(floor) {}
   ~StoredLog();
 
   [[nodiscard]] std::uint32_t size() const { return count_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] Entry* at(std::uint32_t i) const { return *slot(i); }
-  /// Where the log keeps entry `i`, or will. Null if it is empty.
+  /// Returns the ring buffer slot that holds entry `i` or will hold it. Null if no buffer is allocated.
   [[nodiscard]] Entry* const* slot(std::uint32_t i) const { return ring_.get() + ((begin_ + i) & (capacity_ - 1)); }
   /// Index of the first entry after `position`; `size()` if there is none.
   [[nodiscard]] std::uint32_t after(std::uint64_t position) const;
@@ -86,44 +86,44 @@ class StoredLog final : public Log {
   [[nodiscard]] std::uint32_t recent() const { return recent_; }
   [[nodiscard]] Extent extent() const;
 
-  /// Position of the newest live event that fell away.
+  /// Position of the newest live event that was evicted.
   [[nodiscard]] std::uint64_t floor() const { return floor_; }
-  /// The same with backfilled events.
+  /// Like `floor`, but includes backfilled events.
   [[nodiscard]] std::uint64_t fullFloor() const { return std::max(floor_, extra().backfill_floor); }
-  /// Position of the newest entry that was removed and raised no floor.
+  /// Position of the newest entry that was removed without raising the floor.
   [[nodiscard]] std::uint64_t silentFloor() const { return extra().silent_floor; }
-  /// Position of the newest entry that is gone and was no event for all readers: a message for one client, or the order
-  /// to close streams.
+  /// Position of the newest removed entry that was a message for one client or a command to close streams.
   [[nodiscard]] std::uint64_t ordersFloor() const { return extra().orders_floor; }
-  /// Position of the channel's deletion, if that is what took the newest event that is gone; 0: limits did.
+  /// Position of the channel's deletion if it caused the most recent removal of events, or 0 if a limit did.
   [[nodiscard]] std::uint64_t deletion() const;
 
-  /// Adds the newest entry. Entries within the last `recent_bytes` are recent, and so is always the newest. A live
-  /// reader that has not read up to the recent entries is too slow.
+  /// Appends an entry. The newest entry and all entries within the last `recent_bytes` are *recent*. A live reader that
+  /// falls behind the recent entries is too slow.
   void push(Entry* entry, std::size_t recent_bytes);
-  /// The same for an entry that is older than all others.
+  /// Like `push`, for an entry that is older than all others.
   void pushOldest(Entry* entry, std::size_t recent_bytes);
-  /// Takes out the oldest entry and raises the floor to it. If nobody can miss the entry (`missed` is false), the floor
-  /// stays, as with `remove`.
+  /// Removes the oldest entry and raises the floor to its position. If no reader can miss the entry (`missed` is
+  /// false), the floor is unchanged, as with `remove`.
   Entry* popOldest(bool missed = true);
-  /// Takes out an entry that only a stream can miss that has been behind ever since: the floor stays.
+  /// Removes an entry without raising the floor. Used for entries that a stream can miss only if it has been lagging
+  /// since they were appended.
   void remove(const Entry* entry);
-  /// Something up to `position` is gone, other than by the limits of this log.
+  /// Records that events up to `position` are missing for a reason other than this log's limits.
   void raiseFloor(std::uint64_t position) { floor_ = position; }
 
-  /// To read: an empty one where the log has none.
+  /// Returns the extra fields for reading, or their defaults if they are not allocated.
   [[nodiscard]] const LogExtra& extra() const { return extra_ ? *extra_ : kNoExtra; }
-  /// To change: it is made where the log has none.
+  /// Returns the extra fields for writing, and allocates them if necessary.
   LogExtra& extras() { return extra_ ? *extra_ : *(extra_ = std::make_unique<LogExtra>()); }
 
   LoopBits loops;
   IdleLink idle;
-  std::unique_ptr<LocalRunState> growth;  ///< null: it has had no mark
+  std::unique_ptr<LocalRunState> growth;  ///< null if the channel has had no mark
   mutable KnownGroup group;
-  bool plain = false;      ///< it has had an ordinary event since it was made or deleted
-  bool recovered = false;  ///< a log has told what the channel was before this node knew it
+  bool plain = false;      ///< the channel has had an ordinary event since its creation or last deletion
+  bool recovered = false;  ///< the channel's earlier state has been recovered from the event log
 
-  /// The run that it has begun; null: it is an ordinary channel.
+  /// Returns the channel's run, or null for an ordinary channel.
   [[nodiscard]] const Run* run() const { return growth && growth->run.begun() ? &growth->run : nullptr; }
 
  private:
@@ -138,7 +138,7 @@ class StoredLog final : public Log {
   std::uint32_t capacity_ = 0;
   std::uint32_t begin_ = 0;
   std::uint32_t count_ = 0;
-  std::uint32_t others_ = 0;  ///< of them, entries that are no history
+  std::uint32_t others_ = 0;  ///< number of entries that are not part of the history
   std::uint32_t recent_ = 0;
   std::unique_ptr<Entry*[]> ring_;
   std::size_t recent_bytes_ = 0;
@@ -149,7 +149,7 @@ class StoredLog final : public Log {
 
 static_assert(sizeof(StoredLog) <= 168, "three million channels: an allocation of 176 bytes each");
 
-/// Every Log is a StoredLog: the journal made it.
+/// The cast is safe because the journal creates every Log as a StoredLog.
 inline StoredLog& stored(Log& log) { return static_cast<StoredLog&>(log); }
 inline const StoredLog& stored(const Log& log) { return static_cast<const StoredLog&>(log); }
 

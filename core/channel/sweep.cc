@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::int64_t kTellAgainUs = 1'000'000;
 
-/// It counts only if nothing has come since that restarts the writer's time.
+/// Creates the run's `lost` End, which is accepted only if no event restarts the writer timeout in the meantime.
 EntryRef lostEnd(const StoredLog& log) {
   const Run& run = *log.run();
   return entryOf(log.name(), WriterMark{.step = Step::End,
@@ -43,7 +43,7 @@ std::size_t Retention::Sweep::sweepSwollen(std::size_t max) {
   return done;
 }
 
-/// An event that a parted peer lacks stays as long as history.
+/// An event that a disconnected peer has not received is kept as long as ordinary history.
 std::size_t Retention::Sweep::sweepEphemeral(std::size_t max) {
   std::size_t done = 0;
   for (; done < max; ++done) {
@@ -99,7 +99,7 @@ std::size_t Retention::Sweep::sweepByPolicy(std::size_t max) {
   return done;
 }
 
-/// The End stays as long as the name, so that a node that starts later learns of it.
+/// The End is kept as long as the channel itself, so that a node that starts later receives it.
 std::size_t Retention::Sweep::sweepRun(StoredLog& log, std::size_t max) {
   const Run& run = *log.run();
   const bool spent =
@@ -120,7 +120,7 @@ std::size_t Retention::Sweep::sweepRun(StoredLog& log, std::size_t max) {
   return done;
 }
 
-/// Whether the channel still has events when others of its age are forgotten.
+/// Returns true if the channel must be kept beyond the usual idle time, because of a run or a longer history.
 bool Retention::Sweep::outlives(const StoredLog& log) const {
   if (log.run() != nullptr || (log.growth && log.growth->skips)) return true;
   return owner_.policies_.agesDiffer() && log.size() > 0 &&
@@ -148,7 +148,8 @@ std::size_t Retention::Sweep::sweepIdle(std::size_t max) {
   return done;
 }
 
-/// A log knows the channels that are made of Edits, so those that nobody uses make room before new ones are refused.
+/// Channels that consist of Edits can be recovered from the event log, so those without readers are evicted before new
+/// ones have to be rejected.
 std::size_t Retention::Sweep::sweepState(std::size_t max) {
   std::size_t done = 0;
   for (auto next = owner_.edited_.begin(); next != owner_.edited_.end() && done < max && owner_.log_begins > 0;

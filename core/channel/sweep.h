@@ -8,8 +8,9 @@
 
 namespace sse::channel {
 
-/// One call of Retention::sweep: removes what time, or a lack of room, has made due. It lives for that call, under the
-/// journal's lock. Each function does at most `max` steps, and returns their number.
+/// Implements one call of Retention::sweep, which removes whatever has expired or exceeds a limit. It exists only
+/// during that call, under the journal's lock. Each function performs at most `max` steps and returns how many it
+/// performed.
 class Retention::Sweep {
  public:
   Sweep(Retention& owner, std::int64_t now_us) : owner_(owner), store_(owner.store_), now_us_(now_us) {}
@@ -31,18 +32,18 @@ class Retention::Sweep {
   const std::int64_t now_us_;
 };
 
-/// A channel without readers keeps its floor at least this long, whatever the history.
+/// A channel without readers keeps its floor at least this long, regardless of the history settings.
 inline constexpr std::int64_t kLeastIdleUs = 60'000'000;
-/// An ended channel is kept at least this long, unless its writer has named a time.
+/// An ended channel is kept at least this long, unless its writer has set a TTL.
 inline constexpr std::int64_t kLeastTtlMs = 600'000;
 
-/// An event for one live stream only is missed by nobody after a minute, except by a stream that has been behind ever
-/// since. Such a stream finds `StoredLog::silentFloor`.
+/// Returns true for an event that was sent to a single live stream at least a minute ago. A stream can miss it only if
+/// it has been lagging ever since, which the stream detects through `StoredLog::silentFloor`.
 inline bool missedByNobody(const Entry& entry, std::int64_t now_us) {
   return entry.ephemeral() && entry.appendedAt() + kLeastIdleUs <= now_us;
 }
 
-/// How long the events of an ended run stay, in microseconds.
+/// Returns how long the events of an ended run are retained, in microseconds.
 inline std::int64_t ttlOf(const StoredLog& log, const Policies& policies) {
   const std::int64_t named = log.run()->ttl_ms;
   return 1000 * (named != 0 ? named : std::max(policies.ofName(log).age_ms, kLeastTtlMs));

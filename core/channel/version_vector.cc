@@ -8,7 +8,7 @@
 namespace sse::channel {
 namespace {
 
-/// From the back: the epochs of running nodes are raised all the time.
+/// Searches backward, because the epochs of running nodes are raised constantly and so stay near the end.
 auto newest(const std::vector<Identity>& ids, const Tag& epoch) {
   return std::find_if(ids.rbegin(), ids.rend(),
                       [&epoch](const Identity& id) { return base::sameTag(id.origin, epoch); });

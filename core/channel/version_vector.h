@@ -8,16 +8,16 @@
 
 namespace sse::channel {
 
-/// For each epoch, the highest event number: `{a: 41, b: 7}`. An epoch is one process start of one node (`Tag`). Number
-/// 0 says that the epoch is known and that nothing of it has come.
+/// Maps each epoch to its highest event number, such as `{a: 41, b: 7}`. An epoch (`Tag`) is one lifetime of a node's
+/// process. The number 0 means that the epoch is known, but none of its events have arrived.
 ///
-/// Holds at most kMost epochs, as every restart is a new one. Where there are more, one of number 0 makes room, or else
-/// the one that was raised longest ago. A plain value without a lock.
+/// Every restart adds an epoch, so the size is limited to kMost. A full vector evicts an epoch with number 0, or else
+/// the least recently raised one. A copyable value without locking.
 class VersionVector {
  public:
   static constexpr std::size_t kMost = 1024;
 
-  /// Raises the number of `id.origin` to `id.number`. False if it was as high already.
+  /// Raises the number of `id.origin` to `id.number`. Returns false if it was already at least that high.
   bool raise(const Identity& id);
   void raise(const std::vector<Identity>& ids) {
     for (const auto& id : ids) raise(id);
@@ -29,16 +29,16 @@ class VersionVector {
   /// 0 for an epoch that is not known.
   [[nodiscard]] std::uint64_t numberOf(const Tag& epoch) const;
   [[nodiscard]] bool empty() const { return ids_.empty(); }
-  /// All epochs, the one raised last at the end.
+  /// All epochs, with the most recently raised one last.
   [[nodiscard]] const std::vector<Identity>& list() const { return ids_; }
-  /// Those with a number above 0.
+  /// The epochs whose number is greater than 0.
   [[nodiscard]] std::vector<Identity> heard() const;
-  /// Those with number 0.
+  /// The epochs whose number is 0.
   [[nodiscard]] std::vector<Identity> quiet() const;
   /// True if the vector is almost full. An epoch that is not in it may then have been forgotten.
   [[nodiscard]] bool crowded() const;
-  /// True if this vector has a higher number than `had` for some epoch. Epochs for which `counts` says false are left
-  /// out. Examples: `{a: 5}` exceeds `{a: 4}` and `{b: 9}`; it does not exceed `{a: 5, b: 1}`.
+  /// Returns true if this vector has a higher number than `had` for some epoch, ignoring epochs for which `counts`
+  /// returns false. For example, `{a: 5}` exceeds `{a: 4}` and `{b: 9}`, but not `{a: 5, b: 1}`.
   [[nodiscard]] bool exceeds(const std::vector<Identity>& had, const std::function<bool(const Tag&)>& counts) const;
 
  private:

@@ -9,23 +9,25 @@
 
 namespace sse::channel {
 
-/// Which loops have entries to read, and in which channels. Owned by the journal; the caller of each function holds the
+/// Tracks which loops have new entries to read, and in which channels. Owned by the journal. Callers must hold the
 /// journal's lock.
-/// Always holds: a loop whose reader bit is set in a log is told of every entry that is appended after that.
+///
+/// Invariant: once a loop's reader bit is set in a log, the loop is notified of every entry appended to that log.
 class WakeList {
  public:
   static constexpr unsigned kMaxLoops = 64;
 
-  /// Tells the loops that read `log` of its new entry at `position`.
+  /// Notifies the loops that read `log` of its new entry at `position`.
   void mark(StoredLog& log, std::uint64_t position);
-  /// `loop` reads `log` no more.
+  /// Called when `loop` stops reading `log`.
   void forget(StoredLog& log, unsigned loop);
-  /// Loops that got something to read since the last call, one bit each. The caller wakes them once the lock is free.
+  /// Returns a bit mask of the loops that have received entries since the last call. The caller wakes them after it
+  /// releases the lock.
   [[nodiscard]] std::uint64_t takeToWake() { return std::exchange(to_wake_, 0); }
 
   [[nodiscard]] bool hasNews(unsigned loop) const { return !news_[loop].empty(); }
-  /// Calls `take` for each log with new entries for `loop`, with the position of the oldest of them. `take` returns the
-  /// position of the first entry that it left for the next time, or 0. True if nothing is left.
+  /// Calls `take` for each log that has new entries for `loop`, passing the position of the oldest one. `take` returns
+  /// the position of the first entry that it left unread, or 0. Returns true if no entries remain.
   template <typename Take>
   bool takeNews(unsigned loop, const Take& take);
 
@@ -35,7 +37,7 @@ class WakeList {
     std::uint64_t first;  ///< position of the oldest entry that the loop has not taken
   };
 
-  std::array<std::vector<News>, kMaxLoops> news_;  ///< by loop
+  std::array<std::vector<News>, kMaxLoops> news_;  ///< indexed by loop
   std::uint64_t to_wake_ = 0;
 };
 

@@ -8,18 +8,18 @@
 namespace sse::channel {
 namespace {
 
-/// Ages do not count the time on a link.
+/// Tolerance for comparing publish times, because an event's age does not include its time in transit between nodes.
 constexpr std::int64_t kUnsureAgeUs = 300'000;
 
-/// A piece of text without the bytes that `body` has. Null if its data is not the bytes of the body, as behind a CRLF,
-/// or if its writer has sent other bytes before.
+/// Returns a copy of a text chunk without the bytes that `body` already has. Returns null if the chunk's data is not a
+/// byte-for-byte copy of the request body (after a CRLF, for example), or if its writer sent different bytes earlier.
 EntryRef trimmed(const Entry& piece, WriterMark mark, const Body& body) {
   const auto data = dataOf(piece.body());
   if (data.size() != mark.to - mark.from) return {};
   const auto rest = std::string_view(data).substr(body.bytes - mark.from);
   if (digestOn(body.digest, rest) != mark.digest) return {};
   mark.from = body.bytes;
-  mark.after = body.last_id;  // a node that gets the rest from here needs the beginning first
+  mark.after = body.last_id;  // a peer that receives the trimmed chunk needs the earlier bytes first
   const auto made = entryOf(piece.channel(), mark, {}, rest);
   auto event = made->view();
   event.id = piece.identity();
@@ -86,8 +86,9 @@ Admitted MarkIntake::admitFromLog(StoredLog& log, const Mark& mark, const Stampe
   return Admitted::Yes;
 }
 
-/// A new reader gets a run from its Begin, and nothing that went to all channels before it came. So the lost range has
-/// to stand in the run's own log. Where it cannot, readers ask the transport's log.
+/// Records the newest loss that affects all channels in the run's own log. This is needed because a new reader receives
+/// a run from its Begin, but not the broadcasts from before it subscribed. If the loss cannot be added to the log,
+/// readers fall back to the event log.
 void MarkIntake::keepLossIn(StoredLog& log) {
   const Run& run = log.growth->run;
   const bool goes_on = run.begun() && (!run.ended() || run.last > store_.head());
@@ -132,7 +133,7 @@ void MarkIntake::skip(StoredLog& log, std::uint64_t position) {
   }
 }
 
-/// Without a log, the Edits of another node have numbers of their own, and cannot be validated here.
+/// Without an event log, each node numbers its Edits separately, so only this node's own Edits can be validated.
 Admitted MarkIntake::admitEdit(StoredLog& log, const EditMark& mark, const EntryRef& entry, const Arrival& arrival) {
   LocalRunState& run_state = *log.growth;
   if (arrival.identity.origin == own_ && !run_state.edits.accepts(run_state.run, mark)) {
@@ -176,7 +177,7 @@ Admitted MarkIntake::admitFromRelay(StoredLog& log, const WriterMark& mark, Entr
   return Admitted::Yes;
 }
 
-/// Two gaps with no piece between them would say no more than one.
+/// Adds a gap, unless the run is in progress and has had no chunk since its previous gap.
 void MarkIntake::addGap(StoredLog& log, std::int64_t now_us) {
   const LocalRunState& run_state = *log.growth;
   if (run_state.gap_position > run_state.run.placed && !run_state.run.ended()) return;
@@ -192,7 +193,7 @@ void MarkIntake::append(StoredLog& log, Entry& entry, const Arrival& arrival) {
   if (entry.step() != Step::End)
     run_state.newest_published_us = std::max(run_state.newest_published_us, entry.publishedAt());
   if (entry.step() == Step::End) {
-    // A log tells no ages.
+    // The event log does not report ages, so the age is derived from the End mark.
     run_state.active_us = entry.publishedAt() - (names_.followsLog() ? ageUsOfEnd(entry.idempotency()) : 0);
     ++retention_.runs.ends.at(static_cast<std::size_t>(run_state.run.shownEnding()));
   }
@@ -201,11 +202,13 @@ void MarkIntake::append(StoredLog& log, Entry& entry, const Arrival& arrival) {
   if (!usual) retention_.updateRunState(log);
 }
 
-/// With the relay, another node has taken a `POST` while this one took the channel for lost.
+/// Handles an ordinary event in a channel with a run. With the relay, the event can undo a `lost` End, because another
+/// node may have accepted the `POST` while this node declared the run lost.
 void MarkIntake::keepAlive(StoredLog& log, const Entry& entry, const Arrival& arrival) {
   LocalRunState& run_state = *log.growth;
   Run& run = run_state.run;
-  // It was on its way during a cut. The `lost` that its node may have said behind it must be rejected.
+  // Ignore an event that a network partition delayed. If its node then declared the run `lost`, that End must be
+  // rejected.
   if (!names_.followsLog() && entry.publishedAt() + kUnsureAgeUs < run_state.newest_published_us) return;
   run_state.newest_published_us = std::max(run_state.newest_published_us, entry.publishedAt());
   const bool revives = !names_.followsLog() && run.ending == Ending::Lost && run.body.complete;

@@ -7,17 +7,18 @@ namespace {
 
 using Verdict = RelayRules::Verdict;
 
-/// A new run mends a broken channel only after this time: until then, readers of the other body may still come.
+/// A new run clears a channel's broken state only after this time. Until then, readers of the conflicting body may
+/// still reconnect to this node.
 constexpr std::int64_t kBrokenUs = 600'000'000;
 
-/// A `lost` may be undone.
+/// Returns true if the run has ended permanently. A `lost` ending can still be undone.
 bool isOver(const Run& run) { return run.ended() && run.ending != Ending::Lost; }
 
 bool isOfNewestBody(const Run& run, const WriterMark& mark) {
   return !mark.endsFromOutside() && run.begun() && mark.bodyName() == run.body.name;
 }
 
-/// Whether a Begin was decided on the run that this node has.
+/// Returns true if `begin` was created as the successor of the run that this node has.
 bool followsRun(const Run& run, const WriterMark& begin) {
   const Basis& basis = begin.basis;
   const bool follows_any = basis.found == Basis::Found::Unsaid || basis.renews;
@@ -56,7 +57,8 @@ bool RelayRules::isOfRun(const Run& run, const WriterMark& mark) const {
   return mark.run == run.id || mark.run == first_id_ || mark.basis.body == run.body.name;
 }
 
-/// The newest body was begun at another node too, behind another body. Readers from there lack what stands between.
+/// Returns true if another node also began the newest body, but after a different body. Readers that come from that
+/// node lack the events in between.
 bool RelayRules::hasOtherPast(const Run& run, const WriterMark& mark) const {
   if ((mark.step != Step::Begin && mark.step != Step::Open) || !isOfNewestBody(run, mark)) return false;
   const Basis& basis = mark.basis;
@@ -131,7 +133,7 @@ void RelayRules::accept(Run& run, const WriterMark& mark, const Stamped& stamped
     run.begin(mark.run, stamped, mark.step == Step::Begin && followsRun(run, mark));
     first_id_ = mark.run;
     renews_ = mark.basis.renews || (mark.step == Step::Begin && mark.basis.found == Basis::Found::Unsaid);
-    // The entry is not appended yet, so its time counts from 0.
+    // The entry has not been appended yet, so its publish time is still relative to now.
     begun_us_ = now_us + stamped.entry->publishedAt();
   }
   const Rank rank(mark.run, mark.writer);
@@ -140,7 +142,7 @@ void RelayRules::accept(Run& run, const WriterMark& mark, const Stamped& stamped
     rank_ = rank;
     follows_ = mark.basis.body;
   }
-  // Of a run whose `lost` came first, nothing is known of the writer.
+  // If the run's `lost` End arrived first, its writer is still unknown and `timeout_ms` is 0.
   const bool next_writer = rank > Rank(run.id, run.writer) || run.timeout_ms == 0;
   if (next_body || (!mark.endsFromOutside() && next_writer)) {
     run.id = std::max(run.id, mark.run);

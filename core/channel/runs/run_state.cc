@@ -26,7 +26,7 @@ bool RunState::noteOrdinary(const Identity& id) {
 }
 
 void RunState::erase(std::uint64_t number) {
-  // The runs of Edits have random numbers, which say nothing of their order.
+  // A run of Edits has a random number, which cannot be used to order later runs.
   const auto id = run.edited ? 0 : run.id;
   run = {};
   run.id = id;

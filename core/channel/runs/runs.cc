@@ -12,17 +12,18 @@
 namespace sse::channel {
 namespace {
 
-/// Entries of a channel that a search looks at beyond what it must: the lock is held meanwhile.
+/// Limits how many extra entries of a channel a search examines, because it holds the journal's lock.
 constexpr std::uint32_t kMostSearched = 4096;
-/// A writer whose node has died begins its body again at another one within this time.
+/// A writer whose node has crashed is expected to restart its body on another node within this time.
 constexpr std::int64_t kDoubtUs = 60'000'000;
-/// A log drops an Edit for its age about when its channel's time is over.
+/// Dropped Edits with less time than this left to live count as expired. The event log's age limit evicts an Edit at
+/// about the time when its channel expires.
 constexpr std::int64_t kLeastKeptMs = 2000;
 
-/// False if each log of the query that has the entry is read only from a later position on.
+/// Returns false if the entry precedes the query's start position in every log that contains it.
 bool isSince(const Entry& entry, const Query& query) {
   if (query.since.empty()) return true;
-  if (entry.kind() == EventKind::Hole && query.since.back() != UINT64_MAX) return true;  // it may have broken a run
+  if (entry.kind() == EventKind::Hole && query.since.back() != UINT64_MAX) return true;  // may affect a run
   if (entry.channel().empty()) return entry.position() > query.since.back();
   for (std::size_t i = 0; i < query.logs.size(); ++i) {
     const auto& name = query.logs[i]->name();
@@ -33,7 +34,7 @@ bool isSince(const Entry& entry, const Query& query) {
   return false;
 }
 
-/// Whether a writer needs more of the channel than this node knows.
+/// Returns true if the channel's state must be recovered from the event log before a writer can use it.
 bool needsRecovery(const StoredLog* log, const Retention& retention) {
   if (log == nullptr) return retention.forgottenFloor() > retention.log_begins;
   if (log->recovered) return false;
@@ -49,7 +50,7 @@ Headroom headroomOf(const Retention& retention) {
   return retention.runs.state_bytes >= budget / 8 * 7 ? Headroom::Reserve : Headroom::Plenty;
 }
 
-/// An Edit of the release abd4bb8 does not say until when it is kept.
+/// Edits written by 0.1.0 preview 3 have no expiry time, so theirs is derived from the run's TTL.
 DroppedEdits droppedOf(const StoredLog& log, std::int64_t now_us, std::int64_t unix_ms) {
   constexpr std::size_t kAroundValue = 12;
   const LocalRunState& run_state = *log.growth;
@@ -79,7 +80,8 @@ bool isLostEnd(const Entry& entry) {
 
 bool hasLostRun(const StoredLog& log) { return log.extra().loss.of_run_at != INT64_MIN; }
 
-/// Whether a range that never came here belongs to the newest run, or to one that no `?new=true` has replaced.
+/// Returns true if events that this node never received belong to the newest run, or to an earlier run that was not
+/// replaced with `?new=true`.
 bool lacksPartOfRun(const StoredLog& log) {
   if (!hasLostRun(log) || log.run() == nullptr) return hasLostRun(log);
   const RelayRules& relay = log.growth->relay;
@@ -90,14 +92,14 @@ bool lacksPartOfRun(const StoredLog& log) {
   return !log.run()->edited && (!relay.renews() || std::ranges::any_of(log.extra().lost.list(), is_behind_begin));
 }
 
-/// What a search from the newest entry backwards has found of a client's pieces and Ends.
+/// The result of searching a log backward for the chunks and Ends that a resuming client has received.
 struct Trace {
-  std::uint64_t named = 0;      ///< position of the one that its id names
-  std::uint64_t furthest = 0;   ///< of the newest one that its node had
-  std::uint64_t hidden = 0;     ///< of the newest one that its node may have shown, and this one hides or lacks
+  std::uint64_t named = 0;      ///< position of the entry that the client's event ID refers to
+  std::uint64_t furthest = 0;   ///< position of the newest entry that the client's previous node had
+  std::uint64_t hidden = 0;     ///< newest position that is hidden or missing here, but that the client may have
   bool at_end = false;          ///< `furthest` is an End
-  bool ambiguous = false;       ///< its node may have had a newer one
-  bool names_last_end = false;  ///< its id names an End that was rejected here, and it lacks no piece
+  bool ambiguous = false;       ///< the client's previous node may have had an entry newer than `furthest`
+  bool names_last_end = false;  ///< the client's ID refers to an End rejected here, and it lacks no chunk
 };
 
 Trace traceOf(const StoredLog& log, const Received& client) {
@@ -288,7 +290,7 @@ void Runs::recover(std::string_view channel, RecoveredState recovered, std::int6
   if (!found.begun() || age_us >= retention.limits().ended_ms * 1000) return;
   LocalRunState& run_state = parts_.intake.marks.runStateOf(*log);
   if (run_state.run.id == found.id) {
-    // The log may have dropped by now what this node has read.
+    // The event log may since have evicted marks that this node has already read.
     if (run_state.run.whole && !found.whole) return;
     recovered.run_state.edits.addValuesOf(run_state.edits);
   } else {
@@ -316,7 +318,7 @@ Placement Runs::place(const Log* of, const Received& client) const {
   const Run& run = *log.run();
   const RelayRules& relay = log.growth->relay;
   const Trace trace = traceOf(log, client);
-  // Whoever has an End is told not to come back, or each node would show it its own.
+  // A client that has received any End is placed at the run's end. Otherwise each node would send it its own End.
   if (run.ended() && (run.last_id == client.last || trace.names_last_end)) {
     return {run.last, run.ending == Ending::Lost && !client.all_here};
   }
@@ -328,7 +330,7 @@ Placement Runs::place(const Log* of, const Received& client) const {
   const auto fork = std::max(relay.fork(), parts_.intake.marks.lossAnywhere());
   const bool forked = fork != 0 && fork >= position && !between && !trace.at_end;
   const bool lacks_beginning = position < run.start && (!run.whole || log.floor() >= run.start);
-  // It may have had pieces that this node hides, or never got.
+  // The client may have chunks that this node hides or never received.
   const bool ahead =
       position < run.start ? trace.hidden >= run.start || hasLostRun(log) : lacksPartOfRun(log) && !trace.at_end;
   return {position, relay.isBroken() || !client.all_here || trace.ambiguous || forked || lacks_beginning || ahead};

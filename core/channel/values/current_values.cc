@@ -19,11 +19,11 @@ constexpr std::size_t kStepsPerValue = 8;
 
 struct Page {
   std::vector<Value> values;
-  std::uint64_t last_place = 0;  ///< of the last one that was examined
+  std::uint64_t last_place = 0;  ///< Value::place of the last value that was examined
   bool more = false;
 };
 
-/// The first values and removals after the place `after` that are `wanted`.
+/// Returns one page of the `wanted` values and removals whose Value::place is greater than `after`.
 template <typename Wanted>
 Page pageAfter(const ValuesByPlace& all, std::uint64_t after, const Wanted& wanted) {
   Page page{{}, after};
@@ -41,7 +41,8 @@ Page pageAfter(const ValuesByPlace& all, std::uint64_t after, const Wanted& want
   return page;
 }
 
-/// A reader that comes from a node with other groups may lack values, or have too many. So its id must not count.
+/// Mixes the digest of the channel groups into the epoch. This invalidates the ID of a reader that comes from a node
+/// with different groups, and may therefore have too few or too many values.
 Tag mixed(Tag epoch, std::uint64_t digest) {
   constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuv";
   for (char& digit : epoch) {
@@ -64,7 +65,8 @@ bool CurrentValues::isServing() const {
   return parts_.value_intake.state == State::Serving;
 }
 
-/// Another node may have passed numbers of the log that are no events, and saved up to there.
+/// The table's floor can be ahead of the journal, because another node may have saved the values up to a number in the
+/// event log that belongs to no event.
 std::uint64_t CurrentValues::head() const {
   if (!parts_.names.followsLog()) return parts_.value_intake.changes();
   return std::max(parts_.names.nameOf(parts_.store.head()).number, parts_.values.floor());
@@ -83,7 +85,7 @@ CurrentValues::Totals CurrentValues::totals() const {
           .counts = parts_.value_intake.counts()};
 }
 
-// Streams.
+// Functions for streams.
 
 Joined CurrentValues::join(std::string_view name, unsigned loop) {
   const base::Lock lock(parts_.mutex);
@@ -139,10 +141,10 @@ void CurrentValues::countSearch(Clock::duration time) {
   search_paused_until_.store(Clock::now() + kSearchPause, std::memory_order_relaxed);
 }
 
-// The relay.
+// Functions for the relay.
 
-/// The journal's version vector also passes events that were lost on their way. It counts for an epoch only once a
-/// peer's table has made up for those.
+/// Returns, for each epoch, the newest event that the table reflects. The journal's version vector also advances past
+/// events that were lost in transit, so it applies to an epoch only after a peer's table has covered those losses.
 std::vector<Identity> CurrentValues::takenIn() const {
   VersionVector taken = merged_;
   for (const auto& arrived : parts_.intake.arrived.list()) {
@@ -157,12 +159,12 @@ std::vector<Identity> CurrentValues::takenIn() const {
 
 ValueQuery CurrentValues::query(std::uint64_t after) const {
   const base::Lock lock(parts_.mutex);
-  // The first table comes whole: it may be older than all that the peers remember to have lost.
+  // Request the first table in full, because its values may be older than any loss that the peers remember.
   return {after, groups().digest(), merged_.empty() ? std::vector<Identity>() : takenIn()};
 }
 
 ValuePage CurrentValues::read(const ValueQuery& query) const {
-  // A peer that has an event without a stamp still lacks the date that it has here.
+  // Events without a timestamp are always sent, because the peer needs the timestamp that this node assigned.
   const auto lacks = [&query](const Entry& entry) {
     return entry.identity().number > highestOf(query.have, entry.identity().origin) || !isStamped(entry.idempotency());
   };
@@ -190,17 +192,18 @@ bool CurrentValues::merge(const ValuePage& page) {
   for (const auto& event : page.batch.events) entries.push_back(Entry::make(event));
   const ChangeLock change(parts_, wake_);
   for (std::size_t i = 0; i < entries.size(); ++i) {
-    // The table has had it. If it lacks it now, it has forgotten its removal.
+    // This node published the event, so the table once had it. If it is missing now, it was removed and the removal has
+    // been forgotten.
     if (entries[i]->identity().origin == parts_.own && parts_.values.find(entries[i]->channel()) == nullptr) continue;
     parts_.value_intake.merge(entries[i], page.stamps.at(i), parts_.retention.latest());
   }
-  // The peer has decided based on the query. The removal may have come as an event since.
+  // The peer based `forgotten` on the query, but the removal may have arrived as an event since then.
   const auto is_here = [taken = takenIn()](const Identity& id) { return id.number <= highestOf(taken, id.origin); };
   merged_.raise(page.reached);
   return page.missed <= started_ || std::ranges::all_of(page.forgotten, is_here);
 }
 
-// A log.
+// Functions for transports with an event log.
 
 void CurrentValues::beginLoad(const Tag& epoch) {
   ValueTable::Rows old;

@@ -14,8 +14,8 @@ namespace {
 
 bool hasReservedName(const Entry& entry) { return isReservedForValues(eventNameOf(entry)); }
 
-/// What a group with `latest` does not take; null: nothing. A value has to be the same for all its readers. An End
-/// passes, for a run from before the group.
+/// Returns why a `latest` group rejects the entry, or null if it is allowed. A value must be the same for all readers.
+/// An End is allowed, because its run may have begun before the group was configured.
 const char* faultOf(const Entry& entry) {
   if (entry.kind() == EventKind::Restricted) return "a restricted event";
   if (entry.kind() == EventKind::Several) return "an event for several channels";
@@ -29,7 +29,7 @@ std::int64_t costOf(const Entry& entry) {
   return isRemoval(entry) ? 0 : static_cast<std::int64_t>(ValueTable::bytesOf(entry));
 }
 
-/// The most significant byte comes first.
+/// The timestamp is big-endian.
 std::uint64_t stampIn(std::string_view idempotency) {
   std::uint64_t stamp = 0;
   for (const char byte : idempotency.substr(kIdempotencyKeySize)) stamp = stamp << 8U | static_cast<std::uint8_t>(byte);
@@ -70,7 +70,7 @@ std::shared_ptr<const Error> ValueIntake::refusalOf(const Entry& entry, Pending&
     return std::make_shared<const Error>(
         Error{Code::Unavailable, "latest: storage cannot save current values, so changes are rejected; retry later"});
   }
-  // With a log, removals stay until they are saved. Without one, the next sweep forgets them.
+  // With an event log, removals are kept until they are saved. Without one, the next sweep discards the excess.
   const bool is_crowded = names_.followsLog() && table_.rows().removal_bytes > limits_.value_budget;
   const bool has_to_wait = is_crowded && table_.find(entry.channel()) == nullptr;
   if (!has_to_wait && reserve(entry, pending)) return nullptr;
@@ -114,8 +114,8 @@ void ValueIntake::add(const EntryRef& entry, std::int64_t now_us) {
   }
 }
 
-/// Each node dates an event without a stamp differently. They come to agree on the latest of these dates, and never
-/// against the order in which one node has published.
+/// Each node assigns its own timestamp to an event that has none, and the nodes converge on the latest of these.
+/// Timestamps never reorder the events that one node has published.
 void ValueIntake::merge(const EntryRef& entry, std::uint64_t stamp, std::int64_t now_us) {
   if (!isChange(*entry)) return;
   const Identity& id = entry->identity();

@@ -50,7 +50,7 @@ struct Reading {
     for (; !rests.empty() && !isFull(); ++steps) {
       std::ranges::pop_heap(rests, is_later);
       Rest& first = rests.back();
-      // Two patterns may have the same channel.
+      // Two patterns may match the same channel.
       if (first.next->first != cursor.place) add(*first.next->second);
       cursor.place = first.next->first;
       if (++first.next == first.end) {
@@ -65,7 +65,8 @@ struct Reading {
 
 }  // namespace
 
-/// Not by the footprint, which differs between an event that is offered and the same one when it is kept.
+/// Does not use Entry::footprint, which changes between the time when an event is checked and the time when it is
+/// stored.
 std::size_t ValueTable::bytesOf(const Entry& entry) {
   constexpr std::size_t kEntryAndIndexes = 336;
   return kEntryAndIndexes + 2 * (entry.channel().size() + entry.publisherId().size()) + entry.body().size();
