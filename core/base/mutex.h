@@ -2,8 +2,8 @@
 
 #include <mutex>
 
-/// Clang's thread safety analysis: what is guarded by which lock, and which function needs the lock. A build with clang
-/// refuses code that does not hold it; GCC ignores the notes.
+/// Annotations for Clang's thread safety analysis. They declare which lock guards a member, and which lock a function
+/// requires. Clang rejects code that does not hold the lock. With GCC, the macros expand to nothing.
 #ifdef __clang__
 #define SSE_THREAD_SAFETY(note) __attribute__((note))
 #else
@@ -16,7 +16,7 @@
 
 namespace sse::base {
 
-/// A std::mutex that the analysis knows.
+/// A std::mutex with thread safety annotations.
 class SSE_THREAD_SAFETY(capability("mutex")) Mutex {
  public:
   void lock() SSE_THREAD_SAFETY(acquire_capability()) { mutex_.lock(); }

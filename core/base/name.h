@@ -6,7 +6,8 @@
 
 namespace sse::base {
 
-/// Whether `name` (decoded) may name a channel or a client: 1 to 256 bytes of UTF-8 without control characters.
+/// Checks that the decoded `name` is a valid channel name or client ID: 1 to 256 bytes of UTF-8 without control
+/// characters.
 [[nodiscard]] Result<void> checkName(std::string_view name);
 
 }  // namespace sse::base
