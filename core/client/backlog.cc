@@ -8,7 +8,7 @@
 namespace sse::client {
 namespace {
 
-/// Whether more bytes may make a character of `text`, which begins with none.
+/// Returns true if `text`, which does not start with a valid character, could be a truncated UTF-8 character.
 bool isCutCharacter(std::string_view text) {
   const auto first = static_cast<unsigned char>(text.front());
   const auto continues = [](unsigned char byte) { return (byte & 0xC0U) == 0x80; };
@@ -44,7 +44,7 @@ bool Backlog::confirm(std::uint64_t offset) {
   offset = std::min(offset, end());
   if (offset <= confirmed_) return false;
   confirmed_ = offset;
-  // In large steps, as the rest is moved.
+  // Erase in large steps, because erasing moves the remaining bytes.
   if (confirmed_ - first_ >= 2 * kMargin) {
     bytes_.erase(0, confirmed_ - kMargin - first_);
     first_ = confirmed_ - kMargin;

@@ -7,26 +7,29 @@
 
 namespace sse::client {
 
-/// The newest part of a body that grows: what its writer may have to send again. Offsets count from the body's first
-/// byte. The body is UTF-8: each byte of the input that is not becomes U+FFFD, wherever the input is cut.
+/// Buffers the most recent part of a streamed request body, which the writer may have to resend. Offsets are relative
+/// to the start of the body. Each byte of invalid UTF-8 is replaced with U+FFFD, and the result does not depend on how
+/// the input is split.
 ///
-/// Owned by the writer. Pure: no clock, no I/O. [any, one at a time]
+/// Owned by the writer. It uses no clock and performs no I/O. [any, one at a time]
 class Backlog {
  public:
-  /// Kept below the confirmed offset. With the relay, a node that dies may have confirmed more than its peers have.
+  /// Bytes retained before the confirmed offset. With the relay, a node that crashes may have confirmed more than its
+  /// peers have received.
   static constexpr std::uint64_t kMargin = std::uint64_t{4} << 20U;
 
-  /// Adds the next bytes of the input. A character that is cut off waits for its rest.
+  /// Appends input. An incomplete character at the end is buffered until the rest arrives.
   void append(std::string_view input);
-  /// The input has ended.
+  /// Marks the end of the input.
   void finish();
 
-  /// A node has stored the body up to `offset`. True if that is more than was known.
+  /// Records that a node has stored the body up to `offset`. Returns true if the confirmed offset advanced.
   bool confirm(std::uint64_t offset);
-  /// A node has less than was confirmed: the body up to `offset`. False if the bytes from there on are not kept.
+  /// Moves the confirmed offset back, because a node has the body only up to `offset`. Returns false if the bytes from
+  /// there on are no longer buffered.
   bool rewind(std::uint64_t offset);
 
-  /// The bytes from `offset` on, which is `confirmed()` at least. Valid until the next change.
+  /// Returns the bytes from `offset`, which must be at least `confirmed()`. The view is valid until the next change.
   [[nodiscard]] std::string_view from(std::uint64_t offset) const {
     return std::string_view(bytes_).substr(offset - first_);
   }
@@ -36,7 +39,7 @@ class Backlog {
 
  private:
   std::string bytes_;
-  std::string cut_;          ///< the beginning of a character
+  std::string cut_;          ///< an incomplete UTF-8 character
   std::uint64_t first_ = 0;  ///< offset of `bytes_`
   std::uint64_t confirmed_ = 0;
   bool finished_ = false;

@@ -8,7 +8,7 @@ namespace sse::client {
 namespace {
 
 constexpr std::size_t kLargestAnswer = 65536;
-/// Finds a quiet connection that a firewall has forgotten.
+/// TCP keepalive detects an idle connection that a firewall has dropped.
 constexpr int kKeepAliveSeconds = 5;
 
 }  // namespace
@@ -37,7 +37,7 @@ Result<std::optional<HttpAnswer>> Call::step() {
       ::setsockopt(stream_->fd(), IPPROTO_TCP, option, &kKeepAliveSeconds, sizeof kKeepAliveSeconds);
     }
   }
-  // A server that takes no more bytes may have said why.
+  // Read even if the write fails, because the server may have sent an error response.
   const auto written = flush();
   auto answer = receive();
   if (written || (answer && *answer)) return answer;

@@ -12,29 +12,29 @@
 
 namespace sse::client {
 
-/// A connection for HTTP requests, one after the other, that never blocks. Unlike a session of Connector, it hears an
-/// answer or a break while the request's body is still being written. Its owner polls `wait()`, and calls `step` then
-/// and several times a second.
+/// A non-blocking connection for sequential HTTP requests. Unlike a Connector session, it detects a response or a
+/// disconnect while the request body is still being written. The owner polls `wait()`, and calls `step` when the socket
+/// is ready and also several times per second.
 ///
-/// Owned by the command and used by its one thread.
+/// Owned by the command and used only by its thread.
 class Call {
  public:
   /// Begins to connect to the numeric `address` of `target`.
   Call(const DialTarget& target, const std::string& address);
 
-  /// Queues the head of a request. The request before it must have been answered.
+  /// Queues the request line and headers. The previous request must have received its response.
   void ask(const Poco::Net::HTTPRequest& request);
   /// Queues a chunk of the body. An empty one ends the body.
   void sendChunk(std::string_view bytes);
 
-  /// Goes on as far as it can. Returns the answer once it is whole, and nothing before. After an error it must not be
-  /// called again. Code::Unauthenticated and Code::Unsupported are refusals of TLS.
+  /// Makes as much progress as possible without blocking. Returns the response once it is complete, and nullopt until
+  /// then. Must not be called again after an error. Code::Unauthenticated and Code::Unsupported indicate TLS failures.
   Result<std::optional<HttpAnswer>> step();
 
   [[nodiscard]] pollfd wait() const;
-  /// It is connected, and the socket has taken all that was queued.
+  /// Returns true if the connection is established and all queued data has been written to the socket.
   [[nodiscard]] bool flushed() const { return stream_ && queued_.empty(); }
-  /// Another request may follow the answer.
+  /// Returns true if the connection can be reused after the response.
   [[nodiscard]] bool reusable() const { return answer_->reusable(); }
 
  private:
@@ -42,7 +42,7 @@ class Call {
   Result<std::optional<HttpAnswer>> receive();
 
   DialAttempt dial_;
-  std::unique_ptr<Stream> stream_;  ///< null while it connects
+  std::unique_ptr<Stream> stream_;  ///< null while connecting
   std::string queued_;
   std::optional<http_client::AnswerReader> answer_;
 };

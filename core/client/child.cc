@@ -12,7 +12,7 @@
 namespace sse::client {
 namespace {
 
-/// 0, or the number of an error.
+/// Returns 0 or an errno value.
 int spawnInto(int output, std::vector<std::string>& words, pid_t& process) {
   std::vector<char*> arguments;
   arguments.reserve(words.size() + 1);
@@ -21,7 +21,7 @@ int spawnInto(int output, std::vector<std::string>& words, pid_t& process) {
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-  // The child would inherit that this program ignores and blocks SIGPIPE.
+  // This process ignores and blocks SIGPIPE, and the child must not inherit either setting.
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
   sigset_t signals;
@@ -41,7 +41,7 @@ int spawnInto(int output, std::vector<std::string>& words, pid_t& process) {
 Result<std::unique_ptr<Child>> Child::start(std::vector<std::string> words) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return Error{Code::Unavailable, std::strerror(errno)};
-  std::signal(SIGCHLD, SIG_DFL);  // where it is ignored, no status can be had
+  std::signal(SIGCHLD, SIG_DFL);  // waitpid returns no status while SIGCHLD is ignored
   pid_t process = 0;
   const int error = spawnInto(ends[1], words, process);
   ::close(ends[1]);

@@ -10,11 +10,11 @@
 
 namespace sse::client {
 
-/// A program that this one has started, and whose standard output it reads. It has the same standard input and standard
-/// error. If it still runs when this object goes, it gets SIGTERM. [one thread]
+/// A child process whose standard output is read through a pipe. It inherits standard input and standard error. The
+/// destructor sends SIGTERM if the process is still running. [one thread]
 class Child {
  public:
-  /// `words`: the program, which is looked for in PATH, and its arguments. No shell reads them.
+  /// `words` holds the program, which is looked up in PATH, and its arguments. No shell is involved.
   static Result<std::unique_ptr<Child>> start(std::vector<std::string> words);
   Child(pid_t process, int output) : process_(process), output_(output) {}
   ~Child();
@@ -22,7 +22,7 @@ class Child {
   Child& operator=(const Child&) = delete;
 
   [[nodiscard]] int output() const { return output_; }
-  /// Its exit status as a shell has it: 137 after SIGKILL. Nothing while it runs.
+  /// Returns the exit status as a shell would report it (137 after SIGKILL), or nullopt while the process is running.
   std::optional<int> status();
 
  private:

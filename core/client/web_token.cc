@@ -18,14 +18,14 @@ constexpr std::time_t kGoodFor = 3600;
 struct Signature {
   std::string_view name;
   base::Sha sha;
-  std::size_t least;  ///< bytes of the secret, which the node asks for
+  std::size_t least;  ///< minimum secret size that the node requires, in bytes
 };
 constexpr std::array<Signature, 3> kSignatures{
     {{"HS256", base::Sha::Sha256, 32}, {"HS384", base::Sha::Sha384, 48}, {"HS512", base::Sha::Sha512, 64}}};
 
 Error wrongClaim(const std::string& text) { return {Code::InvalidArgument, "token jwt: " + text}; }
 
-/// Puts `value` where the node looks for it: at a name, or at a JSON pointer.
+/// Sets the claim `at`, which is either a name or a JSON Pointer.
 void place(json& claims, const std::string& at, json value) {
   if (at.starts_with('/')) {
     claims[json::json_pointer(at)] = std::move(value);
@@ -60,7 +60,7 @@ Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenTerm
     return wrongClaim(
         "expected the node's jwt.secret; provide it with -c FILE, the JWT_SECRET variable or --jwt.secret");
   }
-  // The algorithm may also be that of the node's public keys; a secret goes by the first one then.
+  // If the configured algorithm is for the node's public keys, secrets use HS256.
   const Signature* signature = &kSignatures.front();
   for (const auto& row : kSignatures) {
     if (row.name == terms.algorithm) signature = &row;

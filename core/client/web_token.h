@@ -8,18 +8,19 @@
 
 namespace sse::client {
 
-/// What the node that is to take a JSON Web Token expects of it: the options jwt.… of the same names.
+/// What a node expects of a JSON Web Token. The fields correspond to the `jwt.*` options of the same names.
 struct WebTokenTerms {
   std::string secret{};
-  std::string algorithm = "HS256";  ///< that, HS384 or HS512
-  std::string claim = "sse";        ///< of the rights; with a slash in front a JSON pointer, as the next
+  std::string algorithm = "HS256";  ///< HS256, HS384 or HS512
+  /// The claim that holds the permissions. Here and in `identity_claim`, a leading slash indicates a JSON Pointer.
+  std::string claim = "sse";
   std::string identity_claim = "sub";
-  std::string issuer{};    ///< empty: none is expected
-  std::string audience{};  ///< likewise
+  std::string issuer{};    ///< empty if no issuer is expected
+  std::string audience{};  ///< empty if no audience is expected
 };
 
-/// A token with the rights and the name of `command`, signed by the secret; good for an hour where `command` does not
-/// say until when. Code::InvalidArgument names the flag or option that is wrong. [any]
+/// Returns a token with the permissions and name from `command`, signed with the secret. It is valid for one hour
+/// unless `command` sets an expiry time. A Code::InvalidArgument error names the invalid flag or option. [any]
 Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenTerms& terms, std::time_t now);
 
 }  // namespace sse::client

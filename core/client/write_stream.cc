@@ -31,21 +31,21 @@ using Flags = std::map<std::string, std::string>;
 constexpr std::array kStreamFlags{"stream", "format",          "new",     "no-end", "writer-timeout",
                                   "ttl",    "idempotency-key", "fallback"};
 constexpr std::size_t kPiece = 65536;
-/// The node is asked for its offset after so many bytes, or sooner.
+/// The node's offset is requested after sending this many bytes, if not sooner.
 constexpr std::uint64_t kAskEvery = std::uint64_t{1} << 20U;
-/// The input waits while so many bytes are not confirmed.
+/// Reading the input pauses while this many bytes are unconfirmed.
 constexpr std::uint64_t kMostUnconfirmed = std::uint64_t{32} << 20U;
 constexpr Duration kTick = 100ms;
 constexpr Duration kShortestRound = 250ms;
 
-/// Whether trying again may help after this status.
+/// Returns true if the HTTP status indicates a temporary failure.
 bool passes(int status) { return status == 408 || status == 429 || status == 499 || (status >= 502 && status <= 504); }
 
 std::optional<std::uint64_t> offsetOf(const HttpAnswer& answer) {
   return parseNumber<std::uint64_t>(answer.header("Upload-Offset"));
 }
 
-/// A member of the answer's JSON object that is a text; else empty.
+/// Returns a string member of the JSON response, or an empty string if there is none.
 std::string memberOf(const HttpAnswer& answer, const char* name) {
   const auto body = nlohmann::json::parse(answer.body, nullptr, false);
   return body.contains(name) && body[name].is_string() ? body[name].get<std::string>() : "";
@@ -60,17 +60,17 @@ std::string refusalOf(const HttpAnswer& answer) {
 /// Waits until one of `fds` is ready, for a tick at most.
 void awaitAny(std::span<pollfd> fds) { ::poll(fds.data(), fds.size(), static_cast<int>(kTick.count())); }
 
-/// Goes round all addresses of all nodes. A name is looked up anew in each round.
+/// Cycles through all addresses of all nodes. Host names are resolved again in each round.
 class NodeRing {
  public:
-  /// `patience` is for a connection with its handshake.
+  /// `patience` is the timeout for connecting, including the handshake.
   NodeRing(const StreamCommand& command, Duration patience) : patience_(patience) {
     for (const auto& url : command.nodes) nodes_.emplace_back(url, command.access);
   }
 
   [[nodiscard]] const Connector& node() const { return nodes_[at_]; }
 
-  /// A connection to the current address. The error says why the node's name has none.
+  /// Starts connecting to the current address. Fails if the node's host name cannot be resolved.
   Result<std::unique_ptr<Call>> dial() {
     auto target = node().target();
     target.timeout = patience_;
@@ -94,11 +94,12 @@ class NodeRing {
   const Duration patience_;
   std::vector<Connector> nodes_;
   std::size_t at_ = 0;
-  std::vector<std::string> addresses_;  ///< of `node()`, the current one first
+  std::vector<std::string> addresses_;  ///< remaining addresses of `node()`, starting with the current one
 };
 
-/// One run of the command. Beside its PUT it asks the same address by HEAD, once in a beat. The answer says which
-/// bytes need not be kept. No answer within a beat says that the node hangs, of which the PUT would never learn.
+/// Executes the command. While the PUT is in progress, it sends a HEAD request to the same address every `beat_`. The
+/// response reports which bytes no longer need buffering. If none arrives within `beat_`, the node is considered hung,
+/// which the PUT alone could not detect.
 class StreamWriter {
  public:
   /// `child`: the program that writes `input`, or null.
@@ -113,7 +114,7 @@ class StreamWriter {
         patience_(3 * command.writer_timeout),
         ring_(command, beat_) {}
 
-  /// The last id, once all is stored.
+  /// Returns the last event ID once the whole body is stored.
   Result<std::string> run() {
     while (true) {
       const auto answer = put();
@@ -129,7 +130,7 @@ class StreamWriter {
   }
 
  private:
-  /// Sends the body from the confirmed offset on, until the node answers or the connection fails.
+  /// Sends the body from the confirmed offset, until the node responds or the connection fails.
   Result<HttpAnswer> put() {
     if (const auto begun = begin(); !begun) return begun.error();
     while (!stopped_() && unreadable_.empty() && !isOverWithFailure()) {
@@ -155,7 +156,7 @@ class StreamWriter {
     auto head = request(net::HTTPRequest::HTTP_PUT, command_.query);
     head.setContentType(command_.content_type);
     head.setChunkedTransferEncoding(true);
-    head.setKeepAlive(false);  // else proxies written in Go keep an early answer until the body ends
+    head.setKeepAlive(false);  // otherwise Go proxies delay an early response until the body ends
     if (from_ > 0) head.set("Upload-Offset", std::to_string(from_));
     put_->ask(head);
     return {};
@@ -173,7 +174,7 @@ class StreamWriter {
     return !input_ended_ && backlog_.end() - backlog_.confirmed() < kMostUnconfirmed;
   }
 
-  /// The body is complete only if the program says so by its status.
+  /// If a program produces the input, the body is complete only when the program exits with status 0.
   void noteEndOfInput() {
     if (!input_ended_ || backlog_.finished() || exit_status_ != 0) return;
     const auto status = child_ != nullptr ? child_->status() : 0;
@@ -182,7 +183,8 @@ class StreamWriter {
     moved_at_ = Clock::now();
   }
 
-  /// What a failed program has printed last tells most, so it is stored first. Half a line never is.
+  /// Returns true once the program has failed and its last output, which is the most informative, has been stored. The
+  /// wait ends after a second without progress, because an incomplete line is never stored.
   [[nodiscard]] bool isOverWithFailure() const {
     if (exit_status_ == 0 || heard_at_ <= begun_at_) return false;
     return backlog_.confirmed() == backlog_.end() || heard_at_ - std::max(moved_at_, begun_at_) >= 1s;
@@ -209,7 +211,7 @@ class StreamWriter {
     moved_at_ = Clock::now();
   }
 
-  /// Asks and hears HEAD. An error: the PUT is of no use any more.
+  /// Sends HEAD requests and handles their responses. An error means that the PUT must be abandoned.
   Result<void> watch() {
     const auto now = Clock::now();
     if (!takesInput() && now - std::max(moved_at_, begun_at_) > patience_) {
@@ -245,7 +247,8 @@ class StreamWriter {
     const bool moved = offset && backlog_.confirm(std::min(*offset, sent_));
     if (moved) moved_at_ = now;
     if (offset) heard_at_ = now;
-    // A node does not say that it has accepted a PUT. While the input is silent, only the PUT's age shows that.
+    // A node does not acknowledge that it has accepted a PUT. While the input is idle, the only evidence is that the
+    // PUT has stayed open.
     const bool stands =
         takesInput() && answer.status < 500 && now - begun_at_ >= std::min<Duration>(command_.writer_timeout, 10s);
     if (moved || stands) worked();
@@ -256,7 +259,7 @@ class StreamWriter {
     told_.clear();
   }
 
-  /// Prepares the next try, or says why there is none.
+  /// Prepares a retry, or returns the error that prevents one.
   Result<void> afterRefusal(const HttpAnswer& answer) {
     const auto offset = offsetOf(answer);
     if (answer.status == 409 && offset && *offset < from_ && memberOf(answer, "ended").empty()) {
@@ -266,7 +269,7 @@ class StreamWriter {
     }
     if (!passes(answer.status)) return failure(refusalOf(answer));
     if (answer.status != 408 || Clock::now() - begun_at_ < kShortestRound) return moveOn(refusalOf(answer));
-    worked();  // the input was silent for long, which is no fault
+    worked();  // the request timed out because the input was idle, which is not a failure
     return {};
   }
 
@@ -288,10 +291,10 @@ class StreamWriter {
     return {};
   }
 
-  /// Ends the channel, at the first node that answers. The PUT stays open, as its node may still read it.
+  /// Ends the channel via the first node that responds. The PUT stays open, because its node may still be reading it.
   Error endAs(const std::string& ending, const std::string& why) {
     std::string query = "end=" + ending;
-    // What the node has got may be a model's error, which is not for readers.
+    // Omit the input that the node's message quotes. It may be an LLM's error message, which readers must not see.
     if (ending == "lost") Poco::URI::encode(why.substr(0, why.find(", got ")), "&+#=;", query.append("&detail="));
     for (int rounds = 0; rounds < 2; rounds += ring_.advance() ? 1 : 0) {
       const auto answer = post(query);
@@ -332,13 +335,13 @@ class StreamWriter {
   Backlog backlog_;
   std::string piece_;
   std::string unreadable_;      ///< why the input failed
-  std::set<std::string> told_;  ///< failures that `err_` has had since `worked_at_`
+  std::set<std::string> told_;  ///< failures printed to `err_` since `worked_at_`
   Clock::time_point worked_at_ = Clock::now();
-  Clock::time_point moved_at_;  ///< the input brought something, or the node confirmed more
-  Clock::time_point heard_at_;  ///< a node has told an offset
+  Clock::time_point moved_at_;  ///< when input last arrived or the confirmed offset advanced
+  Clock::time_point heard_at_;  ///< when a node last reported an offset
   Clock::time_point round_at_;
   bool input_ended_ = false;
-  int exit_status_ = 0;  ///< of the program, once it has failed
+  int exit_status_ = 0;  ///< the program's exit status, once it has failed
 
   std::unique_ptr<Call> put_;
   Clock::time_point begun_at_;
@@ -376,7 +379,8 @@ Result<void> takeNodes(const Flags& flags, StreamCommand& command) {
   for (const auto& text : texts) {
     auto url = parseUrl(text);
     if (!url) return url.error();
-    // The request that stops the channel has an `end` of its own, and the command goes by the writer's timeout.
+    // The request that stops the channel sets `end` itself, and the command's own timeouts depend on the writer
+    // timeout.
     if (countParameter(url->target, "end") + countParameter(url->target, "writer_timeout") > 0) {
       return invalid("url: must not contain end or writer_timeout; use --no-end or --writer-timeout");
     }
