@@ -34,7 +34,7 @@ void PeerCounts::take(const PeerCounted& answer) {
   const auto found = open_.find(answer.ticket);
   if (found == open_.end()) return;
   auto& answers = found->second.answers;
-  // A node that is known by two addresses may answer twice.
+  // A node that is known under two addresses may respond twice.
   if (std::ranges::find(answers, answer.node, &PeerCounted::node) != answers.end()) return;
   answers.push_back(answer);
   if (answers.size() >= found->second.expected) end(answer.ticket);

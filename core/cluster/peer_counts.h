@@ -14,21 +14,21 @@
 
 namespace sse::cluster {
 
-/// Asks all linked nodes what they count. Owned by the cluster; `ask` may come from any thread, everything else happens
-/// on the control thread. At most kMost questions are open at once.
+/// Requests the counts of all linked nodes. Owned by the cluster. `ask` may be called from any thread, and everything
+/// else runs on the control thread. At most kMost requests are pending at a time.
 class PeerCounts {
  public:
   static constexpr std::size_t kMost = 64;
   static constexpr Duration kPatience{500};
-  /// What came in time, one entry for each node that answered. Called on the control thread, once, unless the node ends
-  /// before.
+  /// Receives one entry for each node that responded in time. Called once on the control thread, unless this node shuts
+  /// down first.
   using Done = std::function<void(std::vector<PeerCounted> answers)>;
 
-  /// `linked` gives the number of linked nodes. [control]
+  /// `linked` returns the number of linked nodes. [control]
   PeerCounts(Bus& bus, Loop& loop, std::function<std::size_t()> linked);
 
-  /// Calls `done` when all linked nodes have answered, or after kPatience. With kMost open questions it calls `done`
-  /// without answers. At most PeerCountsWanted::kMostChannels of `channels` are asked for. [any]
+  /// Calls `done` when all linked nodes have responded, or after kPatience. If kMost requests are already pending,
+  /// `done` receives an empty list. Only the first PeerCountsWanted::kMostChannels of `channels` are requested. [any]
   void ask(std::vector<std::string> channels, Done done);
 
  private:

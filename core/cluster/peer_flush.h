@@ -12,14 +12,14 @@
 
 namespace sse::cluster {
 
-/// Holds a leaving node back until its peers have all events that were published on it, for a limited time. Owned by
-/// Drain, lives on the control thread.
+/// Delays a node's shutdown, for a limited time, until its peers have received all events that were published on it.
+/// Owned by Drain and used on the control thread.
 class PeerFlush {
  public:
   PeerFlush(Bus& bus, Loop& loop, Logger& log) : bus_(bus), loop_(loop), log_(log) {}
 
-  /// Calls `done` once, never from within this call: when peers have acknowledged the events up to position `head`, or
-  /// after `limit`, which is logged. `acknowledged`: the position that they had acknowledged before. [control]
+  /// Calls `done` once, and never synchronously, when the peers have acknowledged all events up to position `head` or
+  /// when `limit` expires. A timeout is logged. `acknowledged` is the position acknowledged so far. [control]
   void begin(std::uint64_t head, std::uint64_t acknowledged, Duration limit, std::function<void()> done) {
     done_ = std::move(done);
     timer_ = loop_.after(acknowledged >= head ? Duration(0) : limit, [this, head, acknowledged, limit] {
@@ -37,7 +37,7 @@ class PeerFlush {
     });
   }
 
-  /// Waits no more; `done` is not called. [control]
+  /// Stops waiting without calling `done`. [control]
   void cancel() {
     done_ = nullptr;
     acknowledgements_.cancel();
