@@ -12,12 +12,12 @@ namespace {
 
 using Verdict = Decision::Verdict;
 
-/// Questions about one request that plugins may take their time for.
+/// Maximum number of pending asynchronous decisions for one request.
 constexpr std::size_t kMostAsked = 64;
 
 Decision unavailable(const char* reason) { return {.verdict = Verdict::Unavailable, .reason = reason}; }
 
-/// A header for each challenge: browsers do not look behind the first one of a header.
+/// Returns a separate header for each challenge, because browsers read only the first challenge of a header.
 std::vector<http::Header> challengesOf(const Decision& decision) {
   std::vector<http::Header> headers;
   const std::string_view challenges = decision.challenge.empty() ? kNoToken : std::string_view(decision.challenge);
@@ -27,7 +27,7 @@ std::vector<http::Header> challengesOf(const Decision& decision) {
   return headers;
 }
 
-/// The decisions on the channels of one request, while some of them are due.
+/// Collects the decisions for a request's channels while some of them are pending.
 struct Gathering {
   Verdicts verdicts;
   std::size_t open = 0;
@@ -55,9 +55,9 @@ Decision Authorizer::ask(const Request& request, const access::Credentials& cred
 }
 
 access::AuthChain::Answer Authorizer::answerTo(Ticket question) {
-  // Two words fit into a std::function without memory of their own, of which each publish would need some.
+  // A capture of two words is stored inside the std::function. A larger one would cost an allocation per publish.
   return [this, question](Decision decision) {
-    // By the loop, as a plugin that says Later may answer before the request has been kept.
+    // Post to the loop, because a plugin that returns Later may call back before the request has been saved.
     parts_.loop.post([this, question, decision = access::AuthChain::settled(std::move(decision))]() mutable {
       answered(question, std::move(decision));
     });
@@ -72,7 +72,7 @@ Decision Authorizer::identify(Action action, std::string_view token, Ticket ques
 }
 
 void Authorizer::tryToken(const Request& request, const Access& access, std::string_view token, Decided next) {
-  // The operator's own headers, cookies and certificate must not count for the client.
+  // The operator's own headers, cookies and certificate must not affect the decision.
   const auto authorization = token.empty() ? std::string() : "Bearer " + std::string(token);
   const HeaderLine header{"Authorization", authorization};
   const auto address = access::clientAddress(request.head, request.connection.origin().address, parts_.trusted_proxies);
@@ -112,7 +112,7 @@ bool Authorizer::wait(const Request& request, Ticket ticket, Decided next) {
 void Authorizer::answered(Ticket question, Decision decision) {
   const auto asked = asked_.extract(question);
   if (asked.empty()) return;
-  // The plugin may have looked at what was good when it was asked. The client is to come again for a fresh answer.
+  // The plugin may have checked the credentials before they were revoked, so the client must retry.
   if (isRevoked(decision, question))
     decision = unavailable("credentials: they were changed or revoked during the check; retry the request");
   asked.mapped()(decision);

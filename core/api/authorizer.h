@@ -22,25 +22,26 @@
 
 namespace sse::api {
 
-/// What a request wants to do, as the auth plugins are asked. Views.
+/// The operation that the auth plugins are asked to allow. It does not own its strings.
 struct Access {
   Action action = Action::Subscribe;
-  std::span<const std::string_view> channels = {};  ///< empty: all of them
-  std::string_view client = {};                     ///< the client id that it asks for; empty: none
+  std::span<const std::string_view> channels = {};  ///< empty means all channels
+  std::string_view client = {};                     ///< the requested client ID, or empty
 };
 
 /// Decisions on several channels, by name.
 using Verdicts = std::map<std::string, Decision, std::less<>>;
 
-/// Asks the auth plugins whether a request may do what it wants, and goes on with it when they have decided: at once,
-/// or in a later turn if a plugin takes its time. Owned by the loop's Api, lives on its loop.
+/// Asks the auth plugins whether a request is allowed, and continues the request once they have decided. That happens
+/// immediately, or in a later loop iteration if a plugin decides asynchronously. Owned by an event loop's Api, and used
+/// only on that loop.
 ///
-/// Always holds: if credentials are revoked while a request waits, no decision by them lets it in.
+/// Invariant: if credentials are revoked while a request waits, no decision based on them admits the request.
 class Authorizer {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
-    const access::AuthChain& plugins;  ///< complete before the first request
+    const access::AuthChain& plugins;  ///< populated before the first request
     const std::string& cookie;         ///< name of the cookie that may hold a token
     const net::Networks& trusted_proxies;
     ErrorResponder& errors;
@@ -52,8 +53,8 @@ class Authorizer {
 
   explicit Authorizer(const Parts& parts) : parts_(parts) {}
 
-  /// Calls `next(request, decision)` if the plugins allow `access`; refuses the request if not. `next` owns what it
-  /// needs, as its turn may come later: then it gets a copy of the request. [loop]
+  /// Calls `next(request, decision)` if the plugins allow `access`, and rejects the request otherwise. `next` must own
+  /// the data it needs, because it may be called later, with a copy of the request. [loop]
   template <typename Next>
   void authorize(const Request& request, const Access& access, Next next) {
     decide(request, access, [this, next = std::move(next)](const Request& asked, const Decision& decision) mutable {
@@ -62,8 +63,8 @@ class Authorizer {
     });
   }
 
-  /// The same, but `next` gets refusals, too, unless the credentials cannot be read: then the request is refused here.
-  /// True: the request waits, and `next` will be called in a later turn. [loop]
+  /// Like `authorize`, but also passes negative decisions to `next`. Only a request with malformed credentials is
+  /// rejected here. Returns true if the request is waiting and `next` will be called in a later loop iteration. [loop]
   template <typename Next>
   bool decide(const Request& request, const Access& access, Next next) {
     const auto ticket = parts_.waiting.ticket();
@@ -76,7 +77,8 @@ class Authorizer {
     return false;
   }
 
-  /// Calls `next(request, decision)` with what AuthChain::identify says of `token`, maybe in a later turn. [loop]
+  /// Calls `next(request, decision)` with the result of AuthChain::identify for `token`, possibly in a later loop
+  /// iteration. [loop]
   template <typename Next>
   void identify(const Request& request, Action action, std::string_view token, Next next) {
     const auto ticket = parts_.waiting.ticket();
@@ -88,51 +90,52 @@ class Authorizer {
       next(request, decision);
     }
   }
-  /// Calls `next` with the decision on a client that brings only `token`, maybe in a later turn. [loop]
+  /// Calls `next` with the decision for a client that presents only `token`, possibly in a later loop iteration. [loop]
   void tryToken(const Request& request, const Access& access, std::string_view token,
                 std::function<void(const Request&, const Decision&)> next);
-  /// Those of `channels` that take credentials to read. [loop]
+  /// Returns the subset of `channels` that cannot be read without credentials. [loop]
   [[nodiscard]] std::vector<std::string> closed(const std::vector<std::string>& channels) const;
 
-  /// As `decide`, for each of the channels by itself; none of them twice. Follows a `decide` that refused them
-  /// together, and may refuse the request with the advice to send it in smaller parts. [loop]
+  /// Like `decide`, but decides on each channel separately. Call it only after `decide` has denied the channels as a
+  /// whole. `channels` must not contain duplicates. If too many decisions are pending, the remaining channels are
+  /// rejected with the advice to send a smaller batch. [loop]
   bool decideEach(const Request& request, Action action, std::span<const std::string_view> channels,
                   std::function<void(const Request&, const Verdicts&)> next);
 
-  /// Calls `next(request)` if the client may see what is for operators: on admin.port everybody may. [loop]
+  /// Calls `next(request)` if the client has the `admin` permission. On admin.port, every client is allowed. [loop]
   void authorizeOperator(const Request& request, std::span<const std::string_view> channels,
                          std::function<void(const Request&)> next);
 
-  /// Answers a request that was not allowed, for good or for now. [loop]
+  /// Rejects a request that was not allowed: with 401 or 403, or with 503 if no decision is available now. [loop]
   void refuse(const Request& request, const Decision& decision) const;
-  /// Whether a browser may have added the request's credentials by itself, as it does with cookies. [loop]
+  /// Returns true if a browser may have attached the request's credentials automatically, as it does cookies. [loop]
   [[nodiscard]] bool isAmbient(const Request& request) const;
 
-  /// Outdates the decisions on waiting requests that were made with these credentials. Takes constant time. [loop]
+  /// Invalidates the decisions for waiting requests that are based on these credentials. Takes constant time. [loop]
   void revoke(const stream::RevokedCredentials& credentials);
-  /// Whether the plugins have to be asked again: since request `ticket` came, the credentials behind the decision have
-  /// expired or were revoked. [loop]
+  /// Returns true if the plugins must be asked again, because the decision's credentials have expired or have been
+  /// revoked since the request with `ticket` arrived. [loop]
   [[nodiscard]] bool isOutdated(const Decision& decision, Ticket ticket) const;
 
  private:
   using Decided = std::function<void(const Request&, const Decision&)>;
   struct Revoked {
-    Ticket newest;  ///< at that time: requests with this ticket and smaller ones were there already
+    Ticket newest;  ///< newest ticket at the time of the revocation, which affects requests up to this one
     stream::RevokedCredentials credentials;
   };
 
-  /// The decision, which may be Later: then `answered` is called with `question`.
+  /// Returns the plugins' decision. If the verdict is Later, `answered` will be called with `question`.
   Decision ask(const Request& request, const access::Credentials& credentials, const Access& access, Ticket question);
   Decision identify(Action action, std::string_view token, Ticket question);
-  /// What a plugin that says Later is to call. [loop]
+  /// Creates the callback through which a plugin that returned Later delivers its decision. [loop]
   access::AuthChain::Answer answerTo(Ticket question);
   bool wait(const Request& request, Ticket ticket, Decided next);
   void answered(Ticket question, Decision decision);
   [[nodiscard]] bool isRevoked(const Decision& decision, Ticket since) const;
 
   const Parts parts_;
-  std::unordered_map<Ticket, std::function<void(const Decision&)>> asked_;  ///< questions that plugins answer later
-  std::deque<Revoked> revoked_;  ///< while requests wait that are older; in the order of time
+  std::unordered_map<Ticket, std::function<void(const Decision&)>> asked_;  ///< callbacks for pending decisions
+  std::deque<Revoked> revoked_;  ///< oldest first; each is needed while an older request is waiting
 };
 
 }  // namespace sse::api

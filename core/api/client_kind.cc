@@ -15,22 +15,22 @@ bool contains(std::string_view text, std::string_view word) {
   return false;
 }
 
-/// The commands `subscribe` and `probe` of every version: they name no program, and come directly or by a proxy.
-/// Clients of other programs name one, or say which encodings they take.
+/// Detects the `subscribe` and `probe` commands of every version, whether they connect directly or through a proxy.
+/// Unlike other clients, they send neither User-Agent nor Accept-Encoding.
 bool isCommand(const http::Head& head) {
   if (head.count("User-Agent") + head.count("Accept-Encoding") > 0) return false;
   return http::sameWithoutCase(head.header("Connection"), "close") || head.count("X-Forwarded-For") > 0;
 }
 
-/// React Native has no `EventSource`. The packages that make one with XMLHttpRequest (react-native-sse,
-/// react-native-event-source, eventsource-polyfill) take nothing from a block that does not end. All send these two
-/// headers. Other clients may send one of them, such as fetch-event-source in a page of Laravel.
+/// React Native has no `EventSource`. The packages that implement it with XMLHttpRequest (react-native-sse,
+/// react-native-event-source, eventsource-polyfill) ignore an unterminated SSE block. All of them send these two
+/// headers. Other clients may send just one, as fetch-event-source does in a Laravel page.
 bool isPolyfill(const http::Head& head) {
   return http::sameWithoutCase(head.header("X-Requested-With"), "XMLHttpRequest") &&
          contains(head.header("Cache-Control"), "no-cache");
 }
 
-/// htmx 4 reads by `fetch`, and takes an id only from a block that ends. htmx 2 has an `EventSource`.
+/// htmx 4 reads streams with `fetch`, and accepts an ID only from a terminated SSE block. htmx 2 uses `EventSource`.
 bool isHtmx(const http::Head& head) { return head.count("HX-Request") > 0; }
 
 }  // namespace
@@ -41,7 +41,7 @@ bool acceptsPage(const http::Head& head) { return contains(head.header("Accept")
 
 stream::ClientKind clientKind(const http::Head& head) {
   if (!acceptsStream(head)) return stream::ClientKind::Plain;
-  // An EventSource reads past every cache (WHATWG HTML 9.2.2, Fetch 4.6), and libraries on `fetch` do not.
+  // An EventSource bypasses all caches (WHATWG HTML 9.2.2, Fetch 4.6), whereas libraries based on `fetch` do not.
   if (contains(head.header("Pragma"), "no-cache")) return stream::ClientKind::EventSource;
   return isCommand(head) || isPolyfill(head) || isHtmx(head) ? stream::ClientKind::KeepsId : stream::ClientKind::Plain;
 }

@@ -5,16 +5,16 @@
 
 namespace sse::api {
 
-/// Whether the client asks for an event stream by name: `*/*` is not enough. [any]
+/// Returns true if the Accept header names `text/event-stream` explicitly. `*/*` is not enough. [any]
 [[nodiscard]] bool acceptsStream(const http::Head& head);
 
-/// Whether the client asks for `text/html` by name, as browsers do for an address that their user has typed. [any]
+/// Returns true if the Accept header names `text/html` explicitly, as it does when a browser opens a URL. [any]
 [[nodiscard]] bool acceptsPage(const http::Head& head);
 
-/// The kind of the client that asks for a stream, by the headers that it sends. [any]
+/// Infers the kind of a subscribing client from its request headers. [any]
 [[nodiscard]] stream::ClientKind clientKind(const http::Head& head);
 
-/// Whether the client is a page of Datastar: see stream::StreamOptions::datastar. [any]
+/// Returns true if the request comes from Datastar; see stream::StreamOptions::datastar. [any]
 [[nodiscard]] bool isDatastar(const http::Head& head);
 
 /// Whether the query has `ending=sdk`. [any]

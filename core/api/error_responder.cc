@@ -11,13 +11,14 @@
 namespace sse::api {
 namespace {
 
-/// What programs ask for by themselves: probes whether the node is ready, and browsers an icon. A no refuses nobody.
+/// Returns true for health probes and the favicon. Programs request these automatically, so an error response does not
+/// mean that a user was rejected.
 bool isAutomatic(std::string_view path) {
   constexpr std::string_view kPaths[] = {"/livez", "/readyz", "/startupz", "/favicon.ico"};
   return std::ranges::find(kPaths, path) != std::end(kPaths);
 }
 
-/// What an answer says of why: the detail of a problem document, the comment of a stream, or the first line of a text.
+/// Extracts the reason from a response: the `detail` of a problem document, an SSE comment, or the first line of text.
 std::string reasonIn(int status, std::string_view type, std::string_view body) {
   if (type.find("json") != std::string_view::npos) {
     const auto problem = nlohmann::json::parse(body, nullptr, false);

@@ -13,14 +13,14 @@
 
 namespace sse::api {
 
-/// Seconds that a client should wait before it tries again: 1 to 3, so that clients do not come back together. [any]
+/// Returns a random Retry-After value of 1 to 3 seconds, so that clients do not all retry at the same time. [any]
 [[nodiscard]] std::string retryAfter();
 
-/// Answers requests with an error. Publishes of the same turn that were only collected are answered first, as responses
-/// leave in the order of requests. Owned by the loop's Api, lives on its loop.
+/// Sends error responses. It first flushes the publishes buffered in this loop iteration, because responses must be
+/// sent in request order. Owned by an event loop's Api, and used only on that loop.
 class ErrorResponder {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     Publisher& publisher;
     Refusals& refusals;
@@ -31,13 +31,13 @@ class ErrorResponder {
   };
   explicit ErrorResponder(const Parts& parts) : parts_(parts) {}
 
-  /// Whose request is being handled. Views.
+  /// The user whose request is being handled. It does not own its strings.
   struct User {
     const server::Exchange* connection = nullptr;
     std::string_view identity;
     std::string_view client;
   };
-  /// While it lives, refusals of the request are noted as those of `identity`. On the stack of the loop.
+  /// Attributes rejections of the request to `identity` while it is in scope. Create it on the loop thread's stack.
   class ForUser {
    public:
     ForUser(ErrorResponder& errors, const Request& request, std::string_view identity)
@@ -51,22 +51,23 @@ class ErrorResponder {
     const User before_;
   };
 
-  /// A problem document. [loop]
+  /// Responds with a problem document. [loop]
   void problem(const Request& request, const http::ProblemCode& code, std::string_view detail,
                std::span<const http::Header> headers = {}) const;
-  /// The same by 429 or 503, for a client that may try again after `seconds`. [loop]
+  /// Responds with a 429 or 503 problem document that asks the client to retry after `seconds`. [loop]
   void retryLater(const Request& request, int status, std::string_view detail,
                   std::string_view seconds = retryAfter()) const;
-  /// Forbids what a page of another site asks for, as its browser may add the visitor's credentials by itself. True:
-  /// the request has been answered. [loop]
+  /// Rejects a request from a page of a foreign site, because the browser may have attached the visitor's credentials
+  /// automatically. Returns true if it has sent the rejection. [loop]
   bool forbidForeign(const Request& request) const;
-  /// Logs an answer that a browser will hide from the page that asked, as CORS does not let the page read it. [loop]
+  /// Logs the response if CORS will make the browser hide it from the requesting page. [loop]
   void logHidden(const server::Exchange& connection, const http::Head& head, int status) const;
-  /// Logs a request, or a part of it, that comes to nothing though it is answered; no `reason`: it does not. [loop]
+  /// Logs that all or part of a request has no effect, although the request was not rejected. Does nothing if `reason`
+  /// is empty. [loop]
   void log(const Request& request, int status, std::string_view reason) const {
     if (!reason.empty()) note(request.connection, &request.head, status, reason);
   }
-  /// Notes an answer that refuses its request, for the log and for /status. [loop]
+  /// Records a response that rejects its request, for the log and for /status. [loop]
   void note(const server::Exchange& connection, int status, std::string_view type, std::string_view body) const;
 
  private:

@@ -24,10 +24,10 @@ constexpr std::string_view kOfStreams[] = {
 constexpr std::string_view kOfValues[] = {"access_token",     "channel",       "match",       "match_template",
                                           "match_urlpattern", "last_event_id", "lastEventId", "lastEventID",
                                           "latest",           "names"};
-/// What libraries and pages add to get past caches. So are all names of one or two letters.
+/// Cache-busting parameters that libraries and pages add. Names of one or two characters are treated the same way.
 constexpr std::string_view kAgainstCaches[] = {"evs_preamble", "nocache", "timestamp", "rand", "random"};
 
-/// Names are shown as they were sent, so none may end a line.
+/// Names are echoed without escaping, so this returns only HTTP tokens, which cannot contain a line break.
 std::vector<std::string> ignoredIn(std::string_view query, std::span<const std::string_view> known) {
   std::vector<std::string> ignored;
   forEachParam(query, [&](std::string_view name, std::string_view /*value*/) {

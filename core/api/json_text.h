@@ -7,10 +7,10 @@
 
 namespace sse::api {
 
-/// JSON on one line. Bytes that are no UTF-8 are replaced, as names of channels may hold them. [any]
+/// Serializes JSON on one line. Replaces invalid UTF-8, which channel names may contain. [any]
 [[nodiscard]] std::string jsonText(const nlohmann::json& json);
 
-/// The same for one string, with its quotes. [any]
+/// Like `jsonText`, for a single string. The result includes the quotes. [any]
 [[nodiscard]] std::string jsonString(std::string_view text);
 
 }  // namespace sse::api

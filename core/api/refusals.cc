@@ -14,12 +14,13 @@ std::string shortened(std::string_view text) {
   return std::string(text.substr(0, Refusals::kMaxText)) + (text.size() > Refusals::kMaxText ? "..." : "");
 }
 
-/// Where somebody wrote `&access_token=` in place of `?access_token=`, the token is a part of the path.
+/// Cuts the path at the first `=`. If a client writes `&access_token=` for `?access_token=`, its token is in the path.
 std::string_view withoutValues(std::string_view path) {
   return path.substr(0, std::min({path.find('='), path.find("%3D"), path.find("%3d")}));
 }
 
-/// The reason without what only this request has. Each origin has to be let in by itself, so those stay.
+/// Returns the grouping key, which omits digits and quoted text from the reason. Origins are kept, because the operator
+/// has to allow each one separately.
 std::string kindOf(const Refusal& refusal) {
   std::string kind = std::string(refusal.method) + std::to_string(refusal.status);
   const bool whole = refusal.reason.starts_with("origin:");
@@ -31,7 +32,7 @@ std::string kindOf(const Refusal& refusal) {
   return kind;
 }
 
-/// A repeated refusal is counted in one row, so that it does not push out the user's others.
+/// Identical rejections share one row, so that they do not evict the user's other rows.
 void putFirst(std::vector<Refusals::Row>& rows, Refusals::Row row) {
   const auto same = std::ranges::find_if(rows, [&row](const Refusals::Row& kept) {
     return kept.status == row.status && kept.path == row.path && kept.method == row.method && kept.reason == row.reason;
@@ -118,7 +119,7 @@ void Refusals::ByName::appendTo(std::vector<Row>& rows, std::string_view name) c
 Refusals::Row& Refusals::rowOf(std::string kind, Clock::time_point now) {
   if (const auto found = rows_.find(kind); found != rows_.end()) return found->second;
   if (rows_.size() >= kMostReasons) {
-    // One that the log has told of makes room, once its minute is over.
+    // Evict the rows that are fully logged and whose minute has elapsed.
     std::erase_if(rows_,
                   [now](const auto& each) { return each.second.untold == 0 && now - each.second.told >= kPeriod; });
   }

@@ -15,7 +15,7 @@ std::size_t sizeOf(const Request& request) {
 
 KeptRequest::KeptRequest(const Request& request)
     : connection_(request.connection.id()), verb_(request.verb), head_(request.head) {
-  text_.reserve(sizeOf(request));  // so that it stays in its place while it grows
+  text_.reserve(sizeOf(request));  // a reallocation would invalidate the views
   for (auto* view : {&head_.method_text, &head_.target, &head_.path, &head_.query}) *view = own(*view);
   headers_.reserve(request.head.headers().size());
   for (const auto& line : request.head.headers()) headers_.push_back({own(line.name), own(line.value)});

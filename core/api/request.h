@@ -11,35 +11,35 @@
 
 namespace sse::api {
 
-/// A request whose route is known, as handlers get it. Valid during the call only: KeptRequest lives on.
+/// A routed request, as passed to handlers. It is valid only during the call; use KeptRequest to keep it longer.
 struct Request {
   server::Exchange& connection;
   const http::Head& head;
   std::string_view body;
   Verb verb;
-  std::string_view channel;  ///< from the path, decoded; empty: the route has none
-  std::string_view client;   ///< likewise
+  std::string_view channel;  ///< decoded from the path; empty if the route has no channel
+  std::string_view client;   ///< decoded from the path; empty if the route has no client ID
 };
 
-/// A copy of a request that owns its strings, kept while the request waits. Immutable; stays where it was made.
+/// A copy of a request that owns its strings, kept while the request waits. It is immutable and cannot be moved.
 class KeptRequest {
  public:
   explicit KeptRequest(const Request& request);
   KeptRequest(const KeptRequest&) = delete;
   KeptRequest& operator=(const KeptRequest&) = delete;
 
-  /// Names the connection that the answer goes to, which may be gone. [any]
+  /// Identifies the request's connection, which may have closed in the meantime. [any]
   [[nodiscard]] const server::ConnectionId& connection() const { return connection_; }
-  /// Calls `handle` with the request as it came, to be answered on `connection`. [loop]
+  /// Rebuilds the original request on `connection` and passes it to `handle`. [loop]
   void handOver(server::Exchange& connection, const std::function<void(const Request&)>& handle) const;
 
  private:
-  /// Appends `part` to `text_` and gives it as it stands there.
+  /// Appends `part` to `text_` and returns a view of the copy.
   std::string_view own(std::string_view part);
 
   const server::ConnectionId connection_;
   const Verb verb_;
-  std::string text_;  ///< all strings of the request, one behind the other; the views below point into it
+  std::string text_;  ///< all strings of the request, concatenated; the views below point into it
   http::HeadFields head_;
   std::vector<http::Header> headers_;
   std::string_view body_;

@@ -12,37 +12,38 @@
 
 namespace sse::api {
 
-/// Requests that cannot be answered in the turn in which they came, because an auth plugin, the peers, another loop or
-/// a worker is asked first. Each is kept with what its handler needs to go on. Owned by the loop's Api, lives on its
-/// loop.
+/// Holds requests that are suspended while they wait for an auth plugin, the peers, another loop or a worker. Each
+/// request is copied, so that its handler can continue in a later loop iteration. Owned by an event loop's Api, and
+/// used only on that loop.
 class WaitingRequests {
  public:
-  /// Names a request that waits. Later ones have larger tickets.
+  /// Identifies a waiting request. Later requests have larger tickets.
   using Ticket = std::uint64_t;
 
-  /// `publisher`: answers leave in the order of requests, so what it has collected is answered before a request waits.
+  /// `publisher` is flushed before a request is suspended, because responses must be sent in request order.
   explicit WaitingRequests(Publisher& publisher) : publisher_(publisher) {}
-  /// Before the first request. [loop]
+  /// Must be called before the first request. [loop]
   void attach(server::HttpServer& server) { server_ = &server; }
 
   /// A new ticket, for a request that may have to wait. [loop]
   [[nodiscard]] Ticket ticket() { return ++newest_; }
 
-  /// Keeps the request until `goOn`. Its connection is not read further. [loop]
+  /// Suspends the request until `goOn`. Its connection is not read in the meantime. [loop]
   void keep(Ticket ticket, const Request& request) {
     publisher_.flush();
     request.connection.hold();
     waiting_.try_emplace(ticket, request);
   }
 
-  /// The same with a new ticket. [loop]
+  /// Suspends the request under a new ticket, and returns that ticket. [loop]
   Ticket keep(const Request& request) {
     const auto fresh = ticket();
     keep(fresh, request);
     return fresh;
   }
 
-  /// Calls `handle` with the request, which may be kept once more. Does nothing if its client has gone. [loop]
+  /// Resumes the request by calling `handle`, which may suspend it again. Skips the call if the client has
+  /// disconnected. [loop]
   void goOn(Ticket ticket, const std::function<void(const Request&)>& handle) {
     const auto kept = waiting_.extract(ticket);
     if (kept.empty()) return;
@@ -64,24 +65,24 @@ class WaitingRequests {
     });
   }
 
-  /// Whether nobody would read the answer to a request that waits, as far as can be told. [loop]
+  /// Returns true if the request is no longer waiting, or its connection is known to have closed. [loop]
   [[nodiscard]] bool hasGone(Ticket ticket) const {
     const auto kept = waiting_.find(ticket);
     return kept == waiting_.end() || server_->find(kept->second.connection()) == nullptr;
   }
-  /// Calls `call` if the client of a request that waits hangs up before `goOn`. [loop]
+  /// Calls `call` if the client of a waiting request disconnects before `goOn`. [loop]
   void whenHungUp(const Request& request, std::function<void()> call) {
     if (request.connection.hungUp()) return call();
     on_hang_up_[request.connection.id()] = std::move(call);
   }
-  /// As server::Handler::onHangUp. [loop]
+  /// See server::Handler::onHangUp. [loop]
   void onHangUp(const server::ConnectionId& id) {
     if (const auto waiting = on_hang_up_.extract(id)) waiting.mapped()();
   }
 
-  /// The ticket given last. [loop]
+  /// Returns the most recently issued ticket. [loop]
   [[nodiscard]] Ticket newest() const { return newest_; }
-  /// The ticket of the request that waits longest; the next one if none waits. [loop]
+  /// Returns the ticket of the oldest waiting request, or the next ticket to be issued if none is waiting. [loop]
   [[nodiscard]] Ticket oldest() const { return waiting_.empty() ? newest_ + 1 : waiting_.begin()->first; }
 
  private:

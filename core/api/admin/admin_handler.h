@@ -8,11 +8,11 @@
 
 namespace sse::api {
 
-/// The routes that change the cluster: they close the streams of a client, or delete a channel. Each is an entry of the
-/// journal, so that it reaches every node once and in order. Owned by the loop's Api, lives on its loop.
+/// Handles requests to close a client's streams or to delete a channel. Each action becomes a journal entry, so that it
+/// reaches every node once and in order. Owned by an event loop's Api, and used only on that loop.
 class AdminHandler {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     const ErrorResponder& errors;
     Authorizer& authorizer;

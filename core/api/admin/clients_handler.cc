@@ -29,7 +29,7 @@ void ClientsHandler::answer(const Request& request) const {
   const auto after = http::param(request.head.query, "after");
   if (!after) return request.connection.problem(http::kInvalidParameter, "query: invalid percent-encoding");
   if (!parts_.presence.isTold(request.channel)) return request.connection.problem(404, kNoPresence);
-  // Read before the list: a stream from there on misses nothing.
+  // Read the position before the list, so that a stream that resumes from it misses no join or leave.
   const auto position = channel::identityText(parts_.journal.names().nameOf(parts_.journal.head()));
   const auto page = parts_.presence.roster().page(request.channel, after->value_or(""), kMostListedClients);
   auto clients = nlohmann::json::array();

@@ -7,10 +7,10 @@
 
 namespace sse::api {
 
-/// The list of who is in a channel. Owned by the loop's Api, lives on its loop.
+/// Lists the clients that are present in a channel. Owned by an event loop's Api, and used only on that loop.
 class ClientsHandler {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     Authorizer& authorizer;
     const presence::Presence& presence;

@@ -44,7 +44,8 @@ nlohmann::json searchJson(const stream::Search& search, const Refusals& refusals
           {"refused", refusedJson(refusals.of(search.user()))}};
 }
 
-/// Copying and writing JSON recurse, so the parser drops all that is deeper than any answer.
+/// Makes the parser drop values that are nested more deeply than any valid response, because copying and serializing
+/// JSON are recursive.
 bool isShallowLookup(int depth, nlohmann::json::parse_event_t /*event*/, nlohmann::json& /*value*/) {
   return depth < 8;
 }
@@ -96,7 +97,7 @@ void Lookups::arrived(const std::string& message) {
     question->second.echoed = true;
     if (json.contains("row")) take(json);
   } catch (const nlohmann::json::exception&) {
-    return;  // its sender counts as silent
+    return;  // the sender of a malformed message is treated as not having responded
   }
 }
 

@@ -16,18 +16,19 @@
 
 namespace sse::api {
 
-/// Looks up a user on all nodes, and answers the look-ups of other nodes. Owned by the running node, outlives its
-/// threads. Lives on the control thread; its searches run on the loops.
+/// Looks up a user on all nodes, and responds to the lookups of other nodes. Owned by the running node, and outlives
+/// the node's threads. It is used on the control thread, but its searches run on the event loops.
 ///
-/// A question is `{"asker": epoch, "ticket": 7, "user": "ann"}`. Each node answers twice, with `from` (its epoch) and
-/// `row` in place of `user`: at once with its name, and then with its result. So nodes that share only a log learn for
-/// whom to wait.
+/// A request has the form `{"asker": epoch, "ticket": 7, "user": "ann"}`. In a response, `from` (the responder's epoch)
+/// and `row` replace `user`. Each node responds twice: immediately with its name, and later with its result. This lets
+/// nodes that share only an event log find out which nodes to wait for.
 class Lookups {
  public:
-  static constexpr Duration kRollCall{500};        ///< for nodes to say that they search
-  static constexpr Duration kPatience{5000};       ///< for their results
-  static constexpr Duration kRemembered{600'000};  ///< with a log: a node that has answered is expected for so long
-  static constexpr std::size_t kMostSearches = 4;  ///< at once on this node
+  static constexpr Duration kRollCall{500};   ///< time for nodes to report that they are searching
+  static constexpr Duration kPatience{5000};  ///< timeout for the search results
+  /// With an event log, a node that has responded is expected to respond to further lookups for this long.
+  static constexpr Duration kRemembered{600'000};
+  static constexpr std::size_t kMostSearches = 4;  ///< maximum number of concurrent searches on this node
 
   struct Parts {
     const Node& node;
@@ -37,17 +38,17 @@ class Lookups {
   };
   using Done = std::function<void(std::string json)>;
 
-  /// Before the transport starts. [control]
+  /// Must be constructed before the transport starts. [control]
   explicit Lookups(Parts parts);
 
-  /// Calls `done` on the control thread within kPatience, unless the node ends before. [any]
+  /// Starts a lookup. Calls `done` on the control thread within kPatience, unless the node stops first. [any]
   void ask(std::string user, Done done);
 
  private:
   struct Question {
     std::map<std::string, nlohmann::json> rows;  ///< by epoch
-    bool echoed = false;                         ///< the transport has brought it back
-    bool called = false;                         ///< kRollCall is over
+    bool echoed = false;                         ///< the transport has delivered this request, or a response to it
+    bool called = false;                         ///< kRollCall has elapsed
     Done done;
     Registration roll_call;
     Registration deadline;
@@ -57,20 +58,20 @@ class Lookups {
   void expectPeers(Question& question) const;
   void arrived(const std::string& message);
   void search(const nlohmann::json& question);
-  /// Posts the next step to the loop at `index`. Behind the last loop, posts `done` to the control thread. [any]
+  /// Posts the next search step to the loop at `index`. After the last loop, posts `done` to the control thread. [any]
   void walk(std::size_t index, const std::shared_ptr<stream::Search>& search, const std::function<void()>& done);
   void reply(const nlohmann::json& question, nlohmann::json row);
   void take(const nlohmann::json& answer);
   void endIfWhole(std::uint64_t ticket);
   void end(std::uint64_t ticket);
-  /// Adds the nodes that have answered earlier questions and not this one.
+  /// Adds a `silent` row for each node that responded to a recent lookup but not to this one.
   void addRemembered(nlohmann::json& rows);
   [[nodiscard]] bool sharesLog() const { return parts_.node.transport.log && !parts_.node.transport.one_node; }
 
   const Parts parts_;
   const std::string epoch_;
-  std::map<std::uint64_t, Question> open_;          ///< each holds a place of the PageMaker
-  std::map<std::string, Clock::time_point> heard_;  ///< by the names of nodes
+  std::map<std::uint64_t, Question> open_;          ///< pending lookups by ticket; each holds a PageMaker slot
+  std::map<std::string, Clock::time_point> heard_;  ///< time of the last response, by node name
   std::uint64_t last_ticket_ = 0;
   std::size_t searches_ = 0;
   Registration subscription_;

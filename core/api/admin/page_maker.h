@@ -13,35 +13,35 @@
 
 namespace sse::api {
 
-/// Header lines of answers with private data: not to be cached, nor read as another type.
+/// Headers for responses with private data. They disable caching and content type sniffing.
 inline constexpr http::Header kPrivateLines[] = {{"Cache-Control", "no-store"}, {"X-Content-Type-Options", "nosniff"}};
 
-/// Lets requests wait for pages that take time to make, so that workers make them and no loop stands still. Refuses a
-/// page where too many are being made. Owned by the loop's Api, lives on its loop.
+/// Renders expensive pages on worker threads while their requests wait, so that no event loop is blocked. Rejects a
+/// request if too many pages are in progress. Owned by an event loop's Api, and used only on that loop.
 class PageMaker {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
-    base::Places& places;        ///< for pages that are being made
-    base::Places& admin_places;  ///< the same of admin.port, which other clients must not shut out
+    base::Places& places;        ///< slots for pages in progress
+    base::Places& admin_places;  ///< separate slots for admin.port, so that other clients cannot lock it out
     const std::function<void(std::function<void()> work)>& offload;  ///< runs `work` on a worker
     Counter& refused;
     WaitingRequests& waiting;
     Loop& loop;
   };
-  /// Answers the request with the page. [any]
+  /// Sends the page as the response. [any]
   using Finish = std::function<void(std::string page)>;
 
   explicit PageMaker(const Parts& parts) : parts_(parts) {}
 
-  /// Answers the request with what `make` gives on a worker. [loop]
+  /// Runs `make` on a worker and responds with its result. [loop]
   void answer(const Request& request, std::string_view content_type, std::function<std::string()> make) {
     const auto finish = begin(request, content_type);
     if (finish) offload([finish, make = std::move(make)] { finish(make()); });
   }
 
-  /// The same for a page that needs more than one step: its maker calls `Finish`. Empty: the request has been refused.
-  /// [loop]
+  /// Starts a page that needs several steps, and returns the function to call with the finished page. Returns an empty
+  /// function if the request has been rejected. [loop]
   [[nodiscard]] Finish begin(const Request& request, std::string_view content_type) {
     const auto place = (request.connection.admin() ? parts_.admin_places : parts_.places).take();
     if (!place) {
@@ -59,7 +59,7 @@ class PageMaker {
     };
   }
 
-  /// Runs `work` on a worker. Only between `begin` and `Finish`. [any]
+  /// Runs `work` on a worker. Call it only between `begin` and `Finish`. [any]
   void offload(std::function<void()> work) const { parts_.offload(std::move(work)); }
 
  private:

@@ -20,9 +20,9 @@ namespace {
 
 constexpr std::size_t kPage = 100;
 constexpr std::size_t kMaxPage = 1000;
-constexpr std::size_t kMaxListed = 1000;  ///< channels of the status, and streams of each
+constexpr std::size_t kMaxListed = 1000;  ///< limit on the channels in `/status`, and on the streams per channel
 
-/// How long ago the event was published, to the millisecond; null: it came from a peer that tells no ages.
+/// Returns the event's age with millisecond precision, or null if it came from a peer that does not report ages.
 nlohmann::json secondsAgo(const channel::Entry& entry) {
   if (!entry.hasAge()) return nullptr;
   const auto milliseconds = (base::nowMicroseconds() - entry.publishedAt()) / 1000;
@@ -60,7 +60,7 @@ nlohmann::json channelJson(const channel::Listed& listed) {
   return row;
 }
 
-/// The events that every subscriber of the channel may see.
+/// Lists only the events that every subscriber of the channel may see.
 nlohmann::json eventsJson(const std::vector<channel::EntryRef>& entries) {
   auto rows = nlohmann::json::array();
   for (const auto& entry : entries) {
@@ -70,7 +70,7 @@ nlohmann::json eventsJson(const std::vector<channel::EntryRef>& entries) {
   return rows;
 }
 
-/// At most `count` channels, and from where to go on. `peers`: none if only this node was asked.
+/// Renders up to `count` channels and the cursor for the next page. `peers` is nullopt if only this node was queried.
 std::string channelsText(const std::vector<channel::Listed>& listed, std::size_t count,
                          const std::optional<std::vector<PeerCounted>>& peers = {}) {
   auto rows = nlohmann::json::array();
@@ -88,7 +88,7 @@ std::string channelsText(const std::vector<channel::Listed>& listed, std::size_t
       {{"channels", rows}, {"next", more ? nlohmann::json(listed[count - 1].name) : nlohmann::json(nullptr)}});
 }
 
-/// Adds what the other nodes count to the status of this one.
+/// Adds the counters of the other nodes to this node's status.
 void addPeers(nlohmann::json& status, const std::vector<PeerCounted>& peers) {
   const auto& own = status["totals"];
   std::uint64_t nodes = 1;
@@ -109,13 +109,14 @@ void addPeers(nlohmann::json& status, const std::vector<PeerCounted>& peers) {
       {"nodes", nodes}, {"subscribers", subscribers}, {"published", published}, {"delivered", delivered}};
 }
 
-/// The value of `limit`; 0: it is none from 1 to kMaxPage.
+/// Parses a page size. Returns 0 unless it is a number from 1 to kMaxPage.
 std::size_t countOf(const std::string& limit) {
   const auto count = limit.size() <= 4 ? parseNumber<std::size_t>(limit).value_or(0) : 0;
   return count <= kMaxPage ? count : 0;
 }
 
-/// None: the channels are wanted by name. So they are with any other `sort`, which programs may always have sent.
+/// Returns the requested ranking, or nullopt to sort by name. An unknown `sort` value also sorts by name, because
+/// existing programs may already be sending one.
 std::optional<channel::Ranking> rankingIn(std::string_view query) {
   using By = channel::Ranking::By;
   const auto sort = http::param(query, "sort");
@@ -216,7 +217,7 @@ void PagesHandler::channelPage(const Request& request) {
     if (!pattern) return request.connection.problem(http::kInvalidParameter, "match: " + pattern.error().text);
     name = pattern->name();
   }
-  // A pattern needs a right on all channels, as the list of them does.
+  // A pattern requires permission on all channels, as the channel list does.
   const std::span channels(&request.channel, *match ? 0 : 1);
   parts_.authorizer.authorizeOperator(request, channels,
                                       [this, name, count](const Request& asked) { tellChannel(asked, name, count); });

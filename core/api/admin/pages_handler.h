@@ -23,17 +23,18 @@
 
 namespace sse::api {
 
-/// The pages by which operators look into the node. Owned by the loop's Api, lives on its loop.
+/// Serves the status, metrics and channel pages for operators. Owned by an event loop's Api, and used only on that
+/// loop.
 class PagesHandler {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     Authorizer& authorizer;
     PageMaker& pages;
     const channel::Listing& channels;
-    const std::vector<LoopHandle>& loops;                ///< complete before the first request
-    const std::function<std::string()>& render_metrics;  ///< on a worker
-    const std::function<std::string()>& status_parts;    ///< what other modules report, as JSON text; on a worker
+    const std::vector<LoopHandle>& loops;                ///< populated before the first request
+    const std::function<std::string()>& render_metrics;  ///< called on a worker
+    const std::function<std::string()>& status_parts;    ///< returns other modules' status as JSON; called on a worker
     cluster::PeerCounts& peers;
     const presence::Presence& presence;
     const Refusals& refusals;
@@ -47,16 +48,16 @@ class PagesHandler {
   void statusPage(const Request& request);    ///< `GET /status` [loop]
 
  private:
-  struct Streams;  ///< what the loops have told so far for the status
+  struct Streams;  ///< status data collected from the loops so far
 
   void listChannels(const Request& request);
-  /// Lists the channels with the subscribers of all nodes. [worker]
+  /// Lists the channels, with subscriber counts summed over all nodes. [worker]
   void listWithPeers(const std::vector<channel::Listed>& listed, std::size_t count,
                      const PageMaker::Finish& finish) const;
-  /// `events`: how many of its last events to tell of.
+  /// Responds with the details of one channel. `events` is the number of recent events to list.
   void tellChannel(const Request& request, const std::string& name, std::size_t events) const;
   void beginStatus(const Request& request);
-  /// Asks the loop at `index` and those behind it, one after the other, then makes the page on a worker. [any]
+  /// Collects the streams of each loop in turn, starting at `index`, then renders the page on a worker. [any]
   void gather(std::size_t index, const std::shared_ptr<Streams>& into, const PageMaker::Finish& finish) const;
   [[nodiscard]] std::string statusOf(Streams& streams) const;
 

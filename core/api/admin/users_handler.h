@@ -10,11 +10,12 @@ namespace sse::api {
 
 class Lookups;
 
-/// The routes by which operators find out why a user gets no events. Both need `admin` on all channels, as their
-/// answers may name any channel. Owned by the loop's Api, lives on its loop.
+/// Handles the routes that help operators find out why a user receives no events. Both require the `admin` permission
+/// on all channels, because their responses may name any channel. Owned by an event loop's Api, and used only on that
+/// loop.
 class UsersHandler {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     Authorizer& authorizer;
     PageMaker& pages;

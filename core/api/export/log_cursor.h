@@ -19,7 +19,7 @@ class LogCursor {
   [[nodiscard]] Scan::Need need() const;
   /// Returns true if the log evicted events before `page` could include them. Call it before `pass`.
   [[nodiscard]] bool isOvertaken(const Scan::LogPage& page) const { return page.lost > position_; }
-  /// Moves behind `page`. Returns Code::Unavailable if the page could not be read, and Code::Conflict if another log
+  /// Advances past `page`. Returns Code::Unavailable if the page could not be read, and Code::Conflict if another log
   /// has replaced this one.
   [[nodiscard]] Result<void> pass(const Scan::LogPage& page);
   [[nodiscard]] unsigned percent() const;

@@ -23,14 +23,14 @@ constexpr const char* kNotAlone =
     "transport: this node has discovered another node, but its transport cannot order changes across nodes; use nats "
     "or redis";
 
-/// How long a request loses before it asks for a pause, and so how long the others have between two pauses.
+/// How long a request loses conflicts before it asks for a pause. Other requests also get this long between pauses.
 constexpr Duration kLosing{250};
 /// How long the log may reject an Edit of an unchanged channel as a duplicate before the request uses another name.
 constexpr Duration kBlocked{1000};
-/// Edits of one request that may fail. A plugin that tried again without end would hold its loop.
+/// Maximum number of failed Edits per request. A plugin that retried forever would block its loop.
 constexpr int kMostFailed = 8;
 
-/// Whatever the plugin has said, pages of other origins may not load the answer.
+/// Prevents pages of other origins from loading the response, overriding the plugin's policy.
 void forbidEmbedding(HeaderLines& headers) {
   constexpr const char* kPolicy = "Cross-Origin-Resource-Policy";
   std::erase_if(headers, [](const auto& line) { return sameWithoutCase(line.first, kPolicy); });
@@ -60,26 +60,26 @@ bool waits(const Next& next) {
 
 }  // namespace
 
-/// What the steps of one request share.
+/// State shared by all steps of one request.
 struct ChangeHandler::Task {
   Clock::time_point until;
-  Clock::time_point asks_at;   ///< from when it may ask for a pause
-  Decision decision = {};      ///< on the last right that was asked for
-  std::string recovered = {};  ///< the channel that the log was last asked about
-  std::uint64_t seen = 0;      ///< position of the journal at the last look
-  int steps = 0;               ///< since it has last yielded
-  bool is_private = false;     ///< as `isPrivate` says
-  int failed = 0;              ///< Edits, and recoveries that had no effect
-  bool inspected = false;      ///< it has read the state of a channel, with permission
-  bool current = false;        ///< the node has all that was stored when the request came
-  bool paused = false;         ///< it has made a pause, or asked for one
-  bool counted = false;        ///< by the rates
+  Clock::time_point asks_at;   ///< earliest time at which the request may ask for a pause
+  Decision decision = {};      ///< result of the latest permission check
+  std::string recovered = {};  ///< the channel most recently recovered from the event log
+  std::uint64_t seen = 0;      ///< journal position when the channel's state was last read
+  int steps = 0;               ///< steps since the request last yielded
+  bool is_private = false;     ///< see `isPrivate`
+  int failed = 0;              ///< number of failed Edits and ineffective recoveries
+  bool inspected = false;      ///< the request has read a channel's state, with permission
+  bool current = false;        ///< the node has all events stored before the request arrived
+  bool paused = false;         ///< the request has paused, or has asked others to pause
+  bool counted = false;        ///< the request has been charged to the rate limits
 
   std::optional<std::uint64_t> preceding = {};  ///< ChannelState::newest_edit at the last attempt to edit
   Clock::time_point preceding_since = {};       ///< time of the first attempt with that value
   bool blocked = false;                         ///< attempts with that value have failed for kBlocked
 
-  std::shared_ptr<access::WriterQuota> bodies = {};  ///< a task may outlive its handler
+  std::shared_ptr<access::WriterQuota> bodies = {};  ///< shared because a task may outlive its handler
   std::unique_ptr<access::WriterQuota::Place> body = {};
   std::unique_ptr<EditFilter> filter = {};  ///< null if the node has no filters
 };
@@ -170,13 +170,14 @@ ChangeHandler::Step ChangeHandler::inspect(const Request& request, const Shared&
   return {};
 }
 
-/// Whether a browser may have sent what lets the request read, and for a page that is not listed.
+/// Returns true if the request reads a protected channel with credentials that a browser may have attached
+/// automatically, and does not come from a listed CORS origin.
 bool ChangeHandler::isPrivate(const Request& request, const Decision& decision, const std::string& channel) const {
   if (decision.anonymous || !reads(request) || !parts_.authorizer.isAmbient(request)) return false;
   return !parts_.node.cors.fromListed(request.head) && !parts_.authorizer.closed({channel}).empty();
 }
 
-/// A client may hang up and send the next one, so connections do not bound these bodies.
+/// The connection limit does not bound these bodies, because a client can disconnect and send another request.
 bool ChangeHandler::holdBody(const Request& request, Task& task) const {
   constexpr std::size_t kBesideBody = 1 << 10;
   if (task.body || request.body.empty() || !parts_.appender.shared().hasLog()) return true;
@@ -223,7 +224,7 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
     ++task->failed;
     return std::move(change);
   }
-  // A request that is refused now may be right behind the Edit that is on its way.
+  // Wait even if the plugin rejected the request, because it may become valid after the Edit that is in flight.
   const auto busy = busy_.find(name);
   if (busy != busy_.end() && (!reads(request) || std::holds_alternative<Edit>(next))) {
     busy->second.push_back(later(request, task, std::move(change)));
@@ -249,7 +250,8 @@ void ChangeHandler::pause(const Request& request, const Shared& task, Change cha
   });
 }
 
-/// The next try is on its way before the others pause, and so is one more of theirs: the third try wins.
+/// The pause must last until the third attempt. The second is sent before the other requests pause, so it still
+/// competes with one more of their Edits.
 void ChangeHandler::askForPause(Task& task, const std::string& channel, Clock::duration trip) const {
   const auto now = parts_.loop.now();
   if (now < task.asks_at) return;
@@ -272,7 +274,7 @@ ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& ta
     parts_.appender.catchUp(later(request, task, std::move(change)));
     return {};
   }
-  ++task->failed;  // until it is made
+  ++task->failed;  // undone by `edited` after a success or a conflict that is retried
   auto entry = publish::entryOfEdit(parts_.appender.shared(), change.channel, edit, state, task->blocked);
   if (!entry) return edit.then(entry.error());
   if (!node.accepts_edits.load(std::memory_order_relaxed)) return edit.then(Error{Code::Unavailable, kNotAlone});
@@ -300,7 +302,7 @@ ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& ta
   return edited(task, change, edit, submission);
 }
 
-/// An Edit that ends or erases its channel always has room.
+/// Checks the limits on stored state. They never prevent an Edit from ending or erasing an existing channel.
 Result<void> ChangeHandler::checkHeadroom(const Request& request, const Task& task, std::string_view channel,
                                           const Edit& edit, const channel::ChannelState& state) const {
   const auto& runs = parts_.node.journal->runs();
@@ -334,13 +336,13 @@ void ChangeHandler::awaitEdit(const Request& request, const Shared& task, Change
     });
     const bool log_away = outcome.problem && outcome.problem->code == Code::Unavailable;
     if (!log_away) return resumeWaiting(change.channel, std::move(queue.mapped()));
-    // Each of them would wait as long, one after the other.
+    // Fail all queued requests now. Otherwise, each in turn would wait just as long for the unavailable log.
     for (const auto& go_on : queue.mapped()) go_on(false);
   };
   parts_.appender.append({{std::move(entry)}}, publish::Source::Edit, std::move(done));
 }
 
-/// Until one of them has an Edit on its way: the rest waits for that.
+/// Resumes the requests in order until one has an Edit in flight. The remaining requests then wait for that Edit.
 void ChangeHandler::resumeWaiting(const std::string& channel, std::list<std::function<void(bool)>> waiting) {
   for (; !waiting.empty(); waiting.pop_front()) {
     if (const auto busy = busy_.find(channel); busy != busy_.end()) {
@@ -385,7 +387,7 @@ void ChangeHandler::read(const Request& request, const Shared& task, Reading rea
   const auto base = parts_.node.journal->names().base();
   for (const auto& [channel, after, last] : reading.stretches) {
     channels.push_back(channel);
-    // Up to the look that found `last`, the channel has no later event.
+    // The channel has no event between `last` and `task->seen`, so a reader that has `last` can skip that range.
     tapped.since.push_back(after >= last ? std::max(base + after, task->seen) : base + after);
   }
   auto stream = std::make_shared<Subscription>(Subscription{std::move(channels)});

@@ -16,16 +16,19 @@
 
 namespace sse::api {
 
-/// Takes the steps by which a ChannelProtocol answers a request. Owned by the loop's Api, lives on its loop.
+/// Executes the steps with which a ChannelProtocol handles a request. Owned by an event loop's Api, and used only on
+/// that loop.
 ///
-/// An Edit is a mark that names how far its node had read. It counts if the channel has had no other Edit since. If
-/// not, its Change decides again. Of one loop, one Edit of a channel is on its way into a log at a time.
+/// An Edit is stored as a mark that records how far its node had read. It takes effect only if the channel has had no
+/// other Edit since then. Otherwise, its Change decides again. Each loop has at most one Edit per channel in flight to
+/// the event log.
 ///
-/// A node that is far from the log would always come second to a busy one that is near. So a request that has lost for
-/// a while asks for a pause, by a mark. Each other request then waits once, for a few of the far node's round trips.
+/// A node with high latency to the event log would lose every conflict with a busy node that is closer. A request that
+/// has been losing for a while therefore appends a PauseMark. Every other request then waits once, for a few of the
+/// distant node's round trips.
 class ChangeHandler {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     Node& node;
     Authorizer& authorizer;
@@ -42,24 +45,25 @@ class ChangeHandler {
   /// `first` calls the plugin. `caller` is the auth plugins' decision on the request's token. [loop]
   void answer(const Request& request, const Decision& caller, const std::function<Next()>& first);
 
-  /// How long a request tries, while others edit its channel first.
+  /// How long a request is retried while its Edits conflict with others.
   static constexpr Duration kLongestTry{10'000};
-  /// Steps of one request, after which the loop does its other work first.
+  /// Number of steps after which a request yields to the loop's other work.
   static constexpr int kSlice = 64;
-  /// Bytes of the bodies that wait for a log. One publisher gets half.
+  /// Maximum total size in bytes of the request bodies waiting for the event log. One publisher may use half.
   static constexpr std::size_t kMostWaiting = 128 << 20;
 
  private:
   struct Task;
   using Shared = std::shared_ptr<Task>;
-  using Step = std::optional<Next>;  ///< none: the request is answered, or waits
+  using Step = std::optional<Next>;  ///< nullopt if the request is finished or waiting
 
   void run(const Request& request, const Shared& task, const std::function<Step()>& first);
   Step inspect(const Request& request, const Shared& task, Change&& change);
   Step decide(const Request& request, const Shared& task, Change&& change);
-  /// Counts the body for as long as its request may wait for a log. False: there is no room for it.
+  /// Charges the body to the quota for as long as the request may wait for the event log. Returns false if the quota is
+  /// exhausted.
   [[nodiscard]] bool holdBody(const Request& request, Task& task) const;
-  /// Keeps the request. What this returns goes on with `change`; with false it refuses for now.
+  /// Suspends the request and returns a callback. Passing true resumes with `change`; passing false responds with 503.
   std::function<void(bool)> later(const Request& request, const Shared& task, Change change);
   Step edit(const Request& request, const Shared& task, Change&& change, Edit&& edit,
             const channel::ChannelState& state);
@@ -68,7 +72,7 @@ class ChangeHandler {
   void awaitEdit(const Request& request, const Shared& task, Change&& change, Edit&& edit, channel::EntryRef entry);
   void resumeWaiting(const std::string& channel, std::list<std::function<void(bool)>> waiting);
   Step edited(const Shared& task, const Change& change, const Edit& edit, const channel::Submission& outcome) const;
-  /// Call it when the request's Edit came second, after `trip`.
+  /// Call this when the request's Edit has lost a conflict. `trip` is the round-trip time of that attempt.
   void askForPause(Task& task, const std::string& channel, Clock::duration trip) const;
   void pause(const Request& request, const Shared& task, Change change, Duration time);
   void read(const Request& request, const Shared& task, Reading reading);
@@ -76,7 +80,7 @@ class ChangeHandler {
 
   const Parts parts_;
   const std::shared_ptr<access::WriterQuota> bodies_ = std::make_shared<access::WriterQuota>();
-  /// Channels with an Edit on its way into the log, and the requests that wait for it, as `later` gives them.
+  /// For each channel with an Edit in flight to the event log, the callbacks (see `later`) of the waiting requests.
   std::map<std::string, std::list<std::function<void(bool)>>, std::less<>> busy_;
   std::map<const Task*, Registration> paused_;
 };

@@ -16,11 +16,11 @@ namespace {
 using Verdict = Decision::Verdict;
 
 struct Token {
-  std::string text;  ///< empty: there is none
+  std::string text;  ///< empty if the request has no token
   bool by_cookie = false;
 };
 
-/// The token of a request, from the first place that has one.
+/// Looks for the request's token in the Authorization header, then in the query, then in the cookies.
 Result<Token> readToken(const Request& request, const Claim& claim) {
   const auto authorization = request.head.header("Authorization");
   if (!authorization.empty()) {
@@ -79,7 +79,7 @@ void ProtocolHandler::ask(const Request& request, const Protocols::Entry& protoc
   try {
     match::Allowance allowance;
     answer = protocol.plugin->handle(question);
-    // The plugin may have passed over a pattern that was refused.
+    // The plugin may have ignored the error for a pattern that exceeded the allowance.
     if (const auto left = allowance.check(); !left) {
       limited_expressions_.add();
       return parts_.errors.problem(request, 400, "patterns: " + left.error().text);
@@ -121,7 +121,7 @@ void ProtocolHandler::publish(const Request& request, const std::shared_ptr<cons
                            });
 }
 
-/// The scheme may be known to the proxy alone.
+/// Returns the request's base URL. Behind a proxy, only the proxy may know which scheme the client used.
 std::string ProtocolHandler::baseOf(const Request& request) const {
   const auto& origin = request.connection.origin();
   const auto forwarded =

@@ -13,11 +13,11 @@
 
 namespace sse::api {
 
-/// Answers the paths of protocol plugins: finds out who asks, lets the plugin say what the request means, and does
-/// that. Owned by the loop's Api, lives on its loop.
+/// Serves the paths of protocol plugins. It identifies the caller, lets the plugin interpret the request, and executes
+/// the result. Owned by an event loop's Api, and used only on that loop.
 class ProtocolHandler {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     const ErrorResponder& errors;
     Authorizer& authorizer;

@@ -83,7 +83,7 @@ class ReadingTap final : public stream::Tap {
   std::string first_;
   const std::function<std::string(const Found&)> more_;
   bool was_current_ = false;
-  bool has_last_ = false;  ///< only a bare one looks for it
+  bool has_last_ = false;  ///< event `last_` has been read; tracked only if `bare_` is set
   bool failed_ = false;
 };
 

@@ -9,21 +9,23 @@
 #include "sse/channel_protocol.h"
 #include "stream/tap.h"
 
-/// The Reading of a protocol plugin as a stream of the node.
+/// Adapters that serve a protocol plugin's Reading through one of the node's streams.
 namespace sse::api {
 
-/// What the request has seen when it decided on the Reading.
+/// The state of the journal when the plugin decided on the Reading.
 struct Snapshot {
   const channel::Journal& journal;
-  std::uint64_t base;    ///< PositionNames::base. If the log gets a new epoch, it changes and the Reading finds `lost`
-  std::uint64_t number;  ///< of the newest event. If the log tells of a loss behind it, the Reading finds `lost`
+  /// PositionNames::base. It changes if the event log gets a new epoch, and the Reading then reports `lost`.
+  std::uint64_t base;
+  /// Number of the newest event. If the event log records a loss after it, the Reading reports `lost`.
+  std::uint64_t number;
 };
 
-/// For a Reading that is answered once, by `then`. [loop]
+/// Creates the Poll for a Reading that has a single response, which `then` sends. [loop]
 std::shared_ptr<Poll> pollOf(const Poll::Parts& parts, const Reading& reading, const Snapshot& snapshot,
                              std::function<void(const Request&, const Found&)> then);
 
-/// For a Reading whose answer is a stream. [loop]
+/// Creates the Tap for a Reading whose response is streamed. [loop]
 std::shared_ptr<stream::Tap> tapOf(Reading reading, const Snapshot& snapshot);
 
 }  // namespace sse::api

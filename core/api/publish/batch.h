@@ -11,8 +11,8 @@
 
 namespace sse::api {
 
-/// The events of `POST /publish`, one a line, read and checked. A line that cannot be published is an error by itself.
-/// Stays where it was made, as its lines point into its text.
+/// The parsed and validated events of `POST /publish`, one per line. A line that cannot be published fails without
+/// affecting the others. A Batch cannot be moved, because its lines point into its text.
 class Batch {
  public:
   struct Line {
@@ -24,21 +24,21 @@ class Batch {
   Batch(const Batch&) = delete;
   Batch& operator=(const Batch&) = delete;
 
-  /// Reads a request's body, into which the lines point until `keepText`. Code::Unsupported: it holds no lines of JSON.
-  /// [any]
+  /// Parses the request body. The lines point into the body until `keepText` is called. Returns Code::Unsupported if
+  /// the body is neither JSON nor NDJSON. [any]
   Result<void> read(const Request& request);
   /// Copies the text, for a batch that outlives its request. [any]
   void keepText();
   /// The channels that the lines name, each once, in the order of the lines. [any]
   [[nodiscard]] std::vector<std::string_view> channels() const;
-  /// Makes errors of the lines whose channel is not allowed, and gives a decision that allows the others. If no channel
-  /// is allowed, it gives the decision that refuses the batch. `verdicts` has every channel. [any]
+  /// Replaces each line that has a forbidden channel with an error, and returns a decision that allows the other lines.
+  /// If no channel is allowed, returns the decision that rejects the batch. `verdicts` must cover every channel. [any]
   const Decision& divide(const Verdicts& verdicts);
   [[nodiscard]] const std::vector<Result<Line>>& lines() const { return lines_; }
 
  private:
   std::vector<Result<Line>> lines_;
-  std::string_view text_;  ///< the request's, or `own_`
+  std::string_view text_;  ///< points into the request body or `own_`
   std::string own_;
 };
 

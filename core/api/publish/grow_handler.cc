@@ -24,10 +24,10 @@ namespace sse::api {
 namespace {
 
 constexpr Duration kWriterTick{100};
-constexpr std::size_t kLongestShownName = 128;  ///< the relay carries marks of 1,024 bytes
+constexpr std::size_t kLongestShownName = 128;  ///< in bytes; the relay limits a mark to 1,024 bytes
 constexpr const char* kNotBegun = "channel: it has no run to end; start a run with PUT";
 
-/// As channel::WriterMark::key.
+/// Returns the value for channel::WriterMark::key.
 std::uint64_t keyOf(const Request& request, const Decision& publisher) {
   const auto key = request.head.header("Idempotency-Key");
   if (key.empty()) return 0;
@@ -110,7 +110,7 @@ publish::EndRequest endRequestOf(const Request& request, const Decision& publish
   return {ending, keyOf(request, publisher), std::move(detail)};
 }
 
-/// As channel::WriterMark::about.
+/// Returns the value for channel::WriterMark::about.
 std::string aboutWriter(std::string_view node, std::string_view address, std::string_view identity,
                         const Result<std::string>& run, bool pauses) {
   nlohmann::json about{{"node", node.substr(0, kLongestShownName)},
@@ -122,29 +122,29 @@ std::string aboutWriter(std::string_view node, std::string_view address, std::st
   return jsonText(about);
 }
 
-/// The header Writer-State. Behind some proxies a writer hears of a refusal only by asking.
+/// Returns the value of the Writer-State header. Behind some proxies, a writer learns of a rejection only by polling.
 std::string_view writerStateOf(const channel::ChannelState& found, std::uint64_t key, std::int64_t now_us) {
   const auto& run = found.run;
   const auto* body = run.find(key);
   if (body == nullptr) return "away";
   if (body->complete) return "done";
   if (run.endingFor(key) != channel::Ending::None) return nameOf(run.endingFor(key));
-  // A living writer makes a mark in each third of its timeout. The node of this one may have died.
+  // A live writer appends a mark in every third of its timeout. If that mark is overdue, its node may have crashed.
   const bool is_silent = (now_us - found.active_us) / 1000 > run.timeout_ms / 3 + 3 * kWriterTick.count();
   return run.state == channel::Run::Writer::Here && !is_silent ? "connected" : "away";
 }
 
-/// `end` is that of a run of writers.
+/// `end` must carry a WriterMark, not the mark of an Edit.
 std::uint64_t keyOfEnd(const channel::Entry& end) {
   return std::get<channel::WriterMark>(channel::parseMark(end.idempotency())).key;
 }
 
-/// Whether a POST has an event. An empty one is sent as text/plain.
+/// Returns true if a POST carries an event. An empty body is an event only if it is sent as text/plain.
 bool hasEvent(const Request& request) {
   return !request.body.empty() || http::mediaType(request.head.header("Content-Type")) == http::MediaType::Text;
 }
 
-/// The answer to the last event and the End: that of the first one that was refused.
+/// Sends one response for the final event and the End. If either was rejected, it reports the first error.
 void answerEnd(server::Exchange& connection, const BatchReply& batch) {
   const auto refused = std::ranges::find_if(batch.lines, [](const auto& line) { return line.status != 0; });
   if (refused == batch.lines.end()) {
@@ -295,12 +295,13 @@ bool GrowHandler::end(const Request& request) {
   if (end == "false") return false;
   const auto ending = endingNamed(end);
   const bool may_lag = ending != channel::Ending::None && parts_.appender.shared().hasLog();
-  // With a body it needs the right to publish either way. Without one, the right must not depend on the channel.
+  // A request with a body needs the `publish` permission whether or not there is a run. Without a body, the required
+  // permission must not depend on the channel's state.
   const auto found = parts_.node.journal->runs().state(request.channel);
   if (!request.body.empty() && !found.run.begun() && !found.unknown && !may_lag) return false;
   parts_.publisher.flush();
   if (!parts_.publishes.mayBegin(request)) return true;
-  // Readers are shown the text of a `lost`, so the right `end` is not enough for it.
+  // Subscribers see the `detail` of a `lost` End, so the `end` permission is not enough for it.
   const auto action = request.body.empty() && ending != channel::Ending::Lost ? Action::End : Action::Publish;
   parts_.authorizer.authorize(
       request, {action, {&request.channel, 1}}, [this, ending](const Request& asked, const Decision& publisher) {
@@ -311,7 +312,7 @@ bool GrowHandler::end(const Request& request) {
   return true;
 }
 
-/// The run that is to end may have begun at another node a moment ago, or have got a body there.
+/// Catches up before ending the run, because another node may have just started the run or added a body to it.
 void GrowHandler::endWhenCurrent(const Request& request, const channel::ChannelState& found, const Decision& publisher,
                                  channel::Ending ending) {
   const bool waits =
@@ -321,7 +322,7 @@ void GrowHandler::endWhenCurrent(const Request& request, const channel::ChannelS
     appendEnd(kept, current, publisher, ending);
   };
   auto go_on = later(request, [this, append](const Request& kept) { whenKnown(kept, append); });
-  // The End of a run that grows here waits for a log that is away, as any publish does.
+  // If this node knows that the run is open, the End waits for an unavailable event log, as any publish does.
   parts_.appender.catchUp([growing = found.run.growing(), go_on](bool current) { go_on(current || growing); },
                           publish::kPatienceOfDone);
 }

@@ -12,7 +12,7 @@ namespace {
 channel::EntryRef ownEvent(const presence::Move& move) {
   const auto channel = std::string(kPresenceOf) + move.client.channel;
   const auto data = presence::moveData(move);
-  // A kind that nodes of older versions are not sent: they would list its channel.
+  // EventKind::Several is not sent to nodes of older versions, which would list the internal presence channel.
   channel::Draft draft;
   draft.kind = EventKind::Several;
   draft.channel = channel;

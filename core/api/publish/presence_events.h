@@ -8,8 +8,8 @@
 
 namespace sse::api {
 
-/// Publishes joins and leaves as events of this node. Presence is asked to tell again what a log could not store.
-/// `appender` is that of the control thread. [control]
+/// Publishes joins and leaves as events of this node. Those that the event log temporarily fails to store are handed
+/// back to Presence for a retry. `appender` must be the control thread's. [control]
 void publishMoves(const std::vector<presence::Move>& moves, const Node& node, publish::Appender& appender);
 
 }  // namespace sse::api

@@ -28,7 +28,8 @@ EventKind kindOf(Verb verb) {
   return verb == Verb::PublishAll ? EventKind::Broadcast : EventKind::Channel;
 }
 
-/// The path alone says for whom the event is. Original nodes write an empty `channel` beside it.
+/// Reports recipients in the body as ignored, because only the path determines them. An empty `channel`, which original
+/// nodes send, is not reported.
 void ignoreOthers(const Request& request, PublishEvent& event) {
   if (event.lists_channels) {
     event.more_channels.clear();
@@ -46,7 +47,7 @@ std::string addressOf(const Request& request, const net::Networks& trusted_proxi
   return access::clientAddress(request.head, request.connection.origin().address, trusted_proxies);
 }
 
-/// Whether the publisher wants to know how many read the channel.
+/// Returns true if the publisher has requested the channel's subscriber count.
 Result<bool> wantsSubscribers(const Request& request) {
   auto wanted = http::flag(request.head.query, "subscribers");
   if (!wanted || !*wanted || request.verb == Verb::Publish) return wanted;
@@ -73,7 +74,7 @@ bool PublishHandler::mayBegin(const Request& request) const {
   return nodeAccepts(request) && (!request.head.encoded || isPlain(request));
 }
 
-/// Asked again when the plugins have decided: what is appended after the node has left would be lost.
+/// This check is repeated after authorization, because an event appended after the node has left would be lost.
 bool PublishHandler::nodeAccepts(const Request& request) const {
   if (parts_.appender.isServing()) return true;
   const auto open = parts_.appender.check(publish::Source::Post);
@@ -81,7 +82,7 @@ bool PublishHandler::nodeAccepts(const Request& request) const {
   return static_cast<bool>(open);
 }
 
-/// Nobody could read what is published compressed. RFC 9110 15.5.16 has the header.
+/// Rejects a compressed body, which subscribers could not read. RFC 9110 15.5.16 specifies the response header.
 bool PublishHandler::isPlain(const Request& request) const {
   for (const auto& line : request.head.headers()) {
     if (!http::sameWithoutCase(line.name, "Content-Encoding")) continue;
@@ -197,8 +198,8 @@ Sender PublishHandler::senderOf(const Request& request) const {
   return nodes.contains(addressOf(request, parts_.trusted_proxies)) ? Sender::OriginalNode : Sender::Client;
 }
 
-/// Our nodes have the event already: one of them sent it out, and the relay brings it, or it was here before. The
-/// original node is told success, as it would try the next node otherwise.
+/// The event is a duplicate if it has been on this node before, or if it came from one of our nodes, in which case the
+/// relay delivers it. The response reports success, because the original node would otherwise try the next node.
 bool PublishHandler::hasReturned(const Request& request, const PublishEvent& event) const {
   if (event.been_to.empty()) return false;
   const auto been_to = readBeenTo(event.been_to, parts_.info.name);
@@ -252,7 +253,7 @@ void PublishHandler::publishBatch(const Request& request) {
   if (waits) batch->keepText();
 }
 
-/// If all channels together are refused, each is asked about by itself.
+/// If the batch's channels are denied as a whole, each channel is authorized separately.
 void PublishHandler::decided(const Request& request, const std::shared_ptr<Batch>& batch, const Decision& decision) {
   if (decision.verdict == Verdict::Allow) return appendBatch(request, *batch, decision);
   const auto channels = batch->channels();
@@ -265,7 +266,7 @@ void PublishHandler::decided(const Request& request, const std::shared_ptr<Batch
   if (parts_.authorizer.decideEach(request, Action::Publish, channels, next)) batch->keepText();
 }
 
-/// Whether a line is good, and the transport carries its event.
+/// Checks that the line is valid and that the transport supports its kind of event.
 Result<void> PublishHandler::mayCarry(const Result<Batch::Line>& line) const {
   if (!line) return line.error();
   const auto& event = line->event;
@@ -274,7 +275,7 @@ Result<void> PublishHandler::mayCarry(const Result<Batch::Line>& line) const {
   return Error{Code::Unsupported, kNotCarried};
 }
 
-/// The answer to a line that is not published; none: it is.
+/// Returns the error for a line that is rejected, or nullopt if the line may be published.
 std::optional<BatchReply::Line> PublishHandler::refusalOf(const Result<Batch::Line>& line) const {
   if (const auto may = mayCarry(line); !may) {
     parts_.counters.refused.add();

@@ -24,16 +24,17 @@
 
 namespace sse::api {
 
-/// The key by which the journal knows a repeated publish of `content`; empty: the request has no Idempotency-Key. [any]
+/// Returns the key with which the journal detects a duplicate publish of `content`, or an empty string if the request
+/// has no Idempotency-Key. [any]
 std::string idempotencyOf(const Request& request, const Decision& publisher, std::string_view channel,
                           std::string_view client, std::string_view content);
 
-/// The routes that publish: one event to a channel, to one client of it or to everybody, or a batch of events. Checks
-/// each publish and gives its events to the publisher, which answers at the end of the turn. Owned by the loop's Api,
-/// lives on its loop.
+/// Handles publish requests: a batch, or a single event for a channel, for one of its clients or for all subscribers.
+/// It validates each request and passes the events to the Publisher, which responds at the end of the loop iteration.
+/// Owned by an event loop's Api, and used only on that loop.
 class PublishHandler {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     Authorizer& authorizer;
     const ErrorResponder& errors;
@@ -43,32 +44,34 @@ class PublishHandler {
     const publish::Appender& appender;
     access::PublishRates& rates;
     const Guarantees& transport;
-    const access::AddressSet& original_nodes;  ///< from where `been_to` counts
+    const access::AddressSet& original_nodes;  ///< addresses from which `been_to` is trusted
     const net::Networks& trusted_proxies;
     const Loop& loop;
   };
   explicit PublishHandler(const Parts& parts) : parts_(parts) {}
 
-  /// One event. [loop]
+  /// Publishes a single event. [loop]
   void publish(const Request& request);
-  /// `POST /publish`: many events. A line that is bad, or whose channel is not allowed, fails alone; the others are
-  /// published. [loop]
+  /// `POST /publish`: publishes a batch. A line that is invalid or has a forbidden channel fails, and the other lines
+  /// are still published. [loop]
   void publishBatch(const Request& request);
   /// `DELETE /publish/{channel}`: publishes the event that removes a current value. [loop]
   void removeValue(const Request& request);
 
   using Published = std::function<void(server::Exchange& connection, const Result<std::string>& id)>;
-  /// An event of a protocol plugin, whose publisher may publish it. `answer` writes the answer. [loop]
+  /// Publishes a protocol plugin's event, which must already be authorized. `answer` writes the response. [loop]
   void publish(const Request& request, const Publication& event, const Decision& publisher, Published answer);
-  /// Whether the node takes publishes, and one from this page; if not, the request has been answered. [loop]
+  /// Returns true if the node accepts publishes now, and the request's origin and encoding are acceptable. Otherwise,
+  /// rejects the request. [loop]
   [[nodiscard]] bool mayBegin(const Request& request) const;
-  /// Whether the rates let one more event into `channel`; if not, the request has been answered. [loop]
+  /// Charges one event to the rate limits of the publisher and of `channel`. If either is reached, rejects the request
+  /// and returns false. [loop]
   [[nodiscard]] bool takes(const Request& request, const Decision& publisher, std::string_view channel) const {
     return underRate(request, publisher, 1) && channelTakes(request, channel);
   }
-  /// The name by which limits count for the request's publisher. [loop]
+  /// Returns the name under which limits track the publisher, based on its identity or else its address. [loop]
   [[nodiscard]] std::string nameOf(const Request& request, const Decision& publisher) const;
-  /// As `takes`, by `limits.publish_rate` alone. [loop]
+  /// Like `takes`, but charges `events` to `limits.publish_rate` only. [loop]
   [[nodiscard]] bool underRate(const Request& request, const Decision& publisher, std::uint64_t events) const;
   /// Responds to a request whose event did not pass the filters. [loop]
   void rejectFiltered(const Request& request, const Error& error) const;
@@ -76,17 +79,17 @@ class PublishHandler {
  private:
   [[nodiscard]] const publish::Filters& filters() const { return parts_.appender.shared().filters; }
 
-  // Checks that answer the request where they say false.
+  // Each of these checks sends an error response when it returns false.
   [[nodiscard]] bool nodeAccepts(const Request& request) const;
   [[nodiscard]] bool isPlain(const Request& request) const;
 
   [[nodiscard]] bool channelTakes(const Request& request, std::string_view channel) const;
-  /// Why the channel takes no event now; none: it does, and the event counts.
+  /// Charges one event to the channel's rate limit. Returns the error if the limit is reached.
   [[nodiscard]] std::optional<access::ChannelRates::Refusal> overRate(std::string_view channel) const;
 
   void append(const Request& request, const Decision& publisher);
   [[nodiscard]] Sender senderOf(const Request& request) const;
-  /// Answers an event of an original node that need not be appended. True: it has been answered.
+  /// If an original node has forwarded an event that need not be appended again, responds and returns true.
   [[nodiscard]] bool hasReturned(const Request& request, const PublishEvent& event) const;
 
   void decided(const Request& request, const std::shared_ptr<Batch>& batch, const Decision& decision);

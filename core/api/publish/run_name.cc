@@ -15,7 +15,7 @@ Result<std::string> runNameIn(std::string_view query) {
   return name;
 }
 
-/// No name needs an escape, and each quote in the other texts has one.
+/// A substring search of the JSON is safe: run names need no escaping, and quotes in the other values are escaped.
 bool isNamed(const channel::Run& run, std::string_view name) {
   return run.begun() && run.about.find(R"("run":")" + std::string(name) + '"') != std::string::npos;
 }

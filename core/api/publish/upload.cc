@@ -107,7 +107,8 @@ Result<publish::BodyCutter::Kind> bodyKindOf(std::string_view content_type) {
   const auto is = [name = content_type.substr(0, content_type.find_first_of("; "))](std::string_view other) {
     return sameWithoutCase(name, other);
   };
-  // Clients name charsets of 8 bits by habit. What is not UTF-8 in such a body is refused when it comes.
+  // Clients often declare an 8-bit charset by default, so those are accepted. Invalid UTF-8 in such a body is rejected
+  // when it arrives.
   const auto charset = http::charsetOf(content_type).substr(0, 3);
   if (sameWithoutCase(charset, "utf") || sameWithoutCase(charset, "ucs")) {
     return Error{Code::Unsupported, "content-type: expected the charset UTF-8"};

@@ -11,11 +11,11 @@
 namespace sse::api {
 namespace {
 
-/// By which clients that cannot set Last-Event-ID name it. Libraries add the first two and leave the page's own, which
-/// is older then, where it was.
+/// Query parameters for clients that cannot set Last-Event-ID, in order of precedence. Libraries add one of the first
+/// two without removing the page's own parameter, which is then out of date.
 constexpr std::array kIdParameters = {"lastEventId", "lastEventID", "last_event_id"};
 
-/// The header may stand there several times, which means the same as one with commas (RFC 9110 5.3).
+/// Joins repeated Last-Event-ID headers, which are equivalent to one comma-separated header (RFC 9110 5.3).
 std::string headerOf(const http::Head& head) {
   std::string joined;
   for (const auto& line : head.headers()) {
@@ -31,7 +31,7 @@ std::string parameterOf(const http::Head& head) {
   return {};
 }
 
-/// The ids of a list; none where a part is no id of ours: a publisher's own id may hold commas.
+/// Splits a list of IDs. Returns nothing unless all parts are in our format, because a publisher's ID may hold commas.
 std::vector<std::string> listed(std::string_view text) {
   std::vector<std::string> ids;
   while (true) {

@@ -8,19 +8,19 @@
 
 namespace sse::api {
 
-/// Longest Last-Event-ID in bytes that is taken whole.
+/// Maximum length in bytes of a Last-Event-ID that is used in full.
 inline constexpr std::size_t kMaxLastId = resume::kMaxLastEventId;
 
-/// The Last-Event-ID of a request for a stream, from the header or from a parameter of the query; empty: none. There
-/// are several if a library and an application, or a proxy, have each sent one: `41-0a1b2c3d, 57-0a1b2c3d`. Longer ones
-/// than kMaxLastId are cut behind that. [any]
+/// Returns the IDs in the Last-Event-ID header or the equivalent query parameter, if any. There can be several if a
+/// library and an application or proxy have each sent one: `41-0a1b2c3d, 57-0a1b2c3d`. An ID that is too long is
+/// truncated to kMaxLastId + 1 bytes. [any]
 [[nodiscard]] std::vector<std::string> lastEventIds(const http::Head& head);
 
-/// The error in the parameter `last`, or in the escapes of these parameters; empty: none. A client is told of its
-/// mistake, as a stream that starts elsewhere than it asked would look like a loss of events. [any]
+/// Validates `last` and the percent-encoding of the ID parameters. Returns an error message, or an empty string. Such
+/// errors are reported because a stream that started at the wrong position would appear to have lost events. [any]
 [[nodiscard]] std::string queryProblem(std::string_view query);
 
-/// Where the stream of this request is to start: its ids, or `last`, in which queryProblem found nothing wrong. [any]
+/// Reads the requested start of the stream from its IDs and `last`. The query must have passed queryProblem. [any]
 [[nodiscard]] resume::ResumeRequest resumeRequestOf(const http::Head& head);
 
 }  // namespace sse::api

@@ -11,7 +11,7 @@
 namespace sse::api {
 namespace {
 
-/// The value of the line of `block` that begins with `name`; none: it has no such line.
+/// Returns the rest of the first line in `block` that begins with `name`, or nullopt if there is no such line.
 std::optional<std::string_view> lineOf(std::string_view block, std::string_view name) {
   for (std::size_t at = 0; at < block.size(); at = std::min(block.find('\n', at), block.size()) + 1) {
     const auto rest = block.substr(at);
@@ -20,7 +20,7 @@ std::optional<std::string_view> lineOf(std::string_view block, std::string_view 
   return std::nullopt;
 }
 
-/// The version vector of the comment that begins with `name`; none: `lines` have no such comment.
+/// Returns the version vector in the SSE comment that begins with `name`, or nullopt if there is no such comment.
 std::optional<std::string_view> vectorOf(std::string_view lines, std::string_view name) {
   auto text = lineOf(lines, name);
   if (text && text->starts_with(' ')) text->remove_prefix(1);
@@ -87,7 +87,7 @@ class EventsPoll final : public Poll {
     has_gap_ = has_gap_ || name == "gap";
     const auto outcome = lineOf(block, ": ended ");
     at_end_ = outcome && *outcome != "lost" && !has_gap_;
-    // Every poll with presence begins with the list of clients. If that counted, none would wait.
+    // Every poll with presence begins with the client list. If that counted as an event, no such poll would wait.
     if (!has_id && name == "clients") return;
     bytes_ += block.size();
     const bool may_be_repeat = name == "gap" || (outcome && !at_end_);
@@ -96,8 +96,9 @@ class EventsPoll final : public Poll {
 
   [[nodiscard]] bool hasOnlyRepeats() const override { return bytes_ > 0 && !has_new_event_; }
 
-  /// A position is newer than the id of an event. But only the id of an End gets 204 on every node at once, and the id
-  /// of a piece says exactly where its client stands in the run. A client that is ahead of this node keeps its id.
+  /// Also chooses the ID to resume from. That is normally the stream's position, which is newer than the last event's
+  /// ID. There are three exceptions. Only the ID of an End gets an immediate 204 from every node. The ID of a chunk
+  /// gives the client's exact position in the run. A client that is ahead of this node keeps its own ID.
   bool isOver(std::uint64_t cursor, bool current) override {
     const bool at_piece = newest_ && newest_->step() == channel::Step::Piece && stream::shownId(*newest_) == last_id_;
     const bool knows_more = isAhead() && bytes_ == 0;
@@ -120,7 +121,7 @@ class EventsPoll final : public Poll {
   std::optional<std::string> current_;
   std::string events_;  ///< JSON objects, with commas between them
   std::string last_id_;
-  channel::EntryRef newest_;  ///< that the stream has read
+  channel::EntryRef newest_;  ///< the newest entry that the stream has read
   std::size_t bytes_ = 0;
   bool has_gap_ = false;
   bool has_new_event_ = false;
@@ -146,7 +147,7 @@ void Poll::endWithClient(const Request& request, const stream::Session& session)
   parts_.waiting.whenHungUp(request, [&loop = parts_.loop, end] { loop.post(end); });
 }
 
-/// The streamer is in the middle of its work, and the answer may open another stream.
+/// The response is deferred, because it may open another stream and the streamer is still in the middle of a call.
 void Poll::leave() {
   const auto respond = [self = shared_from_this()](const Request& request) { self->answer(request); };
   const auto delay = std::chrono::ceil<Duration>(repeats_wait_until_ - parts_.loop.now());

@@ -14,30 +14,30 @@
 
 namespace sse::api {
 
-/// A stream that the node reads itself, for a request that is answered once. So such a request resumes, waits and reads
-/// a log as every stream does. Owned by its session, lives on its loop.
+/// A stream that the node consumes internally to build a single response. This lets a polling request resume, wait and
+/// read the event log as any stream does. Owned by its session, and used on the session's loop.
 class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_from_this<Poll> {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     WaitingRequests& waiting;
     stream::Streamer& streamer;
     net::EventLoop& loop;
   };
-  /// `wait`: for events, if there are none.
+  /// `wait` is how long to wait if no events are available.
   Poll(const Parts& parts, Duration wait) : parts_(parts), wait_(wait) {}
 
-  /// Keeps the request until the stream is over. Call it right before the stream opens. [loop]
+  /// Suspends the request until the stream ends. Call it immediately before the stream opens. [loop]
   void keep(const Request& request, const stream::Start& start) {
     ticket_ = parts_.waiting.keep(request);
     ahead_ = start.ahead;
     if (!start.placed.empty()) repeats_wait_until_ = parts_.loop.now() + kRepeatDelay;
   }
 
-  /// Call it when the stream has opened. If it waits for events, it ends when its client hangs up. [loop]
+  /// Makes a poll that waits for events end when its client disconnects. Call it after the stream has opened. [loop]
   void endWithClient(const Request& request, const stream::Session& session) const;
 
-  /// For Opening::life. A request that does not wait for events may still wait for a log.
+  /// Returns the stream's maximum lifetime. A request that does not wait for events may still wait for the event log.
   [[nodiscard]] Duration life() const { return wait_ == Duration() ? Duration(20'000) : wait_; }
 
   void attach(net::Pollable* /*session*/) override {}
@@ -46,7 +46,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   int ping() override { return -1; }
   void leave() override;
 
-  /// An answer has about so many bytes of events at most.
+  /// Approximate limit on the size of the events in one response.
   static constexpr std::size_t kMostBytes = 1 << 20;
   /// A relay node cannot tell how much of an evicted run a client from another node has, so it sends the gap and the
   /// End again. Such a response waits this long, or a client behind a load balancer would poll in a tight loop. The
@@ -54,18 +54,18 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   static constexpr Duration kRepeatDelay{500};
 
  protected:
-  /// What the stream sends, in order.
+  /// Receives the stream's output, in order.
   virtual void take(std::string_view /*bytes*/) {}
-  /// Called once, when the stream is over, unless the client has gone.
+  /// Sends the response. Called once when the stream ends, unless the client has disconnected.
   virtual void answer(const Request& request) = 0;
   /// Whether the response has nothing but events that the client may already have; see kRepeatDelay.
   [[nodiscard]] virtual bool hasOnlyRepeats() const { return false; }
-  /// Whether it is time to answer, with so many bytes of events.
+  /// Returns true if the response should be sent now, given that `bytes` of events have been collected.
   [[nodiscard]] bool hasEnough(std::size_t bytes, bool current) const {
     return bytes >= kMostBytes || (current && (bytes > 0 || wait_ == Duration()));
   }
   [[nodiscard]] const stream::Streamer& streamer() const { return parts_.streamer; }
-  /// As resume::Baseline::ahead.
+  /// See resume::Baseline::ahead.
   [[nodiscard]] bool isAhead() const { return ahead_; }
 
  private:
@@ -76,8 +76,8 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   Clock::time_point repeats_wait_until_;
 };
 
-/// For `GET /events`: answers with the events and gaps of its stream, and where to go on. `ignored`: parameters that
-/// the answer names so. `identities`: as the stream has it. [loop]
+/// Creates the Poll for `GET /events`, which responds with the stream's events and gaps and the ID to resume from.
+/// `ignored` lists the parameters to report as ignored. `identities` is the stream option of that name. [loop]
 std::shared_ptr<Poll> eventsPoll(const Poll::Parts& parts, Duration wait, std::vector<std::string> ignored,
                                  bool identities);
 

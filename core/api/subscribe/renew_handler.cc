@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* kGone = "stream: not open on this node";
 
-/// The place that `{"stream": "…"}` names.
+/// Parses the stream's location from the request body, `{"stream": "…"}`.
 Result<channel::StreamPlace> placeIn(const Request& request) {
   if (http::mediaType(request.head.header("Content-Type")) != http::MediaType::Json) {
     return Error{Code::Unsupported, "content-type: expected application/json"};
@@ -29,7 +29,7 @@ Result<channel::StreamPlace> placeIn(const Request& request) {
   return *place;
 }
 
-/// The stream's loop may have heard of the revocation before it got the new credentials.
+/// Repeats a revocation on the stream's loop, which may have processed it before the stream got the new credentials.
 void endStreamsOf(std::uint64_t credential, const LoopHandle& owner) {
   owner.loop->post([credential, streamer = owner.streamer] { streamer->expiry().revoke({credential}); });
 }
@@ -82,8 +82,8 @@ void RenewHandler::renewStream(const Request& request, const channel::StreamPlac
   });
 }
 
-/// Only clients with good credentials are told that there is no such stream. No channel is known to have a right on,
-/// so that a plugin may say Deny of good ones.
+/// Responds with 404, but only to clients with valid credentials. Deny also counts as valid: without a stream there is
+/// no channel to check, so a plugin may deny valid credentials.
 void RenewHandler::refuseGone(const Request& request) {
   const std::string_view none;
   const auto answer = [this](const Request& asked, const Decision& decision) {

@@ -12,22 +12,23 @@
 
 namespace sse::api {
 
-/// `POST /auth/renew`: gives an open stream new credentials, of the same identity and with the right to all of its
-/// channels. The stream may be on any loop, which is asked for it. Owned by the loop's Api, lives on its loop.
+/// Handles `POST /auth/renew`, which replaces the credentials of an open stream. The new credentials must have the same
+/// identity, and permission on all of the stream's channels. The stream may be on any loop, so the handler posts its
+/// work to that loop. Owned by an event loop's Api, and used only on that loop.
 class RenewHandler {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     const ErrorResponder& errors;
     Authorizer& authorizer;
     WaitingRequests& waiting;
     const NodeInfo& info;
-    const std::vector<LoopHandle>& loops;  ///< complete before the first request
+    const std::vector<LoopHandle>& loops;  ///< populated before the first request
     net::EventLoop& loop;
   };
   explicit RenewHandler(const Parts& parts) : parts_(parts) {}
 
-  /// Answers when the stream's loop has. [loop]
+  /// Responds once the stream's loop has reported the result. [loop]
   void renew(const Request& request);
 
  private:

@@ -11,7 +11,7 @@
 namespace sse::api {
 namespace {
 
-/// Only ids that a stream of ours could have shown are shown again.
+/// A client's ID is echoed only if one of our streams could have sent it.
 bool showable(std::string_view id) {
   return id.size() <= 128 && std::ranges::all_of(id, [](char c) { return c >= 0x20 && c <= 0x7e; });
 }
@@ -79,7 +79,7 @@ stream::Start StartFinder::startOf(resume::Start plan, const stream::Joined& joi
   if (showable(id)) {
     start.shown_id = id;
   } else if (plan.basis == resume::Start::Basis::Unknown) {
-    // A position would pass the gaps, and they may not arrive.
+    // Sending a position would move the client past the gaps, even if it then never receives them.
     start.shown_id = "unknown";
   }
   for (const auto& gap : plan.gaps) {

@@ -15,30 +15,32 @@
 
 namespace sse::api {
 
-/// Finds where the stream of a client starts: asks the planner, and makes of its plan what a stream takes. There is one
-/// for each loop. It is owned by the loop's API and lives on that loop.
+/// Determines where a client's stream starts, by calling the resume planner and converting its plan to a stream::Start.
+/// Owned by an event loop's Api, and used only on that loop.
 class StartFinder {
  public:
-  /// All of it outlives this object.
+  /// All arguments must outlive this object.
   StartFinder(channel::Journal& journal, resume::OtherNodes& others, publish::EventLog* const& log,
               ApiMetrics& counters, net::EventLoop& loop)
       : journal_(journal), others_(others), log_(log), counters_(counters), loop_(loop) {}
 
-  /// Something that others have to tell first.
+  /// Information that must first be requested from the peers or the event log.
   using Question = std::variant<resume::AskPeers, resume::AskLog>;
-  /// There is no stream, now or later.
+  /// There is nothing to stream, now or later.
   struct Nothing {};
   using Answer = std::variant<stream::Start, Question, Nothing>;
-  /// `joined`: the channels of the stream. `client`: the client id that was chosen; empty: none. `rights`: as
-  /// stream::Opening has them. If the answer is
-  /// a question, abandon the channels and call `ask`. When that has answered, join them anew and call this with the
-  /// request that `ask` returned, unless that has a `failure`. [loop]
+  /// `joined` holds the stream's channels, `client` is the requested client ID or empty, and `rights` is
+  /// stream::StreamOptions::rights.
+  ///
+  /// If the result is a Question, abandon the channels and call `ask`. When that completes, join them again and call
+  /// this function with the updated request, unless its `failure` is set. [loop]
   [[nodiscard]] Answer find(const stream::Joined& joined, std::string_view client,
                             const resume::ResumeRequest& resume_request, const ChannelSet* rights) const;
 
   using Answered = std::function<void(resume::ResumeRequest resume_request)>;
-  /// Calls `answered` once, in a later turn of this loop, with `resume_request` and what was learned: when the peers or
-  /// the log have answered, or after twice `history.peer_timeout`. [loop]
+  /// Adds the requested information to `resume_request` and passes it to `answered`. The callback runs once, in a later
+  /// iteration of this loop, when the peers or the event log have responded or after twice `history.peer_timeout`.
+  /// [loop]
   void ask(const Question& question, const std::vector<std::string>& channels, resume::ResumeRequest resume_request,
            Answered answered);
 

@@ -14,7 +14,7 @@ constexpr const char* kForSeveralDevices =
     "to connect several devices with one client ID, authenticate them as one identity (auth jwt or token), or use one "
     "channel per user";
 
-/// No empty line ends what the stream says: that would clear the client's id, and some clients would show an event.
+/// No empty line follows the `retry` field: it would clear the client's last ID, and some clients would emit an event.
 void tellToComeBack(const Request& request, std::string_view why, std::int64_t retry_ms) {
   std::string body = ": " + std::string(why) + "\nretry: " + std::to_string(retry_ms) + "\n";
   const auto growing = http::flag(request.head.query, "growing");
@@ -23,7 +23,7 @@ void tellToComeBack(const Request& request, std::string_view why, std::int64_t r
   request.connection.refuseStream(body, isDatastar(request.head));
 }
 
-/// Whether one of the channels has `most` streams; 0: any number.
+/// Returns true if any of the channels has at least `most` streams. 0 means no limit.
 bool isFull(const stream::Joined& joined, std::uint64_t most) {
   return most != 0 && std::ranges::any_of(joined.logs, [most](const channel::Log* log) {
            return log->subscribers.load(std::memory_order_relaxed) >= most;
@@ -79,13 +79,13 @@ std::optional<bool> StreamAdmission::claimClient(const Request& request, const s
                                                  const std::string& identity, bool resumes) const {
   const auto& settings = parts_.streamer.settings();
   const Duration retry(settings.retry_ms);
-  // Where another limit is reached, the client's own oldest stream makes room.
+  // If the channel's or the identity's limit is reached, the new stream replaces the client's own oldest one.
   const bool full =
       isFull(joined, settings.clients_per_channel) || parts_.clients.isFull(identity, settings.streams_per_identity);
   const auto claim =
       parts_.clients.claim(joined.logs[0]->name(), request.client, {parts_.loop, 0, 0, identity},
                            {resumes, acceptsStream(request.head), retry, full ? 1 : settings.streams_per_client});
-  // They may be streams of a page before, whose network is gone: then that is about to be found out.
+  // The other streams may belong to an earlier page that has lost its network, so check whether they are alive.
   const auto patience = claim.granted ? stream::LifeCheck::kLongPatience : stream::LifeCheck::kPatience;
   for (const auto& other : claim.others) {
     const auto& owner = parts_.loops[other.loop];
@@ -114,7 +114,7 @@ void StreamAdmission::refuseClient(const Request& request) const {
   tellToComeBack(request, why, stream::LifeCheck::retryMs());
 }
 
-/// A stream that takes another's place counts beside it until that one is closed.
+/// A replacement may exceed the limit by one, because the replaced stream is counted until it closes.
 bool StreamAdmission::enterIdentity(const Request& request, const std::string& channel, const std::string& identity,
                                     bool replaces) const {
   if (identity.empty()) return true;

@@ -14,39 +14,39 @@
 
 namespace sse::api {
 
-/// Lets new streams in as far as the node's state, limits and client ids allow. Refuses the others for now, so that
-/// their clients come back: an EventSource gives up for good on any status but 200, so a client that asks for
-/// `text/event-stream` gets an empty stream that says when to come back. Others get an error. Owned by the loop's Api,
-/// lives on its loop.
+/// Admits new streams if the node's state, its limits and the client IDs in use allow it. Rejections are temporary, so
+/// clients should retry. An EventSource gives up permanently on any status other than 200, so a client that requests
+/// `text/event-stream` receives an empty stream with a retry delay. Other clients receive an error. Owned by an event
+/// loop's Api, and used only on that loop.
 class StreamAdmission {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     const std::atomic<publish::NodeState>& state;
     const std::atomic<bool>& can_read_log;
     const std::atomic<bool>& has_incomplete_import;
     stream::ClientRegistry& clients;
-    const std::vector<LoopHandle>& loops;  ///< complete before the first request
+    const std::vector<LoopHandle>& loops;  ///< populated before the first request
     const stream::Streamer& streamer;
     ApiMetrics& counters;
     unsigned loop;  ///< number of this loop
   };
   explicit StreamAdmission(const Parts& parts) : parts_(parts) {}
 
-  /// True if the node opens streams now. Refuses the request if not, as `hasRoom` and `enter` do. [loop]
+  /// Returns true if the node accepts streams now. Otherwise, rejects the request, as `hasRoom` and `enter` do. [loop]
   [[nodiscard]] bool isOpen(const Request& request) const;
-  /// True if there is room on the channels. [loop]
+  /// Returns true if `limits.channels` and `limits.clients_per_channel` allow the stream. [loop]
   [[nodiscard]] bool hasRoom(const Request& request, const stream::Joined& joined) const;
-  /// Reserves the client id that the request asks for, on the first of the channels, and a place among the streams of
-  /// its user. If other streams have the id, `ClientRegistry::claim` says which of them stay. `resumes`: the client had
-  /// a stream before. [loop]
+  /// Reserves the requested client ID on the first channel, and a slot among the identity's streams. If other streams
+  /// use the ID, `ClientRegistry::claim` decides which stay open. `resumes` is true if the client is reconnecting.
+  /// [loop]
   [[nodiscard]] bool enter(const Request& request, const stream::Joined& joined, const Decision& decision,
                            bool resumes) const;
-  /// Refuses the stream for now; `status` is for clients that do not ask for `text/event-stream`. [loop]
+  /// Rejects the stream temporarily. `status` is sent to clients that do not request `text/event-stream`. [loop]
   void refuse(const Request& request, std::string_view why, int status = 503) const;
 
  private:
-  /// Whether another stream has to make room; none: refused.
+  /// Returns whether the new stream replaces another one, or nullopt if the request has been rejected.
   [[nodiscard]] std::optional<bool> claimClient(const Request& request, const stream::Joined& joined,
                                                 const std::string& identity, bool resumes) const;
   void refuseClient(const Request& request) const;

@@ -8,12 +8,12 @@
 #include "sse/auth.h"
 #include "stream/streamer.h"
 
-/// What streams of events and of current values both begin with. [any]
+/// Helpers for opening both event streams and streams of current values. [any]
 namespace sse::api {
 
-/// Who reads, until when, and by which connection.
+/// Creates an Opening with the subscriber's identity, the expiry of its credentials, and its connection.
 [[nodiscard]] stream::Opening openingOf(const Decision& decision, server::Upstream upstream, Clock::time_point now);
-/// A comment that names these parameters; empty if there are none.
+/// Returns an SSE comment that lists the ignored parameters, or an empty string if there are none.
 [[nodiscard]] std::string ignoredLine(const std::vector<std::string>& ignored);
 [[nodiscard]] std::string heartbeatHeader(std::int64_t heartbeat_ms);
 

@@ -25,7 +25,7 @@ namespace {
 
 using Verdict = Decision::Verdict;
 
-/// Events to all channels are passed over. So are gaps: the tap finds its losses by itself.
+/// Starts each channel at its own position. Broadcasts are skipped, and so are gaps, as the tap detects losses itself.
 stream::Start startSince(std::vector<std::uint64_t> since) {
   stream::Start start;
   start.after = std::ranges::min(since);
@@ -35,8 +35,8 @@ stream::Start startSince(std::vector<std::uint64_t> since) {
   return start;
 }
 
-/// Header lines that tell how long the stream may be silent, and where it starts: some libraries hand their
-/// applications no id without an event.
+/// Returns the response headers. The built-in routes report the heartbeat interval and the start position there,
+/// because some libraries pass an ID to the application only together with an event.
 std::string headOf(const Subscription* protocol, const stream::Start& start, bool complete, std::int64_t heartbeat_ms) {
   std::string lines;
   constexpr std::size_t kUsual = 80;
@@ -52,7 +52,7 @@ std::string headOf(const Subscription* protocol, const stream::Start& start, boo
   return lines;
 }
 
-/// True if the client takes it.
+/// Negotiates gzip and adds its response headers. Returns true if the client accepts gzip.
 bool offerGzip(const Request& request) {
   const bool taken = http::acceptsGzip(request.head.header("Accept-Encoding"));
   request.connection.addHeaders("Vary: Accept-Encoding\r\n");
@@ -87,7 +87,7 @@ void SubscribeHandler::parse(const Request& request) {
   }
   const auto problem = queryProblem(request.head.query);
   if (!problem.empty()) return request.connection.problem(http::kInvalidParameter, problem);
-  // A node without such a group ignores `latest`, as all nodes once did.
+  // A node without a channel group for current values ignores `latest`, as older versions do.
   const bool knows_latest = request.verb != Verb::Poll && parts_.appender.shared().journal.values() != nullptr;
   if (request.verb == Verb::Values || (knows_latest && wantsLatest(request.head.query))) {
     const auto ids = lastEventIds(request.head);
@@ -176,7 +176,7 @@ void SubscribeHandler::check(const Request& request, Wanted&& wanted, const Deci
   if (as_client && request.client != decision.identity) {
     return parts_.errors.problem(request, 403, "client: the client ID must match the identity of the credentials");
   }
-  // Streams of a foreign page would take the places of its visitor's own streams.
+  // Streams opened by a foreign page would replace the visitor's own streams.
   if (as_client && parts_.authorizer.isAmbient(request) && parts_.errors.forbidForeign(request)) return;
   if (!parts_.admission.isOpen(request)) return;
   if (wanted.values) return checkValues(request, std::move(wanted), decision);
@@ -189,8 +189,8 @@ void SubscribeHandler::check(const Request& request, Wanted&& wanted, const Deci
   open(request, std::move(wanted), decision);
 }
 
-/// Restricted events are for clients whose credentials give them the channel, and not for those whom everybody's rights
-/// let in.
+/// Returns the channels on which the client may receive restricted events. These are the channels that its credentials
+/// give it access to, excluding those that anyone may read.
 std::shared_ptr<const ChannelSet> SubscribeHandler::rightsOf(const Decision& decision,
                                                              const std::vector<std::string>& channels) const {
   if (decision.anonymous) return nullptr;
@@ -277,7 +277,7 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   const bool gzip =
       settings.gzip && !tap && !wanted.options.datastar && !wanted.options.sdk_ending && offerGzip(request);
   const auto ignored = wanted.protocol ? std::vector<std::string>() : ignoredByStream(request.head.query);
-  // What is taken from the request comes before `beginStream`: its bytes are the connection's, which ends there.
+  // Finish reading the request before `beginStream`, which ends the connection object that owns the request's bytes.
   const auto kind = wanted.protocol ? stream::ClientKind::EventsOnly
                     : poll          ? stream::ClientKind::KeepsId
                                     : clientKind(request.head);
@@ -290,7 +290,7 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   if (wanted.protocol) {
     opening.present.insert(opening.present.end(), wanted.protocol->present.begin(), wanted.protocol->present.end());
   }
-  // An empty line behind it would be an event to some clients.
+  // No empty line follows the comment, because some clients would treat it as an event.
   if (!doubt.empty()) opening.greeting = ": " + doubt + "\n";
   opening.greeting += ignoredLine(ignored);
   opening.lists_clients = wanted.presence;

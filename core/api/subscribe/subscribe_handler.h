@@ -19,11 +19,11 @@
 
 namespace sse::api {
 
-/// The routes that open a stream: of one channel, of several, or of one channel under a client id. Owned by the loop's
-/// Api, lives on its loop.
+/// Handles requests that open a stream for one channel, for several, or for one channel with a client ID. Owned by an
+/// event loop's Api, and used only on that loop.
 class SubscribeHandler {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     ErrorResponder& errors;
     Authorizer& authorizer;
@@ -42,44 +42,46 @@ class SubscribeHandler {
 
   /// Opens a stream on the request's connection, which then belongs to the streamer. [loop]
   void subscribe(const Request& request);
-  /// What the request of a stream with a tap has besides.
+  /// Additional settings for a stream that has a stream::Tap.
   struct Tapped {
-    std::shared_ptr<Poll> poll;        ///< its tap, if the request is answered once
-    std::string type;                  ///< of the answer; empty: the usual one
-    std::vector<std::uint64_t> since;  ///< for each channel, the position where it begins; empty: as the request says
+    std::shared_ptr<Poll> poll;        ///< the tap, if the request gets a single response
+    std::string type;                  ///< Content-Type of the response; empty for the default
+    std::vector<std::uint64_t> since;  ///< start position per channel; if empty, the request determines the start
   };
-  /// The same for a stream of a protocol plugin. `decision`: who asks, if the plugin has authorized the request. [loop]
+  /// Opens a stream for a protocol plugin. `decision` identifies the caller if the plugin has authorized the request
+  /// itself. [loop]
   void subscribe(const Request& request, const std::shared_ptr<const Subscription>& stream, const Decision& decision,
                  stream::StreamOptions options = {}, Tapped tapped = {});
 
  private:
-  /// What the request asks for. Owns its strings, as plugins and peers may take their time.
+  /// The parsed subscription. It owns its strings, because the request may have to wait for plugins or peers.
   struct Wanted {
     std::vector<std::string> channels;
     resume::ResumeRequest start;
-    std::shared_ptr<const Subscription> protocol = {};  ///< null: one of our own routes was asked
+    std::shared_ptr<const Subscription> protocol = {};  ///< null for the built-in routes
     stream::StreamOptions options = {};
-    bool presence = false;  ///< the client wants to know who else is there
+    bool presence = false;  ///< the client has requested presence events
     Tapped tapped = {};
-    std::optional<channel::ValueCursor> values = {};  ///< where it stands, if it reads current values
-    bool caught_up = false;                           ///< with the log, for a client that had newer ones
+    std::optional<channel::ValueCursor> values = {};  ///< the client's cursor, if it reads current values
+    /// The client had newer values than this node, so the node has already caught up with the event log.
+    bool caught_up = false;
   };
 
-  // The steps, in their order. Each refuses the request or takes the next one, maybe in a later turn.
+  // The steps of a subscription, in order. Each rejects the request or calls the next step, possibly asynchronously.
   void parse(const Request& request);
   void authorize(const Request& request, Wanted&& wanted);
   void check(const Request& request, Wanted&& wanted, const Decision& decision);
   void open(const Request& request, Wanted&& wanted, const Decision& decision);
-  /// Goes on with `check` when the journal has the events of the request's patterns.
+  /// Continues with `check` once the journal has built the views for the request's patterns.
   void awaitViews(const Request& request, const Wanted& wanted, const Decision& decision);
-  /// `check` for a request that has waited with `ticket`.
+  /// Repeats `check` for a request that has waited with `ticket`, making sure that its decision is still valid.
   void checkAgain(const Request& request, Wanted wanted, const Decision& decision, WaitingRequests::Ticket ticket);
-  /// Goes on with `check` when the peers or the log have answered.
+  /// Continues with `check` once the peers or the event log have responded.
   void ask(const Request& request, const Wanted& wanted, const Decision& decision,
            const StartFinder::Question& question);
   void begin(const Request& request, Wanted&& wanted, const Decision& decision, const stream::Joined& joined,
              stream::Start&& start);
-  /// For current values, this takes the place of all behind `check`.
+  /// Replaces all steps after `check` for a stream of current values.
   void checkValues(const Request& request, Wanted&& wanted, const Decision& decision);
 
   [[nodiscard]] Result<void> makePoll(const Request& request, Wanted& wanted) const;

@@ -9,7 +9,7 @@
 namespace sse::api {
 namespace {
 
-/// A thread that waits for the journal's lock would not get it from one that takes it again at once.
+/// Without a pause, this thread would reacquire the journal's lock immediately and starve the waiting threads.
 constexpr Duration kBetweenSlices{1};
 constexpr std::ptrdiff_t kManyParameters = 16;
 

@@ -12,9 +12,10 @@
 
 namespace sse::api {
 
-/// The requests whose patterns are new to the journal. Finding the events of a pattern may take long, so they take
-/// turns, in slices between which the loop serves everybody else. So do requests with long lists of channels, which are
-/// expensive even to parse. Owned by the loop's Api, lives on its loop.
+/// Queues requests whose patterns have no view in the journal yet. Finding a pattern's events can be slow, so the
+/// requests are processed round-robin in time slices, between which the loop serves other clients. Requests with long
+/// channel lists also wait here, because they are expensive to parse. Owned by an event loop's Api, and used only on
+/// that loop.
 class ViewQueue {
  public:
   static constexpr Duration kSlice{4};
@@ -23,13 +24,13 @@ class ViewQueue {
   ViewQueue(channel::Journal& journal, const WaitingRequests& waiting, Loop& loop)
       : journal_(journal), waiting_(waiting), loop_(loop) {}
 
-  /// Returns true if `query` is expensive to parse and this turn's slice is over. The request should then wait in the
-  /// queue, with no channels. [loop]
+  /// Returns true if `query` is expensive to parse and this loop iteration's time slice is used up. The request should
+  /// then wait in the queue, with no channels. [loop]
   [[nodiscard]] bool mustWaitToParse(std::string_view query) const;
-  /// Works for the rest of this turn's slice. True if the channels can be joined without delay. [loop]
+  /// Builds views for the rest of the current time slice. Returns true if the channels are ready to be joined. [loop]
   [[nodiscard]] bool prepare(const std::vector<std::string>& channels) { return prepare(channels, loop_.now()); }
-  /// Goes on in later turns for the request that waits with `ticket`. Calls `done` once; false: kPatience is over, or
-  /// the client has gone. What was found until then serves its next try. [loop]
+  /// Continues building views in later loop iterations for the request that waits with `ticket`. Calls `done` once,
+  /// with false if kPatience has elapsed or the client has disconnected. Partial results are kept for a retry. [loop]
   void add(WaitingRequests::Ticket ticket, std::vector<std::string> channels, std::function<void(bool ready)> done);
 
  private:

@@ -9,21 +9,22 @@
 
 namespace sse::api {
 
-/// The channels that the query of `/subscribe` names, each once, by `channel` or as a pattern by `match` and
-/// `match_template`. A pattern stands there as ChannelPattern::name(). Code::InvalidArgument: a name or a pattern is
-/// wrong, or there is none at all. [any]
+/// Returns the distinct channels and patterns in the query of `/subscribe`, from parameters such as `channel`, `match`
+/// and `match_template`. A pattern is represented by its ChannelPattern::name(). Returns Code::InvalidArgument if a
+/// name or pattern is invalid, or if there are none. [any]
 Result<std::vector<std::string>> channelsIn(std::string_view query);
 
-/// Whether the channels that a plugin names can be had: it may have taken them from a request as they came.
-/// Code::InvalidArgument says what was expected. [any]
+/// Validates channel names from a plugin, which may have copied them from a request unchecked. Returns
+/// Code::InvalidArgument with a description of what was expected. [any]
 Result<void> checkChannels(const std::vector<std::string>& channels, bool may_be_patterns);
 
-/// What to tell a client whose channel was probably meant otherwise, as it has no events and is named `news/*` or
-/// `a,b`; empty: nothing. [any]
+/// Returns a hint for the client if a channel has no events and looks like a pattern or a list, such as `news/*` or
+/// `a,b`. Otherwise, returns an empty string. [any]
 std::string doubtOn(const std::vector<std::string>& channels, const channel::Listing& known);
 
-/// The same channels as AuthRequest::channels has them. A pattern becomes kEveryChannel and its beginning: `news/*/eu`
-/// becomes "\x01news/", as it needs a right on all of `news/…`. Never pass that to ChannelPattern::named. [any]
+/// Converts channels to the form of AuthRequest::channels. A pattern becomes kEveryChannel followed by its literal
+/// prefix: `news/*/eu` becomes "\x01news/", because it requires permission on all of `news/…`. Never pass the result to
+/// ChannelPattern::named. [any]
 std::vector<std::string> askedFor(const std::vector<std::string>& channels);
 
 }  // namespace sse::api
