@@ -27,7 +27,7 @@ int complain(const std::vector<std::string>& problems) {
 
 namespace {
 
-volatile std::sig_atomic_t interrupted = 0;  ///< the signal
+volatile std::sig_atomic_t interrupted = 0;  ///< the number of the received signal, or 0
 
 /// The first SIGINT or SIGTERM sets `interrupted`. The same signal again ends the process.
 void noteInterrupts() {
@@ -37,7 +37,7 @@ void noteInterrupts() {
   for (const int signal : {SIGINT, SIGTERM}) ::sigaction(signal, &action, nullptr);
 }
 
-/// Makes the client of TLS that the flags describe, where `url` needs one.
+/// If `url` uses TLS, creates the TLS client that the flags describe.
 Result<void> secure(const client::Url& url, client::Access& access) {
   if (!url.tls) return {};
   const auto check = access.insecure ? net::TlsCheck::Nothing : net::TlsCheck::Everything;
@@ -49,14 +49,15 @@ Result<void> secure(const client::Url& url, client::Access& access) {
   return {};
 }
 
-/// Where a command goes and with which flags.
+/// A command's arguments and flags after its URL has been resolved.
 struct Target {
-  std::vector<std::string> positional;  ///< a URL in front
+  std::vector<std::string> positional;  ///< the first argument is a URL
   std::map<std::string, std::string> flags;
 };
 
-/// The arguments with a URL in the place of a channel's name, which means this host's node. Its certificate is not
-/// checked unless a flag says by what: the connection does not leave the host, where no certificate's name leads.
+/// Replaces a channel name in the arguments with the channel's URL on the local node. That node's certificate is
+/// verified only if a flag specifies how, because the connection stays on this host and the certificate's name would
+/// not match the local address.
 Result<Target> targetOf(const config::CommandLine& line) {
   Target target{line.positional, line.command_flags};
   auto& place = target.positional.front();
@@ -75,14 +76,14 @@ Result<Target> targetOf(const config::CommandLine& line) {
   const auto node = ownAddress(line, Port::Http);
   if (!node) return node.error();
   place = client::channelUrl(*node, by_pattern ? "subscribe?match=" : line.command + "/", place);
-  // The nodes of --fallback are on other hosts, and share the client of TLS.
+  // The --fallback nodes are on other hosts and use the same TLS client, so certificates must be verified.
   const bool checks =
       target.flags.contains("ca-file") || target.flags.contains("server-name") || target.flags.contains("fallback");
   if (node->starts_with("https:") && !checks) target.flags.emplace("insecure", "true");
   return target;
 }
 
-/// What `parse` makes of the target, with its client of TLS.
+/// Resolves the target, parses it with `parse`, and adds the TLS client.
 template <typename Parse>
 auto parsed(const config::CommandLine& line, const Parse& parse) -> decltype(parse({}, {})) {
   if (line.command_flags.contains("insecure")) {
@@ -98,8 +99,9 @@ auto parsed(const config::CommandLine& line, const Parse& parse) -> decltype(par
   return command;
 }
 
-/// The health endpoint of the node that this configuration describes. Its certificate is not checked: nothing secret is
-/// sent, and to be restarted would not mend a certificate that has ended, or is newer in its file than in the node.
+/// Returns a probe for the health endpoint of the configured node. The certificate is not verified: nothing secret is
+/// sent, and the probe should not cause a restart because the certificate has expired or its file is newer than the
+/// node's copy.
 Result<client::ProbeCommand> ownHealth(const config::CommandLine& line) {
   if (!line.command_flags.empty()) {
     return Error{Code::InvalidArgument, "probe: a URL is required with --" + line.command_flags.begin()->first};
@@ -132,7 +134,7 @@ int publishStream(const config::CommandLine& line) {
   noteInterrupts();
   std::signal(SIGPIPE, SIG_IGN);  // a closed standard error must not end the stream
   const int status = client::runStream(*command, STDIN_FILENO, std::cout, std::cerr, [] { return interrupted != 0; });
-  // A shell ends its script only if the command dies of the signal.
+  // A shell aborts its script only if the signal terminates the command.
   if (status != kOk && interrupted != 0) std::raise(interrupted);
   return status;
 }
@@ -228,8 +230,8 @@ namespace {
 
 std::string firstOf(const std::vector<std::string>& list) { return list.empty() ? "" : list.front(); }
 
-/// The secret that signs a token with the rights of `command`. The node may have one for publishers and another one for
-/// subscribers. Empty: it has none for these rights.
+/// Returns the secret for signing a token with the permissions of `command`, or an empty string if none is configured.
+/// The node may have separate secrets for publishers and subscribers.
 Result<std::string> secretFor(const client::TokenCommand& command, const config::Values& values) {
   auto secret = values.string("jwt.secret");
   if (!secret.empty()) return secret;
@@ -244,7 +246,7 @@ Result<std::string> secretFor(const client::TokenCommand& command, const config:
                "subscriber secrets and no jwt.secret"};
 }
 
-/// What the node with this configuration expects of tokens.
+/// Reads the token settings from the node's configuration.
 Result<client::WebTokenTerms> termsOf(const config::CommandLine& line, const client::TokenCommand& command) {
   const auto input = kernel::inputOf(line);
   const auto setup = kernel::readSetup(input, kernel::catalogueOf(input));
@@ -282,7 +284,7 @@ int token(const config::CommandLine& line) {
               << std::endl;
   }
   if (command->web) return webToken(line, *command);
-  // An API key is made of nothing but chance, so no option of a node is of use.
+  // An API key is purely random, so no node option applies.
   if (!line.flags.empty()) return complain({config::unknownFlag(line.command, line.flags.front().first).text});
   return client::runToken(*command, std::cout);
 }

@@ -10,16 +10,16 @@ namespace sse::command {
 
 /// Exit statuses of all commands.
 inline constexpr int kOk = 0;
-inline constexpr int kSystem = 1;   ///< what the system, a server or the network refuses
+inline constexpr int kSystem = 1;   ///< a system, server or network failure
 inline constexpr int kConfig = 78;  ///< EX_CONFIG of sysexits.h
 
-/// Prints each problem on a line of the standard error; returns kConfig. [main]
+/// Prints each problem on its own line to standard error and returns kConfig. [main]
 int complain(const std::vector<std::string>& problems);
 
 /// `sse-cluster publish`. [main]
 int publish(const config::CommandLine& line);
 
-/// `sse-cluster subscribe`, until its channels end, or SIGINT or SIGTERM. [main]
+/// `sse-cluster subscribe`. Runs until its channels end or it receives SIGINT or SIGTERM. [main]
 int subscribe(const config::CommandLine& line);
 
 /// `sse-cluster export`. [main]

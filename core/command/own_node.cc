@@ -7,7 +7,7 @@
 namespace sse::command {
 namespace {
 
-/// An address to connect to, from one to bind: none and the unspecified ones mean every address.
+/// Converts a bind address into an address to connect to. Empty and wildcard addresses become loopback.
 std::string reached(const std::string& bound) {
   if (bound.empty() || bound == "0.0.0.0") return "127.0.0.1";
   if (bound == "::") return "[::1]";

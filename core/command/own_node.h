@@ -9,18 +9,18 @@
 
 namespace sse::command {
 
-/// Which port of a node is wanted.
+/// Selects one of a node's ports.
 enum class Port : std::uint8_t {
   Http,
-  Health,  ///< of health and status: that of admin.port where there is one
+  Health,  ///< the port for health and status requests, which is admin.port if that is set
 };
 
-/// Where a node with these values is reached from its own host: "http://127.0.0.1:8080". InvalidArgument where its port
-/// is any that is free. [any]
+/// Returns the local URL of a node with this configuration, such as "http://127.0.0.1:8080". Fails with InvalidArgument
+/// if the node picks any free port. [any]
 Result<std::string> addressOf(const config::Values& values, Port port);
 
-/// The same for the node that the file, variables and flags of a command describe; options of plugins are not looked
-/// at. InvalidArgument with the first thing that is wrong with them. [main]
+/// Like `addressOf`, but reads the configuration from the command's file, environment variables and flags, ignoring
+/// plugin options. Fails with InvalidArgument for the first configuration error. [main]
 Result<std::string> ownAddress(const config::CommandLine& line, Port port);
 
 /// What `sse-cluster dev` prints. Programs read the URL from its line "Ready. The node is at URL". [any]
