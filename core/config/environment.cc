@@ -6,9 +6,10 @@ namespace sse::config {
 namespace {
 
 constexpr std::string_view kPort = "_PORT";
-constexpr std::string_view kOfClients = "SSE_CLUSTER_TOKEN";  ///< of the commands that ask a node
+constexpr std::string_view kOfClients = "SSE_CLUSTER_TOKEN";  ///< used by the client commands
 
-/// Whether Kubernetes makes such a variable for each service: X_SERVICE_HOST, X_SERVICE_PORT_HTTP, X_PORT_80_TCP_ADDR.
+/// Returns true for the variables that Kubernetes creates for each service, such as X_SERVICE_HOST, X_SERVICE_PORT_HTTP
+/// and X_PORT_80_TCP_ADDR.
 bool isOfService(std::string_view name, const char* text) {
   constexpr std::string_view kLink = "_PORT_";
   const auto link = name.find(kLink);
@@ -18,7 +19,7 @@ bool isOfService(std::string_view name, const char* text) {
          (text != nullptr && isServiceAddress(name, text));
 }
 
-/// `name` without kOwnPrefix as a key: "HTP_PORT" is "htp.port".
+/// Converts a variable name without kOwnPrefix to an option key: "HTP_PORT" becomes "htp.port".
 std::string asKey(std::string_view name) {
   auto key = lowered(name);
   for (auto& c : key) c = c == '_' ? '.' : c;
