@@ -13,57 +13,57 @@
 
 namespace sse::channel {
 
-/// Takes what peers send into the journal, and sorts it into news and late history.
+/// Adds events from peers to the journal, classifying each as a live event or as *late history*.
 ///
-/// Example: node b starts at 12:00, finds nobody, and serves. At 12:05 it meets a, which has events of 11:58 and 12:03.
-/// The event of 12:03 is news: every subscriber of b gets it. The event of 11:58 is late history. No live stream is
-/// shown it, as it is older than the stream. A client that came with an id is told a `gap`.
+/// For example, node b starts at 12:00, finds no peers, and begins to serve. At 12:05 it connects to node a, which has
+/// events from 11:58 and 12:03. The event from 12:03 is live, so b's subscribers receive it. The event from 11:58 is
+/// late history. It is older than all open streams, so none receives it. A client that resumed from an ID gets a `gap`.
 ///
 /// Rules:
 /// - An event is late if it is older than this process, and no peer has finished sending its epoch yet.
-/// - Nothing is late before the node serves.
-/// - Late history is held back, and added in one step together with its gaps. So a channel gets one `gap`, and no
-///   client gets an id beyond the late events before its `gap`.
-/// - It is added when a peer has sent all, or news of the same epoch comes, or what is held fills a quarter of
-/// history.budget.
+/// - No event is late before the node begins to serve.
+/// - Late history is buffered, then added in one step together with its gaps. Each channel therefore gets one `gap`,
+///   and no client receives an ID beyond the late events before that `gap`.
+/// - The buffer is flushed when a peer has sent everything, when a live event of the same epoch arrives, or when the
+///   buffer exceeds a quarter of `history.budget`.
 ///
-/// It also keeps the pieces of a writer in order that has moved from node a to node b. Its first mark at b names the
-/// newest piece that b had of the channel (WriterMark::after). If that has not come here yet, the mark waits for it,
-/// and so do all later events of b. After kLongestWaitUs the channel's readers are told a `gap` instead.
-/// Events from an event log never wait, because the log has ordered them.
+/// This class also keeps a run's chunks in order when its writer moves from node a to node b. The writer's first mark
+/// on b names the channel's newest chunk that b had (WriterMark::after). Until that chunk arrives here, the mark and
+/// all later events from b wait. After kLongestWaitUs, the channel's readers receive a `gap` instead. Events from an
+/// event log never wait, because the log has ordered them.
 ///
-/// Owned by the node's replica; lives on the control thread.
+/// Owned by the node's replica, and used on the control thread.
 class Arrivals {
  public:
-  /// `started_us`: when this process began, by the journal's clock.
+  /// `started_us` is the start time of this process on the journal's clock.
   Arrivals(Journal& journal, std::int64_t started_us) : journal_(journal), started_us_(started_us) {}
 
   struct Taken {
-    std::size_t repeated = 0;  ///< events that were here already
-    std::size_t gaps = 0;      ///< lost ranges that live readers are told
+    std::size_t repeated = 0;  ///< number of duplicate events
+    std::size_t gaps = 0;      ///< number of lost ranges reported to live readers
   };
-  /// Takes lost ranges, then events. `serving`: there may be readers.
+  /// Processes the lost ranges, then the events. `serving` is true if the node may have readers.
   Taken take(std::span<const Loss> losses, std::span<const EventView> events, bool serving, std::int64_t now_us);
-  /// A peer has sent everything up to `reached`. Adds what is held back.
+  /// Records that a peer has sent everything up to `reached`, and flushes the buffered late history.
   void caught(const std::vector<Identity>& reached, std::int64_t now_us);
   /// Adds the events that have waited too long. Call it several times a second.
   Taken tick(bool serving, std::int64_t now_us);
   /// Calls `done` as soon as no event waits for an earlier one, or at `deadline_us`.
   void whenInOrder(std::function<void()> done, std::int64_t deadline_us);
-  /// Events that wait for an earlier one.
+  /// Returns the number of events that are waiting for an earlier event.
   [[nodiscard]] std::size_t waiting() const;
 
   static constexpr std::int64_t kLongestWaitUs = 5'000'000;
 
  private:
-  /// Events of one epoch, of which the first has a mark whose event has not come.
+  /// A queue of events from one epoch. The first has a mark whose predecessor, `awaited`, has not arrived.
   struct Line {
     Identity awaited;
     std::int64_t until_us = 0;
     std::vector<EntryRef> entries = {};
-    std::vector<std::int64_t> came_us = {};  ///< by entry: they grow older while they wait
+    std::vector<std::int64_t> came_us = {};  ///< arrival time of each entry, used to add the wait to its age
     std::size_t bytes = 0;
-    std::uint64_t reached = 0;  ///< a peer has sent all up to this number meanwhile
+    std::uint64_t reached = 0;  ///< highest number passed to `caught` while the queue was waiting
   };
   struct Turn {
     bool serving = false;
@@ -74,7 +74,7 @@ class Arrivals {
   void pass(std::span<const EventView> events, Turn& turn);
   void passLines(Turn& turn);
   [[nodiscard]] bool hasCome(const Identity& event) const;
-  /// Gives each run of news among `items` to `add`, and holds the others.
+  /// Passes each series of consecutive live items to `add`, and buffers the late ones.
   template <typename Item, typename Add>
   void sort(std::span<const Item> items, bool serving, std::int64_t now_us, const Add& add);
   void release(std::int64_t now_us);
@@ -86,7 +86,7 @@ class Arrivals {
   VersionVector held_epochs_;
   std::size_t held_bytes_ = 0;
   std::map<Tag, Line> lines_;
-  std::multimap<std::int64_t, std::function<void()>> held_calls_;  ///< of `whenInOrder`, by deadline
+  std::multimap<std::int64_t, std::function<void()>> held_calls_;  ///< `whenInOrder` callbacks, by deadline
 };
 
 }  // namespace sse::channel

@@ -8,7 +8,7 @@
 
 namespace sse::channel {
 
-/// Holds the lock while the journal changes. At its end it frees what fell away and wakes loops, without the lock.
+/// Holds the journal's lock during a change. The destructor unlocks first, then wakes loops and frees removed entries.
 class SSE_THREAD_SAFETY(scoped_lockable) ChangeLock {
  public:
   using Wake = std::function<void(unsigned loop)>;

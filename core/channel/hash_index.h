@@ -8,11 +8,11 @@
 
 namespace sse::channel {
 
-/// Finds items by a hash that the caller makes, and owns none of them. Hashes and pointers lie in one array. So a
-/// look-up in a large index misses the processor's cache once, and `prefetch` can hide that. Several items may have
-/// the same hash, but each costs the others a step. It never shrinks. A plain value without a lock.
+/// A hash table of non-owning pointers, keyed by a hash that the caller computes. Hashes and pointers share one array,
+/// so a lookup in a large index costs one CPU cache miss, which `prefetch` can hide. Items may have equal hashes, but
+/// each adds a probe for the others. The table never shrinks and has no lock.
 ///
-/// An item has the slot that its hash names, its *home*, or the next free one behind it.
+/// It uses linear probing: an item is stored in the slot that its hash selects, its *home*, or in the next free slot.
 template <typename Item>
 class HashIndex {
  public:
@@ -22,7 +22,7 @@ class HashIndex {
 
   void prefetch(std::uint64_t hash) const { __builtin_prefetch(&slots_[wrapped(hash)]); }
 
-  /// An item with this hash that is `wanted`, or null.
+  /// Returns an item with this hash that satisfies the predicate `wanted`, or null.
   template <typename Wanted>
   [[nodiscard]] Item* find(std::uint64_t hash, const Wanted& wanted) const {
     for (auto i = wrapped(hash); slots_[i].item != nullptr; i = wrapped(i + 1)) {
@@ -30,7 +30,7 @@ class HashIndex {
     }
     return nullptr;
   }
-  /// Any item with this hash, or null. No item is read.
+  /// Returns any item with this hash, or null, without reading the memory of any item.
   [[nodiscard]] Item* find(std::uint64_t hash) const {
     return find(hash, [](const Item&) { return true; });
   }
@@ -44,7 +44,7 @@ class HashIndex {
     place({hash, &item});
   }
 
-  /// False if the item is not there with this hash.
+  /// Returns false if the item is not stored under this hash.
   bool remove(std::uint64_t hash, const Item& item) {
     auto hole = wrapped(hash);
     for (; slots_[hole].item != &item || slots_[hole].hash != hash; hole = wrapped(hole + 1)) {
@@ -73,14 +73,14 @@ class HashIndex {
     each(0, homes(), visit);
   }
 
-  /// A walk over all items, during which the index may change.
+  /// The state of an incremental iteration over all items. The index may change between its steps.
   struct Walk {
     std::size_t next = 0;
     std::size_t homes = 0;
     bool over = false;
   };
-  /// Calls `visit` for the items of the next `count` homes. True if the walk is over. It begins again if the index has
-  /// grown.
+  /// Calls `visit` for the items of the next `count` homes, and returns true if the walk is complete. The walk restarts
+  /// if the index has grown.
   template <typename Visitor>
   bool advance(Walk& walk, std::size_t count, const Visitor& visit) const {
     if (walk.over) return true;
@@ -94,7 +94,7 @@ class HashIndex {
  private:
   struct Slot {
     std::uint64_t hash = 0;
-    Item* item = nullptr;  ///< null: free
+    Item* item = nullptr;  ///< null if the slot is free
   };
 
   [[nodiscard]] std::size_t wrapped(std::uint64_t number) const { return number & (slots_.size() - 1); }
@@ -105,7 +105,7 @@ class HashIndex {
     slots_[i] = slot;
   }
 
-  std::vector<Slot> slots_ = std::vector<Slot>(16);  ///< a power of two, and at least a quarter of them free
+  std::vector<Slot> slots_ = std::vector<Slot>(16);  ///< the size is a power of two; at least a quarter are free
   std::size_t size_ = 0;
 };
 

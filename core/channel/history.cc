@@ -77,7 +77,7 @@ Newest History::newest(const Query& query, std::size_t count) const {
   while (newest.events < count) {
     const Entry* entry = merged.next();
     if (entry == nullptr) break;
-    const bool again = entry->position() == newest.before + 1 && newest.events > 0;  // from another of its logs
+    const bool again = entry->position() == newest.before + 1 && newest.events > 0;  // already seen in another log
     if (again || !entry->deliverable() || !visible(*entry, query)) continue;
     newest = {entry->position() - 1, newest.events + 1};
   }
@@ -106,7 +106,7 @@ bool History::lostLater(const Log* log, std::uint64_t position) const {
   if (has_later_loss(kept) || has_later_loss(parts_.store.broadcasts())) return true;
   // The loss may be of the entry's own channel, whose oldest events were published at about the same time.
   if (ChannelPattern::isName(kept.name()) || entry->channel() == kept.name()) return false;
-  // Ages are told in whole milliseconds.
+  // Peers report ages in whole milliseconds.
   return kept.extra().loss.unplaced_at > entry->publishedAt() + 1000;
 }
 
@@ -142,8 +142,8 @@ std::vector<Tag> History::strangers(const std::vector<Identity>& had) const {
   return found;
 }
 
-/// Event numbers of an epoch only grow. So before its first entry after the position, this node had all of it up to
-/// that entry's number. A lost range does not say so, nor does an entry that is gone.
+/// Event numbers only increase within an epoch. At `position`, the node therefore had each epoch up to just before that
+/// epoch's next entry. This cannot be inferred from a lost range, or if an entry has been evicted.
 std::optional<Checkpoint> History::checkpointAt(std::uint64_t position) const {
   const base::Lock lock(parts_.mutex);
   const auto& store = parts_.store;
@@ -153,13 +153,14 @@ std::optional<Checkpoint> History::checkpointAt(std::uint64_t position) const {
   for (const Entry* entry = store.newest(); entry != nullptr && entry->position() > position;
        entry = Store::previous(*entry)) {
     const bool own = entry->identity().origin == parts_.own;
-    // A gap that the rules of a run have added stands for no event of a peer.
+    // A gap that the rules for runs have inserted does not represent any peer's event.
     const bool by_rules = own && entry->breaksRun() && !entry->syncLoss();
     if (entry->kind() == EventKind::Hole && !by_rules) return std::nullopt;
     if (own) continue;
     const auto known = std::ranges::find(checkpoint.highest, entry->identity().origin, &Identity::origin);
     if (known == checkpoint.highest.end()) return std::nullopt;
-    // A client from before an epoch's first event must not seem to have some of it: the next node may not know it yet.
+    // A client positioned before an epoch's first event must not appear to have part of that epoch, because the next
+    // node that it connects to may not know the epoch yet.
     const bool first = entry->identity().number == parts_.intake.firsts.numberOf(known->origin);
     known->number = first ? 0 : entry->identity().number - 1;
   }

@@ -8,18 +8,18 @@
 namespace sse::channel {
 namespace {
 
-constexpr std::size_t kMostStretches = 64;  // of more, the oldest is forgotten: its readers are told the gap
+constexpr std::size_t kMostStretches = 64;  // beyond this, the oldest is forgotten and its readers receive the gap
 
-/// Its Idempotency-Key; empty: it has none.
+/// Returns the entry's idempotency key, or an empty string.
 std::string_view keyOf(const Entry& entry) { return idempotencyKeyIn(entry.idempotency()); }
 
-/// A peer sends an old event without its key, unless that stands beside a stamp.
+/// Returns true if the entry carries an expired key. Peers omit the key of an old event, unless it comes with a stamp.
 bool hasSpentKey(const Entry& entry) {
   if (!isStamped(entry.idempotency()) || entry.view().isOfInput()) return false;
   return entry.appendedAt() - entry.publishedAt() >= IdempotencyIndex::kLifeUs;
 }
 
-/// Whether a log has answered for it, or it was refused before.
+/// Returns true if the event log has reported an outcome for the submission, or if it has already been rejected.
 bool isDecided(const Submission& submission) {
   return submission.outcome != Submission::Outcome::Refused || submission.problem;
 }
@@ -71,7 +71,7 @@ void Intake::publish(Submission& submission, std::int64_t now_us) {
     submission.outcome = Submission::Outcome::Refused;
     return;
   }
-  own_head_ = store_.head();  // a mark may have got a gap before it
+  own_head_ = store_.head();  // can differ from `next` if a gap was inserted before a mark
   submission.outcome = Submission::Outcome::Appended;
   submission.identity = {own_, own_head_};
   if (!key.empty()) idempotency_.remember(key, submission.identity, now_us);
@@ -100,7 +100,7 @@ void Intake::reviewOne(Submission& submission) {
   const auto position = stored ? names_.positionOf(submission.identity).value_or(UINT64_MAX) : UINT64_MAX;
   if (isDecided(submission) && !stored) return;
   const auto key = keyOf(entry);
-  // The log answers a repeat with the event from before the End.
+  // Let a retry through, because the event log responds to it with the original event from before the End.
   const bool repeats = !stored && !key.empty() && idempotency_.find(key, retention_.latest());
   if (!repeats && marks.isBehindEnd(entry, position)) return refuseAsEnded(submission);
   const StoredLog* log = stored ? store_.find(entry.channel()) : nullptr;
@@ -134,7 +134,8 @@ bool Intake::addEvent(const EntryRef& entry, Arrival arrival) {
   if (first && !retention_.never_came.knows(epoch)) firsts.raise(arrival.identity);
   if (entry->kind() == EventKind::Hole && names_.followsLog()) retention_.log_loss = arrival.identity.number;
   const auto key = keyOf(*entry);
-  // Two nodes of the relay have published one event of an input. The copy keeps its place, as positions count on that.
+  // With the relay, two nodes may publish the same event from an input. The duplicate is hidden but still gets an
+  // entry, because positions depend on it.
   arrival.hidden = !names_.followsLog() && key.starts_with(kInputKey) && findKey(key, arrival.now_us);
   if (admit(entry, arrival) == Admitted::NoRoom) {
     dropUnkept(*entry, arrival.now_us);
@@ -150,8 +151,8 @@ std::optional<Identity> Intake::findKey(std::string_view key, std::int64_t now_u
   return known && known->same_content ? std::optional(known->identity) : std::nullopt;
 }
 
-/// There is no room for a channel of the entry. Streams may still wait for it, by a pattern or by another of its
-/// channels.
+/// Drops an entry because there is no room for one of its channels. Adds a gap if streams may still expect the entry,
+/// through a pattern or another of its channels.
 void Intake::dropUnkept(const Entry& entry, std::int64_t now_us) {
   const auto in_log = names_.positionOf(entry.identity());
   if (in_log) store_.skipTo(*in_log);
@@ -166,12 +167,12 @@ void Intake::dropUnkept(const Entry& entry, std::int64_t now_us) {
   visit(entry.channel());
   forEachName(entry.moreChannels(), visit);
   const bool tells = awaited && (isForViews(entry.kind()) || entry.kind() == EventKind::Hole);
-  // A log has one position for the event, and its gap takes that. One more would put all later ids out of step.
+  // With an event log, the gap takes the event's own position. Using another position would shift all later IDs.
   if (!tells || !in_log) store_.skip();
   if (tells) addGap(entry.identity(), now_us);
 }
 
-/// Null if the loss is nothing new, or there is no room for its channel.
+/// Records a loss and returns its channel's log. Returns null if the loss is known or there is no room for the channel.
 StoredLog* Intake::noteLoss(const Entry& loss, std::int64_t now_us) {
   const auto& [epoch, number] = loss.identity();
   if (epoch == own_ || number <= arrived.numberOf(epoch)) return nullptr;
@@ -196,8 +197,8 @@ bool Intake::addLoss(const EntryRef& loss, bool quiet, std::int64_t now_us) {
 
 void Intake::addGap(const Identity& upto, std::int64_t now_us) { link(*Entry::make(Loss{"", upto}), {upto, now_us}); }
 
-/// False if readers miss nothing by it. A late deletion must not take the events that this node has had since, so it
-/// counts as a loss of those before it. A late order to close streams finds none of them.
+/// Returns true if readers need a gap for the entry. A late deletion must not remove events that this node has received
+/// since, so it is recorded as a loss of the earlier events. A late CloseClient is ignored, as it predates all streams.
 bool Intake::addOneLate(const EntryRef& entry, std::int64_t now_us) {
   if (entry->deliverable() || entry->step() != Step::None) {
     return addEvent(entry, {entry->identity(), now_us, true}) && entry->history();
@@ -212,12 +213,12 @@ bool Intake::addOneLate(const EntryRef& entry, std::int64_t now_us) {
 
 void Intake::addLate(std::span<const EntryRef> entries, std::int64_t now_us) {
   Stretch stretch{store_.head() + 1};
-  std::map<std::string_view, std::uint32_t> channels;  // with the age of the gap
+  std::map<std::string_view, std::uint32_t> channels;  // the age of each channel's gap
   for (const auto& entry : entries) {
     if (!addOneLate(entry, now_us)) continue;
     const auto note = [&](std::string_view channel) {
       auto& age = channels[channel];
-      // A live stream needs the beginning of a channel that grows, so it is told as well.
+      // Live streams need the beginning of a run, so they must receive the gap too. An unknown age has that effect.
       if (!entry->hasAge() || entry->step() != Step::None || entry->breaksRun()) age = kUnknownAge;
     };
     note(entry->channel());
@@ -241,8 +242,8 @@ std::uint64_t Intake::pastUntil(std::uint64_t position) const {
   return position;
 }
 
-/// False if there is no room for the entry's channel. An event of the log that this node follows gets the position that
-/// its number says.
+/// Appends the entry to its channels and views. Returns false if there is no room for a channel. If the event comes
+/// from the event log that this node follows, its number determines its position.
 bool Intake::link(Entry& entry, const Arrival& arrival) {
   if (const auto position = names_.positionOf(arrival.identity)) store_.skipTo(*position);
   const bool is_loss = entry.kind() == EventKind::Hole;
@@ -257,7 +258,7 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
   retention_.advance(arrival.now_us);
   store_.views.enterStep(arrival.now_us);
   if (entry.kind() == EventKind::DeleteChannel) {
-    // The entry is not appended yet, so its time counts from 0.
+    // Until the entry is appended, publishedAt() is relative to the present.
     retention_.clear(*log, arrival.identity, arrival.now_us + entry.publishedAt());
   }
   if (log->growth) marks.keepLossIn(*log);
@@ -284,8 +285,8 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
   return true;
 }
 
-/// `more` has the event's further channels. Adds the logs of the patterns that one of its channels fits, each once.
-/// `untried` gets those of which that is not known, as Views::of has it.
+/// On entry, `more` holds the event's additional channels. Appends each view that matches any of the event's channels,
+/// without duplicates. Views whose patterns were not evaluated go to `untried`; see Views::of.
 void Intake::addViews(StoredLog& channel, std::vector<StoredLog*>& more, std::vector<StoredLog*>& untried) {
   const auto channels = more.size();
   for (std::size_t i = 0; i <= channels; ++i) {
@@ -299,8 +300,8 @@ void Intake::addViews(StoredLog& channel, std::vector<StoredLog*>& more, std::ve
   more.erase(std::unique(views, more.end()), more.end());
 }
 
-/// The logs of an event's further channels; none if there is no room for all its channels. They are used now, so that
-/// one is not forgotten to make room for another.
+/// Returns the logs of an event's additional channels, or nothing if there is no room for all of its channels. Each is
+/// marked as recently used, so that it is not evicted to make room for the next.
 std::vector<StoredLog*> Intake::logsOf(const Entry& entry, std::int64_t now_us) {
   std::vector<std::string_view> names{entry.channel()};
   forEachName(entry.moreChannels(), [&names](std::string_view name) { names.push_back(name); });
@@ -318,12 +319,12 @@ std::vector<StoredLog*> Intake::logsOf(const Entry& entry, std::int64_t now_us) 
   return logs;
 }
 
-/// `log` has a new entry.
+/// Notifies the readers of `log` of a new entry, and enforces the retention limits.
 void Intake::tell(StoredLog& log, const Entry& entry, std::int64_t now_us) {
   if (log.loops.readers != 0) {
     if (!entry.backfilled() && !entry.hidden()) wakes_.mark(log, entry.position());
   } else if (&log != &store_.broadcasts() && !ChannelPattern::isName(log.name())) {
-    // Events do not keep a view that nobody reads.
+    // Views are excluded, so that new events do not keep a view without readers alive.
     store_.idle.touch(log, now_us);
   }
   retention_.enforce(log);

@@ -17,8 +17,8 @@
 
 namespace sse::channel {
 
-/// Takes events into the store: finds repeats, numbers what is new, tells the loops, and has Retention make room. Owned
-/// by the journal; the caller of each function holds the journal's lock.
+/// Adds events to the store. It detects duplicates, numbers new events, notifies the loops, and lets Retention enforce
+/// the limits. Owned by the journal; the caller of each function holds the journal's lock.
 class Intake {
  public:
   Intake(const Tag& own, const PositionNames& names, Store& store, Retention& retention, WakeList& wakes,
@@ -36,43 +36,44 @@ class Intake {
   void publish(Submission& submission, std::int64_t now_us);
   /// Prepares the CPU's cache for a `publish` of this entry that follows soon.
   void prefetchKey(const Entry& entry) const;
-  /// With a log: refuses what ValueIntake does, and submissions whose channel has ended. One that the log has already
-  /// is refused if it stands behind the End, or if its mark was left out.
+  /// Validates submissions when the transport has an event log. Rejects those that ValueIntake rejects, and those whose
+  /// channel has ended. An event that is already stored is rejected if it follows the End or its mark was not accepted.
   void review(std::span<Submission> submissions);
-  /// The event that has come with this key and the same content, if that is remembered.
+  /// Returns the ID of an earlier event with this idempotency key and the same content, if it is still remembered.
   [[nodiscard]] std::optional<Identity> findKey(std::string_view key, std::int64_t now_us) const;
-  /// Adds an event of a peer, unless it is here already: then false.
+  /// Adds a peer's event. Returns false if it is a duplicate.
   bool addForeign(const EntryRef& entry, std::int64_t now_us);
-  /// Adds a lost range of a peer, unless it is known or later events have come. `quiet`: there are no readers yet, so
-  /// it needs no entry. True if it has got one.
+  /// Records a lost range from a peer, unless it is already known or later events have arrived. `quiet` means that
+  /// there are no readers yet, so a journal entry is usually unnecessary. Returns true if an entry was added.
   bool addLoss(const EntryRef& loss, bool quiet, std::int64_t now_us);
-  /// Adds the entry of a lost range, which tells every reader a `gap`.
+  /// Adds an entry for a lost range, for which every reader receives a `gap`.
   void addGap(const Identity& upto, std::int64_t now_us);
-  /// Adds events and lost ranges as late history, and behind them a `gap` for each of their channels.
+  /// Adds events and lost ranges as late history (see Arrivals), followed by a `gap` for each of their channels.
   ///
-  /// Example: subscribers have read positions 1 to 5. Three late events get 6, 7 and 8, the `gap` 9, the next event 10.
-  ///   a client that returns with 5         gets the `gap`, then 10
-  ///   a client that asks for `earliest`    gets 1 to 8, then 10
-  ///   the same client, back with 7         gets 8, then 10
+  /// For example, subscribers have read positions 1 to 5. Three late events get positions 6 to 8, the `gap` gets 9, and
+  /// the next event gets 10.
+  /// - A client that resumes from 5 receives the `gap`, then 10.
+  /// - A client that requests `earliest` receives 1 to 8, then 10.
+  /// - If that client resumes from 7, it receives 8, then 10.
   void addLate(std::span<const EntryRef> entries, std::int64_t now_us);
-  /// Up to which position a client that resumes at `position` is shown late history. In the example: 9 for the
-  /// positions 6 to 8. For all others it is the position itself, so none.
+  /// Returns the position up to which a client that resumes from `position` receives late history. In the example for
+  /// `addLate`, this is 9 for positions 6 to 8. Any other position is returned unchanged, which means no late history.
   [[nodiscard]] std::uint64_t pastUntil(std::uint64_t position) const;
 
-  /// For each epoch but this process's own, the highest event number that has come.
+  /// The highest event number received from each epoch, except this process's own.
   VersionVector arrived;
-  /// For each epoch of which nothing was lost before it, the number of the first event.
+  /// The number of the first event received from each epoch, if no earlier event of that epoch was lost.
   VersionVector firsts;
   MarkIntake marks;
-  /// Position of the newest event that was published on this node; 0: there was none.
+  /// Returns the position of the newest event published on this node, or 0 if there is none.
   [[nodiscard]] std::uint64_t ownHead() const { return own_head_; }
 
  private:
-  /// The positions that one `addLate` has given.
+  /// The range of positions assigned by one call to `addLate`.
   struct Stretch {
     std::uint64_t first = 0;
-    std::uint64_t last = 0;   ///< of the events
-    std::uint64_t until = 0;  ///< of the last `gap`
+    std::uint64_t last = 0;   ///< position of the last event
+    std::uint64_t until = 0;  ///< position of the last `gap`
   };
 
   bool addEvent(const EntryRef& entry, Arrival arrival);

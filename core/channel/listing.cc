@@ -54,7 +54,7 @@ std::vector<Listed> busiest(const Listing& listing, const Ranking& ranking, std:
 
 void Listing::each(const std::function<void()>& restart, const std::function<void(const StoredLog&)>& visit) const {
   for (HashIndex<StoredLog>::Walk walk; !walk.over;) {
-    // A thread that waits for the lock would not get it from one that takes it again at once.
+    // Without a pause, this thread would reacquire the lock immediately and starve the waiting threads.
     if (walk.next > 0) std::this_thread::sleep_for(kPauseBetweenSlices);
     const base::Lock lock(parts_.mutex);
     const auto& channels = parts_.store.channels();

@@ -8,7 +8,7 @@
 namespace sse::channel {
 namespace {
 
-/// With fewer, logs stay in the cache, and their entries lie in memory nearly in the order in which they go.
+/// With fewer channels, the logs stay in the CPU cache, and their entries are laid out almost in eviction order.
 constexpr std::size_t kLeastChannels = 128;
 
 }  // namespace
@@ -54,7 +54,7 @@ void Lookahead::beforeDrop(const Entry& entry) {
   fetchOldest(std::span(logs).first(count));
 }
 
-/// What it takes to drop the oldest entry of each log.
+/// Prefetches the memory needed to evict the oldest entry of each log.
 void Lookahead::fetchOldest(std::span<const StoredLog* const> logs) const {
   for (const StoredLog* log : logs) {
     __builtin_prefetch(static_cast<const void*>(log->slot(0)));
@@ -68,7 +68,7 @@ void Lookahead::fetchOldest(std::span<const StoredLog* const> logs) const {
     const Entry& oldest = *log->at(0);
     __builtin_prefetch(Store::previous(oldest));
     __builtin_prefetch(Store::next(oldest));
-    // There are its publisher's id, and what `free` reads of the next block.
+    // The end of the entry holds the publisher's ID, next to the following block's header, which `free` reads.
     __builtin_prefetch(reinterpret_cast<const char*>(&oldest) + oldest.footprint());
   }
   for (const StoredLog* log : logs) store_.publisherIds().prefetch(log, *log->at(0));

@@ -10,20 +10,20 @@
 
 namespace sse::channel {
 
-/// Has the processor fetch the memory that the next appends and drops will touch. With many channels or a long history,
-/// each of them follows several pointers that miss the cache, one after the other. Here one step is taken for many
-/// entries before the next step, so that their waits overlap. It changes nothing. Owned by Retention, under the
+/// Prefetches the memory that upcoming appends and evictions will touch. With many channels or a long history, each of
+/// those follows a chain of pointers that miss the CPU cache. This class follows the chains of many entries one level
+/// at a time, so that the cache misses overlap. It does not modify the journal. Owned by Retention, and used under the
 /// journal's lock.
 class Lookahead {
  public:
-  /// Entries that are looked at together. What more would fetch does not fit into the nearest cache.
+  /// Number of entries that are prefetched together. The data for more would not fit in the L1 cache.
   static constexpr std::size_t kMost = 32;
 
   Lookahead(const Store& store, const Policies& policies) : store_(store), policies_(policies) {}
 
-  /// At most kMost entries are about to be appended.
+  /// Call this before appending `entries`, of which there may be at most kMost.
   void beforeAppend(std::span<const Entry* const> entries) const;
-  /// `entry` is about to be dropped because no other is older, and so may those behind it.
+  /// Call this before evicting `entry` as the oldest of all. It also prefetches for the entries that follow.
   void beforeDrop(const Entry& entry);
 
  private:

@@ -9,24 +9,24 @@
 
 namespace sse::channel {
 
-/// Events that have left this node's memory, in the log that a transport keeps for all nodes. Exists only with such a
-/// transport. Owned by the running node, outlives the loops.
+/// Reads events that are no longer in this node's memory from the transport's event log. It exists only with a
+/// persistent transport. Owned by the running node, and outlives the loops.
 class OlderEvents {
  public:
   virtual ~OlderEvents() = default;
 
   struct Wanted {
-    std::vector<std::string> channels;  ///< events to all channels are wanted, too
-    std::uint64_t after = 0;            ///< the position where the stream stands
+    std::vector<std::string> channels;  ///< broadcasts are always included
+    std::uint64_t after = 0;            ///< the stream's current position
     std::uint64_t until = 0;            ///< the journal has everything after this position
   };
   struct Page {
     std::vector<channel::EntryRef> entries = {};  ///< in the order of positions
     std::uint64_t upto = 0;                       ///< the page has everything up to this position
-    std::uint64_t lost = 0;                       ///< the log has lost events up to this position; 0: none were wanted
+    std::uint64_t lost = 0;                       ///< events up to this position are lost; 0 if no requested event is
     bool failed = false;                          ///< the log cannot be read now
   };
-  /// Reads the first of the events that are wanted. Calls `done` once, on any thread. [any]
+  /// Reads the first page of the requested events. Calls `done` once, on any thread. [any]
   virtual void read(Wanted wanted, std::function<void(Page)> done) = 0;
 };
 

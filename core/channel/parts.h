@@ -12,8 +12,8 @@
 
 namespace sse::channel {
 
-/// The parts of the journal and the one lock that guards them all. Clang refuses code that touches a part without the
-/// lock. Owned by the journal; History, Listing, Runs and CurrentValues use it.
+/// The components of the journal and the single lock that guards them. Clang rejects code that accesses a component
+/// without the lock. Owned by the journal, and used by History, Listing, Runs and CurrentValues.
 struct Parts {
   Parts(const Tag& tag, const Limits& limits)
       : own(tag),
@@ -25,7 +25,8 @@ struct Parts {
         value_intake(value_groups, names, retention.limits(), values),
         intake(tag, names, store, retention, wakes, value_intake) {}
 
-  /// How far this node is, and what it has of each epoch, if nothing but its own events came after `position`.
+  /// Returns the node's checkpoint at `position`, with the highest event number of each epoch. It assumes that only the
+  /// node's own events follow `position`.
   [[nodiscard]] Checkpoint checkpoint(std::uint64_t position) const SSE_REQUIRES(mutex) {
     Checkpoint checkpoint{own, position, intake.arrived.heard(), std::min(position, intake.ownHead())};
     checkpoint.highest.insert(checkpoint.highest.begin(), {own, position});
@@ -43,7 +44,7 @@ struct Parts {
   ValueIntake value_intake SSE_GUARDED_BY(mutex);
   Intake intake SSE_GUARDED_BY(mutex);
   SkippedRanges skipped SSE_GUARDED_BY(mutex);
-  bool joined SSE_GUARDED_BY(mutex) = false;  ///< somebody has read here
+  bool joined SSE_GUARDED_BY(mutex) = false;  ///< true once any reader has joined a channel
 };
 
 }  // namespace sse::channel

@@ -8,7 +8,8 @@
 namespace sse::channel {
 namespace {
 
-/// The group of a log. Broadcasts and the joins and leaves of a channel belong to the node, and are in no group.
+/// Returns the index of a log's group, or groups.size() if it has none. The logs for broadcasts and presence events are
+/// internal, so they are in no group.
 std::size_t groupOf(std::string_view name, const match::PatternList& groups) {
   if (name.empty() || isPresenceChannel(name)) return groups.size();
   if (!ChannelPattern::isName(name)) return groups.find(name);

@@ -9,28 +9,28 @@
 
 namespace sse::channel {
 
-/// Finds the policy of a channel: that of the first group in `Limits::groups` that fits, else the node's. Each log
-/// remembers its group until the limits change. Owned by Retention, under the journal's lock.
+/// Finds a channel's policy: that of the first matching group in `Limits::groups`, or else the node's default. Each log
+/// caches its group until the limits change. Owned by Retention, and used under the journal's lock.
 class Policies {
  public:
   explicit Policies(const Limits& limits) { take(limits); }
 
   void take(const Limits& limits);
-  /// A channel that has begun to grow is kept as a whole, whatever its group says.
+  /// A channel with a run uses the policy for runs, regardless of its group, so that the run is retained as a whole.
   [[nodiscard]] const Policy& of(const StoredLog& log) const { return log.run() != nullptr ? growing_ : ofName(log); }
   [[nodiscard]] const Policy& ofName(const StoredLog& log) const { return groups_.size() == 0 ? common_ : find(log); }
   /// The policy of channels in no group.
   [[nodiscard]] const Policy& common() const { return common_; }
   /// Whether some channels may keep events longer than others.
   [[nodiscard]] bool agesDiffer() const { return ages_differ_; }
-  /// The longest of all policies.
+  /// Returns the longest retention time of any policy.
   [[nodiscard]] std::int64_t longestAgeMs() const { return longest_age_ms_; }
 
  private:
   [[nodiscard]] const Policy& find(const StoredLog& log) const;
 
   match::PatternList groups_;
-  std::vector<Policy> policies_;  ///< of each group, and then `common_`
+  std::vector<Policy> policies_;  ///< one per group, followed by `common_`
   Policy common_;
   Policy growing_;
   std::uint32_t changes_ = 0;

@@ -10,32 +10,32 @@
 
 namespace sse::channel {
 
-/// What the positions of a journal are called on the wire: a number and an epoch.
+/// Converts between journal positions and the IDs on the wire, which consist of a number and an epoch.
 ///
-/// A node that numbers events itself uses its own epoch. A node whose transport numbers the events of all nodes uses
-/// the numbers and the epoch of that log, so that every node calls an event the same. Owned by the journal.
+/// A node that numbers events itself uses its own epoch. If the transport has an event log, the node uses that log's
+/// numbers and epoch, so that an event has the same ID on every node. Owned by the journal.
 ///
-/// Example: the node has epoch `aaaaaaaa` and follows log `llllllll` from position 1 on.
-///   position 8       is called `7-llllllll`, here and on every other node that follows the log
-///   `7-aaaaaaaa`     is no position any more
+/// For example, a node with epoch `aaaaaaaa` follows the log `llllllll` from position 1. Position 8 then has the ID
+/// `7-llllllll`, which is valid on every node that follows the log. `7-aaaaaaaa` no longer identifies a position.
 class PositionNames {
  public:
   explicit PositionNames(const Tag& own);
 
-  /// From now on, the position `base` + N is called number N of `log`. Events up to number `after` are not in this
+  /// From now on, maps position `base` + N to event number N of `log`. Events up to number `after` are not in this
   /// journal. The caller holds the journal's lock.
   void follow(const Tag& log, std::uint64_t base, std::uint64_t after);
 
-  /// Also for positions from before the present log. Takes no lock, as every heartbeat asks. [any]
+  /// Returns the ID of a position, even one from before the current log. Lock-free, as every heartbeat calls it. [any]
   [[nodiscard]] Identity nameOf(std::uint64_t position) const;
-  /// The position with this name, which may still be to come. None: the name is of another log or node. [any]
+  /// Returns the position for an ID, which may not have been reached yet. Returns nullopt if the ID belongs to another
+  /// log or node. [any]
   [[nodiscard]] std::optional<std::uint64_t> positionOf(const Identity& name) const;
-  /// Positions up to here were called otherwise; 0: this node numbers its events itself. [any]
+  /// Returns the position at which the current log's numbering begins, or 0 if this node numbers events itself. [any]
   [[nodiscard]] std::uint64_t base() const { return newest_.load(std::memory_order_acquire)->base; }
   /// True once the journal takes its event numbers from a transport's log, which begins with the first `follow`. Until
   /// then it is false even if the transport has a log: see publish::Shared::hasLog. [any]
   [[nodiscard]] bool followsLog() const { return base() != 0; }
-  /// Events of the log up to this position never were in this journal; 0: there is no log. [any]
+  /// Returns the position up to which the log's events were never in this journal, or 0 without an event log. [any]
   [[nodiscard]] std::uint64_t start() const { return newest_.load(std::memory_order_acquire)->start; }
 
  private:
@@ -46,7 +46,7 @@ class PositionNames {
     const Stretch* older;
   };
 
-  std::vector<std::unique_ptr<const Stretch>> stretches_;  ///< kept to the end, as readers hold no lock
+  std::vector<std::unique_ptr<const Stretch>> stretches_;  ///< never shrinks, because readers hold no lock
   std::atomic<const Stretch*> newest_;
 };
 

@@ -9,11 +9,11 @@
 
 namespace sse::channel {
 
-/// Asks for the busiest of all channels of this node. Among equals, the newer last event wins, then the name.
+/// Criteria for ranking this node's channels. Ties are broken by the most recent event, then by name.
 struct Ranking {
   enum class By : std::uint8_t { Subscribers, LastEvent, Size };
   By by = By::Subscribers;
-  std::string prefix;  ///< of their names
+  std::string prefix;  ///< only channels whose names start with this are ranked
 };
 
 /// The first `max` channels, the busiest first. [worker]

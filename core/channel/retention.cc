@@ -10,14 +10,14 @@
 namespace sse::channel {
 namespace {
 
-/// A writer that is silent has a mark three times in its timeout. This is for that mark's way to other nodes.
+/// An idle writer appends three marks per timeout. This is the time allowed for such a mark to reach other nodes.
 constexpr std::int64_t kMarkWayMs = 500;
 constexpr std::int64_t kAwaitedViewUs = 1'000'000;
 constexpr std::size_t kSparedPerEviction = 8;
-/// Memory of a channel that has begun to grow, besides its name and what its marks have set.
+/// Memory used by a channel with a run, excluding its name and the data that its marks have set.
 constexpr std::size_t kStateBytes = sizeof(StoredLog) + sizeof(LocalRunState) + 320;
 
-/// A channel that was only read leaves nothing: made anew, it would be the same.
+/// Returns true if recreating the channel would give the same state, as for a channel that has only been read.
 bool isBlank(const StoredLog& log, const Retention& retention) {
   return log.size() == 0 && log.extra().lost.empty() && log.fullFloor() == retention.forgottenFloor() && !log.growth &&
          !log.recovered && log.extra().doubt_until <= retention.latest();
@@ -31,7 +31,8 @@ bool awaitsWriter(const StoredLog& log, std::int64_t now_us) {
   return run->ending != Ending::Done && log.growth->active_us + std::int64_t{1000} * run->timeout_ms > now_us;
 }
 
-/// Whether a channel still has an entry of a view. Of several channels, only the first is known to have dropped it.
+/// Returns true if a channel may still retain this entry of a view. For an entry with several channels, only eviction
+/// from the first is tracked, so it is assumed to be retained.
 bool isInChannel(const Entry& entry) {
   return !ChannelPattern::isName(Store::logOf(entry).name()) || !entry.moreChannels().empty();
 }
@@ -100,7 +101,8 @@ bool Retention::prepareView(std::string_view pattern, const VersionVector& arriv
   return true;
 }
 
-/// False if no view is too many. One that was used a moment ago may be awaited by a request.
+/// Evicts one slice of the oldest idle view if there are too many. Returns false if there is nothing to evict. A
+/// recently used view is spared, because a request may be waiting for it.
 bool Retention::shrinkIdleViews(std::int64_t now_us) {
   StoredLog* view = store_.idle.oldestView();
   if (store_.idle.views() < limits_.idle_views || view->idle.last_used + kAwaitedViewUs > now_us) return false;
@@ -111,8 +113,8 @@ bool Retention::shrinkIdleViews(std::int64_t now_us) {
   return true;
 }
 
-/// A channel that a transport has not read yet stays beyond the limit, as its events do beyond their history: a batch
-/// to many channels reaches the peers.
+/// Evicts idle channels until another one fits. Channels with events that the transport has not read yet may exceed the
+/// limit, just as those events may exceed the history limits, so that a batch for many channels reaches the peers.
 bool Retention::makeRoom() {
   while (store_.channels().size() >= limits_.channels) {
     const StoredLog* oldest = store_.idle.oldest();
@@ -133,8 +135,8 @@ void Retention::enforce(StoredLog& log) {
   }
 }
 
-/// Of the run that has ended first, among those for which peers and live readers have had their time; or null. An End
-/// stays, as after its `ttl`.
+/// Returns the oldest entry of the run that ended first, or null. Skips runs that peers or live readers have not had
+/// time to read. The End itself is kept, as it is when the run's `ttl` expires.
 const Entry* Retention::oldestOfEndedRuns() {
   constexpr std::size_t kMostPassed = 64;
   std::size_t passed = 0;
@@ -158,7 +160,7 @@ const Entry* Retention::oldestOfEndedRuns() {
   return nullptr;
 }
 
-/// A log loses only its beginning. So a view loses what it has before the entry, too.
+/// Evicts `entry` from all of its logs. Logs evict only from the front, so a view also loses its earlier entries.
 void Retention::evictForBudget(const Entry& entry) {
   losses_.budget_age_us = latest_us_ - entry.appendedAt();
   while (Store::has(entry)) {
@@ -170,20 +172,20 @@ void Retention::evictForBudget(const Entry& entry) {
   }
 }
 
-/// Lets go of at most `most` entries and gives their number. If there are more to go, a sweep looks at the log again.
+/// Evicts up to `most` entries and returns their number. If the log still exceeds its limits, a sweep revisits it.
 std::size_t Retention::enforce(StoredLog& log, std::size_t most) {
   const Policy& policy = policies_.of(log);
   const auto over = [&](std::size_t backlogs) {
     const std::size_t events = std::max(policy.events, backlogs * limits_.backlog_events);
     const std::size_t bytes = std::max(policy.bytes, backlogs * limits_.backlog_bytes);
-    // The newest stays, however large: an event that alone is more than the history would else empty it.
+    // Keep the newest event whatever its size. Otherwise, one oversized event would empty the history.
     return log.size() > events || (log.bytes() > bytes && log.size() > (bytes > 0 ? 1U : 0U));
   };
   const bool has_backlog = log.loops.readers != 0 && policy.slow != Slow::Latest;
   const auto needed = [&] { return has_backlog || (log.size() > 0 && unread(log.at(0))); };
   std::size_t done = 0;
   for (; over(0) && (over(1) || !needed()); ++done) {
-    // A batch comes at once. It stays whole until readers and peers have had their time, if others need no room.
+    // A batch arrives all at once. Unless memory is short, keep it until readers and peers have had time to read it.
     const bool may_stay = awaited(*log.at(0), log) && !over(limits_.burst) && store_.bytes() < limits_.budget / 4 * 3;
     if (may_stay || done == most) {
       swollen_.insert(&log);
@@ -216,8 +218,9 @@ void Retention::dropOldest(StoredLog& log) {
   loss_order.touch(log, entry.publishedAt());
 }
 
-/// A peer's deletion leaves this node's own events that no peer has read: they were published at the same time, and
-/// stay on the nodes where they arrive after the deletion. An own deletion goes to the peers after all that it takes.
+/// A deletion from a peer spares this node's own events that no peer has read yet. They are concurrent with the
+/// deletion, and other nodes keep them because they arrive after it. A local deletion needs no such exception, because
+/// it reaches the peers after all events that it removes.
 void Retention::clear(StoredLog& log, const Identity& deletion, std::int64_t published_at) {
   for (StoredLog* view : store_.views.of(log)) removeEvictedFromView(store_, *view, log);
   std::vector<Entry*> kept;
@@ -227,7 +230,7 @@ void Retention::clear(StoredLog& log, const Identity& deletion, std::int64_t pub
       kept.push_back(log.popOldest());
       continue;
     }
-    // Streams that read by a pattern are not shown it later either.
+    // Pattern subscriptions must not receive the deleted event either.
     for (StoredLog* view : store_.views.of(log)) removeFromView(store_, *view, *log.at(0), log);
     dropOldest(log);
   }
@@ -271,7 +274,7 @@ void Retention::noteUnkept(const Identity& event) {
 bool Retention::noteLoss(StoredLog& log, const Entry& loss, std::int64_t now_us) {
   never_came.raise(loss.identity());
   if (!log.extras().lost.raise(loss.identity())) return false;
-  // The entry is not appended yet, so its time counts from 0.
+  // Until the entry is appended, publishedAt() is relative to the present.
   const auto published_at = now_us + loss.publishedAt();
   loss_order.touch(log, published_at);
   if (log.growth) log.growth->relay.noteFork(store_.head());
@@ -325,7 +328,7 @@ void Retention::forgetRunState(StoredLog& log) {
 
 void Retention::forget(StoredLog& log) {
   while (log.size() > 0) evictOldest(log);
-  // What a view has lost, the next one of its pattern learns from the channels.
+  // A view's losses need no record, because a later view of the same pattern derives them from the channels.
   if (!ChannelPattern::isName(log.name())) {
     forgotten_floor_ = std::max(forgotten_floor_, log.fullFloor());
     lost_anywhere.raise(log.extra().lost.list());
@@ -344,14 +347,14 @@ bool Retention::sweep(std::int64_t now_us, std::size_t max) {
   return Sweep(*this, now_us).advance(max) == max;
 }
 
-/// When the oldest event of `log` may go.
+/// Returns the time at which the oldest event of `log` expires.
 std::int64_t Retention::dueAt(const StoredLog& log) const {
   const std::int64_t age = policies_.of(log).age_ms * 1000;
   const bool needed = log.loops.readers != 0 || unread(log.at(0));
   return log.at(0)->appendedAt() + (needed ? std::max(age, kLeastIdleUs) : age);
 }
 
-// Channels that have begun to grow.
+// Channels with runs.
 
 void Retention::countState(StoredLog& log) {
   LocalRunState& run_state = *log.growth;
@@ -395,7 +398,7 @@ void Retention::updateRunState(StoredLog& log) {
   runs.ended = ended_.size();
 }
 
-/// The channel is an ordinary one again, without events.
+/// Turns a channel with a run back into an ordinary channel without events.
 void Retention::forgetRun(StoredLog& log) {
   log.plain = log.recovered = false;
   if (!log.growth) return;
@@ -406,8 +409,9 @@ void Retention::forgetRun(StoredLog& log) {
   log.growth.reset();
 }
 
-/// When the writer is lost, or the events of an ended channel go, or its name does. Before that, the run before goes:
-/// readers and peers that keep up get its last events first.
+/// Returns the run's next deadline: when its writer times out or, once it has ended, when its events or its name
+/// expire. The deadline is earlier if events of the previous run remain. Those are evicted after a short delay, so that
+/// readers and peers that keep up still receive them.
 std::int64_t Retention::runDueAt(const StoredLog& log) const {
   const Run& run = *log.run();
   const std::int64_t timeout = run.timeout_ms;

@@ -18,12 +18,12 @@
 
 namespace sse::channel {
 
-/// When to look at which channel, because its oldest event gets too old then. Needed only for channels that grow,
-/// and if channels keep events for different times: else the oldest event of all is the first to go. Owned by
-/// Retention, under the journal's lock.
+/// Schedules a check of each channel for the time when its oldest event expires. This is needed only for channels with
+/// runs, or if retention times differ between channels. Otherwise, events expire in journal order. Owned by Retention,
+/// and used under the journal's lock.
 class AgeOrder {
  public:
-  /// Nothing happens if `log` is to be looked at already.
+  /// Does nothing if `log` is already scheduled.
   void add(StoredLog& log, std::int64_t due_us) {
     if (log.extra().due != 0) return;
     log.extras().due = due_us;
@@ -32,7 +32,7 @@ class AgeOrder {
   void remove(StoredLog& log) {
     if (log.extra().due != 0) order_.erase({std::exchange(log.extras().due, 0), &log});
   }
-  /// Takes out the first channel, if its time has come; else null.
+  /// Removes and returns the earliest channel if it is due. Otherwise, returns null.
   [[nodiscard]] StoredLog* takeDue(std::int64_t now_us) {
     if (order_.empty() || order_.begin()->first > now_us) return nullptr;
     StoredLog* log = order_.begin()->second;
@@ -44,12 +44,12 @@ class AgeOrder {
   std::set<std::pair<std::int64_t, StoredLog*>> order_;
 };
 
-/// The channels that have lost events, in the order of their last loss. A link to a peer remembers the last stamp that
-/// it has seen, and looks only at later ones. A channel moves only if a link has looked at it since its last move. So
-/// as long as all peers keep up, a dropped event costs one comparison. Owned by Retention.
+/// Orders the channels that have lost events by their latest loss, using increasing stamps. Each peer link remembers
+/// the last stamp it has seen, and examines only later ones. A channel gets a new stamp only if a link has seen its
+/// current one, so an eviction costs one comparison as long as all peers keep up. Owned by Retention.
 class LossOrder {
  public:
-  /// `log` has lost an event that was published at `published_at`.
+  /// Records that `log` has lost an event that was published at `published_at`.
   void touch(StoredLog& log, std::int64_t published_at) {
     LossMark& loss = log.extras().loss;
     loss.published_at = std::max(loss.published_at, published_at);
@@ -69,14 +69,15 @@ class LossOrder {
  private:
   std::map<std::uint64_t, const StoredLog*> order_;
   std::uint64_t last_ = 0;
-  std::uint64_t seen_ = 0;  ///< the highest stamp that `after` has given
+  std::uint64_t seen_ = 0;  ///< the highest stamp of any channel that `after` has returned
 };
 
-/// Decides what the journal keeps. The only code that removes entries and channels: by number, size, age and the node's
-/// budget. Entries that live readers or connected peers have not read yet may stay longer than the history, up to the
+/// Enforces the journal's limits on count, size and age, and the node's memory budget. No other code removes entries or
+/// channels. Entries that live readers or connected peers have not read yet may exceed the history limits, up to the
 /// limits `backlog_*` and `burst`. Owned by the journal; the caller of each function holds the journal's lock.
 ///
-/// The budget takes the oldest entry of all. But while runs hold more than half of it, those that have ended go first.
+/// When the budget is exceeded, the oldest entry of all is evicted. However, while runs use more than half of the
+/// budget, ended runs are evicted first.
 class Retention {
  public:
   Retention(const Tag& own, Store& store, const Limits& limits)
@@ -92,68 +93,68 @@ class Retention {
   void advance(std::int64_t now_us) { latest_us_ = std::max(latest_us_, now_us); }
   [[nodiscard]] std::int64_t latest() const { return latest_us_; }
 
-  /// The log of `channel`, which is made if there is none. Null: limits.channels is reached, and every channel is in
-  /// use.
+  /// Finds or creates the log of `channel`. Returns null if `limits.channels` is reached and every channel is in use.
   StoredLog* findOrMake(std::string_view channel, std::int64_t now_us);
-  /// As Journal::prepareView; also true if there is no room for the view. `arrived`: as ViewFill takes it. Before it
-  /// makes a view, it removes those beyond Limits::idle_views.
+  /// Implements Journal::prepareView, and also returns true if there is no room for the view. `arrived` is passed to
+  /// ViewFill. Before creating a view, it evicts idle views in excess of Limits::idle_views.
   bool prepareView(std::string_view pattern, const VersionVector& arrived, std::int64_t now_us);
-  /// Call it after an entry was added to `log`: removes what is over the limits, there and in the whole journal.
+  /// Evicts entries that exceed the limits of `log` or of the whole journal. Call it after adding an entry to `log`.
   void enforce(StoredLog& log);
   /// Removes all events of `log`, because its channel is deleted. The event `deletion`, which was published at
   /// `published_at`, is appended next.
   void clear(StoredLog& log, const Identity& deletion, std::int64_t published_at);
-  /// Removes all events, because another log numbers those that follow. Everything up to `position` counts as gone.
+  /// Removes all events when the journal switches to another event log. Everything up to `position` counts as lost.
   void startAnew(std::uint64_t position);
-  /// `log` has no reader any more: keeps what history needs, and forgets the channel if nothing is left of it.
+  /// Call this when the last reader leaves `log`. Trims it to its history limits, and removes it if it has no state
+  /// left.
   void release(StoredLog& log, std::int64_t now_us);
-  /// Notes that an event of a peer is not kept, because there is no room for its channel. Clients that resume from
-  /// before it are told a gap.
+  /// Records that a peer's event was dropped because there is no room for its channel. Clients that resume from an
+  /// earlier position receive a gap.
   void noteUnkept(const Identity& event);
-  /// Notes a lost range that a peer has told, in `log` and in the views of that. False if it was noted before.
+  /// Records a lost range reported by a peer, in `log` and its views. Returns false if it was already recorded.
   bool noteLoss(StoredLog& log, const Entry& loss, std::int64_t now_us);
-  /// The event at `position` is not kept in `log`, or in its views. Readers get it from the transport's log.
+  /// Records that `log` and its views do not retain the event at `position`. Readers fetch it from the event log.
   void noteSkipped(StoredLog& log, std::uint64_t position);
-  /// The newest entry may belong in `view`, whose pattern was not tried. So it counts as lost there.
+  /// Records the newest entry as lost in `view`, whose pattern was not evaluated and might have matched.
   void noteUntried(StoredLog& view, const Entry& entry);
-  /// Call it after the RunState of `log` has changed, other than by a piece: counts it and sets its deadline.
+  /// Updates the run counters and the deadline of `log`. Call it after any change to its RunState, except for a chunk.
   void updateRunState(StoredLog& log);
-  /// The channels that are made of Edits, by the position of the newest.
+  /// Returns the channels that are written with Edits, keyed by the position of their newest Edit.
   [[nodiscard]] const std::map<std::uint64_t, StoredLog*>& edited() const { return edited_; }
-  /// Removes all that this node knows of a channel that has begun to grow. A log is asked when it is next needed.
+  /// Discards a channel's run state and events. With an event log, the state is recovered when it is next needed.
   void forgetRunState(StoredLog& log);
-  /// Removes what is too old, at most `max` entries and channels. True if there is more to do.
+  /// Removes up to `max` expired entries and channels. Returns true if there is more to do.
   bool sweep(std::int64_t now_us, std::size_t max);
 
-  /// What peers have read of this node's own events.
+  /// Tracks how far peers have read this node's own events.
   Feeding feeding;
-  /// For each epoch, the newest event that is gone and may have been in any channel. Example: channel `a` is forgotten
-  /// with event 7 of epoch `x`. From then on this is `{x: 7}`, and a client that has only `{x: 6}` may miss something,
-  /// whatever it reads.
+  /// For each epoch, the newest lost event whose channel is unknown. For example, if channel `a` is evicted with event
+  /// 7 of epoch `x`, this becomes `{x: 7}`. A client that has only `{x: 6}` may then have missed an event, whichever
+  /// channel it reads.
   VersionVector lost_anywhere;
-  /// For each epoch, the highest number in a lost range that a peer has told. No position says that these are gone.
+  /// For each epoch, the highest number in a lost range reported by a peer. These events never had a position here.
   VersionVector never_came;
-  /// The log of broadcasts stands for `lost_anywhere`, too.
+  /// In this order, the broadcast log also represents `lost_anywhere`.
   LossOrder loss_order;
   RunCounts runs;
-  /// The Ends of channels whose writers are lost. `sweep` adds them each second until they have ended.
+  /// End entries for runs whose writers have timed out. `sweep` adds one every second until the run has ended.
   std::vector<EntryRef> overdue;
-  /// The silence of writers counts from this time on at the earliest.
+  /// Writer timeouts start no earlier than this time.
   std::int64_t silence_from_us = 0;
-  /// The log that this node follows has nothing up to this position.
+  /// The event log has no events up to this position.
   std::uint64_t log_begins = 0;
-  /// Number of that log's newest event which says that it may have lost some before; 0: none is known.
+  /// Number of the newest event with which the event log reports a possible loss, or 0 if none is known.
   std::uint64_t log_loss = 0;
 
-  /// Up to this position the log may have runs that this node does not know. 0: it has none.
+  /// Returns the position up to which the event log may contain runs unknown to this node, or 0 if there are none.
   [[nodiscard]] std::uint64_t unknownUpto() const { return unknown_upto_ > log_begins ? unknown_upto_ : 0; }
-  /// Position of the newest of this node's own events that fell away, other than by a deletion.
+  /// Returns the position of the newest evicted event that was published on this node. Deletions do not count.
   [[nodiscard]] std::uint64_t ownLost() const { return own_lost_; }
-  /// The same of every event.
+  /// Returns the position of the newest event, from any node, that is missing from the journal.
   [[nodiscard]] std::uint64_t anyLost() const { return any_lost_; }
-  /// Channels that are not known any more may have had events up to this position.
+  /// Evicted channels may have had events up to this position.
   [[nodiscard]] std::uint64_t forgottenFloor() const { return forgotten_floor_; }
-  /// What limits have taken since the start.
+  /// Returns counters of what the limits have evicted since the node started.
   [[nodiscard]] const Losses& losses() const { return losses_; }
 
  private:
@@ -183,19 +184,19 @@ class Retention {
   std::int64_t latest_us_ = 0;
   std::uint64_t own_lost_ = 0;
   std::uint64_t any_lost_ = 0;
-  std::uint64_t forgotten_floor_ = 0;  ///< of channels that are not known any more
+  std::uint64_t forgotten_floor_ = 0;
   std::uint64_t unknown_upto_ = 0;
-  std::size_t spared_runs_ = 0;   ///< how often `forgetForRoom` has spared a run that no eviction has paid for
-  std::set<StoredLog*> swollen_;  ///< channels that keep more than their history until readers and peers have it
+  std::size_t spared_runs_ = 0;   ///< times that `forgetForRoom` has spared a run, less a credit for each eviction
+  std::set<StoredLog*> swollen_;  ///< channels that exceed their history limits until readers and peers catch up
   Losses losses_;
-  std::uint64_t aged_ = 0;                      ///< entries up to this position are too old, or in channels that grow
+  std::uint64_t aged_ = 0;  ///< entries up to this position have expired or are in channels with runs
   std::map<std::uint64_t, StoredLog*> ended_;   ///< by LocalRunState::end_order
-  std::uint64_t emptied_ = 0;                   ///< of those up to this key, the budget has taken all but the End
+  std::uint64_t emptied_ = 0;                   ///< runs in `ended_` up to this key have only their End left
   std::map<std::uint64_t, StoredLog*> edited_;  ///< by LocalRunState::edit_order
-  std::map<const StoredLog*, ViewFill> fills_;  ///< of the views that lack their older events still
+  std::map<const StoredLog*, ViewFill> fills_;  ///< views that are still being filled with older events
 
  public:
-  Lookahead lookahead{store_, policies_};  ///< behind the members that it is made of
+  Lookahead lookahead{store_, policies_};  ///< must be declared after the members that it refers to
 };
 
 }  // namespace sse::channel

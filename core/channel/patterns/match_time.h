@@ -11,25 +11,25 @@
 
 namespace sse::channel {
 
-/// Rations the time that slow patterns take while others wait. A plain value. [one thread at a time]
+/// Limits the time for which slow patterns can delay other work. A plain value. [one thread at a time]
 ///
-/// Nearly every match takes less than a microsecond. But `.*[0-7].{200}` takes a millisecond for each new long name. A
-/// pattern is slow after two such matches, or many that are a little slow. Slow patterns share 20 ms in each step.
-/// Beyond that they are not matched. Other patterns always are.
+/// Nearly every match takes less than a microsecond, but `.*[0-7].{200}` takes a millisecond for each new long name. A
+/// pattern counts as slow after two such matches, or after many moderately slow ones. Slow patterns share a budget of
+/// 20 ms per step, and are skipped once it is used up. Other patterns are always evaluated.
 class MatchTime {
  public:
   using Time = std::chrono::steady_clock::time_point;
-  /// What one pattern has taken lately.
+  /// Tracks the time that one pattern has used recently, as a debt that decays.
   struct Account {
-    Time paid_at = {};  ///< when its debt will be forgiven
+    Time paid_at = {};  ///< when the debt will have decayed to zero
   };
 
-  /// What follows belongs to the step of this name, such as the time of a loop's turn.
+  /// Resets the budget if `step` has changed. `step` is any identifier, such as the time of a loop iteration.
   void enterStep(std::int64_t step) {
     if (std::exchange(step_, step) != step) of_slow_ = {};
   }
 
-  /// Whether `pattern` fits the channel; nothing if there is no time for it.
+  /// Returns whether `pattern` matches the channel, or nullopt if the pattern is slow and the budget is used up.
   [[nodiscard]] std::optional<bool> tryMatch(const match::Pattern& pattern, Account& account,
                                              std::string_view channel) {
     if (!pattern.mayBeSlow()) return pattern.matches(channel);
@@ -54,12 +54,14 @@ class MatchTime {
   }
 
  private:
-  static constexpr Time::duration kFree = std::chrono::microseconds(30);  ///< of each match, which may parse a URL
-  /// One match alone proves nothing: it may be the first, or the system has stopped the thread.
+  /// The time per match that is not charged. It allows for parsing a URL.
+  static constexpr Time::duration kFree = std::chrono::microseconds(30);
+  /// The maximum charge for one match. A single slow match proves nothing: it may be the pattern's first, or the thread
+  /// may have been preempted.
   static constexpr Time::duration kMostOfOne = std::chrono::microseconds(200);
   static constexpr Time::duration kOwnDebt = std::chrono::microseconds(300);
   static constexpr Time::duration kOfStep = std::chrono::milliseconds(20);
-  /// A debt is forgiven in so many times its length.
+  /// A debt takes this many times its own length to decay.
   static constexpr int kOwnPrice = 4000;
 
   [[nodiscard]] bool isSlow(const Account& pattern, Time now) const {
@@ -67,8 +69,9 @@ class MatchTime {
   }
 
   std::int64_t step_ = 0;
-  Time::duration of_slow_ = {};  ///< in this step
-  /// Of all matches so far. It pays no debt: else each of many slow patterns would pay its own while the others match.
+  Time::duration of_slow_ = {};  ///< time used by slow patterns in this step
+  /// Total time spent matching. Debts do not decay during this time. Otherwise, with many slow patterns, each one's
+  /// debt would decay while the others were being evaluated.
   Time::duration matching_ = {};
 };
 

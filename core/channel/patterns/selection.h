@@ -11,17 +11,17 @@
 
 namespace sse::channel {
 
-/// The channels of a stream: some by their names, and all that fit its patterns. Slow patterns are rationed by
-/// MatchTime. [one thread]
+/// The set of channels that a stream reads: those it names, and all that match its patterns. MatchTime limits the time
+/// spent on slow patterns. [one thread]
 class Selection final : public ChannelSet {
  public:
-  /// `names` as streams have them: a pattern has the name that ChannelPattern gives it.
+  /// `names` holds channel names and patterns. A pattern is represented by its ChannelPattern::name().
   explicit Selection(const std::vector<std::string>& names);
 
-  /// Where there is no time to find out, a pattern has each channel that begins as it does. Its reader has a right on
-  /// all of them.
+  /// If the time budget is used up, a slow pattern is assumed to match every channel with its literal prefix. That is
+  /// safe because the reader has permission on all of those channels.
   [[nodiscard]] bool has(std::string_view channel) const override;
-  /// Nothing in that case. All calls of it share one step.
+  /// Like `has`, but returns nullopt instead of assuming a match. All calls share the budget of one MatchTime step.
   [[nodiscard]] std::optional<bool> tryHas(std::string_view channel) const;
   [[nodiscard]] bool hasByName(std::string_view channel) const;
   [[nodiscard]] bool hasPatterns() const { return !patterns_.empty(); }

@@ -27,8 +27,8 @@ bool ViewFill::advance(Store& store, const Terms& terms) {
   return false;
 }
 
-/// Only the channels with the `most` newest events can have one in the view. Some more are kept, as a channel's newest
-/// entry may be none for views.
+/// Only the `most` channels with the newest events can contribute to the view. Some extra channels are kept, because a
+/// channel's newest entry may be of a kind that views exclude.
 void ViewFill::addChannel(const StoredLog& channel, std::size_t most) {
   gone_ = std::max(gone_, channel.floor());
   view_.extras().lost.raise(channel.extra().lost.list());
@@ -47,7 +47,7 @@ void ViewFill::addChannel(const StoredLog& channel, std::size_t most) {
 bool ViewFill::addNewest(Store& store, const Terms& terms) {
   auto newest = next_.extract(std::prev(next_.end()));
   const auto position = newest.key();
-  // New events have pushed out others meanwhile.
+  // Stop if new events have caused evictions from the view in the meantime, or if a newer event was left out.
   if (view_.floor() != first_floor_ || position <= left_out_) {
     left_out_ = std::max(left_out_, position);
     return false;
@@ -64,7 +64,7 @@ bool ViewFill::addNewest(Store& store, const Terms& terms) {
     next_.insert(std::move(newest));
     return true;
   }
-  const bool is_added = view_.size() > 0 && view_.at(0) == &entry;  // by another of its channels
+  const bool is_added = view_.size() > 0 && view_.at(0) == &entry;  // through another of its channels
   if (belongsInViews(entry) && !is_added) {
     if (view_.size() >= terms.policy.events || view_.bytes() >= terms.policy.bytes) {
       left_out_ = position;

@@ -12,15 +12,17 @@
 
 namespace sse::channel {
 
-/// Gives a new view the events from before it was made: the newest of all channels that fit, up to the limits of one
-/// channel. Older ones count as lost there. It works in slices, between which the journal changes. Owned by
+/// Fills a new view with existing events: the newest from all matching channels, up to the limits of a single channel.
+/// The view treats older events as lost. The work is done in slices, between which the journal may change. Owned by
 /// Retention until it is done; the caller of each function holds the journal's lock.
 ///
-/// First it looks at each channel that may fit, then it merges their events from the newest backwards. Example: the
-/// view has room for 3 events. `news/a` has 1 and 7, `news/b` has 2, 5 and 6. It gets 7, 6 and 5, and its floor is 2.
+/// It first finds the matching channels, then merges their events from newest to oldest. For example, a view has room
+/// for 3 events, `news/a` has events 1 and 7, and `news/b` has 2, 5 and 6. The view gets 7, 6 and 5, and its floor is
+/// 2.
 class ViewFill {
  public:
-  /// `view` is empty, and gets all events after `head` as they come. `arrived`: the highest number of each epoch.
+  /// `view` must be empty, and receives the events after `head` as they arrive. `arrived` holds the highest event
+  /// number of each epoch.
   ViewFill(StoredLog& view, std::uint64_t head, std::vector<Identity> arrived)
       : view_(view), head_(head), first_floor_(view.floor()), before_(std::move(arrived)) {}
 
@@ -28,14 +30,14 @@ class ViewFill {
     Policy policy;
     std::size_t recent_bytes;  ///< as for StoredLog::push
   };
-  /// Looks at about `kSlice` channels or events. True if the view is complete.
+  /// Examines about `kSlice` channels or events. Returns true if the view is complete.
   bool advance(Store& store, const Terms& terms);
 
   static constexpr std::size_t kSlice = 256;
 
  private:
   void addChannel(const StoredLog& channel, std::size_t most);
-  /// False if the view takes no more.
+  /// Processes the newest remaining event. Returns false if the view cannot accept any more.
   bool addNewest(Store& store, const Terms& terms);
   void finish();
 
@@ -44,7 +46,7 @@ class ViewFill {
   const std::uint64_t first_floor_;
   Store::Search search_;
   bool searched_ = false;
-  /// The names of channels, each by the position of its newest event that is not looked at yet.
+  /// Channel names, keyed by the position of each channel's newest event that has not been examined yet.
   std::multimap<std::uint64_t, std::string> next_;
   std::uint64_t gone_ = 0;        ///< the channels have lost events up to this position
   std::uint64_t left_out_ = 0;    ///< position of the newest event for which the view has no room

@@ -48,7 +48,7 @@ std::size_t Views::crowd() const {
 const std::vector<StoredLog*>& Views::update(StoredLog& channel, std::vector<StoredLog*>* untried) {
   auto& known = channel.extras().views;
   const std::uint64_t before = std::exchange(known.changes, changes_);
-  // A newer view may have the address of one that is gone.
+  // Check the number too, because a newer view may reuse the address of a removed one.
   std::erase_if(known.logs, [this, before](const StoredLog* log) {
     const auto view = all_.find(log);
     return view == all_.end() || view->second.number > before;

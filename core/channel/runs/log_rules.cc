@@ -10,7 +10,7 @@ bool acceptsBegin(const Run& run, const WriterMark& mark, bool after_loss) {
   return !overtaken && run.find(mark.key) == nullptr && (!run.growing() || after_loss);
 }
 
-/// A log may refuse one piece and take the next. That one is rejected, and the writer sends both again.
+/// The event log may fail to store one chunk but store the next. That chunk is rejected, and the writer resends both.
 bool acceptsOffset(const Run& run, const WriterMark& mark, bool after_loss) {
   const bool same = mark.writer == run.writer || run.find(mark.key) == &run.body;
   const std::uint64_t have = same ? run.body.bytes : 0;

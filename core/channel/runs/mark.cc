@@ -19,7 +19,7 @@ static_assert(std::endian::native == std::endian::little, "marks are copied as t
 struct StoredMark {
   enum class Edit : std::uint8_t { No, Values, Event };
 
-  std::array<std::uint64_t, 2> name = {};  ///< logs take it for that of an Idempotency-Key
+  std::array<std::uint64_t, 2> name = {};  ///< event logs deduplicate on this, as on an idempotency key
   Step step = Step::None;
   Ending ending = Ending::None;
   Edit edit = Edit::No;
@@ -30,7 +30,7 @@ struct StoredMark {
   std::array<std::uint64_t, 3> numbers = {};
   std::uint32_t timeout_ms = 0;
   std::uint32_t ttl_ms = 0;
-  Identity after = {};  ///< most marks end before it
+  Identity after = {};  ///< omitted from most encoded marks
   std::string_view text = {};
 };
 
@@ -78,7 +78,8 @@ StoredMark parseStored(std::string_view bytes) {
   return mark;
 }
 
-/// Names differ for all marks, except for the Ends that several nodes make for one silence: a log stores one of these.
+/// Returns the mark's deduplication key. It is unique, except that the Ends which several nodes create for the same
+/// writer timeout share a key, so that the event log stores only one of them.
 std::array<std::uint64_t, 2> storedNameOf(const WriterMark& mark) {
   constexpr std::uint64_t kSpread = 0x9e3779b97f4a7c15;
   const auto kind = static_cast<unsigned>(mark.step) << 2U | static_cast<unsigned>(mark.ending);
@@ -147,7 +148,7 @@ EntryRef entryWithBody(std::string_view channel, const StoredMark& mark, EventKi
   return Entry::make(EventView{kind, {}, 0, channel, {}, {}, encodeStored(mark, bytes), body});
 }
 
-/// `[DONE]` is what clients of language models pass over. Any other end has to reach them as an error.
+/// Returns the SSE lines of an End. LLM clients skip `[DONE]`, but any other ending must reach them as an error.
 std::string endLines(std::string_view channel, Ending ending, std::string_view detail = {}) {
   std::string lines = "event: end\ndata: ";
   if (ending == Ending::Done) {

@@ -38,8 +38,8 @@ enum class Ending : std::uint8_t { None, Done, Lost, Stopped };
 [[nodiscard]] std::string_view nameOf(Ending ending);
 
 /// The state of the channel that a node saw when it decided to append a Begin, an Open, or an End that does not come
-/// from the writer. The mark may be stored much later, so it is validated against this state. In marks written by
-/// preview 3 (commit abd4bb8), all fields are zero.
+/// from the writer. The mark may be stored much later, so it is validated against this state. In marks written by 0.1.0
+/// preview 3, all fields are zero.
 struct Basis {
   /// The run that the node found, or Unsaid if the mark does not record it. The numeric values are part of the stored
   /// format.
