@@ -16,7 +16,8 @@ namespace {
 constexpr std::size_t kMaxCharset = 40;
 constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
 
-/// What a byte order mark says. The longer ones first, as one begins with another.
+/// Byte order marks and their encodings. The longer marks come first, because a UTF-16 mark is a prefix of a UTF-32
+/// mark.
 constexpr std::pair<std::string_view, std::string_view> kMarks[] = {
     {std::string_view("\xFF\xFE\0\0", 4), "UTF-32"},
     {std::string_view("\0\0\xFE\xFF", 4), "UTF-32"},
@@ -24,13 +25,14 @@ constexpr std::pair<std::string_view, std::string_view> kMarks[] = {
     {"\xFE\xFF", "UTF-16"},
 };
 
-/// Names under which clients send what is in a larger charset (WHATWG Encoding, 4.2).
+/// Charset labels that clients use for a superset of the named charset (WHATWG Encoding, 4.2).
 constexpr std::pair<std::string_view, std::string_view> kLarger[] = {
     {"us-ascii", "CP1252"}, {"iso-8859-1", "CP1252"}, {"latin1", "CP1252"},
     {"shift_jis", "CP932"}, {"gb2312", "GB18030"},    {"euc-kr", "UHC"},
 };
 
-/// Others mean something to iconv: a slash begins its options.
+/// Allows only ordinary charset names, because iconv interprets other characters. A slash, for example, starts its
+/// options.
 bool plausible(std::string_view name) {
   return !name.empty() && name.size() <= kMaxCharset && std::ranges::all_of(name, [](char c) {
     const char lower = static_cast<char>(c | 0x20);
@@ -39,7 +41,7 @@ bool plausible(std::string_view name) {
   });
 }
 
-/// From one charset to UTF-8, by the system's iconv.
+/// Converts from one charset to UTF-8 using the system's iconv.
 class Converter {
  public:
   explicit Converter(std::string_view charset)
@@ -52,11 +54,11 @@ class Converter {
 
   [[nodiscard]] bool known() const { return handle_ != kNone; }
 
-  /// None: `text` is not in the charset.
+  /// Returns nullopt if `text` is not valid in the charset.
   std::optional<std::string> convert(std::string_view text) {
     std::string out;
     std::array<char, 4096> piece;
-    char* from = const_cast<char*>(text.data());  // iconv does not write there
+    char* from = const_cast<char*>(text.data());  // iconv does not modify its input
     std::size_t left = text.size();
     ::iconv(handle_, nullptr, nullptr, nullptr, nullptr);
     while (left > 0) {
@@ -69,14 +71,15 @@ class Converter {
     return out;
   }
 
-  /// Whether ASCII is ASCII in it: not in UTF-16, nor where other letters are written in ASCII, as in ISO-2022-JP.
+  /// Returns true if the charset is ASCII-compatible. UTF-16 is not, nor are charsets such as ISO-2022-JP that encode
+  /// other characters as ASCII sequences.
   bool keepsAscii() {
     constexpr std::string_view kText = "a+AGE-\x1b(B";
     return convert(kText) == kText;
   }
 
  private:
-  static inline const iconv_t kNone = reinterpret_cast<iconv_t>(-1);  // NOLINT(performance-no-int-to-ptr): as it says
+  static inline const iconv_t kNone = reinterpret_cast<iconv_t>(-1);  // NOLINT(performance-no-int-to-ptr): iconv API
   const iconv_t handle_;
 };
 
@@ -106,7 +109,7 @@ Result<std::string> toUtf8(std::string_view text, std::string_view charset) {
     return Error{Code::Unsupported,
                  "content-type: charset: expected utf-8 or another charset that this system supports"};
   }
-  // JSON in UTF-16 has a zero byte beside its first brace.
+  // Text that starts with `{"` cannot be JSON in UTF-16, which has a zero byte next to the brace.
   if (fine && (text.starts_with("{\"") || converter.keepsAscii())) return withoutMark(text);
   if (const auto converted = converter.convert(text)) return withoutMark(*converted);
   if (fine) return withoutMark(text);

@@ -7,15 +7,18 @@
 
 namespace sse::http {
 
-/// Whether `text` needs toUtf8: another charset is named, or it may begin with a byte order mark. Looks at one byte.
+/// Returns true if `text` needs `toUtf8`, because a charset is specified or the text may start with a byte order mark.
+/// Examines only the first byte.
 [[nodiscard]] inline bool needsConversion(std::string_view text, std::string_view charset) {
   return !charset.empty() || (!text.empty() && static_cast<unsigned char>(text.front()) >= 0xEF);
 }
 
-/// `text` as UTF-8 without a byte order mark, which says more of the charset than `charset` does. The name is one that
-/// the system's iconv knows; empty: UTF-8. What is UTF-8 already stays so under the name of any 8-bit charset, and of
-/// an unknown one, as clients name charsets by habit. Code::Unsupported for text in an unknown charset,
-/// Code::InvalidArgument for text that is not in the charset. Without any charset nothing is checked.
+/// Converts `text` to UTF-8 and removes any byte order mark, which takes precedence over `charset`. `charset` is an
+/// iconv name, or empty for UTF-8. Valid UTF-8 is left unchanged if the declared charset is 8-bit or unknown, because
+/// clients often declare a charset that they do not use.
+///
+/// Returns Code::Unsupported for other text in an unknown charset, and Code::InvalidArgument if decoding fails. If no
+/// charset is declared or detected, the text is not validated.
 [[nodiscard]] Result<std::string> toUtf8(std::string_view text, std::string_view charset);
 
 }  // namespace sse::http

@@ -19,7 +19,7 @@ Field fieldOf(std::string_view name) {
   return static_cast<Field>(field);
 }
 
-/// `value` as UTF-8.
+/// Converts `value` to UTF-8 in place.
 Result<void> convertField(Field field, std::string& value, std::string_view charset) {
   if (!charset.empty()) {
     auto converted = toUtf8(value, charset);
@@ -30,7 +30,7 @@ Result<void> convertField(Field field, std::string& value, std::string_view char
   return memberError(kFields[field], "expected UTF-8, or a _charset_ field that names another charset");
 }
 
-/// Takes the fields of a form, one after the other, and makes the body of a publish of them.
+/// Collects the fields of a form and builds a PublishBody from them.
 class Fields {
  public:
   void take(const std::string& name, std::string value) {
@@ -72,7 +72,7 @@ Result<PublishBody> Fields::finish(std::string_view charset, std::string& kept) 
   return std::move(body_);
 }
 
-/// The name of a field from the headers of its part. Some clients write it without quotes.
+/// Extracts the field name from a part's headers. Some clients omit the quotes.
 std::string partName(std::string_view headers) {
   constexpr std::string_view kName = "; name=";
   const auto at = headers.find(kName);
@@ -87,7 +87,7 @@ std::string partName(std::string_view headers) {
 
 bool isPublishForm(std::string_view text) {
   bool found = false;
-  // "data" alone is a text: a field has its '='.
+  // "data" without '=' is plain text, not a field.
   forEachParam(text, [&](std::string_view name, std::string_view value) {
     found = found || (value.data() != nullptr && formDecode(name) == kFields[kDataField]);
   });
@@ -98,7 +98,7 @@ bool isOtherForm(std::string_view text) {
   constexpr std::string_view kNames = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.[]%";
   const auto equals = text.find_first_not_of(kNames);
   if (equals == 0 || equals == std::string_view::npos || text[equals] != '=') return false;
-  // The last '=' of base64 has nothing behind it, and in a form there are no spaces.
+  // Rule out base64, whose '=' is trailing padding, and text with white space, which a form would escape.
   return equals + 1 < text.size() && text[equals + 1] != '=' && text.find_first_of(" \n") == std::string_view::npos;
 }
 

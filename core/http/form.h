@@ -7,18 +7,18 @@
 
 namespace sse::http {
 
-/// Whether `text` is a form (application/x-www-form-urlencoded) with a field `data`, be it empty.
+/// Returns true if `text` is a form (application/x-www-form-urlencoded) with a `data` field, even an empty one.
 [[nodiscard]] bool isPublishForm(std::string_view text);
 
-/// Whether `text` looks like a form without such a field, as `price=12&unit=EUR` does.
+/// Returns true if `text` looks like a form, such as `price=12&unit=EUR`. Intended for text that has no `data` field.
 [[nodiscard]] bool isOtherForm(std::string_view text);
 
-/// The fields `data`, `event`, `id` and `retry` of a form; empty ones count as absent. One of them twice is an error.
-/// What the escapes stand for is in the charset that the form's own field `_charset_` names, which browsers fill in, or
-/// else in `charset`; empty: UTF-8. `data` points into `kept`.
+/// Parses the form fields `data`, `event`, `id` and `retry`. An empty field is treated as absent, and a duplicate is an
+/// error. Values are decoded using the charset in the `_charset_` field, which browsers fill in, or else `charset`
+/// (UTF-8 if empty). The result's `data` points into `kept`.
 [[nodiscard]] Result<PublishBody> scanForm(std::string_view text, std::string_view charset, std::string& kept);
 
-/// The same of a form that came as multipart/form-data (RFC 7578). A file in a field is taken as its text.
+/// Like `scanForm`, for multipart/form-data (RFC 7578). The content of an uploaded file is used as the field's text.
 [[nodiscard]] Result<PublishBody> scanMultipart(std::string_view text, std::string_view charset, std::string& kept);
 
 }  // namespace sse::http

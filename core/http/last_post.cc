@@ -17,7 +17,7 @@ std::uint64_t wordAt(std::string_view bytes, std::size_t at) {
   return word;
 }
 
-/// Takes the same time wherever they differ: the lines that are kept may hold another publisher's token.
+/// Compares in constant time, because the cached headers may contain another publisher's token.
 bool beginsWith(std::string_view bytes, std::string_view kept) {
   if (bytes.size() < kept.size()) return false;
   std::uint64_t differs = 0;

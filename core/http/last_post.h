@@ -9,20 +9,22 @@
 
 namespace sse::http {
 
-/// Spares the parser the heads that it has seen before. A publisher sends the same lines again and again, and only
-/// the path and the `Content-Length` change. A head that differs in anything else is for HeadParser. Owned by a server,
-/// lives on its loop.
+/// Caches the most recent POST request head to avoid parsing it again. Publishers typically repeat the same headers,
+/// changing only the path and `Content-Length`. A head that differs in any other way must go through HeadParser. Owned
+/// by a server and used on its loop.
 ///
-/// Always holds: `recognise` says of a head what HeadParser would say.
+/// Invariant: when `recognise` matches a head, its result is the same as HeadParser's.
 class LastPost {
  public:
-  /// `bytes` are a whole head, and HeadParser has made `head` of them. Only a POST with a length is kept.
+  /// Caches the complete request head `bytes`, which HeadParser has parsed into `head`. Ignores anything but a POST
+  /// with a `Content-Length`.
   void keep(std::string_view bytes, const Head& head);
-  /// The size of the head that `bytes` begin with, if it is like the one that is kept; `into` is set then. Else 0.
+  /// If `bytes` starts with a head that matches the cached one, fills `into` and returns the head's size. Otherwise
+  /// returns 0.
   [[nodiscard]] std::size_t recognise(std::string_view bytes, Head& into) const;
 
  private:
-  /// Places are counted from the space behind the target, as if the length had no digits.
+  /// Offsets are relative to the space after the request target, and exclude the digits of `Content-Length`.
   struct Line {
     std::size_t name_at;
     std::size_t name_size;
@@ -30,10 +32,10 @@ class LastPost {
     std::size_t value_size;
   };
 
-  std::string before_;  ///< from that space up to the length's digits; empty: nothing is kept
-  std::string behind_;  ///< from there to the end
+  std::string before_;  ///< from the end of the target to the length's digits; empty if nothing is cached
+  std::string behind_;  ///< everything after the length's digits
   std::vector<Line> lines_;
-  HeadFields fields_;  ///< its views are not used
+  HeadFields fields_;  ///< its string views are not used
 };
 
 }  // namespace sse::http

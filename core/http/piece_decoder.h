@@ -11,24 +11,24 @@
 
 namespace sse::http {
 
-/// Finds the data and the end of one HTTP/1 body of any size, as it arrives: in chunks, by Content-Length, or none.
-/// Keeps nothing of the data. Owned by its connection, lives on that one's thread.
+/// Incrementally decodes one HTTP/1 body of any size, which may be chunked, have a Content-Length, or be absent. It
+/// buffers no data. Owned by a connection and used on its thread.
 class PieceDecoder {
  public:
   explicit PieceDecoder(const HeadFields& head);
 
-  /// The data in `bytes`: a view into them or into `scratch`, which is empty before. `consumed` is what belongs to the
-  /// body. Data in front of a bad chunk counts.
+  /// Returns the body data in `bytes`, as a view into either `bytes` or `scratch`, which must be empty on entry. Sets
+  /// `consumed` to the number of bytes that belong to the body. Data before a malformed chunk is still returned.
   std::string_view feed(std::string_view bytes, std::string& scratch, std::size_t& consumed);
 
   /// NeedMore until the body has ended or is malformed. Nothing is consumed after that.
   [[nodiscard]] Parse state() const { return state_; }
-  /// Whether the client waits for 100 before it sends.
+  /// Returns true if the client waits for `100 Continue` before sending the body.
   [[nodiscard]] bool expectsContinue() const { return expects_continue_ && state_ == Parse::NeedMore; }
 
  private:
   ChunkedDecoder chunks_;
-  std::uint64_t left_;  ///< of Content-Length
+  std::uint64_t left_;  ///< remaining bytes of Content-Length
   const bool chunked_;
   const bool expects_continue_;
   Parse state_;

@@ -9,7 +9,7 @@
 namespace sse::http {
 namespace {
 
-/// The beginning of `name`, without half a character of UTF-8 at its end.
+/// Truncates a long `name` at a UTF-8 character boundary.
 std::string shortened(std::string_view name) {
   if (name.size() <= PublishBody::kMaxIgnoredName) return std::string(name);
   auto size = PublishBody::kMaxIgnoredName;

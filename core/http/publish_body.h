@@ -11,34 +11,34 @@
 
 namespace sse::http {
 
-/// The body of a publish, taken apart. Views point into the scanned text.
+/// The parsed body of a publish request. Its views point into the scanned text.
 struct PublishBody {
-  /// How many names `ignored` holds at most, and of how many bytes each.
+  /// The maximum number of names in `ignored`, and the maximum size of each in bytes.
   static constexpr std::size_t kMaxIgnored = 8;
   static constexpr std::size_t kMaxIgnoredName = 64;
 
-  std::optional<std::string_view> data;  ///< of JSON exactly as it stood, without the white space around it
-  std::optional<std::string> text;       ///< in place of `data`, decoded
+  std::optional<std::string_view> data;  ///< for JSON, the verbatim value without surrounding white space
+  std::optional<std::string> text;       ///< a decoded string, used instead of `data`
   std::optional<std::string> id;
   std::optional<std::string> event;
   std::optional<std::string> channel;
-  std::vector<std::string> channels;  ///< for one event in several
+  std::vector<std::string> channels;  ///< for an event with several channels
   bool restricted = false;
   std::optional<std::uint64_t> retry_ms;  ///< at most 2^53
   bool has_client = false;
   bool has_been_to = false;
-  std::string_view been_to_span;     ///< the JSON value, whatever it is; empty without one
-  std::vector<std::string> ignored;  ///< names of members that mean nothing here: the first ones, cut where too long
+  std::string_view been_to_span;     ///< the raw JSON value of any type, or empty if absent
+  std::vector<std::string> ignored;  ///< names of the first unknown members, truncated if too long
 
-  /// Reads digits. An error says what was expected.
+  /// Parses `digits` into `retry_ms`. The error describes the expected format.
   Result<void> setRetry(std::string_view digits);
-  /// Notes a member of a name that means nothing here.
+  /// Records the name of an unknown member in `ignored`.
   void ignore(std::string_view name);
-  /// An error where there is nothing to publish.
+  /// Returns an error if there is nothing to publish.
   [[nodiscard]] Result<void> checkComplete() const;
 };
 
-/// What is wrong with a member of a publish.
+/// Creates the error for an invalid member of a publish body.
 [[nodiscard]] Error memberError(std::string_view member, std::string_view detail);
 
 }  // namespace sse::http
