@@ -10,16 +10,16 @@
 
 namespace sse::kernel {
 
-/// The parts of a node that act on messages of plugins.
+/// The components of a node that handle bus messages from plugins.
 struct Subscribers {
-  const Loop& control;  ///< the control thread's
+  const Loop& control;  ///< the control thread's loop
   WarningBoard& warnings;
   api::Node& api;
   HttpLoops& loops;
 };
 
-/// Subscribes the parts to the messages that they act on, until the registrations end. `cluster::Cluster` and `Drain`
-/// have subscriptions of their own. [control]
+/// Subscribes the components to their messages for the lifetime of the returned registrations. `cluster::Cluster` and
+/// `Drain` subscribe separately. [control]
 [[nodiscard]] std::vector<Registration> wireBus(Bus& bus, const Subscribers& parts);
 
 }  // namespace sse::kernel

@@ -9,8 +9,8 @@
 
 namespace sse::kernel {
 
-/// The control thread with its event loop: the bus, the plugins and the cluster run there. Owned by the node. Calls
-/// that are posted before `start` wait for it. `top -H` shows it as `sse-control`.
+/// The control thread and its event loop, which run the bus, the plugins and the cluster. Owned by the node. Calls
+/// posted before `start` stay queued until then. `top -H` shows the thread as `sse-control`.
 class ControlThread {
  public:
   [[nodiscard]] net::EventLoop& loop() { return loop_; }
@@ -20,7 +20,7 @@ class ControlThread {
     thread_ = std::thread([this] { loop_.run(); });
     pthread_setname_np(thread_.native_handle(), "sse-control");
   }
-  /// Between start and stop. [main]
+  /// Returns true between `start` and `stop`. [main]
   [[nodiscard]] bool running() const { return thread_.joinable(); }
   /// Runs `call` on the control thread and returns when it has ended. [main]
   void run(const std::function<void()>& call) {
@@ -31,7 +31,7 @@ class ControlThread {
     });
     ended.get_future().wait();
   }
-  /// Runs what is posted, then ends the thread. [main]
+  /// Runs the queued calls, then joins the thread. [main]
   void stop() {
     loop_.stop();
     thread_.join();

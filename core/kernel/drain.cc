@@ -47,7 +47,8 @@ void Drain::closePort() {
   parts_.http.end_streams([this] { refusePublishes(); });
 }
 
-/// Behind a closed port load balancers take another node at once. But a peer whose link is broken comes back by it.
+/// Keeps the port closed so that load balancers fail over immediately, except while a disconnected peer needs it to
+/// reconnect.
 void Drain::keepPort() {
   const bool awaits_link = peer_missing_ || value_flush_.state().needs_port;
   if (port_open_ && !awaits_link) {
@@ -59,14 +60,16 @@ void Drain::keepPort() {
   timer_ = parts_.loop.after(kPortTick, [this] { keepPort(); });
 }
 
-/// A loop may have taken a publish before it saw the new state. That is in the journal at the end of the loop's turn.
+/// A loop may have accepted a publish before it saw the new state. That event is in the journal by the end of the
+/// loop's iteration.
 void Drain::refusePublishes() {
   parts_.state.store(publish::NodeState::Leaving);
   parts_.http.end_turns([this] { announceLeaving(); });
 }
 
-/// A transport may lower its acknowledged position when it learns that the node leaves: only then does the relay count
-/// what original nodes lack. So that position is read two turns later, one for this message and one for the reply.
+/// A transport may lower its acknowledged position when it learns that the node is leaving, because only then does the
+/// relay include original nodes. The position is therefore read two loop iterations later: one for this message and one
+/// for the reply.
 void Drain::announceLeaving() {
   parts_.bus.publish(NodeStateChanged{NodeStateChanged::State::Leaving});
   parts_.loop.post([this] { parts_.loop.post([this] { waitForPeers(); }); });
@@ -94,7 +97,7 @@ bool Drain::hasPeers() const {
          });
 }
 
-/// Names the peers that the end of this process waits for, in the log and at /readyz.
+/// Reports the peers that the shutdown is waiting for, in the log and at /readyz.
 void Drain::reportAwaited() {
   std::string peers;
   for (const auto& node : parts_.cluster()->nodes) {
@@ -114,7 +117,7 @@ void Drain::reportHandover() {
   parts_.readiness.setReason("draining: " + text);
 }
 
-/// Names the nodes that this one never had a link to. They are not waited for, as nothing says that they ever come.
+/// Logs the nodes that were never linked to this one. The drain does not wait for them, because they may never connect.
 void Drain::reportUnlinked() const {
   for (const auto& node : parts_.cluster()->nodes) {
     if (node.state == Member::State::Left || node.tag != Tag{} || node.link == LinkChanged::State::Self) continue;

@@ -20,23 +20,23 @@
 
 namespace sse::kernel {
 
-/// Takes a leaving node out of service in steps: not ready; port closed and streams ending; publishes refused; waiting
-/// for peers to copy its events and current values; gone. Owned by the node, lives on the control thread.
-/// docs/architecture.md describes the steps.
+/// Takes a node out of service in steps. The node reports not ready, closes its port and its streams, rejects
+/// publishes, and finally waits for peers to copy its events and current values. Owned by the node and used on the
+/// control thread. docs/architecture.md describes the steps.
 class Drain {
  public:
   struct Settings {
-    Duration delay{0};  ///< drain.delay: from "not ready" to the closing of the port
-    Duration flush{0};  ///< drain.flush: how long it waits for peers to take what was published here
+    Duration delay{0};  ///< drain.delay: time between reporting not ready and closing the port
+    Duration flush{0};  ///< drain.flush: maximum wait for peers to receive this node's events
     static Settings from(const config::Values& values);
   };
 
-  /// What a drain does to HTTP. Each `done` is called on the control thread.
+  /// The operations that a drain performs on the HTTP server. Each `done` is called on the control thread.
   struct Http {
     std::function<void()> close_port;
-    std::function<bool()> reopen_port;  ///< for peers that lost their link; false: the system refuses for now
+    std::function<bool()> reopen_port;  ///< lets peers reconnect; returns false if the port cannot be opened now
     std::function<void(std::function<void()> done)> end_streams;
-    std::function<void(std::function<void()> done)> end_turns;  ///< until each loop has had one more turn
+    std::function<void(std::function<void()> done)> end_turns;  ///< waits for one more iteration of each loop
   };
 
   struct Parts {
@@ -62,12 +62,11 @@ class Drain {
   Drain(const Drain&) = delete;
   Drain& operator=(const Drain&) = delete;
 
-  /// Steps that are still to come take these. [control]
+  /// The new settings apply to the remaining steps. [control]
   void setSettings(Settings settings) { settings_ = settings; }
-  /// Takes the first step, and the others in their time; calls `gone` after the last. Once: later calls do nothing.
-  /// [control]
+  /// Starts the drain, and calls `gone` after its last step. Further calls do nothing. [control]
   void begin(std::function<void()> gone);
-  /// Takes no further step. What was done stays as it is. [control]
+  /// Cancels the remaining steps without undoing the completed ones. [control]
   void cancel();
 
  private:
@@ -86,7 +85,7 @@ class Drain {
   Settings settings_;
   cluster::PeerFlush flush_;
   cluster::ValueFlush value_flush_;
-  int open_waits_ = 0;  ///< of `flush_` and `value_flush_`
+  int open_waits_ = 0;  ///< how many of `flush_` and `value_flush_` are still waiting
   std::function<void()> gone_;
   bool cancelled_ = false;
   bool port_open_ = true;

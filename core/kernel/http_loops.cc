@@ -19,7 +19,7 @@ unsigned threadCount(const config::Values& values) {
 stream::StreamSettings streamSettings(const config::Values& values, Tag tag, Metrics& metrics) {
   auto settings =
       stream::StreamSettings::from(Settings(values.settingsJson("stream")), values.duration("history.max_age").count());
-  // It was readable a moment ago, when the configuration was checked.
+  // The dictionary was readable a moment ago, when the configuration was validated.
   const auto examples = stream::readDictionary(values.string("stream.dictionary"));
   const auto readers = static_cast<std::uint32_t>(values.integer("stream.compression_readers"));
   settings.packer = std::make_shared<stream::Packer>(examples ? *examples : "", tag, readers, metrics);
@@ -91,7 +91,7 @@ void HttpLoops::afterTurns(std::function<void()> done) {
 }
 
 std::function<void()> HttpLoops::whenAll(std::function<void()> done) {
-  // Counted on the control thread alone.
+  // Only the control thread accesses the counter.
   const auto left = std::make_shared<std::size_t>(loops_.size());
   return [&control = control_, left, done = std::move(done)] {
     control.post([left, done] {

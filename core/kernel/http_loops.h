@@ -19,7 +19,7 @@
 
 namespace sse::kernel {
 
-/// One HTTP loop with everything that lives on it. Owned by HttpLoops, which starts and joins its thread.
+/// One HTTP event loop and the components that run on it. Owned by HttpLoops, which starts and joins its thread.
 struct NodeLoop {
   /// What all loops share.
   struct Shared {
@@ -29,7 +29,7 @@ struct NodeLoop {
     api::Node& node;
     server::ServerMetrics& server_metrics;
     Logger& log;
-    std::function<void()> after_turn;  ///< when subscribers and publishers have been served
+    std::function<void()> after_turn;  ///< called after each iteration has served subscribers and publishers
   };
 
   NodeLoop(unsigned number, const Shared& shared, const stream::StreamSettings& streams,
@@ -38,8 +38,8 @@ struct NodeLoop {
         api(shared.node, number, loop, streamer),
         server(loop, api, http, shared.server_metrics, shared.log) {
     api.attach(server);
-    // Append, deliver, answer: subscribers first, and one write per connection for all answers of a turn. Peers come
-    // last: waking the control thread costs more than a delivery.
+    // Append, deliver, then respond. This serves subscribers first, and needs one write per connection for all
+    // responses of an iteration. Peers come last, because waking the control thread costs more than a delivery.
     loop.atTurnEnd([this, after_turn = shared.after_turn] {
       api.settle();
       const bool deliveries = streamer.turn();
@@ -56,13 +56,13 @@ struct NodeLoop {
   std::thread thread;
 };
 
-/// The loops that serve HTTP, each on a thread of its own, and calls to all of them. Their number is `http.threads`, or
-/// that of the CPUs. Owned by the node.
+/// Runs the HTTP event loops, one per thread, and dispatches calls to them. There are `http.threads` loops, or by
+/// default one per CPU. Owned by the node.
 class HttpLoops {
  public:
   struct Parts {
     const config::Values& values;
-    Loop& control;  ///< the control thread's
+    Loop& control;  ///< the control thread's loop
     channel::Journal& journal;
     stream::ClientRegistry& clients;
     api::Node& api;
@@ -79,12 +79,12 @@ class HttpLoops {
 
   /// [main]
   void start();
-  /// Runs what is posted, then ends the threads. Further calls do nothing. [main, or control while main waits]
+  /// Runs the queued calls, then joins the threads. Further calls do nothing. [main, or control while main waits]
   void stop();
-  /// Ends the sleep of one loop, as there is something in the journal for it. [any]
+  /// Wakes a loop because the journal has new entries for it. [any]
   void wake(std::size_t loop);
 
-  /// Runs `call(NodeLoop&)` on each loop, soon. [any]
+  /// Runs `call(NodeLoop&)` asynchronously on each loop. [any]
   template <typename Call>
   void onEach(const Call& call) {
     for (auto& each : loops_) {
@@ -93,14 +93,14 @@ class HttpLoops {
   }
   /// Accepts connections on `listener` from now on. [main or control]
   void listen(std::size_t loop, base::Fd listener, net::Admission& admission, bool admin);
-  /// Speaks TLS with these certificates on connections that come from now on. [main or control]
+  /// Uses this TLS context for new connections. [main or control]
   void setTls(const std::shared_ptr<const net::TlsContext>& tls);
-  /// Takes what may change of the settings of streams. [control]
+  /// Applies the reloadable stream settings. [control]
   void setStreams(const config::Values& values);
-  /// Ends all streams over `drain.window`, and then the connections; calls `done` on the control thread. `ending` is
-  /// called on the loops, with each position that streams are about to be told to resume at. [control]
+  /// Closes all streams over `drain.window`, then closes the connections and calls `done` on the control thread.
+  /// `ending` is called on the loops with each resume position, before that position is sent to clients. [control]
   void drain(const std::function<void(std::uint64_t position)>& ending, std::function<void()> done);
-  /// Calls `done` on the control thread when each loop has had one more turn. [control]
+  /// Calls `done` on the control thread after one more iteration of each loop. [control]
   void afterTurns(std::function<void()> done);
 
  private:

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kDescriptorReserve = 256;
 constexpr std::size_t kAdminConnections = 64;
 
-/// Raises the soft limit of descriptors to the hard one and gives it.
+/// Raises the soft limit on file descriptors to the hard limit, and returns it.
 std::size_t descriptorLimit() {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return 1024;
@@ -72,7 +72,7 @@ std::vector<std::string> HttpPorts::problems() const {
 Result<std::shared_ptr<const net::TlsContext>> HttpPorts::readTls(const config::Values& values) const {
   auto settings = net::TlsSettings::from(Settings(values.settingsJson("server")));
   if (!settings.enabled()) return std::shared_ptr<const net::TlsContext>();
-  // Connections keep to the http2.enabled of the start, so clients must be offered the same.
+  // Connections use the startup value of http2.enabled, so TLS must keep offering the same protocols.
   settings.protocols = net::TlsSettings::from(Settings(values_.settingsJson("server"))).protocols;
   return net::TlsContext::create(settings);
 }
@@ -91,7 +91,8 @@ Result<void> HttpPorts::open(std::size_t loops) {
   return {};
 }
 
-/// The first socket is opened without sharing, and closed: else the system would let another process share the port.
+/// First opens and closes an exclusive socket. Without this check, the node could end up sharing the port with another
+/// process.
 Result<void> HttpPorts::openHttp(std::size_t loops) {
   net::ListenSettings settings;
   settings.address = values_.string("http.address");

@@ -16,28 +16,29 @@
 
 namespace sse::kernel {
 
-/// The HTTP port and, if `admin.port` is set, that one: addresses, certificates, limits on connections, and the sockets
-/// until loops take them. Owned by the node, outlives the loops.
+/// Manages the HTTP port and the optional `admin.port`: their addresses, certificates and connection limits, and their
+/// sockets until the loops take ownership. Owned by the node, and outlives the loops.
 class HttpPorts {
  public:
-  /// `values` are those of the start, and outlive this object.
+  /// `values` is the startup configuration, which must outlive this object.
   HttpPorts(const config::Values& values, Metrics& metrics);
 
-  /// Whether admin.port differs from http.port: else the system would blame another process. [main]
+  /// Checks that admin.port differs from http.port. Otherwise the bind error would suggest that another process has the
+  /// port. [main]
   [[nodiscard]] Result<void> differ() const;
-  /// What is wrong with addresses, ports and certificates. Opens no port. [main]
+  /// Validates the addresses, ports and certificates without opening a port. [main]
   [[nodiscard]] std::vector<std::string> problems() const;
-  /// Reads the certificates that `values` name; nullptr: none, the port is to speak without TLS. [main or control]
+  /// Loads the certificates configured in `values`. Returns nullptr if TLS is not enabled. [main or control]
   [[nodiscard]] Result<std::shared_ptr<const net::TlsContext>> readTls(const config::Values& values) const;
 
-  /// Opens both ports, the HTTP port with a socket for each of `loops` loops. Code::System: the system refuses. [main]
+  /// Opens both ports, with one HTTP socket per loop. Returns Code::System if a system call fails. [main]
   Result<void> open(std::size_t loops);
-  /// Opens the HTTP port alone, by the same number as before. [main or control]
+  /// Opens only the HTTP port, using the same port number as before. [main or control]
   Result<void> openHttp(std::size_t loops);
   /// Hands the open sockets to the loops, which accept connections from now on. [main or control]
   void listen(HttpLoops& loops);
 
-  /// The number of the HTTP port, also where the system chose it. [any]
+  /// Returns the HTTP port number, even if the operating system chose it. [any]
   [[nodiscard]] std::uint16_t http() const { return http_port_; }
   /// Updates the metric of open connections. [control]
   void countConnections() { admitted_.set(static_cast<std::int64_t>(http_admission_.open())); }

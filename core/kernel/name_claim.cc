@@ -13,7 +13,8 @@ namespace sse::kernel {
 bool NameClaim::take(const std::string& name) {
   base::Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (socket.get() < 0) return true;
-  // The digest, as a name may be longer than an address. The zero byte in front makes the socket an abstract one.
+  // The name is hashed because it may be too long for a socket address. The leading zero byte makes the socket
+  // abstract.
   const auto digest = base::sha256(name);
   const std::string address = std::string(1, '\0') + "sse-cluster/" + std::string(digest.data(), digest.size());
   sockaddr_un where{};

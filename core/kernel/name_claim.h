@@ -6,12 +6,13 @@
 
 namespace sse::kernel {
 
-/// Keeps other nodes of this host from taking the same name. The claim is an abstract Unix socket, so the system ends
-/// it with this object or with the process. A container that has its own network counts as a host. Owned by the node.
+/// Prevents other nodes on this host from using the same name. The claim is an abstract Unix socket, so it is released
+/// when this object is destroyed or the process exits. A container with its own network namespace is a separate host.
+/// Owned by the node.
 class NameClaim {
  public:
-  /// Claims `name`. False if another running node of this host has it. True, without a claim, if the system refuses the
-  /// socket. [main]
+  /// Claims `name`. Returns false if another running node on this host has claimed it. After any other socket error,
+  /// returns true without a claim. [main]
   bool take(const std::string& name);
 
  private:

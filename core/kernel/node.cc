@@ -31,10 +31,10 @@
 namespace sse::kernel {
 namespace {
 
-// How a node is put together: what each part gets of the others. A callback may reach a part that is built later, as it
-// is called only once the node has been started.
+// The code below connects the node's components. A callback may refer to a component that is constructed later, because
+// callbacks run only after the node has started.
 
-/// `started`: the configuration at the start, whose groups of channels stay.
+/// The channel groups come from the startup configuration `started`, because they cannot be reloaded.
 channel::Limits limitsOf(const config::Values& values, const config::Values& started) {
   return setup::ChannelGroups(started).in(channel::Limits::from(Settings(values.settingsJson("channel"))));
 }
@@ -204,12 +204,12 @@ Drain::Http Node::drainOfHttp() {
   };
   const auto end_streams = [this](std::function<void()> done) {
     const auto ended = [this, done = std::move(done)] {
-      presence_.flush();  // so that the peers get the last leaves before this node is gone
+      presence_.flush();  // so that peers receive the final leave events before this node exits
       done();
     };
     loops_.drain([this](std::uint64_t position) { replica_.announceEnding(position); }, ended);
   };
-  // Publishes that the log of a transport has yet to take are answered in a later turn.
+  // Publishes that the event log has not stored yet get their responses in a later loop iteration.
   const auto end_turns = [this](std::function<void()> done) {
     if (replica_.log() == nullptr) return loops_.afterTurns(std::move(done));
     const auto flush = [this, done = std::move(done)] {
@@ -298,7 +298,7 @@ Result<void> Node::start() {
     stop();
     return started;
   }
-  control_.run([this] { checkHealth(); });  // before anybody can ask
+  control_.run([this] { checkHealth(); });  // before the first request can arrive
   ports_.listen(loops_);
   log_->write(
       Level::Info, "listening", "listening",
@@ -394,7 +394,8 @@ Result<void> Node::check() {
   return outcomeOf(problems);
 }
 
-/// A name that is configured stays. The host's name goes to the first node on the host, and others add their ports.
+/// A configured name is never changed. Otherwise, the first node on a host uses the host name, and the others append
+/// their port.
 void Node::claimName() {
   if (name_claim_.take(info_.name) || parts_.values.has("node.name")) return;
   info_.name += "-" + std::to_string(info_.http_port);
@@ -483,8 +484,8 @@ void Node::useLog() {
   loops_.onEach([this](NodeLoop& each) { each.streamer.useOlderEvents(*replica_.log()); });
 }
 
-/// Without a secret every host that reaches the port may take part as a node. Transports refuse that where clients need
-/// credentials.
+/// Without a cluster secret, any host that can reach the port can join as a node. If clients need credentials,
+/// transports already reject such a setup.
 void Node::warnIfOpen() {
   if (!info_.cluster_secret.empty() || info_.guarded) return;
   const auto address = setup::publicAddress(parts_.values.string("http.address"));
@@ -512,7 +513,8 @@ void Node::checkHealth() {
   readiness_.run();
 }
 
-/// Without a log, two nodes would each take an Edit behind the same one.
+/// Rejects Edits while the node has a peer. Without an event log, two nodes could each accept a different successor to
+/// the same Edit.
 void Node::notePeers() {
   const auto view = cluster_.view();
   const auto peer = std::ranges::find_if(view->nodes, [](const cluster::NodeView& node) {

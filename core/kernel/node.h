@@ -38,16 +38,17 @@ class InputEvents;
 
 namespace sse::kernel {
 
-/// One node: builds its parts, ties them together, starts and stops them. Made and driven by main.
+/// Constructs, connects, starts and stops the components of a node. Created and controlled by `main`.
 ///
-/// The order of everything:
+/// The components are handled in this order:
 ///   built      the fields below, from top to bottom
 ///   started    ports, control thread, loops, plugins (in the order of PluginSet), connections
 ///   stopped    plugins (transports first), loops, control thread, workers
 ///   destroyed  the fields below, from bottom to top
 class Node {
  public:
-  /// Made by main: configuration that is read and checked, plugins that are opened and checked. Outlives the node.
+  /// Provided by `main`, which has loaded and validated the configuration and the plugins. The referenced objects must
+  /// outlive the node.
   struct Parts {
     const config::Values& values;
     observe::LogSink& logs;
@@ -60,16 +61,16 @@ class Node {
 
   /// Builds the parts. No port is open, and no plugin has an instance yet.
   explicit Node(Parts parts);
-  /// Stops what runs.
+  /// Stops the node if it is running.
   ~Node();
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  /// Tries the configuration without starting anything: plugins, addresses, certificates. The error has all problems,
-  /// one a line. For a node that is not started. [main]
+  /// Validates the plugin settings, addresses and certificates without starting anything. The error lists all problems,
+  /// one per line. The node must not have been started. [main]
   Result<void> check();
-  /// Opens the ports, starts threads and plugins, and accepts connections. After an error nothing runs.
-  /// Code::InvalidArgument: the configuration or a plugin; Code::System: the system refused. [main]
+  /// Opens the ports, starts the threads and plugins, and accepts connections. Nothing is left running after an error.
+  /// Returns Code::InvalidArgument for a configuration or plugin error, and Code::System if a system call fails. [main]
   Result<void> start();
   /// Like `start`, but opens no port and does not contact peers. The node only follows its transport's event log, so
   /// that an import can write to it. Code::InvalidArgument if the transport has no event log. [main]
@@ -81,18 +82,19 @@ class Node {
   /// Begins to leave the cluster. Calls `gone` on the control thread when all streams have ended and the peers have
   /// what was published here, or when `drain.flush` is over. [any]
   void drain(std::function<void()> gone);
-  /// Takes a changed configuration, which has been checked, or logs why not. Options that need a restart wait. [any]
+  /// Applies a new, validated configuration, or logs why it was rejected. Options that need a restart keep their old
+  /// values. [any]
   void reload(config::Values values);
-  /// Logs why there is no changed configuration to take. [any]
+  /// Logs the problems that prevented a new configuration from being loaded. [any]
   void refuseReload(std::vector<std::string> problems);
   /// Stops plugins and threads. [main]
   void stop();
-  /// After `stop`: true if a call of a plugin still blocks. Its thread runs on, so the process must end without
-  /// destroying the node. [main]
+  /// After `stop`, returns true if a plugin call is still blocked. Its thread keeps running, so the process must exit
+  /// without destroying the node. [main]
   [[nodiscard]] bool leftBehind() const { return left_behind_; }
 
  private:
-  // What each part gets of the others
+  // The dependencies of each component.
   replica::Replica::Parts replicaParts();
   cluster::Settings clusterSettings() const;
   presence::Presence::Parts presenceParts();
@@ -157,11 +159,11 @@ class Node {
   StatusReport status_;
   Drain drain_;
   Reload reload_;
-  std::string asking_for_presence_;  ///< empty: nothing does
+  std::string asking_for_presence_;  ///< what requires presence, or empty if nothing does
   PresenceSync presence_sync_;
   std::unique_ptr<publish::InputEvents> inputs_;  ///< only with an input plugin
   Webhooks webhooks_;                             ///< only with presence.hook.url
-  std::vector<Registration> subscriptions_;       ///< from the start of the plugins to their stop
+  std::vector<Registration> subscriptions_;       ///< active while the plugins are running
   Registration ticker_;
   bool left_behind_ = false;
 };

@@ -22,12 +22,12 @@
 
 namespace sse::kernel {
 
-/// What the API of all loops shares: an `api::Node`, filled from the configuration and from other parts of the node.
-/// Owned by the node, outlives the loops.
+/// Populates the `api::Node` that all loops share, from the configuration and the node's other components. Owned by the
+/// node, and outlives the loops.
 class NodeApi {
  public:
   struct Parts {
-    const config::Values& values;  ///< of the start
+    const config::Values& values;  ///< the startup configuration
     const NodeInfo& node;
     api::Node& shared;  ///< filled by this class
     publish::Shared& publishing;
@@ -35,12 +35,12 @@ class NodeApi {
     cluster::PeerCounts& peer_counts;
     presence::Presence& presence;
     PluginSet& plugins;
-    Loop& control;  ///< the control thread's
+    Loop& control;  ///< the control thread's loop
     observe::LogSink& logs;
     observe::MetricRegistry& metrics;
-    std::function<void(std::function<void()> work)> offload;  ///< runs work that makes a page
-    std::function<std::string()> status;                      ///< the document of /status without its channels
-    std::function<std::string()> not_ready;                   ///< why the node is not ready; empty: it is
+    std::function<void(std::function<void()> work)> offload;  ///< renders a page on a worker thread
+    std::function<std::string()> status;                      ///< returns the /status document without its channels
+    std::function<std::string()> not_ready;                   ///< why the node is not ready, or empty if it is
   };
   explicit NodeApi(Parts parts);
 
@@ -49,13 +49,13 @@ class NodeApi {
   [[nodiscard]] stream::ClientRegistry& clients() { return clients_; }
   [[nodiscard]] Logger& log() { return *log_; }
 
-  /// Lets requests reach the plugins. After they are configured, before the first request. [control]
+  /// Routes requests to the plugins. Call it after they are configured and before the first request. [control]
   void usePlugins();
-  /// Lets operators look up users. Before the transport starts. [control]
+  /// Lets operators look up users. Call it before the transport starts. [control]
   void answerLookups(Bus& bus, std::function<std::shared_ptr<const cluster::ClusterView>()> cluster);
-  /// Lets operators export and search the stored data. Before the transport starts. [control]
+  /// Lets operators export and search the stored data. Call it before the transport starts. [control]
   void serveExports(Bus& bus, api::Scans::ReadLog read_log);
-  /// Takes the limits for publishers of `values`. [any]
+  /// Applies the publish limits in `values`. [any]
   void setPublishLimits(const config::Values& values);
 
  private:
@@ -65,14 +65,14 @@ class NodeApi {
     return std::ranges::find(upgrades_, protocol) != upgrades_.end();
   }
 
-  /// Hands a connection over to the transport that takes its protocol. [any]
+  /// Passes an upgraded connection to the transport that handles its protocol. [any]
   void upgrade(std::string protocol, std::string address, std::string received, net::Connected socket);
 
   const Parts parts_;
   const std::unique_ptr<Logger> log_;
   api::ApiMetrics counters_;
   stream::ClientRegistry clients_;
-  std::vector<std::string> upgrades_;  ///< protocols that transports take connections of
+  std::vector<std::string> upgrades_;  ///< the upgrade protocols that transports accept
   api::Node& shared_ = parts_.shared;
   std::unique_ptr<api::Lookups> lookups_;
   std::unique_ptr<api::Scans> scans_;

@@ -18,22 +18,23 @@
 
 namespace sse::kernel {
 
-/// Checks whether the node is ready: its plugins and its cluster have to be. Keeps the reason for /readyz, and reports
-/// each change to the log, to /status and to the service manager. Owned by the node, lives on the control thread.
+/// Checks whether the node is ready, which requires both its plugins and its cluster to be ready. Stores the reason for
+/// /readyz, and reports each change to the log, /status and the service manager. Owned by the node and used on the
+/// control thread.
 class ReadinessCheck {
  public:
   /// Called each time that the node becomes ready. [control]
   using OnReady = std::function<void(std::uint16_t http_port)>;
 
   struct Parts {
-    std::function<Readiness()> ask;  ///< plugins and cluster, now
+    std::function<Readiness()> ask;  ///< returns the current readiness of the plugins and the cluster
     const std::atomic<publish::NodeState>& state;
     const NodeInfo& node;
     const Loop& loop;
     Logger& log;
     WarningBoard& warnings;
     Metrics& metrics;
-    Duration patience;  ///< how long a node that was never ready may lack something before that is reported
+    Duration patience;  ///< grace period after startup before a node that was never ready reports that
     OnReady on_ready = nullptr;
   };
 
@@ -42,11 +43,11 @@ class ReadinessCheck {
         started_at_(parts_.loop.now()),
         ready_(parts_.metrics.gauge("sse_node_ready", "1 while /readyz returns 200")) {}
 
-  /// Asks plugins and cluster, and reports a change, unless the node is still starting or leaves. [control]
+  /// Checks the plugins and the cluster, and reports any change unless the node is starting or shutting down. [control]
   void run();
-  /// Why the node is not ready, as of the last run; empty: it is. [any]
+  /// Returns why the node was not ready at the last check, or an empty string if it was ready. [any]
   [[nodiscard]] std::string reason() const;
-  /// Sets the reason of a node that leaves, for example the peers that it waits for. [control]
+  /// Sets the reason during shutdown, for example to name the peers that the node is waiting for. [control]
   void setReason(std::string reason);
 
  private:
@@ -55,10 +56,10 @@ class ReadinessCheck {
   const Parts parts_;
   const Clock::time_point started_at_;
   Gauge& ready_;
-  std::optional<std::string> reported_;  ///< the reason of the last report, empty: ready; none: no report yet
-  bool manager_knows_ = false;           ///< it was told that the node has started
+  std::optional<std::string> reported_;  ///< the last reported reason (empty if ready); nullopt before any report
+  bool manager_knows_ = false;           ///< the service manager was notified that the node has started
   mutable std::mutex mutex_;
-  std::string reason_;  ///< under the mutex
+  std::string reason_;  ///< guarded by `mutex_`
 };
 
 }  // namespace sse::kernel

@@ -8,7 +8,7 @@
 namespace sse::kernel {
 
 void Reload::take(std::shared_ptr<const config::Values> next) {
-  // Everything that can be refused is tried before anything changes.
+  // Check everything that can fail before changing anything.
   auto problems = parts_.plugins.rehearse(parts_.make_host, pluginSettings(*next));
   const auto tls = parts_.ports.readTls(*next);
   if (!tls) problems.push_back(tls.error().text);

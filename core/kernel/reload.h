@@ -17,8 +17,8 @@
 
 namespace sse::kernel {
 
-/// Gives a running node a changed configuration: all of it or, if anything is refused, nothing. Owned by the node,
-/// lives on the control thread.
+/// Applies a new configuration to a running node. If any part is rejected, nothing changes. Owned by the node and used
+/// on the control thread.
 class Reload {
  public:
   struct Parts {
@@ -26,7 +26,7 @@ class Reload {
     PluginSet& plugins;
     PluginSet::MakeHost make_host;
     const HttpPorts& ports;
-    /// Changes the settings of the core, which cannot fail. `tls`: new certificates of the port; nullptr: it has none.
+    /// Applies the core's settings, which cannot fail. `tls` holds the new certificates, or is nullptr without TLS.
     std::function<void(const config::Values& values, const std::shared_ptr<const net::TlsContext>& tls)> apply;
     const Loop& loop;
     Logger& log;
@@ -40,13 +40,13 @@ class Reload {
         restart_required_(parts_.metrics.gauge("sse_node_restart_required",
                                                "1 if a reloaded configuration has changes that need a restart")) {}
 
-  /// Takes `next`, which has been checked against the option tables, or logs why not. [control]
+  /// Applies `next`, which has been validated against the option tables, or logs why it was rejected. [control]
   void take(std::shared_ptr<const config::Values> next);
-  /// Logs why there is no configuration to take. [control]
+  /// Logs the problems that prevented a new configuration from being loaded. [control]
   void refuse(const std::vector<std::string>& problems) { report(problems); }
 
  private:
-  /// Shows the outcome in the log, the metric and /status. No problems: the reload was taken.
+  /// Reports the outcome in the log, the metric and /status. An empty list means that the reload succeeded.
   void report(const std::vector<std::string>& problems);
   /// Reports the options that have changed and need a restart.
   void reportRestart(const config::Values& next);
@@ -56,7 +56,7 @@ class Reload {
   void warn(const char* id, const std::string& key, const std::string& text);
 
   const Parts parts_;
-  std::shared_ptr<const config::Values> taken_;  ///< by the last reload; none yet: the node has those of its start
+  std::shared_ptr<const config::Values> taken_;  ///< from the last successful reload; null before the first
   Gauge& refused_;
   Gauge& restart_required_;
 };

@@ -70,7 +70,7 @@ bool SignalLoop::run() {
 void SignalLoop::tick() {
   if (parts_.files.changed()) reload();
   if (stop_) return;
-  // Not PR_SET_PDEATHSIG: that comes when the parent's thread ends, such as one of a pool.
+  // PR_SET_PDEATHSIG is unsuitable, because it fires when the parent's thread exits, which may be a pool thread.
   if (parts_.parent && *parts_.parent != ::getppid()) {
     parts_.log.write(Level::Info, "parent-ended", "node.stop_with_parent: the parent process has exited");
     drain(0);

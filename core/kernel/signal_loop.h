@@ -14,15 +14,15 @@
 
 namespace sse::kernel {
 
-/// What the main thread does while a node runs. Owned by main.
+/// Handles signals on the main thread while a node runs. Owned by `main`.
 ///
 ///   SIGHUP, or a watched file changes       the node reloads
 ///   SIGTERM or SIGINT                       the node drains
-///   its parent or its terminal ends         the same, if Parts says so
-///   a second SIGTERM or SIGINT              the process is to end at once
+///   the parent exits or terminal closes     the node drains, if enabled in Parts
+///   a second SIGTERM or SIGINT              the process exits immediately
 ///
-/// A signal that the parent only forwards is no second one. Example: Ctrl-C reaches npx and the node, and npx sends it
-/// to the node again. Either may come first.
+/// A signal that the parent merely forwards is not treated as a second one. For example, Ctrl-C reaches both npx and
+/// the node, and npx sends it to the node again. The two can arrive in either order.
 class SignalLoop {
  public:
   struct Parts {
@@ -31,7 +31,7 @@ class SignalLoop {
     const PluginCatalogue& catalogue;
     Logger& log;
     FileWatch files;
-    std::optional<pid_t> parent;  ///< the node stops with this process; none: it outlives its parent
+    std::optional<pid_t> parent;  ///< if set, the node stops when this process exits
     bool stops_with_terminal;
   };
 
@@ -43,12 +43,12 @@ class SignalLoop {
 
   explicit SignalLoop(Parts parts);
 
-  /// Returns true when the node has drained, and false at a second signal to stop. [main]
+  /// Returns true when the node has drained, or false after a second stop signal. [main]
   [[nodiscard]] bool run();
 
  private:
   struct Stop {
-    pid_t sender;  ///< 0: the terminal, or no signal
+    pid_t sender;  ///< 0 if the terminal sent the signal, or if there was no signal
     Clock::time_point at;
   };
 

@@ -18,28 +18,28 @@
 
 namespace sse::kernel {
 
-/// The document of /status, but for its channels: the node, its plugins, the other nodes, warnings. Owned by the node.
-/// The control thread keeps the states of plugins up to date, workers make the document.
+/// Builds the /status document except for its channels: the node, its plugins, its peers and its warnings. Owned by the
+/// node. The control thread updates the plugin states, and worker threads render the document.
 class StatusReport {
  public:
   struct Parts {
     const NodeInfo& node;
     const WarningBoard& warnings;
     std::function<std::shared_ptr<const cluster::ClusterView>()> cluster;
-    std::function<std::string()> not_ready;  ///< as /readyz says it; empty: the node is ready
+    std::function<std::string()> not_ready;  ///< the reason shown by /readyz, or empty if the node is ready
     const Counter& published;
     const Counter& delivered;
     Metrics& metrics;
-    std::function<std::optional<Identity>()> log = {};  ///< as StatusFacts::log
+    std::function<std::optional<Identity>()> log = {};  ///< see StatusFacts::log
   };
 
   explicit StatusReport(Parts parts)
       : parts_(std::move(parts)),
         failed_plugins_(parts_.metrics.gauge("sse_node_failed_plugins", "plugins that have failed")) {}
 
-  /// Takes the states of all plugins, and counts those that have failed. [control]
+  /// Stores the states of all plugins and updates the metric of failed plugins. [control]
   void setPlugins(std::vector<PluginStatus> plugins);
-  /// A changed configuration has been taken just now. [any]
+  /// Records the current time as that of the last successful reload. [any]
   void noteReload();
   /// The document as JSON text. [any]
   [[nodiscard]] std::string json() const;
@@ -49,8 +49,8 @@ class StatusReport {
   const Clock::time_point started_at_ = Clock::now();
   Gauge& failed_plugins_;
   mutable std::mutex mutex_;
-  std::vector<PluginStatus> plugins_;  ///< under the mutex
-  std::string reloaded_;               ///< when; empty: never. Under the mutex
+  std::vector<PluginStatus> plugins_;  ///< guarded by `mutex_`
+  std::string reloaded_;               ///< time of the last reload, or empty; guarded by `mutex_`
 };
 
 }  // namespace sse::kernel

@@ -11,23 +11,25 @@
 
 namespace sse::kernel {
 
-/// Threads for calls that would hold up an event loop. Plugins and pages have threads of their own: a DNS server that
-/// does not answer blocks those of plugins for long, and /status is to be read all the same. Owned by the node.
+/// Thread pools for calls that would block an event loop. Plugins and pages have separate pools, so that /status stays
+/// available while an unresponsive DNS server blocks the plugins' threads. Owned by the node.
 class Workers {
  public:
-  /// `pages`: how many pages may be under way at a time.
+  /// `pages` is the maximum number of pages in progress at a time.
   Workers(Loop& control, std::size_t pages, Metrics& metrics);
 
-  /// Runs `work`, then `done` on the control thread. False, with nothing taken, if too many calls wait. [any]
+  /// Runs `work` on a worker, then `done` on the control thread. Returns false and runs neither if the queue is full.
+  /// [any]
   [[nodiscard]] bool runForPlugin(std::function<void()> work, std::function<void()> done) {
     return plugins_.offload(std::move(work), std::move(done));
   }
 
-  /// Runs `work`, which makes one of the pages. [any]
+  /// Runs `work`, which renders a page such as /status, on a worker. [any]
   void runForPage(std::function<void()> work);
 
-  /// Ends the threads, those of plugins after a second at most. False if a plugin's call still blocks: its thread runs
-  /// on, so the process must end without destroying what that call may use. [main]
+  /// Stops the threads, waiting at most one second for those of plugins. Returns false if a plugin call is still
+  /// blocked. Its thread keeps running, so the process must exit without destroying anything that the call may use.
+  /// [main]
   [[nodiscard]] bool stop();
 
  private:
