@@ -18,7 +18,7 @@ Allowance::~Allowance() { allowanceOfThread() = outer_; }
 
 Allowance* Allowance::current() { return allowanceOfThread(); }
 
-/// The time that RE2 takes for a repeat grows with the square of its count.
+/// RE2's compile time for a repetition is quadratic in its count.
 void Allowance::charge(std::size_t instructions) {
   constexpr std::size_t kOfAny = 32;
   constexpr std::size_t kCountsTwice = 512;

@@ -6,25 +6,27 @@
 
 namespace sse::match {
 
-/// Bounds the regular expressions of one request. A few bytes, such as `.{1,999}`, take milliseconds to compile.
+/// Limits the cost of compiling the regular expressions of one request. Even a short one, such as `.{1,999}`, can take
+/// milliseconds to compile.
 ///
-/// While it lives, each Expression that its thread compiles counts, also for a plugin. Beyond kMost they are refused,
-/// so never call Pattern::named meanwhile. It stands on the stack, and is never const. [one thread]
+/// While an Allowance exists, it is charged for every Expression that its thread compiles, including those of plugins.
+/// Compilation fails beyond kMost, so never call Pattern::named in its scope. Declare it as a non-const local variable.
+/// [one thread]
 class Allowance {
  public:
-  static constexpr std::size_t kMost = 50'000;  ///< in instructions of RE2, of which each takes about 0.4 µs
+  static constexpr std::size_t kMost = 50'000;  ///< in RE2 instructions, each of which takes about 0.4 µs to compile
 
   Allowance();
   ~Allowance();
   Allowance(const Allowance&) = delete;
   Allowance& operator=(const Allowance&) = delete;
 
-  /// The one that counts on this thread; null: none does.
+  /// Returns this thread's active Allowance, or null if there is none.
   [[nodiscard]] static Allowance* current();
 
-  /// Counts an expression of so many instructions.
+  /// Charges for an expression with the given number of instructions.
   void charge(std::size_t instructions);
-  /// Code::Unsupported: more than kMost were counted.
+  /// Returns Code::Unsupported if more than kMost has been charged.
   [[nodiscard]] Result<void> check() const;
 
  private:

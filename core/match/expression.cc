@@ -8,7 +8,7 @@
 namespace sse::match {
 namespace {
 
-constexpr std::int64_t kMostMemory = 1 << 20;    ///< of one compiled expression
+constexpr std::int64_t kMostMemory = 1 << 20;    ///< bytes per compiled expression
 constexpr std::int64_t kTrialMemory = 64 << 10;  ///< enough for about 5,000 instructions
 
 std::shared_ptr<const re2::RE2> compileWithin(const std::string& text, std::int64_t memory) {
@@ -18,7 +18,8 @@ std::shared_ptr<const re2::RE2> compileWithin(const std::string& text, std::int6
   return std::make_shared<const re2::RE2>(text, options);
 }
 
-/// With little memory RE2 gives up before its slow part, which may take seconds. Only counts make a short text large.
+/// Compiles with a low memory limit, so that RE2 fails before its slow phase, which can take seconds. A short
+/// expression can be too large only if it has counted repetitions.
 bool isTooLarge(const std::string& text) {
   constexpr std::size_t kShort = 512;
   if (text.size() <= kShort && text.find('{') == std::string::npos) return false;

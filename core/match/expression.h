@@ -12,13 +12,14 @@ class RE2;
 
 namespace sse::match {
 
-/// A regular expression over bytes. The time of a match grows with the length of the text alone. Immutable. [any]
+/// A regular expression over bytes. Matching takes time linear in the length of the text. Immutable. [any]
 class Expression {
  public:
-  /// Code::Unsupported: it looks ahead or behind, say, takes too much memory, or is beyond the thread's Allowance.
+  /// Returns Code::Unsupported if the expression uses unsupported syntax such as lookahead or lookbehind, needs too
+  /// much memory, or exceeds the thread's Allowance.
   static Result<Expression> compile(const std::string& text);
 
-  /// True if the whole text fits.
+  /// Returns true if the entire text matches.
   [[nodiscard]] bool matches(std::string_view text) const;
 
  private:

@@ -12,13 +12,13 @@
 namespace sse::match {
 namespace {
 
-/// What an operator puts between the values of its variables (RFC 6570, appendix A).
+/// How a URI Template operator expands its variables (RFC 6570, appendix A).
 struct Operator {
   std::string_view sign;
   const char* first;
   const char* between;
-  bool named = false;     ///< values stand behind `name=`
-  bool reserved = false;  ///< values keep the reserved characters, such as `/`
+  bool named = false;     ///< each value is preceded by `name=`
+  bool reserved = false;  ///< reserved characters such as `/` are not encoded
 };
 
 constexpr std::array<Operator, 8> kOperators = {{{"", "", ","},
@@ -30,7 +30,7 @@ constexpr std::array<Operator, 8> kOperators = {{{"", "", ","},
                                                  {"?", "\\?", "&", true},
                                                  {"&", "&", "&", true}}};
 
-/// An expression of a template: its operator, and its variables as `id`, `path:3` or `list*`.
+/// Matches one template expression, capturing its operator and its variables, such as `id`, `path:3` or `list*`.
 const re2::RE2& syntax() {
   static const std::string letter = "(?:[A-Za-z0-9_]|%[0-9A-Fa-f]{2})";
   static const std::string variable = letter + "(?:\\.?" + letter + ")*(?:\\*|:[1-9][0-9]{0,3})?";
@@ -50,9 +50,9 @@ std::string expressionOf(std::string_view sign, std::string_view variables) {
          (exploded ? "*" : "{0," + std::to_string(further) + "}") + ")?";
 }
 
-/// The URIs that a URI Template of RFC 6570 expands to, whatever its variables are: `/users/7/{?topic}` has
-/// `/users/7/?topic=%2Fbooks%2F1` and `/users/7/`. Lists and objects count as values, so `{id}` also fits `1,2`.
-/// Code::InvalidArgument: `text` is no template. [any]
+/// Compiles an expression that matches every expansion of an RFC 6570 URI Template. For example, `/users/7/{?topic}`
+/// matches `/users/7/?topic=%2Fbooks%2F1` and `/users/7/`. Values may be lists or objects, so `{id}` also matches
+/// `1,2`. Returns Code::InvalidArgument if `text` is not a valid template. [any]
 Result<Expression> compileTemplate(std::string_view text) {
   std::string expression;
   re2::StringPiece rest(text.data(), text.size());
@@ -73,13 +73,14 @@ Result<Expression> compileTemplate(std::string_view text) {
   return Expression::compile(expression);
 }
 
-/// Relative names and patterns are resolved against it.
+/// The base URL for relative channel names and patterns.
 const Url& base() {
   static const Url url = *parseUrl("https://localhost/");
   return url;
 }
 
-/// A new channel is matched with one pattern after the other, and to parse its name takes far longer than a match.
+/// Caches the last result, because a new channel is matched against many patterns in turn, and parsing its name takes
+/// far longer than a match.
 const std::optional<Url>& urlOfChannel(std::string_view channel) {
   thread_local std::optional<std::string> last_channel;
   thread_local std::optional<Url> last_url;
@@ -104,7 +105,7 @@ Result<Pattern> Pattern::url(std::string_view text) {
 }
 
 Result<Pattern> Pattern::uriTemplate(std::string_view text) {
-  // Most have variables as {id} alone, for which no expression is compiled.
+  // Most templates have only simple variables such as {id}, which need no regular expression.
   const auto simple = ChannelPattern::uriTemplate(text);
   if (simple) return Pattern(*simple);
   if (simple.error().code != Code::Unsupported) return simple.error();

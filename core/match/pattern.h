@@ -14,26 +14,29 @@
 
 namespace sse::match {
 
-/// A pattern of channel names of any kind: those of ChannelPattern, URL patterns, and URI Templates. Immutable. [any]
+/// A channel pattern of any kind: a ChannelPattern, a URL pattern or a URI Template. Immutable. [any]
 ///
-/// For a URL pattern, a name is a URL, or one relative to `https://localhost/`: `/news/:region` fits the channel
-/// `/news/eu`. A name has to begin with the pattern's own text, so `news/:region` fits `news/eu` alone.
+/// URL patterns treat a channel name as a URL, which may be relative to `https://localhost/`. For example,
+/// `/news/:region` matches the channel `/news/eu`. The name must also start with the pattern's literal prefix, so
+/// `news/:region` matches `news/eu` but not `/news/eu`.
 class Pattern {
  public:
-  /// Code::InvalidArgument: `text` is no URL pattern, or too long. Code::Unsupported: see UrlPattern.
+  /// Returns Code::InvalidArgument if `text` is too long or not a URL pattern. For Code::Unsupported, see UrlPattern.
   static Result<Pattern> url(std::string_view text);
-  /// Code::InvalidArgument: `text` is no URI Template with a variable, or too long.
+  /// Returns Code::InvalidArgument if `text` is too long or not a URI Template with a variable.
   static Result<Pattern> uriTemplate(std::string_view text);
-  /// The pattern that stands in a list of channels as `name` (see ChannelPattern).
+  /// Parses the name that represents a pattern in a list of channels; see ChannelPattern.
   static Result<Pattern> read(std::string_view name);
-  /// The same for a name that `name()` has made.
+  /// Like `read`, for a name that came from `name()` and is therefore valid.
   static Pattern named(std::string_view name) { return *read(name); }
 
   [[nodiscard]] const std::string& name() const { return name_; }
-  /// What the names of all channels that fit begin with. Who reads by the pattern needs a right on all of them.
+  /// Returns the prefix that all matching channels share. A subscriber needs permission on all channels with this
+  /// prefix.
   [[nodiscard]] const std::string& beginning() const { return beginning_; }
   [[nodiscard]] bool matches(std::string_view channel) const;
-  /// Whether it has a regular expression of its user's. Some of them take a millisecond for a long name.
+  /// Returns true if the pattern may contain a user-supplied regular expression, which can take a millisecond to match
+  /// a long name.
   [[nodiscard]] bool mayBeSlow() const { return may_be_slow_; }
 
  private:
@@ -54,8 +57,8 @@ class Pattern {
   bool may_be_slow_ = false;
 };
 
-/// Names of channels and patterns such as `prices/*`, in an order that counts: the first one that fits a channel
-/// decides about it. Immutable. [any]
+/// An ordered list of channel names and patterns such as `prices/*`, in which the first match takes precedence.
+/// Immutable. [any]
 class PatternList {
  public:
   PatternList() = default;
@@ -70,14 +73,14 @@ class PatternList {
   [[nodiscard]] std::size_t size() const { return items_.size(); }
   [[nodiscard]] const std::string& text(std::size_t index) const { return items_[index].text; }
 
-  /// The index of the first item that fits `channel`; `size()` if there is none.
+  /// Returns the index of the first item that matches `channel`, or `size()` if there is none.
   [[nodiscard]] std::size_t find(std::string_view channel) const {
     const auto found = std::ranges::find_if(items_, [channel](const Item& item) { return item.fits(channel); });
     return static_cast<std::size_t>(found - items_.begin());
   }
 
-  /// The index of the first item that fits every channel whose name begins with `beginning`; `size()` if there is none.
-  /// Example: `prices/*` fits all that begin with `prices/eu`.
+  /// Returns the index of the first item that matches every channel with the prefix `beginning`, or `size()` if there
+  /// is none. For example, `prices/*` matches all channels that start with `prices/eu`.
   [[nodiscard]] std::size_t findForAll(std::string_view beginning) const {
     const auto found = std::ranges::find_if(
         items_, [beginning](const Item& item) { return item.text.ends_with('*') && item.fits(beginning); });
@@ -87,7 +90,7 @@ class PatternList {
  private:
   struct Item {
     std::string text;
-    std::optional<ChannelPattern> pattern;  ///< none: the text is a channel's name
+    std::optional<ChannelPattern> pattern;  ///< nullopt if `text` is a plain channel name
 
     [[nodiscard]] bool fits(std::string_view channel) const {
       return pattern ? pattern->matches(channel) : text == channel;

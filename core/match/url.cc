@@ -47,7 +47,7 @@ std::optional<std::string> protocolOf(std::string_view text) {
   return lowered(text);
 }
 
-/// An IPv6 address stands in brackets. It is not shortened.
+/// An IPv6 address must be in brackets, and is not converted to its compressed form.
 std::optional<std::string> hostOf(std::string_view text, bool special) {
   if (text.starts_with('[')) {
     const auto fits = [](char c) { return hexDigit(c) >= 0 || c == ':' || c == '.'; };
@@ -81,7 +81,7 @@ std::optional<std::string> portOf(std::string_view text, std::string_view protoc
   return digits == usualPort(protocol) ? "" : digits;
 }
 
-/// 0: `segment` names a folder or file, 1: this folder, 2: the one above it.
+/// Returns 1 for the segment `.`, 2 for `..` and 0 for any other. The dots may be percent-encoded.
 int dotsOf(std::string_view segment) {
   std::string plain;
   for (std::size_t i = 0; i < segment.size(); ++i) {
@@ -111,13 +111,13 @@ std::string pathOf(std::string_view text, bool special) {
   return path;
 }
 
-/// A piece may begin within a segment, so that its first dots are no segment of their own.
+/// A partial path may start in the middle of a segment, so its leading dots must not be treated as `.` or `..`.
 std::string piecePathOf(std::string_view text, bool special) {
   if (text.empty() || text.front() == '/') return pathOf(text, special);
   return pathOf("/-" + std::string(text), special).substr(2);
 }
 
-/// Browsers leave these out wherever they stand.
+/// Removes tabs and line breaks, which browsers ignore anywhere in a URL.
 std::string withoutBreaks(std::string_view text) {
   std::string clean(text);
   std::erase_if(clean, [](char c) { return c == '\t' || c == '\n' || c == '\r'; });
@@ -131,7 +131,7 @@ std::string withoutSpaceAround(std::string_view text) {
   return withoutBreaks(text);
 }
 
-/// Takes a URL apart from left to right.
+/// Parses a URL from left to right.
 class Reader {
  public:
   Reader(std::string_view text, const Url* base) : rest_(text), base_(base) {}
@@ -218,7 +218,7 @@ class Reader {
     return true;
   }
 
-  /// Where the path ends.
+  /// Parses the query and the fragment, and returns the offset at which the path ends.
   std::size_t takeSearchAndHash() {
     const auto hash = std::min(rest_.find('#'), rest_.size());
     const auto search = std::min(rest_.find('?'), hash);
@@ -254,7 +254,7 @@ std::optional<Url> parseUrl(std::string_view text, const Url* base) {
 std::optional<std::string> canonical(Part part, std::string_view text, std::string_view protocol) {
   const bool special = protocol.empty() || isSpecial(protocol);
   const auto clean = withoutBreaks(text);
-  // Host and port end where a URL would go on.
+  // The host and the port end where the next part of a URL would start.
   const auto host = std::string_view(clean).substr(0, clean.find_first_of(special ? "/?#\\" : "/?#"));
   const auto port = std::string_view(clean).substr(0, clean.find_first_not_of("0123456789"));
   switch (part) {

@@ -13,26 +13,26 @@ namespace sse::match {
 enum class Part : std::uint8_t { Protocol, Username, Password, Hostname, Port, Pathname, Search, Hash };
 inline constexpr std::size_t kParts = 8;
 
-/// A URL taken apart as browsers do it (WHATWG URL). Each part is in its canonical form and without the sign that
-/// divides it from its neighbours: `https`, not `https:`.
+/// A URL parsed according to the WHATWG URL standard. Each part is in canonical form and excludes its delimiter:
+/// `https`, not `https:`.
 struct Url {
   std::array<std::string, kParts> parts;
-  bool opaque = false;  ///< the path is not made of segments, as of `mailto:me@example.com`
+  bool opaque = false;  ///< the path has no segments, as in `mailto:me@example.com`
 
   [[nodiscard]] std::string& operator[](Part part) { return parts[static_cast<std::size_t>(part)]; }
   [[nodiscard]] const std::string& operator[](Part part) const { return parts[static_cast<std::size_t>(part)]; }
 };
 
-/// Nothing: `text` is no URL, also not relative to `base`, or its host is not ASCII. [any]
+/// Parses an absolute URL, or one relative to `base`. Returns nullopt if it is invalid or its host is not ASCII. [any]
 [[nodiscard]] std::optional<Url> parseUrl(std::string_view text, const Url* base = nullptr);
 
-/// Whether URLs of this protocol have a host and a path of segments, as http, https, ws, wss, ftp and file have. [any]
+/// Returns true for http, https, ws, wss, ftp and file, whose URLs have a host and a path with segments. [any]
 [[nodiscard]] bool isSpecial(std::string_view protocol);
-/// Empty: the protocol has none. [any]
+/// Returns the protocol's default port, or an empty string if it has none. [any]
 [[nodiscard]] std::string_view usualPort(std::string_view protocol);
 
-/// The canonical form of text that stands in one part of a URL of `protocol`; an empty protocol counts as special. Of a
-/// path, `text` may be a piece. Nothing: the part cannot hold it. [any]
+/// Canonicalizes `text` as the given part of a URL with `protocol`. An empty protocol is treated as special, and a path
+/// may be partial. Returns nullopt if `text` is not valid in that part. [any]
 [[nodiscard]] std::optional<std::string> canonical(Part part, std::string_view text, std::string_view protocol);
 
 }  // namespace sse::match

@@ -13,13 +13,13 @@
 namespace sse::match {
 namespace {
 
-/// What the URL Pattern standard calls a token.
+/// The token types of the URL Pattern standard.
 enum class TokenType : std::uint8_t { Open, Close, Regexp, Name, Char, EscapedChar, Modifier, Asterisk, Wrong, End };
 
 struct Token {
   TokenType type = TokenType::End;
-  std::size_t begin = 0;       ///< in the pattern
-  std::string_view text = {};  ///< without the sign that marks it: `id` of `:id`, `\d+` of `(\d+)`
+  std::size_t begin = 0;       ///< offset in the pattern
+  std::string_view text = {};  ///< without delimiters: `id` for `:id`, and `\d+` for `(\d+)`
 
   [[nodiscard]] bool isText() const { return type == TokenType::Char || type == TokenType::EscapedChar; }
 };
@@ -31,14 +31,14 @@ bool isNameStart(char c) {
 
 bool isNamePart(char c) { return isNameStart(c) || (c >= '0' && c <= '9'); }
 
-/// The size of `:id` at the beginning of `text`; nothing: no name follows the colon.
+/// Returns the size of the `:name` at the start of `text`, or nullopt if no name follows the colon.
 std::optional<std::size_t> sizeOfName(std::string_view text) {
   std::size_t end = 1;
   while (end < text.size() && (end == 1 ? isNameStart(text[end]) : isNamePart(text[end]))) ++end;
   return end > 1 ? std::optional(end) : std::nullopt;
 }
 
-/// The size of `(…)` at the beginning of `text`. It holds no group that remembers its text.
+/// Returns the size of the `(…)` at the start of `text`, or nullopt if it is invalid or contains a capturing group.
 std::optional<std::size_t> sizeOfGroup(std::string_view text) {
   if (text.size() < 3 || text[1] == '?') return std::nullopt;
   std::size_t depth = 0;
@@ -82,7 +82,8 @@ std::size_t sizeOf(const Token& token) {
   return token.text.size() + marks;
 }
 
-/// The same, but what is wrong becomes tokens of type Wrong. For a whole URL, where `:` also divides the parts. [any]
+/// Like `tokenize`, but invalid syntax produces tokens of type Wrong. Used for a whole URL, in which `:` is also a
+/// separator. [any]
 std::vector<Token> tokenizeUrl(std::string_view pattern) {
   std::vector<Token> tokens;
   for (std::size_t begin = 0; begin < pattern.size(); begin += sizeOf(tokens.back())) {
@@ -92,7 +93,8 @@ std::vector<Token> tokenizeUrl(std::string_view pattern) {
   return tokens;
 }
 
-/// The tokens of a pattern, and End. They refer to `pattern`. Code::InvalidArgument: a name or a group is wrong. [any]
+/// Returns the tokens, which point into `pattern`, followed by End. Returns Code::InvalidArgument for a malformed name,
+/// group or escape. [any]
 Result<std::vector<Token>> tokenize(std::string_view pattern) {
   auto tokens = tokenizeUrl(pattern);
   for (const auto& token : tokens) {
@@ -105,17 +107,18 @@ Result<std::vector<Token>> tokenize(std::string_view pattern) {
   return tokens;
 }
 
-/// Something between fixed texts, or a fixed text that is optional or repeated.
+/// One element of a pattern: a variable with its literal prefix and suffix, or only literal text. It may be optional or
+/// repeated.
 struct Piece {
-  std::string before = {};      ///< fixed text that belongs to it
-  std::string expression = {};  ///< empty: there is only `before`
+  std::string before = {};      ///< literal prefix
+  std::string expression = {};  ///< empty if the element consists only of `before`
   std::string behind = {};
   std::string modifier = {};  ///< "?", "+", "*" or empty
 };
 
 std::string asLiteral(const std::string& text) { return re2::RE2::QuoteMeta(text); }
 
-/// As the standard writes it, without names.
+/// Generates the regular expression as the standard does, but without capturing groups.
 std::string expressionOf(const Piece& piece) {
   const auto& [before, expression, behind, modifier] = piece;
   if (expression.empty()) return modifier.empty() ? asLiteral(before) : "(?:" + asLiteral(before) + ")" + modifier;
@@ -124,7 +127,7 @@ std::string expressionOf(const Piece& piece) {
   auto once = start + "(?:" + expression + ")" + end;
   if (modifier.empty()) return once;
   if (modifier == "?") return "(?:" + once + ")?";
-  // Between two repetitions stands the text behind the first one, then the text before the second one.
+  // Repetitions are separated by the suffix followed by the prefix.
   const auto repeated = start + "(?:" + expression + ")(?:" + end + start + "(?:" + expression + "))*" + end;
   return modifier == "+" ? repeated : "(?:" + repeated + ")?";
 }
@@ -146,7 +149,7 @@ class Parser {
   [[nodiscard]] bool hasVariable() const {
     return has(TokenType::Name) || has(TokenType::Regexp) || has(TokenType::Asterisk);
   }
-  /// The last token stays, whoever takes it: after a problem nothing follows.
+  /// Never advances past the End token, to which the parser skips after an error.
   const Token& take() { return has(TokenType::End) ? tokens_[next_] : tokens_[next_++]; }
 
   void readNext() {
@@ -210,7 +213,7 @@ class Parser {
     return std::string(take().text);
   }
 
-  /// The fixed text before a piece.
+  /// Adds the pending literal text as a Piece.
   void endText() {
     if (!text_.empty()) add({.before = std::exchange(text_, {})});
   }
@@ -233,7 +236,7 @@ class Parser {
   const std::vector<Token> tokens_;
   const Component::Terms& terms_;
   std::size_t next_ = 0;
-  std::string text_;  ///< fixed, and not yet a piece
+  std::string text_;  ///< literal text that is not yet in `pieces_`
   std::vector<Piece> pieces_;
   std::set<std::string_view> names_;
   std::optional<Error> problem_;
@@ -263,7 +266,8 @@ Result<Component> Component::compile(std::string_view pattern, const Terms& term
   return component;
 }
 
-/// Patterns of different readers mostly differ in such a text, and to look for it costs little whatever they are.
+/// Checks the literal substrings first. Subscribers' patterns usually differ in them, and the search is cheap however
+/// complex the expression is.
 bool Component::matches(std::string_view text) const {
   if (!expression_) return text == fixed_;
   const auto is_there = [text](const std::string& each) { return text.find(each) != std::string_view::npos; };
@@ -272,12 +276,12 @@ bool Component::matches(std::string_view text) const {
 
 namespace {
 
-/// Of the parts, for people.
+/// Names of the URL parts, for error messages.
 constexpr const char* kNames[] = {"protocol", "user", "password", "host", "port", "path", "search", "hash"};
 
 std::optional<std::string>& at(UrlPattern::Parts& parts, Part part) { return parts[static_cast<std::size_t>(part)]; }
 
-/// `protocol`: "" stands for any that is special.
+/// An empty `protocol` stands for any special protocol.
 Result<Component> compile(Part part, std::string_view pattern, const std::string& protocol) {
   Component::Terms terms;
   if (part == Part::Hostname) terms.delimiter = '.';
@@ -292,14 +296,14 @@ Result<Component> compile(Part part, std::string_view pattern, const std::string
   return Component::compile(pattern, terms);
 }
 
-/// Whether it fits a protocol whose URLs have a host.
+/// Returns true if the pattern matches any special protocol; see `isSpecial`.
 bool fitsSpecial(const Component& protocol) {
   constexpr const char* kSpecial[] = {"http", "https", "ws", "wss", "ftp", "file"};
   return std::ranges::any_of(kSpecial, [&protocol](const char* each) { return protocol.matches(each); });
 }
 
-/// Divides the pattern of a whole URL into its parts, as the standard's parser of constructor strings does. A sign
-/// within `{…}` divides nothing.
+/// Splits the pattern for a whole URL into its parts, like the standard's constructor string parser. Delimiters inside
+/// `{…}` are ignored.
 class Divider {
  public:
   explicit Divider(std::string_view text) : text_(text), tokens_(tokenizeUrl(text)), end_(tokens_.size() - 1) {}
@@ -320,12 +324,12 @@ class Divider {
   }
 
  private:
-  /// Whether this text stands there, and not as one of the pattern's own signs.
+  /// Returns true if the token is the literal `text`, rather than pattern syntax.
   [[nodiscard]] bool is(std::size_t token, std::string_view text) const {
     return tokens_[token].text == text && (tokens_[token].isText() || tokens_[token].type == TokenType::Wrong);
   }
 
-  /// Behind a variable or a group, `?` makes that optional. Elsewhere a search begins.
+  /// After a variable or a group, `?` is a modifier. Anywhere else, it starts the query.
   [[nodiscard]] bool isSearch(std::size_t token) const {
     if (is(token, "?")) return true;
     if (tokens_[token].type != TokenType::Modifier || tokens_[token].text != "?") return false;
@@ -413,7 +417,7 @@ class Divider {
 
   const std::string_view text_;
   const std::vector<Token> tokens_;
-  const std::size_t end_;  ///< the last token
+  const std::size_t end_;  ///< index of the End token
   UrlPattern::Parts parts_;
   bool special_ = false;
 };
@@ -427,7 +431,7 @@ std::string escaped(std::string_view text) {
   return out;
 }
 
-/// What a pattern does not say before its first own part it has from the base.
+/// Resolves a relative path, and copies from `base` the parts that precede the first one that the pattern specifies.
 void inherit(UrlPattern::Parts& parts, const Url& base) {
   auto& path = at(parts, Part::Pathname);
   const bool absolute = path && (path->starts_with('/') || path->starts_with("\\/") || path->starts_with("{/"));
@@ -464,7 +468,7 @@ Result<UrlPattern> UrlPattern::of(Parts parts, const Url* base) {
   auto& port = at(parts, Part::Port);
   if (port && !port->empty() && *port == usualPort(protocol)) port = "";
   UrlPattern pattern;
-  std::string kind;  // of the protocol, as `canonical` wants it
+  std::string kind;  // the protocol argument for `canonical`
   for (std::size_t i = 0; i < kParts; ++i) {
     if (!parts[i] || *parts[i] == "*") continue;
     const auto part = static_cast<Part>(i);

@@ -13,49 +13,50 @@
 
 namespace sse::match {
 
-/// The pattern of one part of a URL, such as `/books/:id` of the path. Immutable. [any]
+/// The pattern for one part of a URL, such as `/books/:id` for the path. Immutable. [any]
 ///
-/// Fixed text is compared as it is. Everything else is a regular expression, whose time grows with the length of the
-/// text alone.
+/// A literal pattern is compared directly. Any other pattern becomes a regular expression, which matches in time linear
+/// in the length of the text.
 class Component {
  public:
   struct Terms {
-    char delimiter = 0;  ///< ends what `:id` stands for; 0: nothing does
-    char prefix = 0;     ///< belongs to a name behind it, so that `/books/:id?` fits `/books`
-    /// The canonical form of fixed text; nothing: the part cannot hold it.
+    char delimiter = 0;  ///< ends the text that a variable such as `:id` matches; 0 for none
+    char prefix = 0;     ///< belongs to the variable after it, so that `/books/:id?` matches `/books`
+    /// Canonicalizes literal text. Returns nullopt if the text is not valid in this part of a URL.
     std::function<std::optional<std::string>(std::string_view text)> encode;
   };
 
-  /// Code::InvalidArgument: `pattern` is none. Code::Unsupported: its regular expression looks ahead, say.
+  /// Returns Code::InvalidArgument if `pattern` is malformed, and Code::Unsupported if its regular expression cannot be
+  /// compiled, for example because it uses lookahead.
   static Result<Component> compile(std::string_view pattern, const Terms& terms);
 
   [[nodiscard]] bool matches(std::string_view text) const;
 
  private:
-  std::string fixed_;  ///< where there is no expression
+  std::string fixed_;  ///< the text to match if there is no `expression_`
   std::optional<Expression> expression_;
-  std::vector<std::string> needed_;  ///< texts without which the expression fits nothing
+  std::vector<std::string> needed_;  ///< literal substrings that every match contains
 };
 
-/// A pattern of URLs by the URL Pattern standard, such as `https://example.com/books/:id`. Immutable. [any]
+/// A pattern as defined by the URL Pattern standard, such as `https://example.com/books/:id`. Immutable. [any]
 ///
-/// Not known: hosts beyond ASCII, and regular expressions that look ahead or behind.
+/// Non-ASCII hosts, lookahead and lookbehind are not supported.
 class UrlPattern {
  public:
-  /// The pattern of each part; nothing: any text.
+  /// The pattern for each part of the URL, where nullopt matches anything.
   using Parts = std::array<std::optional<std::string>, kParts>;
 
-  /// `base`: for a pattern that begins with a path. Code::InvalidArgument, Code::Unsupported: see Component::compile.
+  /// `base` is used to resolve a relative pattern. For the errors, see Component::compile.
   static Result<UrlPattern> parse(std::string_view text, const Url* base = nullptr);
   static Result<UrlPattern> of(Parts parts, const Url* base = nullptr);
 
   [[nodiscard]] bool matches(const Url& url) const;
 
  private:
-  std::array<std::optional<Component>, kParts> components_;  ///< nothing: any text
+  std::array<std::optional<Component>, kParts> components_;  ///< nullopt matches anything
 };
 
-/// What each URL begins with, as it is written, that fits the pattern: `https://example.com/books` of
+/// Returns the literal prefix of the URLs that match the pattern, such as `https://example.com/books` for
 /// `https://example.com/books/:id?`. [any]
 [[nodiscard]] std::string beginningOf(std::string_view pattern);
 
