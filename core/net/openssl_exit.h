@@ -2,8 +2,8 @@
 
 namespace sse::net {
 
-/// Keeps OpenSSL from freeing its state when the process exits: threads of a plugin's library, such as that of NATS,
-/// may still use it then. It has an effect only before any other call of OpenSSL. [main]
+/// Prevents OpenSSL from freeing its state at exit, when threads of a plugin's library, such as the NATS client, may
+/// still be using it. Must be called before any other OpenSSL function. [main]
 void keepOpenSslAtExit();
 
 }  // namespace sse::net

@@ -7,7 +7,7 @@
 namespace sse::net {
 namespace {
 
-/// All zero for what is no TCP socket.
+/// Returns all zeros if `fd` is not a TCP socket.
 tcp_info infoOf(int fd) {
   tcp_info info{};
   socklen_t size = sizeof info;
@@ -24,7 +24,7 @@ PeerProbe::PeerProbe(int fd) {
 
 bool PeerProbe::isGone(int fd) const {
   const auto info = infoOf(fd);
-  // The system may count the handshake as a byte.
+  // The kernel may count the handshake as one acknowledged byte.
   return info.tcpi_unacked > 0 && info.tcpi_bytes_acked <= sent_ + 1 && info.tcpi_last_ack_recv >= kSilenceMs;
 }
 

@@ -4,21 +4,21 @@
 
 namespace sse::net {
 
-/// Tells whether the other side of a TCP connection is still there: whether it acknowledges what is sent after the
-/// probe was made. Make one, send something, and ask after kSilenceMs or more. Keeps no descriptor.
+/// Detects a dead TCP peer by checking whether it acknowledges new data. Create a probe, send something, and call
+/// `isGone` after at least kSilenceMs. The probe does not store the file descriptor.
 class PeerProbe {
  public:
   static constexpr std::uint32_t kSilenceMs = 1'500;
 
   explicit PeerProbe(int fd);
 
-  /// True if bytes are on their way, none of those sent since the probe was made has been acknowledged, and no
-  /// acknowledgement at all came for kSilenceMs. So neither a slow connection nor a client that reads nothing for now
-  /// is taken for gone. [any]
+  /// Returns true if data is in flight, nothing sent since the probe was created has been acknowledged, and no ACK at
+  /// all has arrived for kSilenceMs. A slow connection, or a client that has paused reading, is therefore not reported
+  /// as dead. [any]
   [[nodiscard]] bool isGone(int fd) const;
 
  private:
-  std::uint64_t sent_;  ///< bytes until then
+  std::uint64_t sent_;  ///< bytes sent before the probe was created
 };
 
 }  // namespace sse::net
