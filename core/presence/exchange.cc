@@ -76,15 +76,16 @@ std::optional<Notice> Notice::of(std::string_view text) {
 
 namespace {
 
-constexpr Duration kSoon{5};      ///< in which answers to several notices become one
-constexpr Duration kPace{10};     ///< between two parts of lists, of all nodes together
-constexpr Duration kAnswer{250};  ///< in which nodes that are there answer a new one
+constexpr Duration kSoon{5};      ///< delay that coalesces the responses to several notices
+constexpr Duration kPace{10};     ///< interval between list parts, for all nodes combined
+constexpr Duration kAnswer{250};  ///< time for running nodes to respond to a new one
 constexpr Duration kListen{50};
-constexpr Duration kStill{5'000};  ///< without a notice of this node: the transport stood still, or this process
-constexpr int kUnheard = 5;        ///< beats of which none comes back, before the node warns
+/// If none of this node's own notices arrives for this long, the transport or this process has stalled.
+constexpr Duration kStill{5'000};
+constexpr int kUnheard = 5;  ///< undelivered heartbeats that are tolerated before a warning
 constexpr const char* kWarning = "presence-unheard";
 
-/// Takes clients from `place` on, as many as a notice has.
+/// Returns as many clients as fit in one notice, starting at index `place`, and advances `place`.
 std::vector<PresentClient> cut(const std::vector<PresentClient>& clients, std::size_t& place) {
   std::vector<PresentClient> some;
   for (std::size_t bytes = 0; place < clients.size() && bytes < Exchange::kPart; ++place) {
@@ -110,7 +111,7 @@ Exchange::Exchange(Parts parts) : parts_(std::move(parts)) {
   }));
 }
 
-/// The transport has a connection, perhaps a new one.
+/// Called whenever the transport connects or reconnects.
 void Exchange::begin() {
   if (begun_ == Clock::time_point()) {
     begun_ = parts_.control.now();
@@ -182,7 +183,7 @@ void Exchange::take(const PresenceChanged& message) {
   tellHeld();
 }
 
-/// Whoever asks while it is told, and missed how it began, asks again.
+/// Ignores requests while the list is being sent. A peer that missed the first part will request the list again.
 void Exchange::tellList() {
   if (!std::exchange(telling_, true)) parts_.bus.publish(PresenceWanted{parts_.own});
 }
@@ -207,7 +208,7 @@ void Exchange::take(const NoticeArrived& message) {
   if (node == parts_.own) return takeOwn();
   const auto [place, fresh] = peers_.try_emplace(node, Peer{.taken = number_});
   auto& peer = place->second;
-  // After a new connection an older one may come late.
+  // After a reconnect, an older notice can arrive late.
   if (notice->number <= peer.number) return;
   if (fresh) parts_.presence.link(node);
   if (notice->number != peer.number + 1) {
@@ -248,7 +249,8 @@ void Exchange::takeClients(Peer& peer, Notice& notice) {
   if (change != PresenceChange()) parts_.presence.take(PeerPresence{notice.by, std::move(change)});
 }
 
-/// While this node's own notices do not come back, others' cannot come either: their silence says nothing.
+/// Peers time out only here, when one of this node's own notices arrives. While those are not delivered, the peers'
+/// notices cannot arrive either, so their silence proves nothing.
 void Exchange::takeOwn() {
   if (std::exchange(unheard_, 0) > kUnheard) parts_.bus.publish(WarningEnded{kWarning, ""});
   const auto now = parts_.control.now();

@@ -21,38 +21,38 @@
 
 namespace sse::presence {
 
-/// What a node tells all others where the transport has no links between them. As JSON:
+/// A presence update that a node broadcasts if the transport has no direct links between nodes. In JSON:
 ///   {"by": "0a1b2c3d", "number": 17, "here": [["room/1", "ann", 1766394187]]}
 struct Notice {
-  Tag by{};                              ///< the node
-  std::uint64_t number = 0;              ///< among the notices of this node, from 1 on
-  std::vector<PresentClient> here = {};  ///< clients that have come
+  Tag by{};                              ///< the sending node
+  std::uint64_t number = 0;              ///< the sender's sequence number, starting at 1
+  std::vector<PresentClient> here = {};  ///< clients that have joined
   std::vector<PresentClient> gone = {};
-  std::vector<PresentClient> list = {};  ///< a part of the node's whole list
-  bool begins = false;                   ///< that list begins with this part
-  bool ends = false;                     ///< it is whole with this part
-  std::vector<Tag> wants = {};           ///< nodes that are to tell their whole lists
-  std::vector<Identity> taken = {};      ///< the newest notices of other nodes that have been taken
-  bool leaves = false;                   ///< the node's last one
+  std::vector<PresentClient> list = {};  ///< one part of the sender's full client list
+  bool begins = false;                   ///< `list` is the first part
+  bool ends = false;                     ///< `list` is the last part
+  std::vector<Tag> wants = {};           ///< nodes that are asked to send their full lists
+  std::vector<Identity> taken = {};      ///< acknowledges the newest notices received from other nodes
+  bool leaves = false;                   ///< the sender is shutting down
 
-  /// None: `text` is no notice. [any]
+  /// Returns nullopt if `text` is not a valid notice. [any]
   static std::optional<Notice> of(std::string_view text);
   [[nodiscard]] std::string text() const;
 };
 
-/// Tells all nodes who reads on which of them, where the transport has no links between nodes but carries notices to
-/// all. Owned by the node, lives on the control thread.
+/// Replicates presence over a transport that has no direct links between nodes but can broadcast notices. Owned by the
+/// node and used on the control thread.
 ///
-/// Notices may get lost. Each has a number, so the others notice, and ask for the whole list. A node says something at
-/// least each kBeat. After kSilence it counts as lost, unless the transport brings this node's own notices back no
-/// more either. Of that the node warns.
+/// Notices can be lost. They are numbered, so a receiver detects a loss and requests the sender's full list. Each node
+/// sends a notice at least every kBeat, and is considered lost after kSilence without one. If the transport does not
+/// deliver this node's own notices either, the node logs a warning instead.
 class Exchange {
  public:
   static constexpr Duration kBeat{2'000};
   static constexpr Duration kSilence{10'000};
-  /// A starting node waits for the others' lists, but no longer.
+  /// The maximum time that a starting node waits for the other nodes' lists.
   static constexpr Duration kPatience{5'000};
-  static constexpr std::size_t kPart = std::size_t{64} << 10;  ///< bytes of clients in a notice, about
+  static constexpr std::size_t kPart = std::size_t{64} << 10;  ///< approximate bytes of client data per notice
 
   struct Parts {
     Tag own;
@@ -60,7 +60,7 @@ class Exchange {
     Loop& control;
     Presence& presence;
     Logger& log;
-    std::function<void()> settled;  ///< called once: this node knows who is there. [control]
+    std::function<void()> settled;  ///< called once, when the initial wait for peers' lists ends. [control]
   };
   explicit Exchange(Parts parts);
   Exchange(const Exchange&) = delete;
@@ -69,15 +69,16 @@ class Exchange {
   [[nodiscard]] bool isSettled() const { return settled_; }
 
  private:
-  /// Clients of a list that is on its way, and what has changed since it was begun; none: the client has gone.
+  /// A partially received client list, merged with the changes since its first part. A nullopt value means that the
+  /// client has left.
   using List = std::map<std::tuple<bool, std::string, std::string>, std::optional<PresentClient>>;
   struct Peer {
-    std::uint64_t number = 0;    ///< of its newest notice
-    std::uint64_t taken = 0;     ///< the newest notice of this node that it has taken
-    Clock::time_point heard{};   ///< when it said something
-    Clock::time_point ask_at{};  ///< for its list
-    bool whole = true;           ///< nothing is missing; a node begins without clients
-    bool owed = false;           ///< it is to be told what was taken
+    std::uint64_t number = 0;    ///< number of the peer's newest notice
+    std::uint64_t taken = 0;     ///< this node's newest notice that the peer has acknowledged
+    Clock::time_point heard{};   ///< when the peer's last notice arrived
+    Clock::time_point ask_at{};  ///< earliest time to request the peer's list
+    bool whole = true;           ///< this node knows all of the peer's clients; a new node has none
+    bool owed = false;           ///< the next notice must include an acknowledgment for the peer
     std::optional<List> list{};
 
     [[nodiscard]] bool isWanted(Clock::time_point now) const { return !whole && !list && ask_at <= now; }
@@ -100,14 +101,14 @@ class Exchange {
 
   const Parts parts_;
   std::map<Tag, Peer> peers_;
-  std::uint64_t number_ = 0;                                  ///< of this node's newest notice
-  std::deque<std::pair<std::uint64_t, std::uint64_t>> open_;  ///< numbers and tickets of changes that others may lack
+  std::uint64_t number_ = 0;                                  ///< number of this node's newest notice
+  std::deque<std::pair<std::uint64_t, std::uint64_t>> open_;  ///< notice numbers and tickets of unacknowledged changes
   Clock::time_point begun_{};
-  Clock::time_point returned_{};  ///< when the last notice of this node came back
-  int unheard_ = 0;               ///< beats since then
+  Clock::time_point returned_{};  ///< when this node last received one of its own notices
+  int unheard_ = 0;               ///< heartbeats sent since `returned_`
   bool settled_ = false;
-  std::vector<PresentClient> list_;  ///< of this node, while it is told
-  std::size_t told_ = 0;             ///< clients of it
+  std::vector<PresentClient> list_;  ///< this node's full list, while it is being sent
+  std::size_t told_ = 0;             ///< number of clients in `list_` that have been sent
   bool telling_ = false;
   Registration beat_;
   Registration soon_;

@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kHookTick{50};
 constexpr Duration kFirstPause{250};
 constexpr Duration kLongestPause{10'000};
-constexpr Duration kListWay{1'000};  ///< from a new link until the other node has this one's list
+constexpr Duration kListWay{1'000};  ///< time allowed for a newly linked node to receive this node's list
 constexpr const char* kFailing = "presence-hook-failing";
 constexpr const char* kChangesHelp = "changes for the presence webhook, by outcome";
 
@@ -30,7 +30,8 @@ std::string signatureOf(std::string_view body, std::string_view secret) {
   return hex;
 }
 
-/// Whether the endpoint has not looked at the request. Any other failure may be the fault of one of its changes.
+/// Returns true if the endpoint did not process the request. Any other failure may be caused by one of the request's
+/// changes.
 bool isOutage(const Result<HttpAnswer>& answer) { return !answer || answer->status == 429 || answer->status > 501; }
 
 }  // namespace
@@ -70,7 +71,7 @@ Hook::Hook(Host& host, const Presence& presence, std::unique_ptr<HttpClient> cli
 
 void Hook::moved(const Move& move, std::optional<Clock::time_point> known_from) {
   const auto& client = move.client;
-  // Nodes that were there before this one was ready know all that it knows.
+  // Nodes that were linked before this node became ready know every change that it knows.
   const auto known = std::max(std::min(known_from.value_or(now()), now() - kListWay), ready_at_);
   const auto [place, occupied] = channels_.try_emplace(client.channel);
   auto& channel = place->second;
@@ -125,7 +126,8 @@ void Hook::forgetOld() {
   }
 }
 
-/// While two nodes send, a change that no longer holds could overtake the other node's newer one.
+/// While two nodes are sending, an outdated change is skipped, because it could arrive after the other node's newer
+/// one.
 bool Hook::isDue(const Change& change) const {
   if (change.done || presence_.hasSenior(change.known_from)) return false;
   if (!presence_.hasSenior(now())) return true;
@@ -135,7 +137,7 @@ bool Hook::isDue(const Change& change) const {
 }
 
 void Hook::send() {
-  // The time of this try, as receivers refuse a request that is too old.
+  // Use the time of this attempt, because receivers reject requests that are too old.
   nlohmann::json body{{"time_ms", base::unixMilliseconds()}, {"events", nlohmann::json::array()}};
   std::vector<std::uint64_t> numbers;
   for (auto number = next_; number < first_ + changes_.size() && numbers.size() < kBatch; ++number) {

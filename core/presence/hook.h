@@ -15,18 +15,19 @@
 
 namespace sse::presence {
 
-/// Tells an endpoint who came and went, as Pusher's webhooks do. Owned by the node, lives on the control thread.
+/// Reports joins and leaves to an endpoint in Pusher's webhook format. Owned by the node and used on the control
+/// thread.
 ///
-/// Every node notes every change of the list. It sends those that no linked node with a lower tag knows of. So one node
-/// sends as a rule. If that one is lost, the next sends what it has noted in the last kMemory. If a node with a lower
-/// tag comes, the sender still sends what happened before.
+/// Every node records every change, but sends only those that no linked node with a lower tag knows about, so there is
+/// normally one sender. If that node is lost, the next one sends the changes that it recorded during the last kMemory.
+/// If a node with a lower tag joins, the previous sender still sends the earlier changes.
 class Hook final : public Watcher {
  public:
   static constexpr Duration kMemory{60'000};
-  static constexpr Duration kVacant{5'000};      ///< a channel is empty for so long before that is told
-  static constexpr Duration kPatience{300'000};  ///< for which a request is repeated that the endpoint refuses
-  static constexpr std::size_t kBatch = 100;     ///< changes in a request
-  static constexpr std::size_t kMost = 100'000;  ///< changes that are kept; beyond it the oldest goes
+  static constexpr Duration kVacant{5'000};      ///< how long a channel must be empty to be reported as vacated
+  static constexpr Duration kPatience{300'000};  ///< how long a request that the endpoint rejects is retried
+  static constexpr std::size_t kBatch = 100;     ///< maximum number of changes per request
+  static constexpr std::size_t kMost = 100'000;  ///< maximum number of buffered changes; the oldest is dropped
 
   struct Settings {
     std::string url;
@@ -36,7 +37,7 @@ class Hook final : public Watcher {
     Duration timeout;
     std::size_t most_told;  ///< presence.events
   };
-  /// Checks the settings, and opens nothing. `host` and `presence` outlive the hook.
+  /// Validates the settings without opening a connection. `host` and `presence` must outlive the hook.
   static Result<std::unique_ptr<Hook>> create(Host& host, const Presence& presence, Settings settings);
   Hook(Host& host, const Presence& presence, std::unique_ptr<HttpClient> client, Settings settings);
 
@@ -47,11 +48,11 @@ class Hook final : public Watcher {
   struct Change {
     const char* name;
     std::string channel;
-    std::string user;  ///< empty: it is about the channel
+    std::string user;  ///< empty for channel_occupied and channel_vacated
     bool here;
-    Clock::time_point known_from;  ///< nodes that were linked by then know of it
+    Clock::time_point known_from;  ///< nodes that were linked at this time also know of the change
     Clock::time_point at = {};
-    bool done = false;  ///< sent or given up
+    bool done = false;  ///< sent or dropped
   };
   struct Channel {
     std::size_t members = 0;
@@ -74,13 +75,13 @@ class Hook final : public Watcher {
   Counter& sent_;
   Counter& dropped_;
   Counter& failures_;
-  std::map<std::string, Channel> channels_;  ///< those that count as occupied
-  std::deque<Change> emptied_;               ///< channel_vacated that wait for kVacant
+  std::map<std::string, Channel> channels_;  ///< the channels that are considered occupied
+  std::deque<Change> emptied_;               ///< channel_vacated events that are being delayed by kVacant
   std::deque<Change> changes_;
-  std::uint64_t first_ = 0;  ///< the number of the oldest of them
-  std::uint64_t next_ = 0;   ///< those before this number are done, or another node's
+  std::uint64_t first_ = 0;  ///< sequence number of the front of `changes_`
+  std::uint64_t next_ = 0;   ///< changes before this number are done or left to another node
   bool sending_ = false;
-  std::optional<Clock::time_point> failing_since_;  ///< of the changes that are next
+  std::optional<Clock::time_point> failing_since_;  ///< since when the next batch has been failing
   Duration pause_{};
   Clock::time_point paused_until_{};
   Clock::time_point ready_at_ = Clock::time_point::max();

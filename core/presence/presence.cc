@@ -115,8 +115,8 @@ std::size_t Roster::size() const {
 namespace {
 
 constexpr Duration kPollInterval{250};
-constexpr std::int64_t kLatelyS = 60;  ///< a client on a new list that came within so many seconds is news
-constexpr Duration kAgain{1'000};      ///< before moves are told again that could not be published
+constexpr std::int64_t kLatelyS = 60;  ///< a client in a peer's full list is a new join up to this age, in seconds
+constexpr Duration kAgain{1'000};      ///< delay before retrying moves that could not be published
 
 bool isTooLong(const PresentClient& client) {
   return client.channel.size() > 2048 || client.client.size() > 256 || client.about.size() > 8192;
@@ -154,7 +154,7 @@ bool Presence::isTold(std::string_view channel) const {
 }
 
 void Presence::note(std::vector<PresentClient> clients, bool here, bool chosen, std::function<void()> known) {
-  // Peers would refuse the whole message.
+  // Peers would reject the whole message because of one oversized entry.
   std::erase_if(clients, isTooLong);
   bool first = false;
   {
@@ -165,7 +165,8 @@ void Presence::note(std::vector<PresentClient> clients, bool here, bool chosen, 
   if (first) parts_.control.post([this] { takeSoon(); });
 }
 
-/// One client alone is told at once. A message for each client of a storm would cost the nodes more than the client.
+/// An isolated move is processed immediately, and bursts are batched. In a burst, one message per client would cost
+/// more than serving the client.
 void Presence::takeSoon() {
   if (ended_) return;
   if (parts_.control.now() >= taken_at_ + kTogether) return takeNoted();
@@ -175,7 +176,8 @@ void Presence::takeSoon() {
   });
 }
 
-/// A page that returns gets the list of a channel anew, but readers of a protocol would go on showing who has left.
+/// Only the delayed leaves of protocol entries are flushed. An ordinary subscriber receives a new list when it
+/// reconnects, but a protocol's subscribers would keep showing clients that have left.
 void Presence::flush() {
   takeNoted();
   if (!linked_.empty()) return;
@@ -309,7 +311,7 @@ void Presence::correctEvents(const Move& of_peer, std::uint64_t known) {
   if (!own.crossed) return;
   const bool here = roster_.has(own.client);
   if (here && !of_peer.here && !roster_.has(own.client, parts_.own)) return;
-  // Not at once: it has to come behind the event that the peer may have published.
+  // Delay the correction so that it follows any event that the peer has published.
   const auto at = parts_.control.now() + kAgain;
   if (untold_moves_.empty() || untold_moves_.back().at != at) untold_moves_.push_back({{}, at});
   untold_moves_.back().moves.push_back({of_peer.here ? of_peer.client : own.client, here});
@@ -349,7 +351,8 @@ void Presence::take(const PeerPresence& message) {
   clients_.set(static_cast<std::int64_t>(roster_.size()));
 }
 
-/// The node itself has told its clients' joins. Those of a node that was forgotten count again.
+/// The peer has already published its clients' joins. They are published again only if this node published their leaves
+/// while the peer was lost.
 void Presence::replace(const Tag& node, const std::vector<PresentClient>& clients) {
   const auto now = parts_.control.now();
   const auto forgotten = forgotten_.extract(node);
@@ -384,7 +387,7 @@ bool Presence::hasSenior(Clock::time_point since) const {
 }
 
 void Presence::take(const LinkChanged& message) {
-  // A link without a key is the one by which the peer reads this node: it brings nothing.
+  // A link without a key is the one over which the peer reads from this node, so it delivers no updates here.
   if (message.key.empty() || message.tag == Tag{}) return;
   if (message.state == LinkChanged::State::Connected) link(message.tag);
   if (message.state == LinkChanged::State::Broken) lose(message.tag, parts_.control.now());
@@ -410,11 +413,11 @@ void Presence::forget(const Tag& node, Clock::time_point heard) {
   }
   clients_.set(static_cast<std::int64_t>(roster_.size()));
   if (news.empty()) return;
-  // One that came later, perhaps in the place of the lost one, never knew its clients.
+  // A node that was linked later, perhaps to replace the lost one, never knew the lost node's clients.
   const bool tells = !hasSenior(heard);
   forgotten_[node] = {heard, tells};
   if (tells) return tell(std::move(news));
-  // The senior may have looked while this node still had the client.
+  // The responsible node may have skipped a leave because the client was still present on this node.
   for (const auto& move : news) correctEvents(move, 0);
 }
 

@@ -23,35 +23,35 @@
 
 namespace sse::presence {
 
-/// Who is there, on all nodes. A client may have streams on several nodes; it is there as long as one of them has it.
-/// Owned by Presence. Own mutex. [any]
+/// The clients that are present on all nodes. A client may have streams on several nodes, and is present as long as any
+/// of them lists it. Owned by Presence and guarded by its own mutex. [any]
 ///
-/// Rows of protocols (PresentClient::about) are apart: who may read a channel must not see what a protocol keeps to
-/// itself.
+/// Entries of protocol plugins (PresentClient::about) are stored separately, because permission to read a channel must
+/// not expose a protocol's private data.
 class Roster {
  public:
   struct Page {
     std::vector<PresentClient> clients;
-    std::size_t total = 0;  ///< clients of the channel
-    bool more = false;      ///< there are clients behind the last one
+    std::size_t total = 0;  ///< number of clients in the channel
+    bool more = false;      ///< more clients follow this page
   };
 
-  /// True: the client was on no node before.
+  /// Returns true if the client was not present on any node before.
   bool enter(const Tag& node, const PresentClient& client);
-  /// True: the client is on no node any more.
+  /// Returns true if this removed the client from its last node.
   bool leave(const Tag& node, const PresentClient& client);
 
-  /// From now on `clients` are all that `node` has. Nobody sees a state between. Returns those that no other node has.
+  /// Atomically replaces all clients of `node`. Returns those of `clients` that no other node has.
   std::vector<PresentClient> replace(const Tag& node, const std::vector<PresentClient>& clients);
 
-  /// The clients of a channel that follow `after`, by their ids.
+  /// Returns up to `most` clients of a channel in order of ID, starting after the ID `after`.
   [[nodiscard]] Page page(std::string_view channel, std::string_view after, std::size_t most) const;
-  /// Rows of protocols whose channels begin so.
+  /// Returns up to `most` protocol entries whose channels start with `beginning`.
   [[nodiscard]] std::vector<PresentClient> below(std::string_view beginning, std::size_t most) const;
   [[nodiscard]] std::vector<PresentClient> of(const Tag& node) const;
-  /// On that node, or on any.
+  /// Returns true if the client is present on `node`, or on any node if `node` is omitted.
   [[nodiscard]] bool has(const PresentClient& client, std::optional<Tag> node = {}) const;
-  /// Rows of this one's kind in its channel.
+  /// Counts the entries in the client's channel that are of the same kind, either protocol or ordinary.
   [[nodiscard]] std::size_t count(const PresentClient& client) const;
   [[nodiscard]] std::size_t size() const;
   /// A number that changes whenever the channel's list does. Channels share these counters, so it also changes at
@@ -81,16 +81,17 @@ class Roster {
   std::vector<std::atomic<std::uint32_t>> versions_ = std::vector<std::atomic<std::uint32_t>>(kVersions);
 };
 
-/// A client that is there since now, or that is gone.
+/// A join (`here` is true) or a leave.
 struct Move {
   PresentClient client;
   bool here = true;
 };
 
-/// Hears of each change of the list, on whichever node it happened. Rows of protocols are left out. [control]
+/// Observes the joins and leaves on all nodes, except those of protocol entries. [control]
 class Watcher {
  public:
-  /// Nodes that were linked at `known_from` hear of it, too. None: it is no news, this node has only just learned it.
+  /// Nodes that were linked at `known_from` also observe the move. It is nullopt for an old join that this node has
+  /// only just learned of.
   virtual void moved(const Move& move, std::optional<Clock::time_point> known_from) = 0;
   /// A link to another node has ended.
   virtual void lost() = 0;
@@ -99,16 +100,17 @@ class Watcher {
   ~Watcher() = default;
 };
 
-/// Knows who reads the channels whose presence is told, on all nodes, and tells joins and leaves. Owned by the node,
-/// outlives the loops. Lives on the control thread, but for the functions marked [any].
+/// Tracks the subscribers of presence-enabled channels on all nodes, and publishes join and leave events. Owned by the
+/// node, and outlives the loops. Used on the control thread, except for the functions marked [any].
 ///
-/// Each node tells the others which clients it has, over the transport. So all nodes have the same list. A node that is
-/// gone for kGrace takes its clients with it: of the linked nodes that have known it, the one with the smallest tag
-/// tells their leaves. If the lost node comes back, the same node tells their joins.
+/// Each node sends its clients to its peers over the transport, so all nodes have the same list. When a node has been
+/// unreachable for kGrace, its clients are removed. Of the linked nodes that knew it, the one with the lowest tag
+/// publishes their leaves, and publishes their joins if the lost node returns.
 ///
-/// A node withholds the event of a client that another node has, too. If that node's leave crosses the move, the event
-/// is published after all. Example: ann closes her tabs on a and b at once. Each node still lists her on the other, and
-/// withholds the leave. Each then gets the other's leave before its own is confirmed, and publishes it.
+/// A node withholds the event for a client that is also present on another node. If the client concurrently leaves that
+/// node, the event is published after all. For example, Ann closes her tabs on nodes A and B at the same time. Each
+/// node still lists her on the other, and withholds the leave. Each then receives the other's leave before its own is
+/// confirmed, and publishes the event.
 ///
 /// Faults can still lose or reorder these events. stream::PresenceRepair then corrects the lists of this node's
 /// readers.
@@ -117,13 +119,14 @@ class Presence {
   /// The maximum number of clients in a `clients` event.
   static constexpr std::size_t kMaxListed = 1000;
   static constexpr Duration kGrace{10'000};
-  /// A client that chose its id, or that a protocol tells of, mostly comes back at once: a page was loaded anew, a node
-  /// restarted, a token ended. Only later is its leave told.
+  /// Delay before the leave of a client that chose its own ID or was reported by a protocol plugin. Such clients
+  /// usually reconnect immediately, after a page reload, a node restart or a token's expiry.
   static constexpr Duration kReturn{5'000};
   static constexpr Duration kPatience{100};
-  /// Clients that come or go within this time of others are told together.
+  /// Joins and leaves within this interval are batched.
   static constexpr Duration kTogether{2};
-  /// A withheld move is kept for once to twice this time: longer than a silent node keeps its clients.
+  /// A withheld move is kept for one to two times this duration, which is longer than an unresponsive node's clients
+  /// stay listed.
   static constexpr Duration kWithheld{40'000};
 
   struct Parts {
@@ -133,13 +136,13 @@ class Presence {
     Metrics& metrics;
     std::vector<std::string> channels;                             ///< presence.channels
     std::size_t most_told;                                         ///< presence.events
-    std::function<void(const std::vector<Move>& moves)> tell;      ///< publishes them as events. [control]
-    std::vector<std::string> groups = {};                          ///< of the option `channels`: those with `presence`
-    std::function<bool(std::string_view channel)> in_groups = {};  ///< whether a channel's group is one of them. [any]
+    std::function<void(const std::vector<Move>& moves)> tell;      ///< publishes the moves as events. [control]
+    std::vector<std::string> groups = {};                          ///< the channel groups with `presence` enabled
+    std::function<bool(std::string_view channel)> in_groups = {};  ///< whether a channel is in such a group. [any]
   };
   explicit Presence(Parts parts);
 
-  /// Whether joins and leaves of the channel are told. [any]
+  /// Returns true if presence is enabled for the channel. [any]
   [[nodiscard]] bool isTold(std::string_view channel) const;
   [[nodiscard]] const std::vector<std::string>& channels() const { return shown_; }  ///< as configured. [any]
   [[nodiscard]] const Roster& roster() const { return roster_; }                     ///< [any]
@@ -149,24 +152,27 @@ class Presence {
   [[nodiscard]] bool isFullyReported(std::size_t clients) const {
     return clients <= kMaxListed && clients <= parts_.most_told;
   }
-  /// A stream of this node has opened or ended. `chosen`: its client chose the id. Calls `known` when all linked nodes
-  /// list the clients, or after kPatience. [any]
+  /// Records that a stream on this node has opened (`here`) or closed. `chosen` is true if the client chose its own ID.
+  /// Calls `known` when all linked nodes have the change, or after kPatience. [any]
   void note(std::vector<PresentClient> clients, bool here, bool chosen, std::function<void()> known = {});
-  /// `tell` could not publish these. Later it is called again for those that still hold. [any]
+  /// Schedules a retry for moves that `tell` could not publish. Moves that are outdated by then are dropped. [any]
   void tellAgain(std::vector<Move> moves);
-  /// What another node has told of its clients. [control]
+  /// Applies a peer's update of its client list. [control]
   void take(const PeerPresence& message);
-  /// From now on `node` tells its clients here. [control]
+  /// Records that this node now receives updates from `node`. [control]
   void link(const Tag& node);
-  /// It does not any more, and was heard last at `heard`. [control]
+  /// Records that updates from `node` have stopped. `heard` is the time of the last contact. [control]
   void lose(const Tag& node, Clock::time_point heard);
-  /// Whether a node with a smaller tag is linked, and was so at `since`: that one tells what happened then. [control]
+  /// Returns true if a node with a lower tag has been linked since `since` or earlier. That node is responsible for
+  /// reporting the changes from that time. [control]
   [[nodiscard]] bool hasSenior(Clock::time_point since) const;
-  /// Before the first client; null: none from now on. [control]
+  /// Sets the watcher, which must be done before the first client joins. Pass null to remove it. [control]
   void watch(Watcher* watcher) { watcher_ = watcher; }
-  /// Tells at once what was noted, and what nobody could tell once this node has ended. [control]
+  /// Immediately publishes the pending moves, including delayed leaves that no other node could publish after this one
+  /// has stopped. [control]
   void flush();
-  /// The same for the last time: from here on nothing is told, as the plugins that make events of it end. [control]
+  /// Flushes for the last time. Nothing is published afterward, because the plugins that turn moves into events are
+  /// about to stop. [control]
   void end();
 
  private:
@@ -187,11 +193,11 @@ class Presence {
   };
   struct Lost {
     Clock::time_point heard;
-    Clock::time_point until;  ///< it is waited for
+    Clock::time_point until;  ///< end of the grace period
   };
   struct Forgotten {
     Clock::time_point heard;
-    bool told;  ///< this node has told its clients as gone
+    bool told;  ///< this node published the leaves of that node's clients
   };
   struct Untold {
     std::vector<Move> moves;
@@ -201,18 +207,20 @@ class Presence {
     PresentClient client;
     std::uint64_t ticket = 0;
     Clock::time_point at;
-    bool crossed = false;  ///< so it was corrected, and the correction may cross a later move in its turn
+    /// The move raced with a peer's and was corrected. The correction may itself race with a later move.
+    bool crossed = false;
   };
 
   void takeSoon();
   void takeNoted();
   void poll();
   void schedulePoll();
-  /// Clients of this node whose first stream has opened, or whose last one has ended.
+  /// Applies the moves of local clients whose first stream has opened or whose last stream has closed.
   void change(std::vector<Move> moves);
   void tell(std::vector<Move> moves);
   void sweepWithheldLater();
-  /// Publishes where the client is, if the move has crossed a withheld one. The peer knew the tickets up to `known`.
+  /// Publishes the client's current state if the peer's move raced with a withheld move. The peer had seen this node's
+  /// changes up to ticket `known`.
   void correctEvents(const Move& of_peer, std::uint64_t known);
 
   void take(const PresenceWanted& message) {
@@ -234,24 +242,25 @@ class Presence {
   Counter& untold_;
   Roster roster_;
 
-  std::mutex mutex_;  ///< of `noted_`
+  std::mutex mutex_;  ///< guards `noted_`
   std::vector<Noted> noted_;
   Clock::time_point taken_at_ = Clock::time_point::min();
   Registration soon_;
   bool ended_ = false;
 
-  std::map<std::pair<std::string, std::string>, unsigned> streams_;  ///< of clients that may return, by channel and id
+  /// Stream counts of the clients that may reconnect, keyed by channel and client ID.
+  std::map<std::pair<std::string, std::string>, unsigned> streams_;
   std::deque<Leaving> leaving_;
   std::deque<Untold> untold_moves_;
-  std::map<std::pair<std::string, std::string>, Withheld> withheld_;  ///< by channel and id
+  std::map<std::pair<std::string, std::string>, Withheld> withheld_;  ///< keyed by channel and client ID
   Registration sweep_;
   std::uint64_t last_ticket_ = 0;
   std::uint64_t confirmed_ticket_ = 0;
   std::deque<Waiting> waiting_;  ///< in the order of their tickets
   Registration patience_;
-  std::map<Tag, Clock::time_point> linked_;  ///< since when
+  std::map<Tag, Clock::time_point> linked_;  ///< when each node was linked
   std::map<Tag, Lost> lost_;
-  std::map<Tag, Forgotten> forgotten_;  ///< nodes that took clients with them
+  std::map<Tag, Forgotten> forgotten_;  ///< lost nodes whose clients were removed
   Watcher* watcher_ = nullptr;
   Registration timer_;
   std::vector<Registration> subscriptions_;
