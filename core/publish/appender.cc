@@ -10,7 +10,7 @@ using Outcome = channel::Submission::Outcome;
 
 constexpr const char* kOpenAgain = "channel: a new run has just started on it; retry the request";
 
-/// For an entry with a mark. An Edit may have its event and the End in one entry.
+/// The entry must have a mark. An Edit can contain both an event and the End.
 bool hasPublishersEvent(const channel::Entry& entry) {
   if (entry.step() != channel::Step::End) return entry.step() == channel::Step::Piece;
   const auto mark = channel::parseMark(entry.idempotency());
@@ -98,8 +98,9 @@ void Appender::findExpiredRetries(Submissions& outcomes) const {
   }
 }
 
-/// A publisher takes "it has ended" for final, and this node may not have read the Begin of the next run yet.
-/// Such an event is not appended afterwards, as later ones of its batch are in the log by then.
+/// Publishers treat "it has ended" as permanent, so this node first catches up in case it has not read the next run's
+/// Begin. Even then, the event is rejected for a retry instead of being appended, because later events of its batch are
+/// already in the log.
 void Appender::answerFromLog(const Submissions& outcomes, Source source, Done done) {
   Submissions ended;
   std::vector<std::size_t> indexes;

@@ -15,7 +15,7 @@ constexpr const char* kNoUtf8 = "body: expected UTF-8";
 
 bool isBreak(char c) { return c == '\r' || c == '\n'; }
 
-/// Bytes at the start of `text` that are whole characters.
+/// Returns the size of the longest prefix of `text` that consists of complete UTF-8 characters.
 std::size_t wholeCharacters(std::string_view text) {
   std::size_t size = 0;
   while (size < text.size()) {
@@ -26,12 +26,12 @@ std::size_t wholeCharacters(std::string_view text) {
   return size;
 }
 
-/// How the servers of models fail in the middle of a stream. An `EventSource` would pass over such a line.
+/// Detects the lines that LLM servers send when they fail mid-stream, which an `EventSource` would ignore.
 bool isErrorLine(std::string_view line) {
   return line.starts_with("error:") || line.starts_with('{') || line.starts_with("[{") || line == "[";
 }
 
-/// True for `{"text":"lo wo`, and false for `[DONE]`, which no further bytes make JSON.
+/// Returns true for truncated JSON such as `{"text":"lo wo`, but false for `[DONE]`, which cannot become valid JSON.
 bool isUnfinishedJson(std::string_view data) {
   if (!data.starts_with('{') && !data.starts_with('[')) return false;
   try {
@@ -78,7 +78,7 @@ Result<BodyCutter::Cut> BodyCutter::cut(std::string_view bytes, bool first, bool
   return Cut{whole.size(), whole.substr(0, whole.find_last_not_of("\r\n") + 1)};
 }
 
-/// A CR waits for its LF, as both are one line break.
+/// A trailing CR is buffered until the next byte arrives, so that a CRLF is never split.
 Result<BodyCutter::Cut> BodyCutter::cutText(std::string_view bytes, bool last) const {
   constexpr std::size_t kLongestCharacter = 4;
   std::size_t size = wholeCharacters(bytes.substr(0, std::max(most_, kLongestCharacter)));
@@ -87,8 +87,8 @@ Result<BodyCutter::Cut> BodyCutter::cutText(std::string_view bytes, bool last) c
   return size == 0 ? Cut{} : Cut{size, bytes.substr(0, size)};
 }
 
-/// Bytes of the first line or block; npos: it has not ended. A block ends with the first byte of its empty line, so
-/// the LF of a last CRLF is a block by itself.
+/// Returns the size of the first line or block, or npos if it is incomplete. A block ends at the first byte of its
+/// blank line, so the LF of a final CRLF forms a separate block.
 std::size_t BodyCutter::endOf(std::string_view bytes) {
   for (std::size_t at = searched_; at < bytes.size(); ++at) {
     at = kind_ == Kind::Lines ? bytes.find('\n', at) : bytes.find_first_of("\r\n", at);
@@ -100,7 +100,7 @@ std::size_t BodyCutter::endOf(std::string_view bytes) {
   return std::string_view::npos;
 }
 
-/// WHATWG HTML 9.2.6. `id` and `retry` belong to the server that wrote the block, and are left out.
+/// Parses a block according to WHATWG HTML 9.2.6. `id` and `retry` apply only to the upstream server, and are dropped.
 Result<BodyCutter::Cut> BodyCutter::readBlock(std::string_view block) {
   Cut cut{block.size()};
   data_.clear();

@@ -20,8 +20,9 @@ Result<void> checkEdit(const Edit& edit, const channel::ChannelState& state, std
   return {};
 }
 
-/// All versions that share a log have to compute the same. A file of one node gets names that sort as its numbers do,
-/// so that a transaction changes the last page of their index, and not one page for each Edit.
+/// Computes EditMark::follows, which must be the same in all versions that share an event log. For a single node's
+/// file, the keys sort in event order, so that a transaction changes only the last page of their index instead of one
+/// page per Edit.
 std::uint64_t followsOf(const Shared& shared, const channel::ChannelState& state, bool bypasses_duplicates) {
   constexpr std::uint64_t kSpread = 0x9e3779b97f4a7c15;
   if (!state.run.begun()) return base::randomNumber();

@@ -11,7 +11,7 @@
 namespace sse::publish {
 namespace {
 
-/// With the time that an event may wait for the log, this is well within the life of a key.
+/// Even together with the time that an event may wait for the log, this is well within an idempotency key's lifetime.
 constexpr Duration kCurrentFor{5'000};
 constexpr Duration kAfterPause{1'000};
 constexpr Duration kStaleAfter{3'000};

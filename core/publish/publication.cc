@@ -19,7 +19,7 @@ channel::Draft draftOfPublication(const Publication& event, std::string_view mor
 
 }  // namespace
 
-/// Other ids break real clients for good: browsers and libraries send them back in a header.
+/// Clients send the ID back in an HTTP header, so an ID that is invalid there would break them permanently.
 Result<void> checkId(std::string_view id) {
   const bool printable = std::ranges::all_of(id, [](char c) { return c >= 0x20 && c <= 0x7e; });
   if (id.empty() || id.size() > kMaxId || !printable || id.front() == ' ' || id.back() == ' ') {

@@ -11,8 +11,9 @@ namespace {
 using channel::Ending;
 using channel::Step;
 
-constexpr int kMostTries = 5;  ///< to open a channel that others change at the same time
-/// A body that is sent again slowly takes over before it is compared, or its channel would take it for lost.
+constexpr int kMostTries = 5;  ///< attempts to open a channel that other writers are changing concurrently
+/// If a resent body arrives slowly, its writer takes over after this time without finishing the comparison. Otherwise
+/// the run could time out as `lost`.
 constexpr Duration kLongestCheck{500};
 /// How long a request waits for marks that are in transit between peers.
 constexpr Duration kLateMarks{500};
@@ -84,11 +85,11 @@ Source Writer::lastSource() const {
   return terms_.ends() ? Source::BodyEnd : Source::BodyClose;
 }
 
-// The way in.
+// Opening the run.
 
 void Writer::begin() {
   if (!appender_.hasPeers()) return decide();
-  // A peer may have heard that this node has the body before, which is not in the journal yet.
+  // This node may have acknowledged the previous body to a peer before adding it to the journal.
   appender_.catchUp([self = shared_from_this()](bool known) { self->decideIfKnown(known); });
 }
 
@@ -112,7 +113,7 @@ void Writer::decide() {
   stored_ = body != nullptr ? *body : channel::Body();
   last_id_ = run.last_id;
   auto rejection = rejectionBy(found);
-  // A refusal and the answer to a repeat are final, and this node may not have read the last marks or a deletion yet.
+  // A rejection or the response to a duplicate is final, so first catch up with any unread marks or deletion.
   if ((rejection || stored_.complete) && appender_.shared().hasLog() && !std::exchange(caught_up_, true)) {
     state_ = State::Opening;
     setReading(false);
@@ -212,7 +213,8 @@ void Writer::open(const channel::ChannelState& found, Step step) {
            .ttl_ms = terms_.ttl_ms};
   auto mark = nextMark(step);
   mark.about = terms_.about;
-  // An Open that waited for a `POST` could come behind the next body.
+  // An Open depends only on the previous body. If peers buffered it until a `POST` arrived, the next body could
+  // overtake it.
   mark.after = step == Step::Open ? run.body.last_id : found.newest;
   mark.basis = {.found = foundOf(run), .renews = terms_.renews, .read = found.head.number, .body = run.body.name};
   marks.push_back({channel::entryOf(terms_.channel, mark)});
@@ -222,7 +224,7 @@ void Writer::open(const channel::ChannelState& found, Step step) {
   appender_.append(std::move(marks), Source::Writer, done);
 }
 
-/// Only now it is certain how much the channel has.
+/// The stored length of the body is certain only once the Begin or Open has been appended.
 void Writer::opened(const channel::Submission& outcome) {
   if (isOver()) {
     if (outcome.accepted()) appendMark(nextMark(Step::Away), Source::Writer, nullptr);
@@ -250,7 +252,7 @@ void Writer::opened(const channel::Submission& outcome) {
   work();
 }
 
-// The body.
+// Writing the body.
 
 void Writer::onBody(std::string_view bytes) {
   buffer_.append(bytes);
@@ -304,7 +306,7 @@ void Writer::consume(std::size_t size) {
   at_ += size;
 }
 
-/// Passes over the bytes that the channel has. False if they are not the same.
+/// Skips the input that the channel has already stored. Returns false if it differs from the stored bytes.
 bool Writer::skipStored() {
   if (at_ < stored_.bytes) {
     consume(std::min<std::size_t>(unread().size(), stored_.bytes - at_));
@@ -455,10 +457,10 @@ void Writer::tick() {
   if (held_back_) work();
 }
 
-// The way out.
+// Finishing the request.
 
 void Writer::close() {
-  // What a model's server says when it refuses, passed on by a pipe.
+  // A body without any event is typically an LLM server's error response that was piped through.
   if (terms_.kind == BodyCutter::Kind::Blocks && stored_.events == 0 && at_ > 0) {
     return abort(invalid("body: expected text/event-stream, got no block with data"));
   }
@@ -511,8 +513,8 @@ void Writer::failAppend(const channel::Submission& outcome) {
   end(std::move(refusal));
 }
 
-/// The channel takes nothing of this request any more. If another one with the same key has taken over, no node can
-/// tell which of the two is dead. So the client is to try again: the living one does.
+/// Called when the channel no longer accepts this request's marks. If another request with the same key has taken over,
+/// no node can know which of the two clients is dead. The error is therefore retryable, and the live client will retry.
 void Writer::failSuperseded() {
   const auto run = snapshot().run;
   if (run.growing() && run.writer == mark_.writer) {
@@ -531,7 +533,7 @@ void Writer::abort(std::optional<Error> refusal) {
   if (state_ != State::Closing) end(std::move(refusal));
 }
 
-/// A final refusal waits for the pieces that are on their way, to tell what is stored.
+/// A permanent error is sent only after the chunks in flight have completed, so that it reports how much was stored.
 void Writer::end(std::optional<Error> refusal) {
   if (std::exchange(state_, State::Over) == State::Over) return;
   if (refusal) appender_.shared().counters.refused.add();
