@@ -38,7 +38,8 @@ class AppendNotifier {
     notified_.store(position, std::memory_order_relaxed);
     if (pending_.exchange(true, std::memory_order_acq_rel)) return;
     control_.post([this] {
-      // Not a store: the load of newest_ could pass it, and miss the event of a loop that still saw pending_ set.
+      // With a plain store, the load of `newest_` could be reordered before it, and miss the event of a loop that still
+      // saw `pending_` set.
       pending_.exchange(false, std::memory_order_acq_rel);
       bus_.publish(EventsAppended{newest()});
     });
