@@ -1,5 +1,5 @@
-// Lets the nodes of two builds take turns with each hot path, and prints what an event costs them: one line for each
-// pair of fresh processes, its fields set apart by tabs: path, unit, the old build's cost, the new one's.
+// Compares the cost of each hot path in two builds by alternating between their nodes. For each pair of measurements,
+// made with fresh processes, it prints a tab-separated line: path, unit, the old build's cost, the new build's cost.
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -25,14 +25,14 @@ constexpr const char* kUsage = R"(usage: sse-bench-compare OLD NEW [OPTION ...]
   --quick       small and short: a smoke test
 )";
 
-/// Both nodes have their clients in this process, whose descriptors they share.
+/// Returns reduced sizes, because the clients of both nodes share this process's file descriptor limit.
 Sizes sizesOfTwo() {
   Sizes sizes;
   sizes.fanout = 2'500;
   sizes.channels = 5'000;
   sizes.http2 = 50;
   sizes.tls = 500;
-  sizes.idle = 200;  // a turn
+  sizes.idle = 200;  // per turn
   return sizes;
 }
 
@@ -91,8 +91,9 @@ Options parse(const std::vector<std::string>& arguments) {
   return options;
 }
 
-/// A copy of a build's programs. Of two equal files one can be 2 % slower for as long as it is cached, by where its
-/// pages lie in memory. A new copy gets the pages of the one it replaces: so the builds swap folders.
+/// Copies a build's programs to `folder`. One of two identical files can run 2% slower for as long as it is cached,
+/// depending on where its pages are in memory. A new copy reuses the pages of the file that it replaces, so the builds
+/// swap folders between measurements.
 Programs copyOf(const std::filesystem::path& build, const std::filesystem::path& folder) {
   std::filesystem::remove_all(folder);
   std::filesystem::create_directories(folder);
@@ -110,13 +111,13 @@ struct Cost {
   double perUnit() const { return spent / units; }
 };
 
-/// A node of one of the builds at its work.
+/// A node from one of the builds, together with its workload.
 class Version {
  public:
   Version(const Programs& programs, const HotPath& path, const Options& options, int cpu)
       : server_(programs.floor.empty() ? ServerKind::Ours : ServerKind::Floor, programs, cpu),
         work_(path.begin(server_, options.sizes)) {
-    work_->turn(options.turn_seconds);  // cold paths
+    work_->turn(options.turn_seconds);  // warm-up
     before_ = work_->spent();
   }
 
@@ -135,8 +136,8 @@ class Version {
 
 using Costs = std::array<Cost, 2>;
 
-/// Runs both builds side by side, starting with number `first`. Turns are short and their order changes, so that what
-/// else the machine does meets both.
+/// Runs both builds side by side, starting the one at index `first` first. They take short turns in alternating order,
+/// so that background load affects both equally.
 void measure(const HotPath& path, const Options& options, size_t first, int cpu, Costs& costs) {
   std::array<std::unique_ptr<Version>, 2> versions;
   for (const size_t which : {first, 1 - first}) {
@@ -157,7 +158,7 @@ void measure(const HotPath& path, const Options& options, size_t first, int cpu,
   for (size_t which = 0; which < versions.size(); ++which) versions[which]->addTo(costs[which]);
 }
 
-/// Each build is started first once.
+/// Measures twice, once in each starting order.
 Costs measurePair(const HotPath& path, const Options& options, int cpu) {
   Costs costs;
   for (const size_t first : {0, 1}) measure(path, options, first, cpu, costs);

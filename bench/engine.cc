@@ -1,6 +1,6 @@
-// Measures nodes that keep their events in NATS or Redis beside bare clients of the same server: how long a publish
-// takes, and how many events three readers get of what a node publishes. The server has one CPU, and all else the
-// other.
+// Compares nodes that store events in NATS or Redis with direct clients of the same server. It measures publish
+// latency, and the rate at which three readers receive a node's events. The storage server runs on one CPU, and
+// everything else on another.
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -27,7 +27,7 @@ constexpr const char* kUsage = R"(usage: sse-bench-engine nats|redis [--runs N] 
 )";
 
 constexpr size_t kReaders = 3;
-constexpr size_t kChannels = 500;  // a node keeps 1,000 events of each
+constexpr size_t kChannels = 500;  // a node retains 1,000 events per channel
 constexpr size_t kSamples = 2'000;
 constexpr size_t kPublishers = 16;
 constexpr size_t kBatch = 100;
@@ -40,10 +40,10 @@ struct Options {
   size_t events = 100'000;
 };
 
-/// What was measured: name and value.
+/// Measured values by name.
 using Figures = std::map<std::string, double>;
 
-/// A process that works beside this one and answers with a number.
+/// Runs a function in a child process and collects its numeric result.
 class Child {
  public:
   explicit Child(const std::function<double()>& work) {
@@ -63,7 +63,7 @@ class Child {
     answer_ = ends[0];
   }
 
-  /// Throws std::runtime_error if the work broke.
+  /// Waits for the child. Throws std::runtime_error if it failed.
   double result() const {
     double answer = -1;
     const ssize_t got = read(answer_, &answer, sizeof answer);
@@ -122,7 +122,7 @@ void publishMany(uint16_t port, size_t count) {
   for (const auto& publisher : publishers) publisher->drain();
 }
 
-/// A server with nodes that keep their events there.
+/// A storage server and the nodes that use it.
 class Cluster {
  public:
   Cluster(const Options& options, const Programs& programs, int server_cpu, int own_cpu)

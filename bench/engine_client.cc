@@ -16,7 +16,7 @@ class RedisClient final : public EngineClient {
     if (!context_ || context_->err != 0) throw std::runtime_error("redis: no connection");
   }
 
-  void makeLog() override {}  // the first event does
+  void makeLog() override {}  // the first XADD creates the stream
 
   void publish(const std::string& event) override {
     redisAppendCommand(context_.get(), "XADD %s * e %b", kOwnLog, event.data(), event.size());

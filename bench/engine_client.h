@@ -1,5 +1,5 @@
 #pragma once
-// A bare client of a server that keeps events: what a node could do at best.
+// A direct client of NATS or Redis, as a baseline for the best performance that a node could reach.
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -9,18 +9,18 @@
 
 namespace sse::bench {
 
-/// One connection to that server. Errors are std::runtime_error. The library for NATS has threads: use a client in a
-/// process of its own.
+/// One connection to the storage server. Errors throw std::runtime_error. The NATS library starts threads, so use each
+/// client in a separate process.
 class EngineClient {
  public:
   static std::unique_ptr<EngineClient> connect(Engine engine, uint16_t port);
   virtual ~EngineClient() = default;
 
-  /// Makes a log for `publish`.
+  /// Creates the stream that `publish` writes to.
   virtual void makeLog() = 0;
-  /// Adds one event and waits for the answer.
+  /// Appends one event and waits for the acknowledgement.
   virtual void publish(const std::string& event) = 0;
-  /// Reads the log of the nodes from its beginning until `count` events are there.
+  /// Reads the nodes' event log from the beginning until `count` events have arrived.
   virtual void read(size_t count) = 0;
 };
 

@@ -10,11 +10,11 @@ namespace sse::bench {
 
 enum class Engine : uint8_t { Nats, Redis };
 
-/// A server of NATS or Redis on a free port of 127.0.0.1. It and its data are gone with this object.
+/// Runs a NATS or Redis server on a free port of 127.0.0.1. The destructor stops it and deletes its data.
 class EngineServer {
  public:
-  /// Waits until it listens. `sync`: the appendfsync of Redis. `nats`: the program of NATS; null: that of PATH.
-  /// `options` are added to the command line. Throws std::runtime_error.
+  /// Starts the server and waits until it listens. `sync` is the Redis `appendfsync` setting. `nats` is the NATS
+  /// executable, or null to search PATH. `options` are added to the command line. Throws std::runtime_error.
   EngineServer(Engine engine, int cpu, const char* sync = "always", const char* nats = nullptr,
                const std::vector<std::string>& options = {});
   ~EngineServer();

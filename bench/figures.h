@@ -1,5 +1,5 @@
 #pragma once
-// What the runs of the bench add up to. Each function gives nothing where nothing was measured.
+// Statistics over benchmark runs. Each is nullopt if nothing was measured.
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,12 +22,13 @@ struct Figure {
 };
 
 std::optional<double> medianOf(const std::vector<Record>& records, const Figure& figure, ServerKind server);
-/// The median of the ratios of each run: what the machine does slowly to all of a run's servers falls out.
+/// Returns the median of the per-run ratios. This cancels out slow changes in machine speed, which affect all servers
+/// of a run alike.
 std::optional<double> ratioOf(const std::vector<Record>& records, const Figure& figure, ServerKind over,
                               ServerKind under);
-/// How many events of this server were lost, repeated or out of order.
+/// Returns the number of events that this server lost, duplicated or reordered.
 std::optional<double> wrongOf(const std::vector<Record>& records, ServerKind server);
-/// Three significant digits, whole numbers with separators.
+/// Formats a value with three significant digits, or as a whole number with thousands separators.
 std::string show(std::optional<double> value);
 
 }  // namespace sse::bench

@@ -16,8 +16,8 @@ class LineSocket {
 
   void send(std::string_view bytes) const;
 
-  /// The next line without its end, valid until the next call. Throws std::runtime_error if the connection ends
-  /// or times out.
+  /// Returns the next line without its line ending, valid until the next call. Throws std::runtime_error if the
+  /// connection ends or times out.
   std::string_view line();
 
  private:

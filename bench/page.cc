@@ -19,7 +19,7 @@ using enum ServerKind;
 struct Column {
   ServerKind server;
   const char* title;
-  std::string_view prefix = {};  // of its metrics, where a row measures another server by itself
+  std::string_view prefix = {};  // prefix of the metric names, if one benchmark row fills several columns
 };
 
 struct Line {

@@ -1,5 +1,5 @@
 #pragma once
-// The figures for docs/performance.md, docs/sizing.md and README.md, without targets.
+// Formats benchmark results for docs/performance.md, docs/sizing.md and README.md. Targets are not included.
 #include <string>
 #include <vector>
 
@@ -11,10 +11,10 @@ namespace sse::bench {
 /// Whether the results of this row appear in a published table.
 bool isPublishedRow(const std::string& row);
 
-/// Markdown in parts, each after a line `<!-- bench:NAME -->`. What was not measured is left out.
+/// Returns Markdown sections, each preceded by a line `<!-- bench:NAME -->`. Omits what was not measured.
 std::string pageParts(const std::vector<Record>& records, size_t runs, const Versions& versions);
 
-/// Bars for the deliveries and publishes of each server, as SVG.
+/// Returns an SVG bar chart of each server's delivery and publish rates.
 std::string chartOf(const std::vector<Record>& records, const Versions& versions);
 
 }  // namespace sse::bench

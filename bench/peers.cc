@@ -11,7 +11,7 @@ namespace sse::bench {
 
 namespace {
 
-/// Programs in Go have a thread for each CPU, unless they are told of one.
+/// By default, Go programs run one thread per CPU.
 const std::vector<std::string> kOneThread = {"/usr/bin/env", "GOMAXPROCS=1"};
 
 std::vector<std::string> withOneThread(std::vector<std::string> command) {

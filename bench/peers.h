@@ -5,23 +5,23 @@
 
 namespace sse::bench {
 
-/// Writes the configuration of a Mercure hub into `folder` and tells how to start it: everybody may subscribe, and
-/// events are kept in memory only or, with `stored`, in a Bolt file. Its program is the hub with Caddy in it, of
-/// version 1, and runs without the compatibility mode for older clients.
+/// Writes a Mercure hub's configuration to `folder` and returns its command line. Anyone may subscribe, and events are
+/// kept in memory or, with `stored`, in a Bolt file. `program` is version 1 of the Caddy-based hub, which runs without
+/// the compatibility mode for older clients.
 std::vector<std::string> mercureCommand(const std::string& program, const std::string& folder, uint16_t port,
                                         bool stored);
 
-/// The same for Centrifugo 6, whose clients come by unidirectional SSE. Its HTTP API asks for no key. `redis`:
-/// HOST:PORT of the server that carries its events, or empty.
+/// Configures Centrifugo 6 and returns its command line. Clients use unidirectional SSE, and the HTTP API requires no
+/// key. `redis` is the HOST:PORT of the Redis server to use as its engine, or empty.
 std::vector<std::string> centrifugoCommand(const std::string& program, const std::string& folder, uint16_t port,
                                            const std::string& redis);
 
-/// The same for @durable-streams/server, which npm has installed in the folder `installed`. It keeps its streams in
-/// memory or, with `stored`, in files that it syncs before it answers.
+/// Configures @durable-streams/server, which npm has installed in the folder `installed`, and returns its command line.
+/// It keeps streams in memory or, with `stored`, in files that it syncs before responding.
 std::vector<std::string> referenceCommand(const std::string& installed, const std::string& folder, uint16_t port,
                                           bool stored);
 
-/// The same for Electric's durable-streams-server. It always writes files, and syncs them only with `stored`.
+/// Returns the command for Electric's durable-streams-server. It always writes files, but syncs only with `stored`.
 std::vector<std::string> electricCommand(const std::string& program, const std::string& folder, uint16_t port,
                                          bool stored);
 

@@ -1,6 +1,6 @@
 #pragma once
-// Servers that take short turns with the same work. A virtual machine may halve its speed for some seconds, and that
-// has to meet them all.
+// Runs the same workload on several servers in short turns. A virtual machine can drop to half speed for several
+// seconds, and that must affect all servers equally.
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -9,16 +9,16 @@
 
 namespace sse::bench {
 
-/// Lets the server with this index work for about `seconds`, and returns how many units of work that were.
+/// Runs the workload on the server with this index for about `seconds`. Returns the units of work completed.
 using Turn = std::function<uint64_t(size_t server, double seconds)>;
 
 struct MetricNames {
-  const char* rate;  ///< units a second
-  const char* cpu;   ///< microseconds for a unit
+  const char* rate;  ///< units of work per second
+  const char* cpu;   ///< CPU microseconds per unit of work
 };
 
-/// Gives each server `seconds` in turns of 50 ms, after a quarter of that to warm up. The others are held meanwhile, so
-/// what a server does in the background falls into its own turns.
+/// Measures each server for `seconds` in turns of 50 ms, after warming it up for a quarter of that time. The other
+/// servers are suspended during a turn, so that each server's background work happens in its own turns.
 RowResults rotate(const Servers& servers, double seconds, MetricNames names, const Turn& turn);
 
 }  // namespace sse::bench

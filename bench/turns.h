@@ -1,5 +1,5 @@
 #pragma once
-// Publishers of two nodes that take turns, so that what else the machine does meets both.
+// Alternates between the publishers of two nodes, so that background load affects both equally.
 #include <cstddef>
 #include <cstdint>
 
@@ -8,7 +8,7 @@
 
 namespace sse::bench {
 
-/// Publishers of a node, and what their publishes cost in all turns so far.
+/// The publishers of one node, and the accumulated cost of their publishes.
 struct Turns {
   Server& server;
   Crowd crowd;
@@ -29,7 +29,7 @@ struct Turns {
   double rate() const { return static_cast<double>(published) / seconds; }
 };
 
-/// Four turns of each, for `seconds` together, after one of each that warms up.
+/// Gives each node one warm-up turn, then four measured turns that add up to `seconds` per node.
 inline void takeTurns(Turns& base, Turns& mine, double seconds) {
   constexpr size_t kTurns = 4;
   base.crowd.run(1, seconds / kTurns);

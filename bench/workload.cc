@@ -19,7 +19,7 @@ constexpr size_t kStreams = 200;
 std::string channelOf(size_t subscriber) { return subscribeRequest(subscriber); }
 std::string oneChannel(size_t) { return subscribeRequest(0); }
 
-/// One event at a time to all subscribers of a channel.
+/// Sends one event at a time to all subscribers of a channel.
 template <typename Subscribers>
 class FanOut final : public Workload {
  public:
@@ -51,7 +51,7 @@ class FanOut final : public Workload {
   const PublishRequests requests_{server_.kind(), 64};
 };
 
-/// The same by TLS 1.3, at a node of its own.
+/// Runs FanOut over TLS 1.3, on a separate node.
 class SecuredFanOut final : public Workload {
  public:
   SecuredFanOut(Server& server, size_t count)
@@ -66,10 +66,10 @@ class SecuredFanOut final : public Workload {
   FanOut<Swarm> work_;
 };
 
-/// Publishers that keep a window of requests in flight, to nobody.
+/// Publishers that keep a window of requests in flight, on channels without subscribers.
 class Publishing final : public Workload {
  public:
-  /// `channels`: 0 is one for each publisher.
+  /// If `channels` is 0, there is one channel per publisher.
   Publishing(Server& server, size_t publishers, size_t window, size_t channels = 0)
       : Workload(server), window_(window), crowd_(poller_, server, publishers, std::max(channels, publishers)) {}
 
@@ -127,7 +127,7 @@ class Relayed final : public Workload {
   std::unique_ptr<Delivery> delivery_;
 };
 
-/// Subscribers that come, a few hundred at once, and go.
+/// Subscribers that connect, a few hundred at a time, and then disconnect.
 class Visiting final : public Workload {
  public:
   Visiting(Server& server, size_t count) : Workload(server), count_(count) {}
@@ -147,7 +147,7 @@ class Visiting final : public Workload {
   Poller poller_;
 };
 
-/// Subscribers that come, a few hundred a turn, and stay: the memory that they take.
+/// Measures the memory of idle subscribers. A few hundred connect in each turn and stay connected.
 class Staying final : public Workload {
  public:
   Staying(Server& server, size_t count) : Workload(server), count_(count) {}

@@ -1,5 +1,5 @@
 #pragma once
-// The hot paths of a node of ours, cut into turns, so that two versions can take turns with each.
+// Workloads for a node's hot paths. They run in short turns, so that a comparison can alternate between two builds.
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace sse::bench {
 
-/// One kind of work for one node, with the clients that ask for it.
+/// One workload for one node, including the clients that generate it.
 class Workload {
  public:
   explicit Workload(Server& server) : server_(server) {}
@@ -18,11 +18,11 @@ class Workload {
   Workload(const Workload&) = delete;
   Workload& operator=(const Workload&) = delete;
 
-  /// Works for about `seconds` and returns how many events, publishes or subscribers that were. Throws
-  /// std::runtime_error if the node goes silent or an event is lost.
+  /// Runs for about `seconds` and returns the number of events, publishes or subscribers handled. Throws
+  /// std::runtime_error if the node stops responding or an event is lost.
   virtual uint64_t turn(double seconds) = 0;
 
-  /// What all turns so far have taken: CPU in microseconds, or bytes.
+  /// Returns the resources used so far: CPU time in microseconds, or memory in bytes.
   virtual double spent() const { return static_cast<double>(server_.process().cpuNs()) / 1e3; }
 
  protected:
@@ -31,12 +31,12 @@ class Workload {
 
 struct HotPath {
   std::string name;
-  std::string unit;  ///< of what a turn takes, divided by what it returns
+  std::string unit;  ///< unit of Workload::spent divided by the count that Workload::turn returns
   std::unique_ptr<Workload> (*begin)(Server& server, const Sizes& sizes);
-  bool of_floor = false;  ///< the floor can do this work, too
+  bool of_floor = false;  ///< the baseline server, sse-bench-floor, also supports this workload
 };
 
-/// Every hot path; where a row of the table measures the same, they share its name.
+/// Returns all hot paths. One that measures the same thing as a benchmark row has that row's name.
 const std::vector<HotPath>& hotPaths();
 
 }  // namespace sse::bench

@@ -19,7 +19,7 @@ namespace sse::bench {
 
 namespace {
 
-constexpr size_t kAnswers = 192;  // the same number at each of 1, 3 or 8 nodes
+constexpr size_t kAnswers = 192;  // divides evenly among 1, 3 or 8 nodes
 
 /// The processes of a setup. The storage server runs on the client's CPU.
 struct Cluster {
@@ -55,7 +55,7 @@ struct Cluster {
     return all;
   }
 
-  /// CPU so far, in the order of kAnswerParts.
+  /// Returns the CPU time used so far, in the order of kAnswerParts.
   std::array<int64_t, 3> cpuNs() const {
     int64_t all = 0;
     int64_t control = 0;

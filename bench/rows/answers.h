@@ -1,5 +1,5 @@
 #pragma once
-// What the row `answers` and its table share.
+// Definitions shared by the benchmark row `answers` and its results table.
 #include <array>
 #include <string>
 #include <vector>
@@ -13,7 +13,7 @@ inline constexpr std::array<const char*, 3> kAnswerParts{"nodes", "control", "en
 
 struct AnswerSetup {
   std::string transport;
-  size_t nodes = 0;         ///< 0: clients talk to Redis themselves
+  size_t nodes = 0;         ///< 0 means that clients use Redis directly
   std::string option = {};  ///< a boolean option of the transport that is enabled: `pack` or `batch`
 
   std::string title() const;

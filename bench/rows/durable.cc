@@ -1,4 +1,4 @@
-// Servers of Durable Streams: appends to one stream and to many, in memory and on the disk, and live readers by SSE.
+// Benchmarks Durable Streams servers: appends to one or many streams, in memory and on disk, and live SSE readers.
 #include <deque>
 #include <stdexcept>
 #include <string>

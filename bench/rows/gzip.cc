@@ -1,4 +1,4 @@
-// What gzip saves and costs: the same documents from a node that compresses and from one that does not.
+// Measures the savings and cost of gzip by sending the same documents through nodes with and without compression.
 #include <array>
 #include <cstdio>
 #include <deque>
@@ -22,13 +22,15 @@ namespace {
 
 constexpr size_t kDocumentBytes = 4000;
 constexpr size_t kDictionaryBytes = 600;
-constexpr size_t kCheckEvery = 50;   // if all unpacked, the readers would be busier with gzip, and cheaper to wake
-constexpr double kHeaderBytes = 83;  // of IP, TCP, TLS and HTTP/2, for an event that is sent alone
+// Only one in this many readers decompresses its stream. If all did, the gzip readers would be busier, which would make
+// them cheaper for the node to wake.
+constexpr size_t kCheckEvery = 50;
+constexpr double kHeaderBytes = 83;  // IP, TCP, TLS and HTTP/2 overhead of an event that is sent alone
 
-/// Orders of a shop. Ids, hashes, times and numbers are random; names are drawn from short lists of words.
+/// Generates shop orders as JSON. IDs, hashes, times and numbers are random, and names come from short word lists.
 class Order {
  public:
-  /// Items are added until it has about `bytes`.
+  /// Adds items until the order's size is about `bytes`.
   static std::string make(uint64_t seed, size_t bytes) {
     Order random(seed);
     Json order = random.head();
@@ -86,7 +88,7 @@ class Order {
     for (const size_t at : {8U, 13U, 18U, 23U}) text[at] = '-';
     return text;
   }
-  /// Within one day.
+  /// Returns a random timestamp within one fixed day.
   std::string time() {
     const auto ms = static_cast<unsigned>(below(86'400'000));
     std::array<char, 32> text{};
@@ -173,7 +175,8 @@ class OrderReader final : public Watcher {
   bool gzip_ = false;
 };
 
-/// The subscribers of a Side. All check the first event. Then some check each, and the others get as many bytes.
+/// The subscribers of a Side. All of them verify the first event. After that, a sample verifies every event, and the
+/// others only have to receive the same number of bytes.
 class OrderReaders {
  public:
   OrderReaders(Poller& poller, uint16_t port, size_t count) : poller_(poller) {
@@ -184,7 +187,7 @@ class OrderReaders {
     }
   }
 
-  /// Throws std::runtime_error unless all get the event that makes `total`.
+  /// Waits for `total` deliveries over all readers. Throws std::runtime_error if an event is missing or wrong.
   bool await(uint64_t total) {
     const auto data = "\ndata: " + Order::make(total / size() - 1, kDocumentBytes) + "\n\n";
     const bool first = tally_.received == 0;
@@ -201,7 +204,7 @@ class OrderReaders {
   void close(uint64_t) const {}
   size_t size() const { return readers_.size(); }
   const Tally& tally() const { return tally_; }
-  /// As read from a socket, from the second event on.
+  /// Returns the average number of bytes read from a socket per event, excluding the first event.
   double bytesPerEvent() const { return static_cast<double>(bytes_) / static_cast<double>(tally_.received - size()); }
 
  private:

@@ -1,5 +1,5 @@
-// A million streams in one node, which get heartbeats and events while some of them reconnect. A node with a fifth of
-// them goes through the same at the same time, so that what else the machine does meets both.
+// Measures a node with a million streams, which receive heartbeats and events while some of them reconnect. A node with
+// a fifth as many streams runs the same workload at the same time, so that background load affects both equally.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -18,10 +18,10 @@ namespace sse::bench {
 
 namespace {
 
-constexpr size_t kStreams = 200;  ///< of a connection
+constexpr size_t kStreams = 200;  ///< per connection
 constexpr size_t kRounds = 8;
-constexpr size_t kStride = 32;      ///< a round reaches one in so many readers, where channels are their own
-constexpr size_t kPipelined = 128;  ///< publishes on their way
+constexpr size_t kStride = 32;      ///< with private channels, a round reaches one in this many readers
+constexpr size_t kPipelined = 128;  ///< publishes in flight
 constexpr double kReconnectsPerSecond = 0.01 / 60;
 constexpr int64_t kSecondNs = 1'000'000'000;
 constexpr int64_t kStepNs = kSecondNs / 10;
@@ -56,7 +56,7 @@ class Audience {
     swarm_.connect(connections, kStreams, [&shape](size_t reader) { return shape.path(reader); });
   }
 
-  /// An event for all begins the silence of every stream now, however long ago it connected.
+  /// Broadcasts an event, so that the heartbeat interval of every stream starts now, regardless of when it connected.
   void greet() {
     publisher_.emplace(poller_, server_->port());
     std::string request;
@@ -73,7 +73,8 @@ class Audience {
     began_heartbeats_ = swarm_.heartbeats();
   }
 
-  /// Those who are away come back, and others leave: as many as are due by the clock, and at least one.
+  /// Reconnects the disconnected readers, then disconnects enough others to sustain kReconnectsPerSecond (at least
+  /// one).
   void reconnect() {
     comeBack();
     constexpr size_t kPrime = 7'919;
@@ -83,7 +84,7 @@ class Audience {
     } while (static_cast<double>(reconnects_) < seconds * kReconnectsPerSecond * static_cast<double>(swarm_.size()));
   }
 
-  /// Publishes while some readers are away, and waits until the others have their events.
+  /// Publishes while some readers are disconnected, and waits until the others have received their events.
   void round(size_t number) {
     reconnect();
     if (shape_.own) {
@@ -98,7 +99,7 @@ class Audience {
     await();
   }
 
-  /// What the readers have got, when all are back.
+  /// Reconnects all readers and returns the tally of what they have received.
   Tally finish() {
     comeBack();
     await();
@@ -114,7 +115,7 @@ class Audience {
   double cpuUs() { return static_cast<double>(server_->process().cpuNs() - began_cpu_ns_) / 1e3; }
   double events() const { return static_cast<double>(all_due_ - due_.size()); }
 
-  /// Without the events that the node keeps, which have a budget of their own.
+  /// Returns the memory per stream, excluding retained events, which have their own budget.
   double bytesPerStream() {
     const auto grown = static_cast<double>(server_->process().anonymousBytes() - empty_bytes_);
     return (grown - metricOf(server_->healthPort(), "sse_channel_bytes")) / static_cast<double>(swarm_.size());
@@ -154,7 +155,7 @@ class Audience {
   uint64_t empty_bytes_;
   H2Swarm swarm_;
   PublishRequests requests_{ServerKind::Ours, 64};
-  std::optional<Publisher> publisher_;  ///< made once the readers are there: an idle connection does not last
+  std::optional<Publisher> publisher_;  ///< created after the readers connect, as an idle connection would time out
   std::vector<uint8_t> due_;            ///< events that were published for each reader
   uint64_t all_due_ = 0;
   std::vector<size_t> away_;
@@ -164,7 +165,7 @@ class Audience {
   uint64_t began_heartbeats_ = 0;
 };
 
-/// Nothing is published until every stream has had a heartbeat.
+/// Waits without publishing until every stream has received a heartbeat.
 void keepSilent(Poller& poller, Audience& few, Audience& many, size_t heartbeat_s) {
   const int64_t limit = nowNs() + static_cast<int64_t>(heartbeat_s + 10) * kSecondNs;
   while (!few.hadHeartbeats() || !many.hadHeartbeats()) {

@@ -1,4 +1,4 @@
-// What a publish costs more because streams read by patterns.
+// Measures the cost that pattern subscriptions add to a publish.
 #include <string>
 
 #include "bench/row.h"
@@ -29,7 +29,7 @@ RowResult runPatterns(Server& server, const Sizes& sizes) {
     takeTurns(base, mine, sizes.seconds);
     result.metrics["cpu_ratio"] = mine.cpuPerPublish() / base.cpuPerPublish();
   }
-  {  // The log of a pattern goes on for a while after its last stream.
+  {  // A pattern's view is kept for a while after its last stream closes.
     Swarm gone(poller, other->port());
     gone.connect(1, [](size_t) { return reads("*"); });
   }

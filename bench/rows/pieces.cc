@@ -1,4 +1,4 @@
-// What an event costs as a piece of a body that grows, beside the same bytes as a publish of its own.
+// Compares the cost of an event sent as a chunk of a run with that of the same bytes sent as a separate publish.
 #include <stdexcept>
 #include <string>
 
@@ -13,12 +13,12 @@ namespace {
 constexpr size_t kEventBytes = 64;
 constexpr size_t kTurns = 8;
 
-/// Writes to a channel that has one reader, and knows what that has cost the node in all turns so far.
+/// Writes to a channel that has one reader, and accumulates the node's CPU time over all turns.
 class Writer {
  public:
   enum class By : uint8_t { Post, Put };
 
-  /// It sends `together` events in one write, and the next ones when the reader has them.
+  /// The writer sends `together` events per write, and waits until the reader has them before it sends more.
   Writer(Server& server, size_t channel, By by, size_t together)
       : server_(server),
         by_(by),
@@ -59,7 +59,7 @@ class Writer {
     events_ += sequence_ - before;
   }
 
-  /// Ends the body, which the node has to accept, and returns the CPU for an event in microseconds.
+  /// Ends the request body, which the node must accept, and returns the CPU time per event in microseconds.
   double finish() {
     if (reader_.tally().wrong() > 0) throw std::runtime_error("events were lost, duplicated or out of order");
     if (by_ == By::Put) publisher_.send("0\r\n\r\n", 1);
@@ -74,14 +74,14 @@ class Writer {
   Poller poller_;
   Swarm reader_;
   Publisher publisher_;
-  std::string before_;  ///< of the data of each event
+  std::string before_;  ///< sent before the data of each event
   std::string behind_;
   uint64_t sequence_ = 0;
   uint64_t events_ = 0;
   double cpu_ = 0;
 };
 
-/// Lets both ways take turns, on channels of their own. The names of the metrics end with `together`.
+/// Measures POST and PUT in alternating turns, on separate channels. The metric names end with `together`.
 void compareWays(Server& server, size_t together, double seconds, RowResult& result) {
   const double turn = seconds / kTurns;
   Writer posts(server, 2 * together, Writer::By::Post, together);

@@ -1,4 +1,4 @@
-// What it costs to know on two nodes who reads a channel.
+// Measures the cost of tracking presence across two nodes.
 #include <unistd.h>
 
 #include "bench/h2_swarm.h"
@@ -9,10 +9,10 @@ namespace sse::bench {
 
 namespace {
 
-constexpr size_t kStreams = 200;  ///< of a connection, all in one channel
+constexpr size_t kStreams = 200;  ///< streams per connection, all on the same channel
 constexpr useconds_t kSettleUs = 500'000;
 
-/// CPU of the node while the streams are opened, and until all nodes know them, in microseconds.
+/// Returns the node's CPU time in microseconds, from opening the streams until all nodes know of them.
 double cpuOfJoins(Server& server, size_t connections, const Server* other) {
   Poller poller;
   H2Swarm swarm(poller, server.port());

@@ -1,4 +1,4 @@
-// What ten times the channels, the history or the peers cost: a small node and a large one take turns.
+// Measures the cost of ten times as many channels, retained events or peers, alternating a small and a large node.
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -18,7 +18,7 @@ namespace sse::bench {
 namespace {
 
 constexpr size_t kTimes = 10;
-constexpr size_t kBatch = 128;  ///< publishes in one write: the less they cost, the more growth shows
+constexpr size_t kBatch = 128;  ///< publishes per write; a low overhead makes scaling costs easier to see
 
 std::string ownChannel(size_t reader) { return "/subscribe/" + std::to_string(reader); }
 
@@ -27,14 +27,14 @@ std::string digitsOf(uint64_t sequence) {
   return std::string(kMarkerDigits - digits.size(), '0') + digits;
 }
 
-/// Events of 64 B for channels that are drawn by chance. Taken in order, channels would lie in memory as they are used,
-/// and the processor would fetch them ahead.
+/// Publishes 64-byte events to random channels. Sequential access would follow the channels' order in memory, which
+/// would let the CPU prefetch them.
 class Events {
  public:
-  /// With `ids`, an event has its number in the channel as its publisher's id.
+  /// If `ids` is true, each event carries its sequence number within the channel as the publisher's ID.
   explicit Events(size_t channels, bool ids = false) : next_(channels), ids_(ids) {}
 
-  /// Publishes `count` events in one write, and waits for the answers.
+  /// Publishes `count` events in one write, and waits for the responses.
   void publish(Publisher& publisher, size_t count) {
     std::string out;
     for (size_t i = 0; i < count; ++i, ++total_) append(out, total_ < next_.size() ? total_ : chance_() % next_.size());
@@ -42,10 +42,10 @@ class Events {
     publisher.drain();
   }
 
-  /// The first events go to one channel after the other.
+  /// Returns true once every channel has an event. Until then, channels are chosen in order.
   bool reachedAll() const { return total_ >= next_.size(); }
   uint64_t total() const { return total_; }
-  /// By channel.
+  /// Returns the next sequence number of each channel.
   const std::vector<uint64_t>& next() const { return next_; }
 
  private:
@@ -71,7 +71,7 @@ void expect(Readers& readers, uint64_t total) {
   if (!readers.await(total) || readers.tally().wrong() > 0) throw std::runtime_error("events were lost or duplicated");
 }
 
-/// The position that a new stream is told first.
+/// Returns the initial position that the server sends to a new stream.
 std::string positionOf(const Server& server) {
   const int fd = connectTo(server.port());
   sendAll(fd, subscribeRequest(0));
@@ -85,12 +85,12 @@ std::string positionOf(const Server& server) {
 
 struct Shape {
   size_t budget_kib;
-  size_t connections;  ///< the same for small and large, so that both make the same system calls
-  size_t streams;      ///< of a connection, each with a channel of its own
-  bool read;           ///< false: the channels are there without them
+  size_t connections;  ///< equal for the small and the large node, so that both make the same system calls
+  size_t streams;      ///< streams per connection, each with its own channel
+  bool read;           ///< if false, the channels are created but no streams are opened
 };
 
-/// A node whose budget is full, so that each event drops the oldest of all.
+/// A node whose history budget is full, so that each new event evicts the oldest event of all.
 class FullBudget {
  public:
   FullBudget(const Server& model, const Shape& shape)
@@ -113,7 +113,7 @@ class FullBudget {
   }
 
   std::unique_ptr<Server> node;
-  uint64_t bytes = 0;  ///< with one event in each channel: later the budget would hide the channels
+  uint64_t bytes = 0;  ///< memory with one event per channel; a full budget would hide the channels' cost
 
  private:
   Events events_;
@@ -122,7 +122,7 @@ class FullBudget {
   std::optional<Publisher> publisher_;
 };
 
-/// A node whose channels are full, so that each event drops the oldest of its channel.
+/// A node whose channels are full, so that each new event evicts the oldest event of its channel.
 class FullChannels {
  public:
   FullChannels(const Server& model, const Sizes& sizes, size_t times, bool ids)
@@ -138,14 +138,14 @@ class FullChannels {
     return kBatch;
   }
 
-  /// The reader of each channel leaves, and misses about kMissed events.
+  /// Simulates a disconnect during which the reader of each channel misses about kMissed events.
   void leave() {
     position_ = positionOf(*node);
     missed_from_ = events_.next();
     for (missed_ = 0; missed_ < kMissed * missed_from_.size();) missed_ += publish();
   }
 
-  /// They all come back, by a publisher's id if events have one.
+  /// Reconnects all readers. They resume from a publisher's ID if the events have one.
   uint64_t resume() {
     Swarm readers(poller_, node->port());
     readers.connect(
@@ -160,7 +160,7 @@ class FullChannels {
   uint64_t bytes = 0;
 
  private:
-  static constexpr size_t kKept = 100;  // by a channel of the small node
+  static constexpr size_t kKept = 100;  // events retained per channel on the small node
   static constexpr size_t kMissed = 40;
 
   Events events_;
@@ -172,8 +172,8 @@ class FullChannels {
   uint64_t missed_ = 0;
 };
 
-/// A node with a reader for each channel, and its peers, all linked with each other. The peers run on the client's CPU,
-/// as real ones leave the node's caches alone.
+/// A node with one reader per channel, fully meshed with its peers. The peers run on the client's CPU, because real
+/// peers would not disturb the node's CPU caches.
 class Cluster {
  public:
   Cluster(const Server& model, size_t peers) : node(model.gossiper(0)) {
@@ -185,17 +185,17 @@ class Cluster {
     far_readers_.emplace(poller_, peers_.back()->port());
     far_readers_->connect(1, kChannels, ownChannel);
     at_node_.emplace(poller_, node->port());
-    publish();  // a connection that has had no request does not last
+    publish();  // the connection would time out without a first request
     while (std::ranges::min(events_.next()) < kKept) round(*at_peers_[turn_++ % peers]);
     bytes = node->process().anonymousBytes();
   }
 
   uint64_t publish() { return paced(*at_node_); }
-  /// From one peer after the other.
+  /// Publishes one round on the next peer, in round-robin order.
   uint64_t receive() { return paced(*at_peers_[turn_++ % at_peers_.size()]); }
 
-  /// CPU in microseconds per second while a round comes only every 100 ms: peers tell their positions four times a
-  /// second as long as these move, however many events there are.
+  /// Returns the CPU microseconds per second with only one round every 100 ms. This is a fixed cost: peers report their
+  /// positions four times a second while those change, regardless of the number of events.
   double standingCost(double seconds) {
     const auto before = node->process().cpuNs();
     const int64_t begin = nowNs();
@@ -215,7 +215,8 @@ class Cluster {
   static constexpr size_t kRound = 32;    // events in a message between nodes, however many peers there are
   static constexpr std::chrono::milliseconds kRoundEvery{4};
 
-  /// Many peers on one CPU take longer, and a node that has slept longer works more slowly. So both get the same pace.
+  /// Runs rounds at the same pace in both clusters. Many peers on one CPU need longer for a round, and a node that has
+  /// slept for longer runs more slowly.
   uint64_t paced(Publisher& publisher) {
     const auto next = std::chrono::steady_clock::now() + kRoundEvery;
     round(publisher);
@@ -239,17 +240,18 @@ class Cluster {
   size_t turn_ = 0;
 };
 
-/// The small one and the large one.
+/// One value for the small node, followed by one for the large node.
 template <typename Value>
 using Both = std::array<Value, 2>;
 
 struct Cost {
   double all = 0;
-  double control = 0;  ///< the part of the control thread
-  double seconds = 0;  ///< of the clock
+  double control = 0;  ///< the control thread's share of `all`
+  double seconds = 0;  ///< wall-clock time
 };
 
-/// CPU per event, in microseconds, while both take turns with `work`. What a node does between its turns counts too.
+/// Runs `work` on both nodes in alternating turns, and returns the CPU time per event in microseconds. This includes
+/// what a node does between its turns.
 template <typename Case>
 Both<Cost> inTurns(Both<Case>& cases, uint64_t (Case::*work)(), const Sizes& sizes) {
   constexpr size_t kTurns = 16;
@@ -282,7 +284,7 @@ void noteCpu(RowResult& result, const std::string& name, const Both<Cost>& costs
   note(result, name + "_cpu", costs[0].all, costs[1].all);
 }
 
-/// In MB.
+/// Records the memory use of both nodes, in MB.
 template <typename Case>
 void noteMemory(RowResult& result, const std::string& name, const Both<Case>& cases) {
   note(result, name + "_memory", static_cast<double>(cases[0].bytes) / 1e6, static_cast<double>(cases[1].bytes) / 1e6);
@@ -307,7 +309,8 @@ void growHistory(const Server& model, const Sizes& sizes, bool ids, RowResult& r
   noteMemory(result, name, cases);
 }
 
-/// Here the budget is the limit: beyond their own, channels with readers keep the events of the last three seconds.
+/// Limits the history with the budget, because channels with readers may exceed their own limits to retain the events
+/// of the last three seconds.
 void growReadHistory(const Server& model, const Sizes& sizes, RowResult& result) {
   const auto shape = [&](size_t times) {  // ten events for each of sizes.channels
     return Shape{sizes.channels * 3 * times, (sizes.channels + 1'999) / 2'000, 200, true};

@@ -1,4 +1,4 @@
-// Current values, in a node and in NATS' key-value store: their memory, and what a reader costs that wants them all.
+// Compares a node's current values with the NATS key-value store: memory use, and the cost of reading a snapshot.
 #include <charconv>
 #include <cstdlib>
 #include <stdexcept>
@@ -17,12 +17,12 @@ namespace sse::bench {
 namespace {
 
 constexpr size_t kValueBytes = 64;
-constexpr size_t kPart = 1'000;  // values of one site
+constexpr size_t kPart = 1'000;  // values per site
 constexpr size_t kBatch = 500;
 constexpr size_t kPartReads = 5;
 constexpr useconds_t kSettleUs = 300'000;
 
-/// The names of `count` sensors. The sites take turns, so the values of one lie among all others.
+/// Generates names for `count` sensors. Sites are assigned round-robin, so that their values are interleaved.
 struct Sensors {
   size_t count;
   char separator;
@@ -33,7 +33,7 @@ struct Sensors {
   std::string name(size_t index) const { return site(index % sites()) + std::to_string(index / sites()); }
 };
 
-/// What a reader got of the names that begin with `prefix`. A wrong or repeated value throws std::runtime_error.
+/// Tracks the values received for names that begin with `prefix`. A wrong or duplicate one throws std::runtime_error.
 struct Snapshot {
   Sensors sensors;
   std::string prefix;
@@ -53,7 +53,7 @@ struct Snapshot {
   }
 };
 
-/// A node that keeps the history of few channels, as that is no cost of a value.
+/// A node that retains history for only a few channels, because history is not part of the cost of a current value.
 class NodeStore {
  public:
   explicit NodeStore(const Server& model)
@@ -99,7 +99,7 @@ class NodeStore {
   std::unique_ptr<Server> node_;
 };
 
-/// A bucket in files with one value a key, and readers that ask what a watcher of NATS' clients asks.
+/// A file-backed NATS bucket with one value per key. Its readers send the same request as a NATS client's watcher.
 class NatsStore {
  public:
   explicit NatsStore(int cpu) : server_(Engine::Nats, cpu, "", std::getenv("SSE_NATS_SERVER")) {}
@@ -136,7 +136,7 @@ class NatsStore {
       const Message message = next(socket);
       if (!message.subject.starts_with("$KV.")) continue;
       snapshot.add(message.subject.substr(4), message.data);
-      current = message.reply.ends_with(".0");  // how many are pending
+      current = message.reply.ends_with(".0");  // the last token is the number of pending messages
     }
   }
 
