@@ -10,7 +10,7 @@ namespace sse::base64 {
 
 inline constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-/// The 64 digits of one kind of base64, and the value of each character.
+/// The 64 digits of one base64 variant, and a table that maps each character to its value.
 struct Alphabet {
   static constexpr std::uint8_t kNoDigit = 0xff;
 
@@ -24,7 +24,7 @@ struct Alphabet {
     }
   }
 
-  /// Without padding. [any]
+  /// Encodes without padding. [any]
   [[nodiscard]] std::string encode(std::string_view bytes) const {
     std::string text;
     std::uint32_t bits = 0;
@@ -37,7 +37,7 @@ struct Alphabet {
     return text;
   }
 
-  /// None if `text` has a character that is no digit, such as padding. [any]
+  /// Returns nullopt if `text` contains a character outside the alphabet, including padding. [any]
   [[nodiscard]] std::optional<std::string> decode(std::string_view text) const {
     std::string bytes;
     bytes.reserve(text.size() * 3 / 4);
@@ -66,15 +66,16 @@ inline constexpr Alphabet kUrlSafe('-', '_');   ///< RFC 4648 5
   return text.append((4 - text.size() % 4) % 4, '=');
 }
 
-/// The bytes of such a text, up to its first character that is no digit. [any]
+/// Decodes standard base64. Stops at the first character outside the alphabet, such as padding. [any]
 [[nodiscard]] inline std::string decode(std::string_view text) {
   return kStandard.decode(text.substr(0, text.find_first_not_of(kDigits))).value_or("");
 }
 
-/// RFC 4648 5, without padding: what tokens are written in. [any]
+/// Encodes as base64url (RFC 4648 section 5) without padding, as used in tokens. [any]
 [[nodiscard]] inline std::string encodeUrl(std::string_view bytes) { return kUrlSafe.encode(bytes); }
 
-/// The bytes of such a text. None for any text that `encodeUrl` does not give, so each value has exactly one. [any]
+/// Decodes base64url. Returns nullopt for any text that `encodeUrl` cannot produce, so each value has exactly one
+/// accepted encoding. [any]
 [[nodiscard]] inline std::optional<std::string> decodeUrl(std::string_view text) {
   auto bytes = text.size() % 4 == 1 ? std::nullopt : kUrlSafe.decode(text);
   const std::size_t spare_bits = text.size() * 6 % 8;

@@ -15,14 +15,15 @@ namespace sse {
 
 /// A pattern of channel names, such as `news/*`. Immutable. [any]
 ///
-/// A stream has a list of channel names. A pattern stands in that list as `name()`, a text that no channel can have as
-/// its name. Example: a stream with the name of `news/*` gets the events of `news/eu` and `news/us`, each once.
+/// A stream has a list of channel names. A pattern appears in that list as its *encoded name*, `name()`, which is never
+/// a valid channel name. For example, a stream with the encoded name of `news/*` receives each event of `news/eu` and
+/// `news/us` once.
 class ChannelPattern {
  public:
-  static constexpr std::size_t kLongest = 2048;  ///< of its text, in bytes
+  static constexpr std::size_t kLongest = 2048;  ///< maximum size of a pattern's text, in bytes
 
-  /// Each `*` in `text` stands for any characters, also for none: `news/*`, `*/eu`. Code::InvalidArgument: there is no
-  /// `*`, or `text` is too long.
+  /// Creates a pattern in which each `*` matches zero or more characters: `news/*`, `*/eu`. Returns
+  /// Code::InvalidArgument if `text` has no `*` or is too long.
   static Result<ChannelPattern> wildcard(std::string_view text) {
     if (text.find('*') == std::string_view::npos) {
       return Error{Code::InvalidArgument,
@@ -31,34 +32,34 @@ class ChannelPattern {
     return make(Kind::Wildcard, text);
   }
 
-  /// Each variable `{id}` in `text` stands for letters, digits, `-._~,` and percent escapes, as in URI Templates:
-  /// `https://example.com/books/{id}`. Code::InvalidArgument: there is no variable, or `text` is too long.
-  /// Code::Unsupported: another form of RFC 6570. The node matches those as well: see uriTemplateName.
+  /// Creates a pattern from a URI Template such as `https://example.com/books/{id}`. Each variable matches letters,
+  /// digits, `-._~,` and percent escapes. Returns Code::InvalidArgument if `text` has no variable or is too long, and
+  /// Code::Unsupported for the other forms of RFC 6570. The node can match those too: see uriTemplateName.
   static Result<ChannelPattern> uriTemplate(std::string_view text) { return make(Kind::Template, text); }
 
-  /// How a URL pattern, such as `https://example.com/books/:id`, stands in such a list. The node matches it; see
-  /// Host::pattern. Code::InvalidArgument: `text` is too long.
+  /// Returns the encoded name of a URL pattern such as `https://example.com/books/:id`, or Code::InvalidArgument if
+  /// `text` is too long. URL patterns are matched by the node; see Host::pattern.
   static Result<std::string> urlPatternName(std::string_view text) { return nameOf(Kind::Url, text); }
-  /// The URL pattern that `name` stands for, if it stands for one.
+  /// Returns the URL pattern that `name` encodes, if any.
   static std::optional<std::string_view> urlPatternOf(std::string_view name) { return textOf(Kind::Url, name); }
 
-  /// The same for URI Templates of every form, such as `https://example.com/users/7/{?topic}`.
+  /// These two convert between an encoded name and any URI Template, such as `https://example.com/users/7/{?topic}`.
   static Result<std::string> uriTemplateName(std::string_view text) { return nameOf(Kind::Template, text); }
   static std::optional<std::string_view> uriTemplateOf(std::string_view name) { return textOf(Kind::Template, name); }
 
-  /// True if `name`, from such a list, stands for a pattern and not for a channel.
+  /// Returns true if `name` is the encoded name of a pattern rather than the name of a channel.
   static bool isName(std::string_view name) { return name.starts_with(kEveryChannel); }
-  /// The pattern that `name` stands for, unless that is a URL pattern. Code::InvalidArgument or Code::Unsupported:
-  /// `name()` makes no such name.
+  /// Parses an encoded name. Returns Code::InvalidArgument or Code::Unsupported if `name()` cannot produce it, which
+  /// includes the names of URL patterns.
   static Result<ChannelPattern> read(std::string_view name) {
     if (name == kEveryChannel) return make(Kind::Wildcard, "*");
     const auto kind = isName(name) ? name.substr(kEveryChannel.size(), 1) : std::string_view();
     if (kind != "*" && kind != "{") return Error{Code::InvalidArgument, "expected the name of a pattern"};
     return make(static_cast<Kind>(kind.front()), name.substr(kEveryChannel.size() + 1));
   }
-  /// The same for a name that `name()` has made.
+  /// Like `read`, but `name` must have been returned by `name()`.
   static ChannelPattern named(std::string_view name) { return *read(name); }
-  /// The name as people know it: the pattern's text, or the channel itself.
+  /// Returns the display form of `name`: the pattern's text, or the channel name unchanged.
   static std::string_view shown(std::string_view name) {
     if (name == kEveryChannel) return "*";
     return isName(name) ? name.substr(kEveryChannel.size() + 1) : name;
@@ -66,8 +67,8 @@ class ChannelPattern {
 
   [[nodiscard]] std::string name() const { return text_ == "*" ? std::string(kEveryChannel) : *nameOf(kind_, text_); }
 
-  /// True if the whole name fits. Takes the first occurrence of each fixed text and never goes back: if a later one
-  /// would do, the text between the two can stand in the next variable instead.
+  /// Returns true if the whole channel name matches. Uses the first occurrence of each literal part and never
+  /// backtracks: if a later occurrence would match, the next variable can absorb the text between the two.
   [[nodiscard]] bool matches(std::string_view channel) const {
     if (!channel.starts_with(fixed_.front())) return false;
     channel.remove_prefix(fixed_.front().size());
@@ -81,8 +82,8 @@ class ChannelPattern {
     return true;
   }
 
-  /// What the names of all channels that fit begin with: `news/` of `news/*/eu`. Who reads by the pattern needs a right
-  /// on all channels that begin so.
+  /// Returns the prefix that all matching channels share, such as `news/` for `news/*/eu`. Subscribing with the pattern
+  /// requires permission on all channels with this prefix.
   [[nodiscard]] const std::string& beginning() const { return fixed_.front(); }
 
  private:
@@ -142,7 +143,7 @@ class ChannelPattern {
 
   Kind kind_;
   std::string text_;
-  std::vector<std::string> fixed_;  ///< the text before, between and behind its variables
+  std::vector<std::string> fixed_;  ///< the literal text before, between and after the variables
 };
 
 }  // namespace sse

@@ -6,7 +6,7 @@
 
 namespace sse {
 
-/// A set of names of channels, such as those on which a token has a right. Immutable. [any]
+/// A set of channel names, such as those on which a token grants a permission. Immutable. [any]
 class SSE_PUBLIC ChannelSet {
  public:
   ChannelSet() = default;

@@ -18,11 +18,11 @@
 
 namespace sse {
 
-/// Finds the numeric addresses of a name, the best one first. It may block. Tests put their own in. [worker]
+/// Resolves a name to numeric addresses, the preferred one first. It may block. Tests substitute their own. [worker]
 using NameService = std::function<Result<std::vector<std::string>>(const std::string& name)>;
 
-/// Asks `names` on a worker, then calls `done` on the control thread. If `name` is a numeric address, `done` is called
-/// at once. It may also be called after the plugin has stopped, so capture a weak reference. [control]
+/// Calls `names` on a worker, then `done` on the control thread. If `name` is a numeric address, `done` is called
+/// immediately. It may also be called after the plugin has stopped, so capture a weak reference. [control]
 inline void lookUpName(Host& host, const NameService& names, const std::string& name,
                        std::function<void(const Result<std::vector<std::string>>& addresses)> done) {
   using Found = Result<std::vector<std::string>>;
@@ -36,24 +36,25 @@ inline void lookUpName(Host& host, const NameService& names, const std::string& 
 struct DialTarget {
   std::string host = {};  ///< a name or a numeric address; IPv6 without brackets
   std::uint16_t port = 0;
-  Duration timeout = std::chrono::seconds(10);     ///< for everything: name, connection and handshake
-  std::shared_ptr<const TlsClient> tls = nullptr;  ///< by Host::tlsClient; null: plain TCP
-  std::string tls_name = {};                       ///< the name that the certificate must have; empty: `host`
+  Duration timeout = std::chrono::seconds(10);     ///< covers the DNS lookup, connecting and the TLS handshake
+  std::shared_ptr<const TlsClient> tls = nullptr;  ///< from Host::tlsClient; null for plain TCP
+  std::string tls_name = {};                       ///< the name that the certificate must have; defaults to `host`
   NameService names = [](const std::string& name) { return addressesOf(name); };
-  /// Is told each address that fails, so that the next try can begin with another. It must not end the dial.
+  /// Called with each address that fails, so that a retry can start with another. It must not end the dial.
   std::function<void(const std::string& address)> failed = nullptr;
 };
 
-/// Connects to the first address that works, by TCP and then TLS. It never blocks. Its owner waits for what
-/// `wait` says, and then calls `step`. Plugins use Dialer, which waits on the loop. This class is for a thread that has
-/// no loop.
+/// Connects to the first address that works, with TCP and then optionally TLS. It never blocks: its owner waits for the
+/// condition that `wait` returns, and then calls `step`. This class is for threads without an event loop. Plugins use
+/// Dialer, which waits on the loop.
 ///
-/// - Addresses are tried in order. Each gets an equal share of the time that is left: of 9 s and three silent
-///   addresses, 3 s. An address that has taken the connection has all the rest for its handshake.
-/// - If the connection is refused or the handshake breaks off, the next address is tried.
-/// - Code::Unauthenticated (a certificate is refused) and Code::Unsupported (the server speaks no TLS) end it at once.
-/// - Any other error has the code of the last address and the reasons of all:
-///   "10.0.0.7: no answer in time; ::1: Connection refused". A numeric `host` is not repeated there.
+/// - Addresses are tried in order. Each gets an equal share of the remaining time, such as 3 s of 9 s for each of
+///   three unresponsive addresses. Once TCP is connected, the handshake may use all the remaining time.
+/// - If the connection is refused or the handshake is interrupted, the next address is tried.
+/// - Code::Unauthenticated (a certificate is rejected) and Code::Unsupported (the server does not speak TLS) end the
+///   attempt immediately.
+/// - Any other error has the code of the last failure and lists the reason for each address:
+///   "10.0.0.7: connection timed out; ::1: Connection refused". An address that equals `host` is omitted.
 ///
 /// Used by one thread. [owner]
 class DialAttempt {
@@ -71,8 +72,8 @@ class DialAttempt {
     connectNext(now);
   }
 
-  /// Goes on as far as it can, which may close the descriptor of `wait`. Returns the stream or the error, after which
-  /// it must not be called again. Returns nothing if it has to wait.
+  /// Advances as far as possible, which may close the descriptor that `wait` returned. Returns nullopt if it has to
+  /// wait. Otherwise returns the stream or the error, and must not be called again.
   std::optional<Result<std::unique_ptr<Stream>>> step(Clock::time_point now) {
     if (socket_ && isWritable(socket_->fd())) {
       exchangeSilence(socket_->fd(), silence_);
@@ -103,7 +104,8 @@ class DialAttempt {
     return ::poll(&one, 1, 0) > 0;
   }
 
-  /// TCP_USER_TIMEOUT also ends connecting, before the address has had its share. So it is off meanwhile.
+  /// Sets TCP_USER_TIMEOUT and returns its previous value. The option is disabled while connecting, because it could
+  /// abort the attempt before the address has used its share of the time.
   static int exchangeSilence(int fd, int milliseconds) {
     int before = 0;
     socklen_t size = sizeof(before);
@@ -158,7 +160,7 @@ class DialAttempt {
   std::vector<std::string> addresses_;
   Clock::time_point end_;
   std::size_t tried_ = 0;
-  int silence_ = 0;                       ///< the limit that `socket_` gets back once it is connected
+  int silence_ = 0;                       ///< the TCP_USER_TIMEOUT to restore once `socket_` is connected, in ms
   std::unique_ptr<SocketStream> socket_;  ///< while TCP connects
   std::unique_ptr<TlsStream> secure_;     ///< during the handshake
   Wait wait_;
@@ -166,7 +168,7 @@ class DialAttempt {
   std::set<std::string> reasons_;  ///< sorted, so that the text stays the same when DNS rotates the addresses
 };
 
-/// Makes a connection for a plugin without blocking: it looks up the name, then follows the rules of DialAttempt.
+/// Opens a connection for a plugin without blocking: it resolves the name, then follows the rules of DialAttempt.
 ///
 ///     dialer_.dial({.host = "db.example", .port = 5432, .tls = tls_}, [this](auto stream) {
 ///       if (!stream) return retryLater(stream.error());
@@ -174,7 +176,7 @@ class DialAttempt {
 ///     });
 ///
 /// `done` is called once, and never before `dial` has returned. It may dial again or destroy the dialer. It is not
-/// called after `cancel`, another `dial`, or the end of the dialer. Owned by the plugin. [control]
+/// called after `cancel`, another `dial`, or the dialer's destruction. Owned by the plugin. [control]
 class Dialer {
  public:
   using Done = std::function<void(Result<std::unique_ptr<Stream>> stream)>;
@@ -194,7 +196,7 @@ class Dialer {
     });
   }
 
-  /// The same for a caller who has the numeric addresses already.
+  /// Dials without a DNS lookup, for a caller that already has the numeric addresses.
   void dial(const DialTarget& target, std::vector<std::string> addresses, Done done) {
     begin(target, std::move(done));
     connect(target, std::move(addresses));

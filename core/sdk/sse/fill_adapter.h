@@ -17,17 +17,19 @@
 
 namespace sse {
 
-/// Turns the deprecated FillChanged and FloorsReceived into SyncChanged, PeerEvents and PeerCaught. Plugins do not need
-/// it: it stands between the bus and the journal of a node, and of conformance::ClusterNode.
+/// Converts the deprecated FillChanged and FloorsReceived into SyncChanged, PeerEvents and PeerCaught. Plugins do not
+/// need it: it sits between the bus and the journal, both in a node and in conformance::ClusterNode.
 ///
-/// A fill tells its lost ranges behind its events, and a node needs them first. So a fill is held until it has ended.
-/// Of one that breaks nothing counts, as its transport will ask for all of it again. Beyond Journal::budget the oldest
-/// events that are held become a lost range. All other PeerEvents pass at once.
+/// A *fill*, the transfer of a peer's history, reports its lost ranges after its events, but a node needs them first.
+/// The adapter therefore buffers a fill until it ends. An interrupted fill is discarded, since the transport will
+/// request all of it again. If the buffer exceeds Journal::budget, its oldest events become a lost range. All other
+/// PeerEvents are forwarded immediately.
 ///
-/// Owned by the owner of the journal; lives on the control thread. The bus and the journal outlive it.
+/// Owned by the journal's owner and used on the control thread. The bus and the journal must outlive it.
 class FillAdapter {
  public:
-  /// Who takes the result. It is called directly: on the bus, newer events of the peer would overtake the fill.
+  /// Receives the converted messages. It is called directly, because on the bus the peer's newer events would overtake
+  /// the fill.
   struct Receiver {
     std::function<void(const PeerEvents&)> take;
     std::function<void(const PeerCaught&)> caught;
@@ -43,14 +45,14 @@ class FillAdapter {
   FillAdapter(const FillAdapter&) = delete;
   FillAdapter& operator=(const FillAdapter&) = delete;
 
-  /// True from the beginning of a fill until it is handed over or broken.
+  /// Returns true from the start of a fill until it is delivered or interrupted.
   [[nodiscard]] bool running() const { return fill_.has_value(); }
 
  private:
   struct Fill {
     FillChanged begun;
     std::deque<PeerEvents> parts = {};
-    std::size_t bytes = 0;  ///< of the parts
+    std::size_t bytes = 0;  ///< total size of `parts`
     std::vector<Loss> losses = {};
     std::map<Tag, std::uint64_t> lost_anywhere = {};
     std::vector<Identity> reached = {};  ///< sorted by epoch
@@ -114,7 +116,8 @@ class FillAdapter {
     receiver_.caught({fill.reached});
   }
 
-  /// A fill tells no ages. What is not known to be news may be older than the streams of this node.
+  /// Returns true if the event is known to be new. A fill carries no event ages, so any other event may be older than
+  /// this node's streams.
   static bool isNews(const Identity& id, const Fill& fill, const std::vector<Identity>& have) {
     const bool of_young_donor = fill.begun.young && id.origin == fill.begun.donor;
     const bool published_meanwhile = !fill.reached.empty() && id.number > highestOf(fill.reached, id.origin);

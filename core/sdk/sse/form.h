@@ -6,15 +6,15 @@
 
 namespace sse {
 
-/// The value of a hexadecimal digit, -1 when `c` is none. [any]
+/// Returns the value of a hexadecimal digit, or -1 for any other character. [any]
 [[nodiscard]] inline int hexDigit(char c) {
   if (c >= '0' && c <= '9') return c - '0';
   const char lower = static_cast<char>(c | 0x20);
   return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
-/// Appends what `text` stands for with its percent escapes decoded. False where a '%' began no escape; it is then taken
-/// as it is. [any]
+/// Decodes the percent escapes in `text` and appends the result to `out`. Returns false if a '%' does not start a valid
+/// escape; such a '%' is copied unchanged. [any]
 inline bool percentDecode(std::string_view text, bool plus_is_space, std::string& out) {
   bool fine = true;
   out.reserve(out.size() + text.size());
@@ -33,15 +33,15 @@ inline bool percentDecode(std::string_view text, bool plus_is_space, std::string
   return fine;
 }
 
-/// A name or a value of a form or a query (WHATWG URL, 5.1). [any]
+/// Decodes a name or a value of a form or a query (WHATWG URL, 5.1). [any]
 [[nodiscard]] inline std::string formDecode(std::string_view text) {
   std::string out;
   percentDecode(text, true, out);
   return out;
 }
 
-/// Calls `each(name, value)` for every field of a form, or parameter of a query, in order, both as they stand (not
-/// decoded). One without '=' has an empty value; empty ones ("a&&b") are passed over. [any]
+/// Calls `each(name, value)` for every form field or query parameter, in order and without decoding. A field without
+/// '=' has an empty value. Empty fields ("a&&b") are skipped. [any]
 template <typename Each>
 void forEachParam(std::string_view query, Each each) {
   while (!query.empty()) {

@@ -4,8 +4,8 @@
 
 namespace sse {
 
-/// Brings events from somewhere else, such as a database, by `Host::publish`. It runs on every node, so the plugin
-/// itself has to settle which node reads, and to keep how far that has read.
+/// A plugin that imports events from an external source, such as a database, via `Host::publish`. It runs on every
+/// node, so the plugin itself must decide which node reads, and must store the read position.
 class SSE_PUBLIC Input : public Plugin {};
 
 }  // namespace sse

@@ -21,8 +21,8 @@
 
 namespace sse {
 
-/// For a transport whose log is on a server: the publishes that have no answer yet. It decides what is sent next and
-/// what each publisher is told. It does no I/O and has no timer.
+/// Tracks the pending publishes of a transport whose event log is on a server. It decides which event is sent next and
+/// which outcome each publisher receives. It does no I/O and has no timer.
 ///
 ///     outbox.offer(message, now);                       // from EventsOffered
 ///     while (auto next = outbox.next(now)) send(*next);
@@ -30,29 +30,30 @@ namespace sse {
 ///     outbox.delivered(7);                              // the event came back and is in the journal
 ///     if (auto taken = outbox.outcomes()) bus.publish(std::move(*taken));
 ///
-/// - Events are sent in the order of their tickets, also when they are sent again.
-/// - An event is sent again only if the server has certainly not stored it. After a broken connection it is *lost*:
-///   either it turns up in the log, or its publisher is told to repeat it.
-/// - When an input has to repeat an event, its events that wait are refused too. Else they would overtake that one.
-/// - A publisher gets the event id once the event is in this node's journal. After `patience`, stored is enough.
-/// - Each publisher gets one answer. Calls with a ticket that has its answer do nothing.
-/// - A pack (sse/pack.h) counts as one event, with the ticket of its last piece. All its pieces share its fate.
+/// - Events are sent in ticket order, including retries.
+/// - An event is resent only if the server has certainly not stored it. If the connection breaks, a sent event is
+///   *lost*: either it appears in the log, or its publisher receives an error that asks for a retry.
+/// - When an input plugin has to retry an event, queued input events are rejected too, so they cannot overtake it.
+/// - A publisher receives the event ID once the event is in this node's journal. After the timeout `patience`, it is
+///   enough that the server has stored the event.
+/// - Each ticket gets exactly one outcome. Later calls with that ticket do nothing.
+/// - A pack (sse/pack.h) counts as one event, with the ticket of its last chunk. Its chunks succeed or fail together.
 ///
 /// Owned by the plugin. [control]
 class LogOutbox {
  public:
   struct Terms {
-    std::string name;                                                 ///< of the plugin; every error begins with it
-    Duration patience;                                                ///< how long a publisher waits at most
-    std::size_t most_sent = std::numeric_limits<std::size_t>::max();  ///< events at the server without an answer
-    Duration pause = {};  ///< nothing is sent for so long after the server has refused an event for now
-    bool packs = false;   ///< pieces that are offered together are sent as packs
+    std::string name;                                                 ///< the plugin's name, which prefixes errors
+    Duration patience;                                                ///< the publish timeout
+    std::size_t most_sent = std::numeric_limits<std::size_t>::max();  ///< maximum number of events in flight
+    Duration pause = {};  ///< how long sending pauses after the server reports a temporary failure
+    bool packs = false;   ///< chunks that are offered together are sent as packs
   };
   struct Next {
     std::uint64_t ticket = 0;
-    EventView event;  ///< valid until the publisher has an answer
+    EventView event;  ///< valid until the ticket has an outcome
   };
-  static constexpr Duration kLate{1'000};  ///< a publish that was offered so long ago is late
+  static constexpr Duration kLate{1'000};  ///< a publish is *late* once this much time has passed since its offer
 
   explicit LogOutbox(Terms terms) : terms_(std::move(terms)) {}
 
@@ -73,11 +74,12 @@ class LogOutbox {
     }
   }
 
-  /// The next event to send, which counts as sent from now on. Nothing if none waits, or if the terms hold it back.
+  /// Returns the next event to send and marks it as sent. Returns nullopt if none is queued, or if `most_sent` or
+  /// `pause` prevents sending.
   [[nodiscard]] std::optional<Next> next(Clock::time_point now) {
     while (!waiting_.empty() && sent_ < terms_.most_sent && now >= paused_until_) {
       const auto place = open_.find(*waiting_.begin());
-      // After a pause of the process, this can run before `expire`. The event could then undo a newer change.
+      // If the process was suspended, this can run before `expire`. Sending an expired event could undo a newer change.
       if (place->second.offered + terms_.patience < now) {
         const auto& why = place->second.problem;
         reject(place->first, notStored(why.empty() ? "it timed out waiting for storage" : why));
@@ -92,7 +94,7 @@ class LogOutbox {
     return std::nullopt;
   }
 
-  /// The log has the event as `id`. `repeated`: it had it before, by its idempotency key.
+  /// Reports that the log has stored the event as `id`. `repeated` means that its idempotency key was a duplicate.
   void stored(std::uint64_t ticket, const Identity& id, bool repeated) {
     const auto place = open_.find(ticket);
     if (place == open_.end() || place->second.state == State::Stored) return;
@@ -103,7 +105,7 @@ class LogOutbox {
     stored_.emplace(id.number, ticket);
   }
 
-  /// The journal has all events of the log up to `number`, except those that the log has dropped.
+  /// Reports that the journal has received all events up to `number`, except those that the log has evicted.
   void delivered(std::uint64_t number) {
     delivered_ = number;
     while (!stored_.empty() && stored_.begin()->first <= number) {
@@ -112,9 +114,9 @@ class LogOutbox {
     }
   }
 
-  /// The server has not stored an event that was sent. Code::Unavailable: it is sent again. Code::LimitReached: the
-  /// publisher is told that the server has no room. Any other error goes to the publisher as it is.
-  /// Returns true if the server seems to store nothing: it has no room, or it still refuses a late event.
+  /// Reports that the server did not store a sent event. With Code::Unavailable, the event is retried. With
+  /// Code::LimitReached, the publisher receives Code::Unavailable with the reason. Other codes are passed on unchanged.
+  /// Returns true if the server seems unable to store anything: it is full, or it still rejects a late event.
   bool refused(std::uint64_t ticket, const Error& problem, Clock::time_point now) {
     const auto place = open_.find(ticket);
     if (place == open_.end() || place->second.state != State::Sent) return false;
@@ -129,7 +131,7 @@ class LogOutbox {
     return place->second.offered + kLate <= now;
   }
 
-  /// Answers a publisher now, whatever the journal has.
+  /// Completes a publish immediately, without waiting for the journal.
   void accept(std::uint64_t ticket, const Identity& id, bool repeated) {
     answer({.ticket = ticket, .id = id, .repeated = repeated});
   }
@@ -138,7 +140,7 @@ class LogOutbox {
     answer({.ticket = ticket, .problem = {problem.code, terms_.name + ": " + problem.text}});
   }
 
-  /// The connection broke after this event was sent, so it may be stored or not.
+  /// Reports that the connection broke after this event was sent, so it may or may not be stored.
   void lose(std::uint64_t ticket) {
     const auto place = open_.find(ticket);
     if (place == open_.end() || place->second.state != State::Sent) return;
@@ -149,8 +151,8 @@ class LogOutbox {
     for (const auto& each : open_) lose(each.first);
   }
 
-  /// Tells the publishers of lost events to repeat them. Call it when a new connection has read the log to its end:
-  /// those that were stored have turned up by then.
+  /// Rejects all lost events, so that their publishers retry. Call it when a new connection has read the log to its
+  /// end, because the events that were stored have appeared by then.
   void rejectLost() {
     for (auto place = open_.begin(); place != open_.end();) {
       const auto& [ticket, publish] = *place++;
@@ -158,7 +160,8 @@ class LogOutbox {
     }
   }
 
-  /// Another log begins. Events that the old one had stored are lost, as the new one may have them or not.
+  /// Reports a switch to another log. Pending events that the old log stored become lost, since the new one may or may
+  /// not contain them.
   void changeLog() {
     delivered_ = 0;
     stored_.clear();
@@ -167,7 +170,7 @@ class LogOutbox {
     }
   }
 
-  /// Answers the publishers who have waited for `patience`. `problem`: why nothing is sent now; may be empty.
+  /// Completes the publishes that have timed out. `problem` explains why nothing can be sent now, and may be empty.
   void expire(Clock::time_point now, const std::string& problem) {
     while (!open_.empty() && open_.begin()->second.offered + terms_.patience <= now) {
       const auto& [ticket, publish] = *open_.begin();
@@ -182,29 +185,29 @@ class LogOutbox {
     }
   }
 
-  /// The answers since the last call, for the bus.
+  /// Returns the outcomes since the last call, to be published on the bus.
   [[nodiscard]] std::optional<EventsTaken> outcomes() {
     if (taken_.outcomes.empty()) return std::nullopt;
     return std::exchange(taken_, {});
   }
 
   [[nodiscard]] bool empty() const { return open_.empty(); }
-  /// True until the publisher has an answer.
+  /// Returns true until the ticket has an outcome.
   [[nodiscard]] bool isOpen(std::uint64_t ticket) const { return open_.contains(ticket); }
-  /// How many events an open ticket stands for. Above 1: its event has the bytes of a pack as its body.
+  /// Returns the number of events that an open ticket represents. If it is above 1, the event's body is a pack.
   [[nodiscard]] std::size_t countOf(std::uint64_t ticket) const { return open_.at(ticket).count; }
-  /// EventView::idempotency of a publish; empty once it has an answer.
+  /// Returns the EventView::idempotency of a publish, or an empty view once it has an outcome.
   [[nodiscard]] std::string_view idempotency(std::uint64_t ticket) const {
     const auto place = open_.find(ticket);
     return place == open_.end() ? std::string_view() : place->second.event.idempotency;
   }
-  /// The ticket of the first event that is at the server without an answer and `fits`; 0 if there is none.
+  /// Returns the ticket of the first in-flight event for which `fits` returns true, or 0 if there is none.
   [[nodiscard]] std::uint64_t findSent(const std::function<bool(const EventView&)>& fits) const {
     const auto place = std::ranges::find_if(
         open_, [&fits](const auto& each) { return each.second.state == State::Sent && fits(each.second.event); });
     return place == open_.end() ? 0 : place->first;
   }
-  /// True if a late event is stored and not delivered. The log may have dropped it.
+  /// Returns true if a late event is stored but not yet delivered. The log may have evicted it.
   [[nodiscard]] bool isOverdue(Clock::time_point now) const {
     return std::ranges::any_of(stored_, [&](const auto& each) {
       const auto place = open_.find(each.second);
@@ -223,7 +226,7 @@ class LogOutbox {
     State state = State::Waiting;
     Identity id = {};
     bool repeated = false;
-    std::string problem = {};  ///< why the server refused it last
+    std::string problem = {};  ///< the reason for the server's last rejection
   };
   using Open = std::map<std::uint64_t, Publish>;
 
@@ -263,8 +266,8 @@ class LogOutbox {
   Open open_;                        ///< by ticket, so the oldest comes first
   std::set<std::uint64_t> waiting_;  ///< tickets
   std::size_t sent_ = 0;
-  std::uint64_t barred_ = 0;                            ///< no event of an input up to this ticket is sent any more
-  std::multimap<std::uint64_t, std::uint64_t> stored_;  ///< tickets, by numbers that are not delivered yet
+  std::uint64_t barred_ = 0;                            ///< input events up to this ticket are rejected, not sent
+  std::multimap<std::uint64_t, std::uint64_t> stored_;  ///< tickets of stored but undelivered events, by event number
   std::uint64_t delivered_ = 0;
   Clock::time_point paused_until_;
   EventsTaken taken_;

@@ -8,7 +8,7 @@
 
 namespace sse {
 
-/// The name of a new log, for transports that keep one (LogChanged::log): 8 random characters, as a Tag has them. [any]
+/// Returns 8 random Tag characters, with which a persistent transport identifies a new log (LogChanged::log). [any]
 inline std::string newLogTag() {
   constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuv";
   std::random_device random;

@@ -10,16 +10,17 @@
 
 #include "sse/event.h"
 
-/// A pack is several pieces of one writer as one record of a log. It has the number of its last piece, and the others
-/// count backwards: pack 12 with three pieces is the events 10, 11 and 12. Its bytes are each piece's mark and body,
-/// each behind its size in two bytes, the lower one first. All functions: [any]
+/// A *pack* stores several chunks from one writer as one log record. It has the number of its last chunk, and the
+/// others are numbered backward: pack 12 with three chunks holds the events 10, 11 and 12. It contains each chunk's
+/// mark and body, each preceded by its size as a two-byte little-endian integer. All functions: [any]
 namespace sse::pack {
 
 inline constexpr std::size_t kMostPieces = 256;
 inline constexpr std::size_t kMostBytes = 64 << 10;
 inline constexpr std::size_t kSizeBytes = 2;
 
-/// How many of the first `events` of one EventsOffered go into one record. 1: the first is stored as it is.
+/// Returns how many leading `events` of one EventsOffered fit into one record. If that is 1, the first event is stored
+/// without a pack.
 [[nodiscard]] inline std::size_t countFitting(std::span<const EventView> events) {
   std::size_t count = 0;
   std::size_t bytes = 0;
@@ -31,7 +32,7 @@ inline constexpr std::size_t kSizeBytes = 2;
   return std::max<std::size_t>(count, 1);
 }
 
-/// The bytes of a pack of pieces that fit.
+/// Encodes chunks as a pack. They must fit into one; see `countFitting`.
 [[nodiscard]] inline std::string encode(std::span<const EventView> pieces) {
   std::string bytes;
   for (const auto& piece : pieces) {
@@ -44,7 +45,8 @@ inline constexpr std::size_t kSizeBytes = 2;
   return bytes;
 }
 
-/// Appends the pieces of `pack` to `events`. They point into its channel and body. A damaged pack is one Hole.
+/// Appends the chunks of `pack` to `events`. They point into its channel and body. For a damaged pack, appends one
+/// EventKind::Hole.
 inline void unpack(const EventView& pack, std::vector<EventView>& events) {
   auto rest = pack.body;
   const auto read = [&rest](std::string_view& part) {
@@ -69,7 +71,7 @@ inline void unpack(const EventView& pack, std::vector<EventView>& events) {
   for (std::size_t i = first; i < events.size(); ++i) events[i].id.number -= events.size() - 1 - i;
 }
 
-/// Leaves the events behind number `after` and up to `until`: a reader may begin and end inside a pack.
+/// Keeps only the events with numbers above `after` and up to `until`, since a read may start or end inside a pack.
 inline void keepBetween(std::vector<EventView>& events, std::uint64_t after, std::uint64_t until) {
   std::erase_if(events, [&](const EventView& event) { return event.id.number <= after || event.id.number > until; });
 }

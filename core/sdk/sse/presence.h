@@ -7,37 +7,37 @@
 
 namespace sse {
 
-/// A client that has a stream of a channel, where the node tells who is there.
+/// A client that is subscribed to a channel for which the node tracks presence.
 struct PresentClient {
   std::string channel;      ///< at most 2048 bytes
   std::string client;       ///< the stream's client id; at most 256 bytes
   std::uint64_t since = 0;  ///< seconds since 1970
-  /// What a protocol plugin says of the client, for itself: at most 8192 bytes. Empty: the node's own list has it.
+  /// A protocol plugin's own data about the client, at most 8192 bytes. Empty for entries of the node's built-in list.
   std::string about = {};
 
   bool operator==(const PresentClient&) const = default;
 };
 
-/// Who is there, and the id after which a stream misses nothing that has changed since.
+/// A snapshot of the present clients. A stream that resumes after `last_event_id` receives every later change.
 struct PresentClients {
   std::vector<PresentClient> clients;
   std::string last_event_id;
 };
 
-/// Clients of one node that came or went.
+/// The clients that joined or left on one node.
 struct PresenceChange {
-  bool whole = false;  ///< what was known of the node counts no more: `here` begins anew
+  bool whole = false;  ///< `here` starts a new list, which replaces all earlier entries of that node
   std::vector<PresentClient> here = {};
   std::vector<PresentClient> gone = {};
 
   bool operator==(const PresenceChange&) const = default;
 };
 
-/// Joins and leaves of a channel are events of another one, whose name begins with this. Nobody else can name it, as it
-/// is a control character.
+/// A channel's joins and leaves are events of a separate channel, whose name has this prefix. It is a control
+/// character, so no ordinary channel name can contain it.
 inline constexpr std::string_view kPresenceOf = "\x02";
 
-/// Whether `channel` carries joins and leaves. No pattern fits it. [any]
+/// Returns true if `channel` carries joins and leaves. No pattern matches such a channel. [any]
 [[nodiscard]] inline bool isPresenceChannel(std::string_view channel) { return channel.starts_with(kPresenceOf); }
 
 }  // namespace sse

@@ -20,20 +20,20 @@
 
 namespace sse {
 
-/// What a protocol answers for.
+/// The paths that a protocol handles, and what it requires of the node.
 struct Claim {
-  /// Each with everything below it: "/.well-known/mercure" has "/.well-known/mercure/subscriptions", too.
+  /// Each path includes its subpaths: "/.well-known/mercure" also covers "/.well-known/mercure/subscriptions".
   std::vector<std::string> paths;
-  /// Names in the query under which its clients send a token. The header Authorization counts before them.
+  /// Query parameters in which clients may send a token. The Authorization header takes precedence.
   std::vector<std::string> token_params = {};
-  /// Names of cookies that may hold one. They count last, and the first of them that is there.
+  /// Cookies that may hold a token. They have the lowest precedence, and the first one that is present is used.
   std::vector<std::string> token_cookies = {};
-  /// It uses Subscription::present: then the node needs a transport that tells other nodes who is there.
+  /// True if the plugin uses Subscription::present, which requires a transport that shares presence between nodes.
   bool presence = false;
-  /// Bytes that the body of a request may have, unless the operator has set limits.body; 0: the default of that.
+  /// Maximum size of a request body in bytes, unless the operator has set limits.body. 0 selects that option's default.
   std::size_t most_body = 0;
-  /// A body of unknown length may take any time, with limits.piece_time between its pieces, unless the operator has set
-  /// limits.body_time.
+  /// If true, a body of unknown length has no overall timeout unless the operator has set limits.body_time.
+  /// limits.piece_time limits the time between its chunks.
   bool slow_bodies = false;
 };
 
@@ -41,35 +41,36 @@ struct Claim {
 struct Caller {
   enum class Kind : std::uint8_t {
     Nobody,       ///< there are no credentials
-    Token,        ///< a token whose signature and times are right: `claims` is what it says
-    Other,        ///< credentials without claims, such as an API key: only the auth plugins can judge them
+    Token,        ///< a token with a valid signature and validity period; `claims` is its payload
+    Other,        ///< credentials without claims, such as an API key, which only the auth plugins can evaluate
     Refused,      ///< credentials that no auth plugin accepts, because of `reason`
-    Unavailable,  ///< nobody can tell now, because of `reason`
+    Unavailable,  ///< the credentials cannot be verified at the moment, because of `reason`
   };
   Kind kind = Kind::Nobody;
   std::string claims = {};      ///< a JSON object
-  std::string token_type = {};  ///< `typ` of the token's header, as "at+jwt"; empty: it has none
+  std::string token_type = {};  ///< the `typ` in the token's header, such as "at+jwt", or empty
   std::string reason = {};
-  bool by_cookie = false;  ///< a browser may have sent them without its user's will
-  /// The token has rights of the auth plugin's own, such as the claim `sse`: by them the auth plugins judge it.
+  bool by_cookie = false;  ///< the credentials came from a cookie, so the request may be a cross-site forgery
+  /// The token has permissions in an auth plugin's own format, such as the claim `sse`, which the auth plugins
+  /// evaluate.
   bool has_rights = false;
 };
 
-/// One whole request. Views are valid during the call only.
+/// A complete request. Its views are valid only during the call.
 struct ProtocolRequest {
   std::string_view method;  ///< "GET"
   std::string_view path;    ///< as sent, without the query
   std::string_view query;   ///< as sent, without the '?'
   std::string_view body;
   std::span<const HeaderLine> headers;
-  std::string_view base;  ///< how the client names this node: "https://hub.example.com"
+  std::string_view base;  ///< the node's base URL as the client sees it, such as "https://hub.example.com"
   const Caller& caller;
   bool foreign = false;  ///< from a page of another origin that http.cors.origins does not list
-  /// The node's check of JSON, for large bodies: it is many times as fast as a parser. It takes 64 levels of nesting,
-  /// and no byte order mark. It may be kept, and is null in tests. [any]
+  /// The node's JSON validator, which is much faster than a parser on large bodies. It accepts up to 64 levels of
+  /// nesting and rejects a byte order mark. The pointer stays valid after the call, and is null in tests. [any]
   bool (*is_json)(std::string_view text) = nullptr;
 
-  /// The value of the first header of that name; empty: there is none.
+  /// Returns the value of the first header with this name, or an empty view.
   [[nodiscard]] std::string_view header(std::string_view name) const {
     for (const auto& line : headers) {
       if (sameWithoutCase(line.name, name)) return line.value;
@@ -80,56 +81,56 @@ struct ProtocolRequest {
 
 using HeaderLines = std::vector<std::pair<std::string, std::string>>;
 
-/// An answer. Besides its own headers it gets those of CORS.
+/// An HTTP response. The node adds the CORS headers.
 struct Reply {
   int status = 200;
-  std::string type = {};  ///< of the body, as "text/plain"
+  std::string type = {};  ///< the content type, such as "text/plain"
   std::string body = {};
   HeaderLines headers = {};
 };
 
-/// An event to be published, and the answer to its publisher.
+/// An event to publish, and the response to its publisher.
 struct Publication {
-  std::vector<std::string> channels;  ///< at least one; who reads several of them gets the event once
-  std::string id = {};                ///< the publisher's own, of printable ASCII characters; empty: the node's
+  std::vector<std::string> channels;  ///< at least one; a subscriber to several of them receives the event once
+  std::string id = {};                ///< the publisher's event ID in printable ASCII; empty to use the node's
   std::string event = {};
   std::string data = {};
   std::optional<std::uint64_t> retry_ms = {};
-  bool restricted = false;  ///< only for subscribers with a right on one of the channels
-  bool judged = false;  ///< the plugin has found the right to publish in the claims; else the auth plugins are asked
-  /// Makes the answer of the event's id, or of the reason why it was not published. [loop]
+  bool restricted = false;  ///< only for subscribers with permission on one of the channels
+  bool judged = false;  ///< the plugin has authorized the publish from the claims; otherwise the auth plugins decide
+  /// Builds the response from the event's ID, or from the error that prevented publishing. [loop]
   std::function<Reply(const Result<std::string>& id)> reply = {};
 };
 
-/// A stream to be opened. Its client gets events and comments, and nothing else of the node: no position, no `gap`, no
-/// `token-expiring`.
+/// A stream to open. Its client receives only events and comments: no position updates, `gap` or `token-expiring`.
 struct Subscription {
-  std::vector<std::string> channels;  ///< at least one, none twice
-  /// Whose restricted events the stream gets; null: none.
+  std::vector<std::string> channels;  ///< at least one, without duplicates
+  /// The channels whose restricted events the stream receives, or null for none.
   std::shared_ptr<const ChannelSet> rights = {};
-  bool judged = false;  ///< the plugin lets the client in; else the auth plugins are asked
-  /// `channels` may hold patterns, as ChannelPattern::name() gives them, or kEveryChannel: all. Without it such names
-  /// are refused, as a client may have sent them.
+  bool judged = false;  ///< the plugin has authorized the client; otherwise the auth plugins decide
+  /// Allows `channels` to contain patterns, as returned by ChannelPattern::name(), or kEveryChannel. Otherwise such
+  /// names are rejected, because they may come from the client's input.
   bool patterns = false;
-  std::string last_event_id = {};  ///< where the client stands; "earliest": all that is kept; empty: from now on
-  /// Presence entries for this client while its stream is open. Each has an `about`. Protocol::told makes events of it.
+  std::string last_event_id = {};  ///< where to resume: "earliest" for all retained events, empty for new ones only
+  /// Presence entries for this client while its stream is open. Each has an `about`. Protocol::told turns them into
+  /// events.
   std::vector<PresentClient> present = {};
-  /// Headers of the answer. `complete`: no event after `last_event_id` is missing. [loop]
+  /// Returns the response headers. `complete` is true if no event after `last_event_id` is missing. [loop]
   std::function<HeaderLines(bool complete)> head = {};
 };
 
 class ChannelProtocol;
 
-/// Answers HTTP paths as another product does. A plugin sees one whole request and gives back one value. The node does
-/// the rest: it publishes, opens streams, keeps history and carries events between nodes.
+/// A plugin that implements another product's HTTP API. It receives a complete request and returns a value that
+/// describes what to do. The node does the rest: it publishes, opens streams, keeps history and replicates events.
 class SSE_PUBLIC Protocol : public Plugin {
  public:
-  /// Asked when the plugin has been configured, and always says the same. [control] [configured]
+  /// Called after the plugin has been configured. Must always return the same value. [control] [configured]
   [[nodiscard]] virtual Claim claim() const = 0;
-  /// Never blocks and never throws, as it runs where connections are served. [any] [started]
+  /// Must not block or throw, because it runs on the threads that serve connections. [any] [started]
   virtual std::variant<Reply, Publication, Subscription> handle(const ProtocolRequest& request) = 0;
-  /// The event that tells of a client of Subscription::present that it is there, or gone. It may have been on another
-  /// node. None: nothing is told. [control] [started]
+  /// Returns the event that announces that an entry of Subscription::present has joined (`here`) or left, or nullopt to
+  /// announce nothing. The client may be on another node. [control] [started]
   [[nodiscard]] virtual std::optional<Publication> told(const PresentClient& client, bool here) const {
     (void)client, (void)here;
     return std::nullopt;

@@ -11,27 +11,27 @@
 
 namespace sse {
 
-/// An http or https URL, taken apart by `urlOf`.
+/// An http or https URL, as parsed by `urlOf`.
 struct Url {
   bool tls = false;         ///< https
   std::string host = {};    ///< a name in lower case or a numeric address, an IPv6 one without brackets
-  std::uint16_t port = 0;   ///< 80 or 443 where the text names none
-  std::string target = {};  ///< path and query as a request names them: "/keys?tenant=1"
-  std::string user = {};    ///< what stands before an @: a name, perhaps with a password
+  std::uint16_t port = 0;   ///< defaults to 80 or 443
+  std::string target = {};  ///< the request target (path and query), such as "/keys?tenant=1"
+  std::string user = {};    ///< the text before the @: a user name and an optional password
 
-  /// As the header Host has it: the port is left out where it is the scheme's. [any]
+  /// Returns the value for the Host header, which omits the scheme's default port. [any]
   [[nodiscard]] std::string authority() const {
     const auto name = host.find(':') == std::string::npos ? host : "[" + host + "]";
     return port == (tls ? 443 : 80) ? name : name + ":" + std::to_string(port);
   }
 
-  /// For logs: without user and query, which may hold secrets. [any]
+  /// Returns the URL for logging, without the user and the query, which may contain secrets. [any]
   [[nodiscard]] std::string shown() const {
     return (tls ? "https://" : "http://") + authority() + target.substr(0, target.find('?'));
   }
 };
 
-/// Takes host and port of a URL from `place`, as "[::1]:8080"; false where they are none. [any]
+/// Parses a host and an optional port, such as "[::1]:8080", into `url`. Returns false if they are invalid. [any]
 inline bool takeHostAndPort(std::string_view place, Url& url) {
   const bool bracketed = place.starts_with('[');
   const auto end = bracketed ? place.find(']') : std::min(place.find(':'), place.size());
@@ -45,7 +45,7 @@ inline bool takeHostAndPort(std::string_view place, Url& url) {
   return place.front() == ':' && error == std::errc() && read_to == last && url.port != 0;
 }
 
-/// Path and query as a request names them, with the characters percent-encoded that no URL may hold. [any]
+/// Converts a path and query to a request target, percent-encoding the punctuation that URLs must not contain. [any]
 inline std::string requestTargetOf(std::string_view text) {
   constexpr std::string_view kDigits = "0123456789ABCDEF";
   std::string target = text.starts_with('/') ? "" : "/";
@@ -60,8 +60,8 @@ inline std::string requestTargetOf(std::string_view text) {
   return target;
 }
 
-/// Takes `http[s]://[user@]host[:port][/path][?query]` apart; what stands behind a # is left out.
-/// Code::InvalidArgument says what was expected and does not repeat the text, which may hold secrets. [any]
+/// Parses `http[s]://[user@]host[:port][/path][?query]` and discards any fragment. Errors have Code::InvalidArgument
+/// and do not quote the URL, which may contain secrets. [any]
 inline Result<Url> urlOf(std::string_view text) {
   constexpr std::size_t kMost = 4096;
   const auto visible = [](char c) { return c > ' ' && c <= '~'; };

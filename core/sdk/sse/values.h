@@ -10,8 +10,9 @@
 #include "sse/event.h"
 #include "sse/result.h"
 
-/// What a transport does for groups of channels with `latest`, whose nodes keep each channel's current value. It says
-/// so by Guarantees::values. One without a log uses ValueSync. One with a log keeps the saved copy.
+/// Transport support for channel groups with `latest`, for which nodes keep each channel's current value. A transport
+/// declares this support with Guarantees::values. A transport without an event log uses ValueSync, and a persistent
+/// transport stores a *saved copy* of the values.
 namespace sse {
 
 /// An event of this name removes the value of its channel.
@@ -20,25 +21,25 @@ inline constexpr std::string_view kRemovalEvent = "sse-cluster-removed";
 /// Asks a peer for the values and removals that this node lacks.
 struct ValueQuery {
   std::uint64_t after = 0;          ///< 0 on a new link, then ValuePage::next
-  std::uint64_t groups = 0;         ///< a digest of the groups of the node that asks
-  std::vector<Identity> have = {};  ///< the events that its table has taken in, as a version vector sorted by epoch
+  std::uint64_t groups = 0;         ///< a digest of the requesting node's channel groups
+  std::vector<Identity> have = {};  ///< the events applied to its table, as a version vector sorted by epoch
 };
 
-/// The answer to a ValueQuery.
+/// The response to a ValueQuery.
 struct ValuePage {
   EventBatch batch = {};
   std::vector<std::uint64_t> stamps = {};  ///< one for each event
   std::uint64_t next = 0;
   bool more = false;
-  std::vector<Identity> reached = {};    ///< on the last page: what the node that asked has now, as ValueQuery::have
-  std::vector<Identity> forgotten = {};  ///< for each epoch, the newest removal that the query lacked and that is gone
-  std::uint64_t missed = 0;              ///< the highest stamp of these; 0: there are none
+  std::vector<Identity> reached = {};    ///< last page only: the requesting node's new ValueQuery::have
+  std::vector<Identity> forgotten = {};  ///< for each epoch, the newest evicted removal that the requester lacked
+  std::uint64_t missed = 0;              ///< the highest stamp of those removals, or 0 if there are none
 };
 
-/// Brings the tables of two nodes together. Values travel as ordinary events, so this finds only what the history
-/// could not bring. Owned by the journal. [any]
+/// Synchronizes the value tables of two nodes. Values are replicated as ordinary events, so this transfers only what
+/// the history could not supply. Owned by the journal. [any]
 ///
-/// Example: `a.merge(b.read(a.query(next)))`, again with the page's `next` while it has `more`.
+/// Example: call `a.merge(b.read(a.query(next)))`, and repeat it with the page's `next` while `more` is set.
 class SSE_PUBLIC ValueSync {
  public:
   virtual ~ValueSync() = default;
@@ -47,29 +48,30 @@ class SSE_PUBLIC ValueSync {
   [[nodiscard]] virtual bool covers(std::string_view channel) const = 0;
   [[nodiscard]] virtual ValueQuery query(std::uint64_t after) const = 0;
   [[nodiscard]] virtual ValuePage read(const ValueQuery& query) const = 0;
-  /// False if this node may hold values that the peer knows to be removed, and cannot name any more.
+  /// Applies a page. Returns false if this node may hold values whose removals the peer has already evicted.
   virtual bool merge(const ValuePage& page) = 0;
 };
 
-/// A row of the saved copy. The copy has one for each channel with a value, and one text, its state. A transport keeps
-/// both without a limit of age, and does not look into them.
+/// A row of the saved copy. The copy consists of one row for each channel with a value, and one state string. A
+/// transport treats both as opaque and never expires them.
 struct CopyRow {
   std::string channel;
-  std::string bytes;  ///< empty: the row is to be deleted; in an answer, it was, also if it has come before
+  /// Empty in an offer: delete the row. Empty in a response: the row was deleted, even if it was returned earlier.
+  std::string bytes;
 };
 
-/// The node reads the saved copy. It has one question or offer under way at a time. Published by: kernel. For:
-/// transports with a log, which answer with CopyAnswered.
+/// A request to read the saved copy. The node has at most one request or offer in flight. Published by: kernel. For:
+/// persistent transports, which respond with CopyAnswered.
 struct CopyWanted {
   static constexpr std::string_view kTopic = "values.wanted/1";
   std::uint64_t ticket = 0;
-  /// None: the state is wanted. Else rows are: from the first if this is empty, or from CopyAnswered::next. A row that
-  /// exists all the while has to come at least once.
+  /// Unset to request the state. Otherwise requests a page of rows: empty for the first page, then CopyAnswered::next.
+  /// A row that exists throughout the scan must be returned at least once.
   std::optional<std::string> rows_from = {};
 };
 
-/// Rows to be saved, and behind them a new state. None of it may be stored if another node has stored anything since
-/// `version` was read: that is Code::Conflict. Published by: kernel. For: as CopyWanted.
+/// A request to save rows, followed by a new state. If another node has saved anything since `version` was read, the
+/// transport must store nothing and report Code::Conflict. Published by: kernel. For: as CopyWanted.
 struct CopyOffered {
   static constexpr std::string_view kTopic = "values.offered/1";
   std::uint64_t ticket = 0;
@@ -78,19 +80,21 @@ struct CopyOffered {
   std::string state;
 };
 
-/// Published by: transports with a log. For: kernel, which subscribes only if it has a group with `latest`.
+/// The response to CopyWanted or CopyOffered. Published by: persistent transports. For: kernel, which subscribes only
+/// if it has a group with `latest`.
 struct CopyAnswered {
   static constexpr std::string_view kTopic = "values.answered/1";
   std::uint64_t ticket = 0;
   Result<void> outcome = {};
-  std::string state = {};          ///< empty: there is no copy yet
-  std::string version = {};        ///< with the state; the transport's own text
+  std::string state = {};          ///< empty if there is no copy yet
+  std::string version = {};        ///< returned with the state; the transport chooses its format
   std::vector<CopyRow> rows = {};  ///< about a megabyte at most
-  std::string next = {};           ///< with rows; empty: they were the last
+  std::string next = {};           ///< the cursor for the next page of rows, or empty after the last page
 };
 
-/// Whether the copy may lack events that are old by now. Meanwhile the log is to drop none for their age, if it can.
-/// It is so from the start, wherever CopyAnswered is wanted. Published by: kernel. For: transports with a log.
+/// Reports whether the saved copy may lack events that are already old. While it does, the log should suspend eviction
+/// by age if it can. If CopyAnswered has a subscriber, assume a lag from startup. Published by: kernel. For: persistent
+/// transports.
 struct CopyLagChanged {
   static constexpr std::string_view kTopic = "values.lag/1";
   bool lags = true;

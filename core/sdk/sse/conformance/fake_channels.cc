@@ -16,7 +16,7 @@ bool isChannelName(std::string_view name) {
   return !name.empty() && name.size() <= 256 && std::ranges::none_of(name, control);
 }
 
-/// `channel`: that of the request's last Change.
+/// Validates a Reading. `channel` is the channel of the request's last Change.
 void demandGood(const Reading& reading, const std::string& channel) {
   const auto& all = reading.stretches;
   const auto swapped = [](const auto& one, const auto& next) { return next.last != 0 && next.last < one.last; };

@@ -12,8 +12,8 @@
 
 namespace sse::conformance {
 
-/// The channels of a node, in memory, for tests of a ChannelProtocol. No time passes in it, and it has no limits of
-/// size. A value; one thread.
+/// An in-memory mock of a node's channels, for testing a ChannelProtocol. It simulates neither time nor size limits. It
+/// is copyable and must be used from one thread.
 ///
 /// Example: `channels.run(plugin.answer({.method = "GET", .path = "/docs/a", .caller = nobody})).status`
 class FakeChannels {
@@ -25,15 +25,15 @@ class FakeChannels {
     std::map<std::string, std::string> values = {};
   };
 
-  /// Takes the steps of one request, up to its answer. Of a stream that is `head`, with one call of `more`.
-  /// Calls each `decide` twice, as a node may. Throws std::logic_error where a step breaks a rule of the SDK.
+  /// Runs the steps of one request and returns the response. For a stream, that is `head` plus the result of one call
+  /// of `more`. Calls each `decide` twice, as a node may. Throws std::logic_error if a step violates the SDK's rules.
   Reply run(Next step);
 
-  std::map<std::string, Channel> channels;  ///< those that exist
-  std::set<std::string> taken;              ///< names of those with events of publishers
-  std::set<Action> denied;                  ///< a Change that needs one of them gets 403
-  std::optional<Error> refusal;             ///< what every Edit gets instead of being made
-  std::optional<Found> finding;             ///< what every Reading gets instead of the events
+  std::map<std::string, Channel> channels;  ///< the existing channels
+  std::set<std::string> taken;              ///< names of channels that contain ordinary published events
+  std::set<Action> denied;                  ///< a Change that needs one of these permissions gets status 403
+  std::optional<Error> refusal;             ///< if set, every Edit fails with this error
+  std::optional<Found> finding;             ///< if set, every Reading receives this instead of the events
   std::function<void()> meanwhile;          ///< called once, when a Reading waits: it may `run` other requests
   std::uint64_t loss = 0;                   ///< as Tail::loss
 

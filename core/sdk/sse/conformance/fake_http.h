@@ -13,24 +13,24 @@
 
 namespace sse::conformance {
 
-/// HTTP services without a network: the test says what they answer, and when. Owned by the test, which hands it to
-/// `FakeHost::offerHttp`; outlives the plugin, lives on the thread of the host's loop.
+/// A mock of HTTP services: the test decides what they respond, and when. The test owns it and passes it to
+/// `FakeHost::offerHttp`. It must outlive the plugin, and is used on the thread of the host's loop.
 class FakeHttp {
  public:
   using Answer = Result<HttpAnswer>;
 
-  /// What a request is answered with.
+  /// Returns the response to a request.
   std::function<Answer(const HttpRequest& request)> answer = [](const HttpRequest& request) -> Answer {
     return Error{Code::Unavailable, "the test has no response for " + request.method + " " + request.url};
   };
-  /// Requests wait for `release`, or for the end of their time.
+  /// If true, requests stay pending until `release` is called or they time out.
   bool holds = false;
-  std::vector<HttpRequest> requests;  ///< all that came, in their order
+  std::vector<HttpRequest> requests;  ///< all requests received, in order
 
-  /// How many requests wait.
+  /// Returns the number of pending requests.
   [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
 
-  /// Answers the request that has waited longest, at once; false where none waits.
+  /// Responds to the oldest pending request immediately. Returns false if there is none.
   bool release() {
     if (waiting_.empty()) return false;
     const auto call = waiting_.front();

@@ -84,12 +84,12 @@ void expectGood(Check& check, const Answer& answer) {
 struct Errand {
   std::string method;
   std::string path;
-  std::string text;  ///< its query, and its body if it may have one
+  std::string text;  ///< the query, and also the body unless the method is GET or HEAD
 
   [[nodiscard]] bool reads() const { return method == "GET" || method == "HEAD"; }
 };
 
-/// For each text, the life of a channel below each path.
+/// Returns requests that take a channel through its life cycle, for each sample text and each claimed path.
 std::vector<Errand> errandsOf(const Protocol& protocol) {
   auto all_texts = texts();
   all_texts.insert(all_texts.end(), {"wait=1s", "offset=-1&live=sse", "offset=now&live=long-poll", "a=%0D%0A"});
@@ -106,10 +106,10 @@ std::vector<Errand> errandsOf(const Protocol& protocol) {
   return errands;
 }
 
-/// What the bytes of a request become when `answer` has returned.
+/// The byte that overwrites a request after `answer` has returned, to expose dangling views.
 constexpr char kStale = '\x7f';
 
-/// Takes the steps of a request. Where they break a rule or throw, `check` knows, and the status is 500.
+/// Runs the steps of a request. If one violates a rule or throws, fails `check` and returns status 500.
 Reply send(Check& check, Protocol& protocol, FakeChannels& channels, const Errand& errand, bool overwrite = false) {
   std::array<std::string, 5> own{errand.method, errand.path, errand.text, "text/plain", "http://localhost"};
   const auto& [method, path, text, type, base] = own;
@@ -131,7 +131,7 @@ Reply send(Check& check, Protocol& protocol, FakeChannels& channels, const Erran
   }
 }
 
-/// The statuses of all errands, on channels of their own.
+/// Sends all sample requests to a new FakeChannels and returns their statuses.
 std::vector<int> sendAll(Check& check, Protocol& protocol) {
   FakeChannels channels;
   std::vector<int> statuses;
@@ -139,7 +139,8 @@ std::vector<int> sendAll(Check& check, Protocol& protocol) {
   return statuses;
 }
 
-/// Each path with each method, text and kind of caller. Gives the statuses and kinds of the answers.
+/// Requests each path with each method, text and kind of caller. Returns the status of each Reply, and the negated
+/// variant index of any other result.
 std::vector<int> askAll(Protocol& protocol, Check* check) {
   if (Check unheard; protocol.withChannels() != nullptr) return sendAll(check != nullptr ? *check : unheard, protocol);
   std::vector<int> found;
@@ -204,7 +205,7 @@ void checkCallers(Check& check, const Subject& subject) {
                "synchronize the state that requests read and write");
 }
 
-/// Calls `each` with a plugin that keeps channels, for every errand. Skips the check if they make no channel.
+/// Starts the ChannelProtocol and calls `each` for every sample request. Skips the check if none creates a channel.
 void withErrands(Check& check, const Subject& subject,
                  const std::function<void(Protocol&, FakeChannels&, const Errand&)>& each) {
   Instance instance(check, subject);
@@ -257,7 +258,7 @@ void checkOwning(Check& check, const Subject& subject) {
     auto other = channels;
     const auto good = send(check, protocol, channels, errand);
     const auto late = send(check, protocol, other, errand, true);
-    // A plugin may have such a byte for reasons of its own.
+    // A plugin's normal output may contain the byte kStale too.
     check.expect(late.status == good.status && (!hasStale(late, other) || hasStale(good, channels)),
                  "the same response after the request's buffer is freed", "another",
                  "capture copies instead of views or references to the request");

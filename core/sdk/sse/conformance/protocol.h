@@ -5,8 +5,9 @@
 
 namespace sse::conformance {
 
-/// What a protocol plugin promises. Calls `handle`, or `answer` and its steps, from several threads at once, as the
-/// node's loops do. The descriptor must have been found good; threads otherwise as of `checkLifecycle`.
+/// Checks the contract of a protocol plugin. Calls `handle`, or `answer` and its steps, from several threads at once,
+/// as the node's loops do. Otherwise it uses threads as `checkLifecycle` does. The descriptor must have passed its
+/// checks.
 void checkProtocol(Report& report, const Subject& subject);
 
 }  // namespace sse::conformance

@@ -1,4 +1,5 @@
-// A transport that keeps a log, without the server that it may need: it is asked as the kernel asks it.
+// Checks of a persistent transport, which send it the same requests as the kernel does. They do not provide the server
+// that the transport may need.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -15,7 +16,7 @@ using Entries = std::vector<Entry>;
 
 std::string bodyOf(int number) { return "data: " + std::to_string(number) + "\n"; }
 
-/// The kinds that a channel has, and a body with everything that may stand in one.
+/// Returns events of the kinds that occur in a channel, one of them with several fields and special characters.
 Entries kinds() {
   return {{.channel = "c", .body = "data: 1\n"},
           {.channel = "a/b c?&=", .publisher_id = "order-17", .body = "event: e\ndata: t\xC3\xA4xt '\"\\\nretry: 5\n"},
@@ -33,7 +34,7 @@ Entries eventsOfSeveral() {
           {.kind = EventKind::Restricted, .channel = "d", .body = "data: 7\n", .more_channels = "a b\nc\n"}};
 }
 
-/// Events of the channel `c` with marks from the shortest to one of several KB, in which every byte occurs.
+/// Returns events of the channel `c` with marks from the minimum size to several KB, covering every byte value.
 Entries markedEvents() {
   const auto mark = [](std::size_t size) {
     auto bytes = newIdempotencyKey();

@@ -14,14 +14,14 @@ Error tooLarge(const char* what, std::size_t limit) {
   return {Code::TooLarge, std::string(what) + ": expected at most " + std::to_string(limit) + " bytes"};
 }
 
-/// Of what a server sent, only as much as a log line bears.
+/// Returns an error that quotes the server's bytes, shortened and sanitized for a log line.
 Error unexpected(const char* expected, std::string_view got) {
   std::string shown(got.substr(0, 60));
   std::replace_if(shown.begin(), shown.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
   return invalid(std::string(expected) + ", got \"" + shown + '"');
 }
 
-/// A length is a whole number and nothing else; nothing where it is none.
+/// Returns nullopt unless all of `text` is an unsigned integer.
 std::optional<std::uint64_t> numberOf(std::string_view text, int base) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
@@ -29,7 +29,7 @@ std::optional<std::uint64_t> numberOf(std::string_view text, int base) {
   return number;
 }
 
-/// `HTTP/1.x NNN …`; nothing where it is something else.
+/// Parses the status line `HTTP/1.x NNN …`. Returns nullopt if it is malformed.
 std::optional<int> statusOf(std::string_view line) {
   if (line.size() < 12 || !line.starts_with("HTTP/1.") || line[8] != ' ' || (line.size() > 12 && line[12] != ' ')) {
     return std::nullopt;
@@ -45,8 +45,8 @@ std::string_view withoutSpaceAround(std::string_view text) {
   return text.substr(0, text.find_last_not_of(kSpace) + 1);
 }
 
-/// The header lines of `text`, each with its end. Lines without a name are passed over; one that begins with white
-/// space continues the one before (RFC 9112 5.2).
+/// Parses CRLF-terminated header lines. A line that starts with white space continues the previous one (RFC 9112 5.2).
+/// Other lines without a colon are skipped.
 HttpHeaders headersOf(std::string_view text) {
   HttpHeaders headers;
   while (!text.empty()) {
@@ -71,7 +71,7 @@ Result<std::optional<HttpAnswer>> AnswerReader::take(std::string_view bytes) {
     const auto more = step();
     if (!more.ok()) return more.error();
     if (whole_) {
-      // Bytes behind the answer belong to nothing that was asked.
+      // Bytes after the response belong to no request, so they make the connection unusable.
       reusable_ = reusable_ && rest_.empty();
       return std::optional(std::move(answer_));
     }
@@ -85,7 +85,7 @@ Result<HttpAnswer> AnswerReader::end() {
                begun_ ? "the response was truncated" : "the connection was closed without a response"};
 }
 
-/// Whether it may go on at once.
+/// Parses the next part of the response. Returns false if it needs more input.
 Result<bool> AnswerReader::step() {
   switch (part_) {
     case Part::Head: return readHead();
@@ -101,7 +101,7 @@ Result<bool> AnswerReader::step() {
 
 Result<bool> AnswerReader::readHead() {
   const auto end = rest_.find("\r\n\r\n");
-  // Of the end that is not whole three bytes may be there.
+  // The last three bytes may be an incomplete terminator, which does not count toward the limit.
   if (std::min(end, rest_.size() - std::min<std::size_t>(rest_.size(), 3)) > kMaxHead) {
     return tooLarge("response headers", kMaxHead);
   }
@@ -119,14 +119,14 @@ Result<bool> AnswerReader::readHead() {
   return beginBody();
 }
 
-/// How long the body is (RFC 9112 6.3).
+/// Determines how the body is delimited (RFC 9112 6.3).
 Result<bool> AnswerReader::beginBody() {
   const auto coding = answer_.header("Transfer-Encoding");
   const auto length = answer_.header("Content-Length");
   part_ = Part::Length;
   if (head_only_ || answer_.status == 204 || answer_.status == 304) return true;
   if (!coding.empty()) {
-    // Who says both may mean another end than a proxy in between.
+    // If both headers are present, the server and a proxy may disagree about where the response ends.
     reusable_ = reusable_ && length.empty();
     part_ = Part::ChunkSize;
     if (!sameWithoutCase(coding, "chunked")) return unexpected("transfer-encoding: expected chunked", coding);
@@ -138,7 +138,7 @@ Result<bool> AnswerReader::beginBody() {
   return true;
 }
 
-/// The same length may be said twice (RFC 9112 6.3).
+/// Parses Content-Length, which may list the same value several times (RFC 9112 6.3).
 Result<bool> AnswerReader::beginLength(const std::string& text) {
   const auto first = text.substr(0, text.find(','));
   const auto length = numberOf(first, 10);
@@ -150,7 +150,7 @@ Result<bool> AnswerReader::beginLength(const std::string& text) {
   return true;
 }
 
-/// The next line without its end; nothing where it is not whole. It stays in `rest_`.
+/// Returns the next line without its CRLF, or nullopt if it is incomplete. The line stays in `rest_`.
 Result<std::optional<std::string_view>> AnswerReader::line() const {
   const auto end = rest_.find("\r\n");
   const auto size = end == std::string::npos ? rest_.size() - (rest_.ends_with('\r') ? 1 : 0) : end;

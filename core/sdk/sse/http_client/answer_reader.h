@@ -11,22 +11,24 @@
 
 namespace sse::http_client {
 
-/// Finds the answer to one request in the bytes of a connection. Holds at most kMaxHead and the largest body. Owned by
-/// its connection. [control]
+/// Parses one HTTP response incrementally. Buffers at most kMaxHead plus the maximum body size. Owned by its
+/// connection. [control]
 class AnswerReader {
  public:
   static constexpr std::size_t kMaxHead = std::size_t{16} << 10U;
 
-  /// `largest`: bytes of the body. `head_only`: the answer to a HEAD, which has no body whatever its head says.
+  /// `largest` is the maximum body size in bytes. Set `head_only` for a HEAD request, whose response has no body
+  /// regardless of its headers.
   explicit AnswerReader(std::size_t largest, bool head_only = false) : largest_(largest), head_only_(head_only) {}
 
-  /// Takes the next bytes: the answer once it is whole, nothing before; an error where they are none.
+  /// Consumes the next bytes. Returns the response once it is complete, nullopt until then, or an error if the response
+  /// is malformed or too large.
   Result<std::optional<HttpAnswer>> take(std::string_view bytes);
-  /// The connection has ended: the answer, where that is what it ends with.
+  /// Call this when the connection closes. Returns the response if the close delimits its body, otherwise an error.
   Result<HttpAnswer> end();
-  /// Something has come.
+  /// Returns true once any bytes have been received.
   [[nodiscard]] bool begun() const { return begun_; }
-  /// Another request may follow on the connection. Only once the answer is whole.
+  /// Returns true if the connection can carry another request. Valid only once the response is complete.
   [[nodiscard]] bool reusable() const { return reusable_; }
 
  private:
@@ -48,7 +50,7 @@ class AnswerReader {
   bool begun_ = false;
   bool whole_ = false;
   bool reusable_ = false;
-  std::string rest_;        ///< not yet understood
+  std::string rest_;        ///< bytes received but not yet parsed
   std::uint64_t left_ = 0;  ///< bytes of the body or the chunk that are still to come
   HttpAnswer answer_;
 };

@@ -14,7 +14,7 @@ void Client::send(const HttpRequest& request, Done done) {
   });
 }
 
-/// Takes `done` only where it succeeds.
+/// Moves from `done` only on success.
 Result<void> Client::start(const HttpRequest& request, Done& done) {
   const auto url = urlOf(request.url);
   if (!url.ok()) return url.error();
@@ -36,7 +36,7 @@ Result<void> Client::start(const HttpRequest& request, Done& done) {
   return {};
 }
 
-/// Servers that are asked no more leave nothing behind.
+/// Returns the server's pool. Creating a pool also removes the unused ones, so that they do not accumulate.
 Pool& Client::poolOf(const Url& url) {
   const auto place = (url.tls ? "https://" : "http://") + url.authority();
   if (const auto known = pools_.find(place); known != pools_.end()) return *known->second;

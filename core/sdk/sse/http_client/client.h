@@ -12,8 +12,8 @@
 
 namespace sse::http_client {
 
-/// The HTTP client that a host gives to a plugin, by nothing but that host's loop, workers and TLS. One for nodes and
-/// for tests. Owned by the plugin, outlived by the host. [control]
+/// The HttpClient that a host provides to a plugin. It uses only the host's loop, workers and TLS, so nodes and tests
+/// share this implementation. Owned by the plugin; the host must outlive it. [control]
 class Client final : public HttpClient {
  public:
   Client(Host& host, Terms terms) : host_(host), terms_(std::move(terms)) {}
@@ -30,7 +30,7 @@ class Client final : public HttpClient {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-/// The addresses by the system's own look-up, `addressesOf`. [worker]
+/// Resolves a name with the system's resolver. [worker]
 inline Result<Addresses> systemNames(const std::string& name) { return addressesOf(name); }
 
 }  // namespace sse::http_client

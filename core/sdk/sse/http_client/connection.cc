@@ -39,7 +39,7 @@ void Connection::connect(const Addresses& addresses, Clock::time_point end) {
       stream_ = std::move(*stream);
       return begin();
     }
-    // The pool ends a request whose time is over.
+    // The pool's timer reports timeouts.
     if (stream.error().code != Code::Timeout) finish(stream.error());
   });
 }
@@ -63,14 +63,14 @@ void Connection::begin() {
   push();
 }
 
-/// Hands on what is to be sent, as far as the stream takes it.
+/// Writes as much of the request as the stream accepts.
 void Connection::push() {
   const auto& bytes = message_->bytes;
   while (sent_ < bytes.size()) {
     const iovec part{const_cast<char*>(bytes.data() + sent_), bytes.size() - sent_};
     const auto put = stream_->write(std::span<const iovec>(&part, 1));
     if (!put.ok()) {
-      // What the server said before it closed may still be there to be read.
+      // The server may have sent a response before it closed the connection, so read before failing.
       return host_.loop().post([this, alive = std::weak_ptr<bool>(alive_), why = put.error()] {
         if (!alive.expired()) pull();
         if (!alive.expired() && done_) onEnd(why);
@@ -82,8 +82,8 @@ void Connection::push() {
   watch(sent_ == bytes.size() ? kReadable : kReadable | kWritable);
 }
 
-/// Until nothing is left, or the request has ended: with TLS there may be bytes, or an end, of which the descriptor
-/// does not tell.
+/// Reads until no data is left or the request has ended. TLS may have buffered data or an end of stream for which the
+/// descriptor does not become readable.
 void Connection::pull() {
   std::array<char, 16384> block;
   const std::weak_ptr<bool> alive = alive_;
@@ -91,7 +91,7 @@ void Connection::pull() {
     const auto got = stream_->read(block);
     if (!got.ok()) return onEnd(got.error());
     if (*got == 0) return;
-    // Between two requests nothing is expected.
+    // An idle connection must not receive data.
     if (!done_) return breakOff();
     take({block.data(), *got});
   } while (!alive.expired() && done_);
@@ -105,8 +105,8 @@ void Connection::take(std::string_view bytes) {
   finish(std::move(**answer));
 }
 
-/// An answer that lasts until the end may be cut short by somebody in between, by TLS too: whoever reads it looks at
-/// that.
+/// An intermediary can truncate a response that is delimited by the connection's close, even with TLS. The recipient of
+/// the response must check for that.
 void Connection::onEnd(const Error& why) {
   if (!done_) return breakOff();
   finish(why.code == Code::Unavailable ? reader_.end() : why);
@@ -117,7 +117,8 @@ void Connection::breakOff() {
   broken();
 }
 
-/// Bytes behind the answer belong to nothing that was asked.
+/// Returns true if the connection can be reused: the response allows it, the whole request was sent, and no unsolicited
+/// bytes follow the response.
 bool Connection::isQuiet() {
   if (!reader_.reusable() || sent_ < message_->bytes.size()) return false;
   std::array<char, 1> more;

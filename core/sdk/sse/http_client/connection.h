@@ -13,41 +13,42 @@
 
 namespace sse::http_client {
 
-/// Where requests go.
+/// The server that a connection sends its requests to.
 struct Server {
   std::string host;  ///< a name or a numeric address
   std::uint16_t port = 0;
   std::shared_ptr<const TlsClient> tls;  ///< nullptr: plain http
 };
 
-/// One connection to a server: one request at a time, one after the other. Never blocks. Owned by the pool; a
-/// connection that is destroyed calls nothing any more. [control]
+/// A non-blocking connection to a server, which carries one request at a time. Owned by the pool. No callback runs
+/// after it is destroyed. [control]
 class Connection {
  public:
-  /// How a request ended. May destroy the connection.
+  /// Receives the result of a request. May destroy the connection.
   using Done = std::function<void(Result<HttpAnswer> answer)>;
-  /// What becomes of the connection after a request.
+  /// The connection's state after a request.
   enum class After : std::uint8_t {
-    Over,      ///< it is of no use any more
+    Over,      ///< the connection cannot be reused
     Reusable,  ///< another request may follow
-    Stale,     ///< as Over. The request failed without a byte of an answer, and others went well before it: the server
-               ///< may have given the connection up just then
+    /// Like Over, but the request failed on a reused connection before any response byte arrived. The server may have
+    /// closed the idle connection at just that moment.
+    Stale,
   };
 
-  /// `broken` is called where the connection ends between two requests; it may destroy the connection.
+  /// `broken` is called if the connection fails or closes while idle. It may destroy the connection.
   Connection(Host& host, const Server& server, Resolver& resolver, std::size_t largest_answer,
              std::function<void()> broken);
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  /// Sends `message`, which stays where it is until `done` is called: once, after this call has returned. Only while no
-  /// other request is under way. Connecting leaves each address an equal share of the time until `end`; that the
-  /// request ends by then is the caller's part.
+  /// Sends `message`, which must remain valid until `done` is called. `done` is called once, after `send` has returned.
+  /// No other request may be in flight. While connecting, each address gets an equal share of the time until `end`, but
+  /// the caller must enforce that deadline for the request.
   void send(const Message& message, Clock::time_point end, Done done);
 
-  /// Where it is connected, or tries to; empty before.
+  /// Returns the address that is connected or being tried, or an empty string before the first attempt.
   [[nodiscard]] const std::string& address() const { return dialer_.address(); }
-  /// From `done` on.
+  /// Valid from the moment that `done` is called.
   [[nodiscard]] After after() const { return after_; }
 
  private:
@@ -73,7 +74,7 @@ class Connection {
   After after_ = After::Over;
   std::uint32_t interest_ = 0;
   const Message* message_ = nullptr;
-  std::size_t sent_ = 0;  ///< bytes of it
+  std::size_t sent_ = 0;  ///< bytes of `message_` written so far
   Clock::time_point begun_{};
   Duration waited_{};
   AnswerReader reader_;

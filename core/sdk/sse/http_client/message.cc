@@ -20,7 +20,7 @@ bool isOneOf(const std::array<std::string_view, size>& all, std::string_view nam
 
 bool isControl(char c) { return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == '\x7f'; }
 
-/// The value is not repeated: it may be a secret.
+/// Errors omit the header's value, which may be a secret.
 Result<void> checkHeader(const std::string& name, const std::string& value) {
   if (!isHttpToken(name)) return invalid("headers: expected the name of a header, got \"" + name + '"');
   if (isOneOf(kOwnHeaders, name)) return invalid("headers: " + name + " is set by the client itself; leave it out");

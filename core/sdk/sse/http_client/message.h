@@ -8,14 +8,15 @@
 
 namespace sse::http_client {
 
-/// A request as its server gets it. Immutable once made.
+/// A serialized HTTP request. Immutable once created.
 struct Message {
   std::string bytes;
-  bool head_only = false;   ///< its answer has no body
-  bool repeatable = false;  ///< it may reach the server twice
+  bool head_only = false;   ///< the response will have no body
+  bool repeatable = false;  ///< the request can safely be sent twice
 };
 
-/// Code::InvalidArgument where the method or a header would spoil the message, or a header is the client's own. [any]
+/// Serializes a request. Returns Code::InvalidArgument if the method or a header is malformed, or if a header is one
+/// that the client manages itself. [any]
 Result<Message> messageOf(const HttpRequest& request, const Url& url);
 
 }  // namespace sse::http_client

@@ -6,7 +6,7 @@
 namespace sse::http_client {
 namespace {
 
-/// What stands between may forget a connection that was quiet for longer, without telling.
+/// An intermediary may silently drop a connection that is idle for longer than this.
 constexpr Duration kMostIdle = std::chrono::seconds(30);
 
 }  // namespace
@@ -37,13 +37,13 @@ void Pool::dispatch() {
   }
 }
 
-/// An idle connection or a new one; nullptr where all are busy.
+/// Returns an idle connection or a new one, or nullptr if all are busy.
 Pool::Lane* Pool::laneFor() {
   if (auto* const idle = idleLane()) return idle;
   return mayOpen() ? &open() : nullptr;
 }
 
-/// The one used last before others, as it is the least likely to have been closed; nullptr where there is none.
+/// Returns the most recently used idle connection, which is the least likely to have been closed, or nullptr.
 Pool::Lane* Pool::idleLane() const {
   Lane* best = nullptr;
   for (const auto& lane : lanes_) {
@@ -105,7 +105,7 @@ void Pool::count(std::int64_t connections) {
   if (terms_.settings.open != nullptr) terms_.settings.open->add(connections);
 }
 
-/// Closes what has been idle for too long, and comes again when the next one will have been.
+/// Closes connections that have been idle for too long, and sets the timer for the next one to expire.
 void Pool::tidy() {
   tidying_.cancel();
   const auto now = host_.loop().now();

@@ -12,16 +12,16 @@
 
 namespace sse::http_client {
 
-/// What all pools of a client have in common.
+/// The configuration and counters that all pools of a client share.
 struct Terms {
   HttpClientSettings settings;
   Names names;
-  Counter& requests_refused;  ///< because `settings.waiting` others waited
-  Counter& answers_refused;   ///< because they were larger than `settings.answer_size`
+  Counter& requests_refused;  ///< requests rejected because `settings.waiting` others were queued
+  Counter& answers_refused;   ///< responses rejected because they exceeded a size limit, such as `settings.answer_size`
 };
 
-/// The connections to one server: at most `settings.connections` of them, kept open between requests; further requests
-/// wait, in order. Owned by the client; destroyed, it calls nothing any more. [control]
+/// The connection pool for one server. It keeps up to `settings.connections` connections open and queues further
+/// requests in order. Owned by the client. No callback runs after it is destroyed. [control]
 class Pool {
  public:
   using Done = HttpClient::Done;
@@ -32,11 +32,10 @@ class Pool {
   Pool(const Pool&) = delete;
   Pool& operator=(const Pool&) = delete;
 
-  /// Neither a connection nor a place to wait is free.
+  /// Returns true if no connection is available and the queue is full.
   [[nodiscard]] bool full() const;
-  /// It has no connection and no request.
   [[nodiscard]] bool unused() const { return lanes_.empty() && queue_.empty(); }
-  /// Calls `done` within `timeout`: once, after this call has returned. Only while it is not full.
+  /// Calls `done` once, within `timeout` and after `send` has returned. The pool must not be full.
   void send(Message message, Duration timeout, Done done);
 
  private:
@@ -56,7 +55,7 @@ class Pool {
 
   void dispatch();
   Lane* laneFor();
-  /// There is always one, whatever the settings say.
+  /// One connection is always allowed, even if the limit is 0.
   [[nodiscard]] bool mayOpen() const { return lanes_.empty() || lanes_.size() < terms_.settings.connections; }
   [[nodiscard]] Lane* idleLane() const;
   Lane& open();
@@ -72,7 +71,7 @@ class Pool {
   Resolver resolver_;
   std::deque<std::unique_ptr<Call>> queue_;
   std::vector<std::unique_ptr<Lane>> lanes_;
-  Registration tidying_;  ///< the next look for connections that have been idle for too long
+  Registration tidying_;  ///< timer that closes connections that have been idle for too long
 };
 
 }  // namespace sse::http_client

@@ -15,8 +15,8 @@ using Addresses = std::vector<std::string>;  ///< numeric, the best one first
 /// Finds the addresses of a name. Blocks. [worker]
 using Names = std::function<Result<Addresses>(const std::string& name)>;
 
-/// The addresses of one server. A worker looks its name up, never twice at once however many ask, and what was found is
-/// good for ten seconds. Addresses that answer come first. Owned by the pool of that server. [control]
+/// Resolves one server's name on a worker. Concurrent callers share one lookup, and its addresses are cached for ten
+/// seconds. Addresses that have failed are listed last. Owned by that server's pool. [control]
 class Resolver {
  public:
   using Found = std::function<void(const Result<Addresses>& addresses)>;
@@ -25,10 +25,9 @@ class Resolver {
   Resolver(const Resolver&) = delete;
   Resolver& operator=(const Resolver&) = delete;
 
-  /// Calls `found` after this call has returned, unless this object or `asker` is gone by then.
+  /// Calls `found` after `ask` has returned, unless this object or `asker` has been destroyed by then.
   void ask(std::weak_ptr<const void> asker, Found found);
-  /// Nobody answers at `address`: from now on it comes behind the others, and the next one to ask waits for a fresh
-  /// look-up.
+  /// Reports that `address` has failed. It is listed last from now on, and the next `ask` waits for a new lookup.
   void avoid(const std::string& address);
 
  private:
@@ -48,7 +47,7 @@ class Resolver {
   std::vector<Waiting> waiting_;
   Result<Addresses> known_{Addresses{}};
   Clock::time_point good_until_{};
-  Addresses avoided_;  ///< the one that failed last at the end
+  Addresses avoided_;  ///< failed addresses, the most recent failure last
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
