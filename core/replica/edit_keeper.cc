@@ -8,7 +8,7 @@ namespace sse::replica {
 namespace {
 
 constexpr Duration kAskBusyLogEvery{500};
-/// It drops events for their age alone.
+/// A log without new events evicts only by age, so it is polled less often.
 constexpr Duration kAskQuietLogEvery{5'000};
 
 }  // namespace

@@ -13,22 +13,22 @@
 namespace sse::replica {
 namespace {
 
-/// Every page says up to where the log has evicted its events, and a page of a channel without events costs least.
+/// Every page reports how far the log has evicted events, and a page of an empty channel is the cheapest to read.
 constexpr const char* kEmptyChannel = "sse-cluster-no-channel";
 
-/// Whether the events of all channels have to be looked through.
+/// Returns true if the list has a pattern, which requires scanning the events of all channels.
 bool isSearch(const std::vector<std::string>& channels) {
   return std::ranges::any_of(channels, ChannelPattern::isName);
 }
 
-/// What a transport is asked for: it knows kEveryChannel, and no other pattern.
+/// Returns the channels to request from the transport, which supports no pattern except kEveryChannel.
 std::vector<std::string> withoutPatterns(const std::vector<std::string>& channels) {
   if (!isSearch(channels)) return channels;
   return {std::string(kEveryChannel)};
 }
 
-/// Whether a stream that reads by patterns gets an event of all channels; nothing if there is no more time to find out.
-/// One for a single client does not come by a pattern.
+/// Returns whether an event from a scan of all channels belongs to the selection, or nullopt if the time for pattern
+/// matching has run out. Patterns never select an event that is addressed to a single client.
 std::optional<bool> isFor(const channel::Selection& channels, const EventView& event) {
   if (!channels.hasPatterns() || event.channel.empty()) return true;
   if (!channel::isForViews(event.kind)) return channels.hasByName(event.channel);
@@ -89,7 +89,8 @@ void LogPages::beforeLast(std::vector<std::string> channels, std::size_t count, 
   add({{std::move(channels), base, head}, {std::move(first)}, count});
 }
 
-/// A log tells the number before the event, and 0 also if there is none. Only an empty journal needs to know which.
+/// The log returns the number before its newest event, so 0 means either one event or none. The difference matters only
+/// if the journal is empty.
 void LogPages::newest(std::uint64_t head, std::function<void(std::optional<std::uint64_t> position)> done) {
   auto report = [this, head, done = std::move(done)](const Page& page) {
     if (page.failed) return done(std::nullopt);
@@ -184,7 +185,7 @@ void LogPages::sendWaiting() {
   while (!waiting_.empty() && in_flight_.size() < kMaxInFlight) {
     auto next = std::move(waiting_.front());
     waiting_.pop_front();
-    // A stream that is open can wait for its turn, and a request cannot.
+    // Short timeouts include the time in the queue: an open stream can wait for its turn, but a request cannot.
     if (next.timeout < kTimeout && control_.now() - next.added >= next.timeout) {
       failed_.add();
       for (const auto& done : next.done) done({.failed = true});
@@ -199,7 +200,7 @@ void LogPages::sendWaiting() {
   }
 }
 
-/// Another log may have begun since the request: then its numbers name nothing here.
+/// The read fails if the log was replaced after the request, because the old log's numbers no longer map to positions.
 void LogPages::onPage(const OlderEventsRead& message) {
   const auto sent = in_flight_.find(message.ticket);
   if (sent == in_flight_.end()) return;
@@ -221,7 +222,8 @@ void LogPages::onPage(const OlderEventsRead& message) {
     page.failed = page.failed || !position;
     if (!position) continue;
     if (!passes) {
-      // The next page begins with this event. One that has had the time of a whole page counts as lost.
+      // Matching ran out of time, so the next page starts with this event. If the event used up the time of a whole
+      // page by itself, it is treated as lost.
       const bool is_first = &event == &message.batch.events.front();
       page.upto = is_first ? *position : *position - 1;
       page.lost = is_first ? *position : std::min(page.lost, page.upto);

@@ -5,11 +5,12 @@
 namespace sse::replica {
 namespace {
 
-/// A node that has not ticked for so long was stopped, and has not read what writers have sent meanwhile.
+/// A longer interval between ticks means that the process was suspended, and has not read what writers sent meanwhile.
 constexpr Duration kStoodStill{1000};
 constexpr Duration kCatchingUp{2000};
 constexpr Duration kAskLogEvery{1000};
-/// A log that takes longer to answer counts as away. Below that, what writers have sent is stored ahead of an End.
+/// A log that responds more slowly is treated as unreachable. Otherwise, what writers have sent is stored before an
+/// End.
 constexpr Duration kSlowAnswer{3000};
 
 }  // namespace
@@ -19,7 +20,7 @@ void LostWriters::tick(bool marks_wait) {
   const auto now = appender_.loop().now();
   const bool stood_still = now - std::exchange(ticked_, now) > kStoodStill;
   if (stood_still || !appender_.check(publish::Source::Lost)) unsure_until_ = now + kCatchingUp;
-  // Those that are passed over come again in a second.
+  // takeOverdue() returns the runs that are skipped here again after a second.
   const bool sure = now >= unsure_until_ && !marks_wait && in_flight_ == 0 && refused_.empty();
   for (auto& end : journal.runs().takeOverdue()) {
     if (sure) overdue_.push_back({std::move(end)});

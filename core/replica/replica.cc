@@ -12,8 +12,8 @@
 namespace sse::replica {
 namespace {
 
-/// A client that returns to a quiet channel gets a `gap` only if it missed something. To tell, the node keeps
-/// checkpoints longer than a short history.
+/// A client that returns to a quiet channel receives a `gap` only if it missed something. To determine that, the node
+/// keeps checkpoints for at least this long, even if the history is shorter.
 constexpr Duration kMinCheckpointAge{600'000};
 constexpr std::size_t kSweepEntries = 4096;
 constexpr int kSweeps = 16;
@@ -104,7 +104,7 @@ void Replica::onEvents(const PeerEvents& message) {
   take(message.losses, events);
 }
 
-/// Only the next number of an epoch shows how far the dropped events went.
+/// Records the loss of an epoch's dropped events. Its extent is known only once the epoch's next number arrives.
 void Replica::noteDropped(const Identity& upto) {
   if (doubtful_.erase(upto.origin) == 0) return;
   const Loss loss{"", upto};
@@ -155,7 +155,7 @@ void Replica::awaitArrivals(std::function<void()> done, Duration timeout) {
 }
 
 void Replica::announceEnding(std::uint64_t position) {
-  // The journal finds a position that is near its end only.
+  // Take the checkpoint now, because the journal can compute one only for positions near its head.
   auto checkpoint = journal_.history().checkpointAt(position);
   if (!checkpoint) return;
   parts_.control.post(
@@ -166,7 +166,8 @@ void Replica::reportDropped() {
   spoiled_ = others_.copying() || fills_.running();
   for (const auto& highest : journal_.checkpoint().highest) {
     if (highest.origin == parts_.tag) continue;
-    // A log has no position to spare. Its next event shows what is missing, and the gap takes the place of that.
+    // With an event log, there is no free position for a hole. The log's next event reveals which numbers are missing,
+    // and the gap takes their position.
     if (!journal_.names().followsLog()) journal_.appendHole(highest, false, parts_.now_us());
     doubtful_.insert(highest.origin);
   }

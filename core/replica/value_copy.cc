@@ -19,7 +19,7 @@ constexpr std::string_view kRewrittenPrefix = "full";
 /// A rewritten group is stored like a group that has this prefix and the number 0, which version 0.2.0 preserves.
 constexpr std::string_view kRewrittenGroup = "\t";
 
-/// Removes what stands before `sign` from `text`, and the sign.
+/// Returns the text before the delimiter `sign`, and removes both from `text`.
 std::string_view cutAt(char sign, std::string_view& text) {
   const auto part = text.substr(0, text.find(sign));
   text.remove_prefix(std::min(part.size() + 1, text.size()));

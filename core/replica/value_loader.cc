@@ -9,7 +9,7 @@ namespace sse::replica {
 namespace {
 
 constexpr Duration kRetry{300};
-constexpr Duration kForOthers{10'000};  ///< in which a node that lives would have saved
+constexpr Duration kForOthers{10'000};  ///< another running node would have saved within this time
 constexpr const char* kLogLost = "the event log has lost events or was replaced";
 constexpr const char* kForgotten = "the storage server has lost data that it just acknowledged; restart that server";
 
@@ -57,13 +57,14 @@ void ValueLoader::begin() {
   replay(parts_.journal.names().base() + floor_, parts_.journal.head());
 }
 
-/// The state with this log and these groups. Under a new epoch the rows stay, and lose against every event.
+/// Returns the state, adjusted to the current log and groups. If the epoch changes, the rows are kept, but every event
+/// takes precedence over them.
 CopyState ValueLoader::fitted() {
   const auto& names = parts_.journal.names();
   const auto first = names.nameOf(names.start()).number;
   const auto newest = head();
   auto next = state_;
-  // The log was restored from a backup that is older than the copy. Nodes that ran would have renamed it.
+  // Detects a log that was restored from a backup older than the copy. Running nodes would have changed its tag.
   const auto is_ahead = [&](const auto& group) { return !has_loaded_ && group.second > newest.number; };
   if (next.log != newest.origin || std::ranges::any_of(next.saved, is_ahead)) {
     next.log = newest.origin;
@@ -76,7 +77,7 @@ CopyState ValueLoader::fitted() {
   return next;
 }
 
-/// `loss`: why changes are lost by it; null: none are.
+/// Saves `state` and restarts the load. `loss` is the reason why changes were lost, or null if none were.
 void ValueLoader::write(CopyState state, const char* loss) {
   if (loss != nullptr || state.intact == Tag()) state.intact = base::tagFromBits(parts_.random());
   parts_.copy.save({}, state, [this, state, loss](const Result<void>& outcome) {
@@ -96,14 +97,14 @@ void ValueLoader::write(CopyState state, const char* loss) {
   });
 }
 
-/// Between two positions. The log comes before the rows, as it may drop these events soon.
+/// Applies the events between two positions. The log is read before the rows, because it may evict these events soon.
 void ValueLoader::replay(std::uint64_t after, std::uint64_t until) {
   if (after >= until) return readRows({});
   parts_.pages.readAll(after, until, [this, after, until](const LogPages::Page& page) {
     if (page.failed || page.upto <= after) return parts_.done(logAway());
     if (page.lost > after) return onLost(parts_.journal.names().nameOf(page.lost).number);
     for (const auto& entry : page.entries) {
-      // Readers from before it may have values that the log has lost.
+      // Readers that resume from before a hole may have values that the log has lost.
       if (entry->kind() != EventKind::Hole) continue;
       floor_ = entry->identity().number;
       parts_.incomplete(kLogLost);
@@ -133,7 +134,7 @@ void ValueLoader::onLost(std::uint64_t upto) {
     // A new group has nothing to lose only until another node has saved or rewritten it.
     loses = loses || !added_.contains(group) || !is_own(group);
   }
-  // A full log drops events all the time, so a further try has to get ahead of that.
+  // A full log evicts events continuously, so each retry skips further ahead.
   margin_ = 2 * margin_ + kept / 16 + 1;
   write(next, loses ? "the event log evicted changes before they were saved" : nullptr);
 }
