@@ -11,9 +11,9 @@ bool Baseline::has(const channel::Entry& entry, bool skips_late, const Tag& own)
   }
   if (entry.breaksRun()) return false;
   const bool late = entry.position() > had_until;
-  // The stream has begun with a gap for each lost range that was known then, if the client lacks something of it.
+  // When the stream started, the client received a gap for each known lost range that affected it.
   if (!late && entry.kind() == EventKind::Hole) return true;
-  // Nobody has an event of this node's own before it is here.
+  // A client cannot have received one of this node's own events before it was in this journal.
   if (late && (!skips_late || entry.identity().origin == own)) return false;
   return entry.identity().number <= highestOf(had, entry.identity().origin);
 }

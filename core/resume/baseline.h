@@ -9,31 +9,33 @@
 
 namespace sse::resume {
 
-/// What a client has, or knows to be gone, when its stream starts: none of it is sent or told again. A plain value.
+/// What a client has already received, or knows to be lost, when its stream starts. None of it is sent or reported
+/// again. A value type.
 struct Baseline {
-  /// Where a client from another node stands in a channel that grows: see channel::Runs::place.
+  /// The position within a run of a client that comes from another node. See channel::Runs::place.
   struct Placed {
     std::string channel;
     std::uint64_t position = 0;
   };
 
-  std::vector<std::uint64_t> told;    ///< for each channel: the client knows what is gone up to this position
-  std::uint64_t told_broadcasts = 0;  ///< the same for events to all channels
+  std::vector<std::uint64_t> told;    ///< for each channel, the position up to which the client knows of losses
+  std::uint64_t told_broadcasts = 0;  ///< like `told`, for broadcasts
   std::vector<std::uint64_t> since;   ///< as channel::Query::since
-  std::vector<Identity> had;          ///< sorted by epoch: events up to this number are skipped…
-  std::uint64_t had_until = 0;        ///< …if they stand at or before this position of the journal
-  std::vector<Placed> placed;         ///< for the marks of these channels, this counts and `had` does not
-  std::uint64_t past_until = 0;       ///< late history (channel::Arrivals) is sent up to here
-  bool as_kept = false;               ///< the client asked for what there is: what is gone is no loss
-  bool wants_all_kept = false;        ///< unless it cuts a run, or a pattern lacks what its channels have
-  /// The client may have events that have not come here yet. A position of this node would tell the next one that it
-  /// lacks them. So it keeps its id for a while, unless it gets an event.
+  std::vector<Identity> had;          ///< a version vector, sorted by epoch, of the events to skip
+  std::uint64_t had_until = 0;        ///< `had` applies to journal positions up to this one
+  std::vector<Placed> placed;         ///< takes precedence over `had` for the marks of these channels
+  std::uint64_t past_until = 0;       ///< backfilled events (channel::Arrivals) are sent up to this position
+  bool as_kept = false;               ///< the client requested only retained events, so eviction is not a loss
+  /// Despite `as_kept`, report a gap if a run is truncated or a pattern lacks events that its channels still have.
+  bool wants_all_kept = false;
+  /// The client may have events that have not reached this node yet. An ID from this node would make the next node send
+  /// them again, so the client keeps its old ID for a while, unless it receives an event.
   bool ahead = false;
 
-  /// Whether the client has `entry` from another node. `skips_late`: `had` counts behind `had_until`, too. `own`: the
-  /// epoch of this node.
+  /// Returns true if the client has received `entry` from another node. With `skips_late`, `had` also applies after
+  /// `had_until`. `own` is this node's epoch.
   [[nodiscard]] bool has(const channel::Entry& entry, bool skips_late, const Tag& own) const;
-  /// The highest position in `placed`. An id from before it would bring pieces a second time.
+  /// Returns the highest position in `placed`. Resuming from an earlier ID would deliver duplicate chunks.
   [[nodiscard]] std::uint64_t placedUntil() const;
 };
 

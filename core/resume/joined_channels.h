@@ -7,11 +7,11 @@
 
 namespace sse::resume {
 
-/// The channels of one stream in this node's journal. Made for one plan; what it names outlives it.
+/// The channels of one stream in this node's journal. Created for one plan; its arguments must outlive it.
 class JoinedChannels final : public Channels {
  public:
-  /// `head` and `logs` are from joining the channels. `client`: the client id that was chosen; empty: none. `rights`:
-  /// channels whose restricted events the client may see; null: none.
+  /// `head` and `logs` are the result of joining the channels. `client` is the chosen client ID, or empty. `rights`
+  /// contains the channels whose restricted events the client may see, or is null for none.
   JoinedChannels(const channel::Journal& journal, std::span<channel::Log* const> logs, std::uint64_t head = 0,
                  std::string_view client = {}, const ChannelSet* rights = nullptr);
 

@@ -81,7 +81,7 @@ OtherNodes::OtherNodes(Parts parts, Duration timeout)
   record();
 }
 
-/// Records how far this node's journal is: at once, when it is empty, and every 250 ms while it grows.
+/// Records a checkpoint of this node's journal: once at startup, while it is empty, and then every 250 ms if it grew.
 void OtherNodes::record() {
   recorder_ = parts_.control.after(Duration(250), [this] { record(); });
   parts_.store.expire(parts_.control.now());
@@ -127,7 +127,7 @@ void OtherNodes::wait(const Seen& seen, std::vector<Identity> events, std::funct
   for (const auto& epoch : parts_.journal.history().strangers(seen.numbers())) one.strangers.push_back({epoch, 1});
 }
 
-/// The log may have got a new name of which this node has not heard yet.
+/// Waits even if the tag is unknown, because the log may have a new tag that this node has not seen yet.
 void OtherNodes::await(const Identity& name, std::function<void()> answered) {
   if (isHere(name) || waiting_.size() >= kMostWaiting) return answered();
   add(std::move(answered)).name = name;
@@ -146,7 +146,8 @@ OtherNodes::Waiting& OtherNodes::add(std::function<void()> answered) {
   return one;
 }
 
-/// The journal and the cluster hear of the same message, maybe behind this object: they come first.
+/// Defers the poll, because the journal and the cluster must handle the same bus message first and may receive it
+/// later.
 void OtherNodes::schedulePoll() {
   if (!waiting_.empty() && !std::exchange(poll_scheduled_, true)) parts_.control.post([this] { poll(); });
 }

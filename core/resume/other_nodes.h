@@ -18,23 +18,22 @@
 
 namespace sse::resume {
 
-/// Finds the checkpoint that a returning client needs. If none of its very position is known here, the peers are asked,
-/// and what they send goes into the store. Owned by OtherNodes; `find` may come from any thread, everything else
-/// happens on the control thread. At most kMost questions are open at once, and what no peer knew is not asked again
-/// for the time of one question.
+/// Finds the checkpoint that a returning client needs. If none is stored for the exact position, it queries the peers
+/// and stores what they send. At most kMost queries are pending at once, and a negative result is cached for one
+/// timeout. Owned by OtherNodes. `find` may be called from any thread; everything else runs on the control thread.
 class CheckpointFinder {
  public:
   static constexpr std::size_t kMost = 4096;
-  /// Called on the control thread, once, unless the finder ends before.
+  /// Called once on the control thread, unless the finder is destroyed first.
   using Done = std::function<void(std::optional<Checkpoint>)>;
 
-  /// `timeout`: how long the peers may take.
+  /// `timeout` is how long to wait for the peers.
   CheckpointFinder(Bus& bus, Loop& control, CheckpointStore& store, Duration timeout);
   CheckpointFinder(const CheckpointFinder&) = delete;
   CheckpointFinder& operator=(const CheckpointFinder&) = delete;
 
-  /// Gives the newest checkpoint of a process at or before a position of it that is known here when the peers have
-  /// answered, or when their time is over; nothing if there is none. [any]
+  /// Calls `done` with the newest checkpoint at or before `position` that is known once the peers have responded or
+  /// timed out, or with nullopt if there is none. [any]
   void find(const Identity& position, Done done);
 
  private:
@@ -58,18 +57,18 @@ class CheckpointFinder {
   CheckpointStore& store_;
   const Duration timeout_;
   std::map<Identity, Question> open_;  // by position
-  std::map<Tag, Unknown> unknown_;     // nobody knows a checkpoint at or before this position
+  std::map<Tag, Unknown> unknown_;     // for each node, the position up to which no peer had a checkpoint
   std::vector<Registration> subscriptions_;
 };
 
-/// What this node knows about positions of other nodes, and how it learns more. Owned by the running node, which ends
-/// its threads first. Questions of the planner and `ask` may come from any thread, everything else happens on the
-/// control thread. Nothing is polled: messages of the bus tell when a checkpoint, a link or events have come.
+/// Tracks and fetches what this node needs to interpret other nodes' positions. Owned by the running node, which stops
+/// its threads before destroying it. The Checkpoints methods and `ask` may be called from any thread; everything else
+/// runs on the control thread. Waiting clients are woken by bus messages about checkpoints, links and events.
 class OtherNodes final : public Checkpoints {
  public:
-  static constexpr std::size_t kMostWaiting = 4096;  ///< further ones are answered without waiting
+  static constexpr std::size_t kMostWaiting = 4096;  ///< further calls of `ask` complete without waiting for events
 
-  /// All of it outlives this object.
+  /// The referenced objects must outlive this one.
   struct Parts {
     Bus& bus;
     Loop& control;
@@ -92,16 +91,16 @@ class OtherNodes final : public Checkpoints {
   [[nodiscard]] bool knows(const std::vector<Identity>& epochs) const override;
   [[nodiscard]] std::uint64_t covered(const Seen& seen) const override;
 
-  /// Asks the peers for a checkpoint, then waits for events that are on their way here. Calls `answered` once, on the
-  /// control thread: as soon as this node can tell what a client with this position has, or when nobody knows it, or
-  /// after twice `timeout`. Where this node follows a log, no peer is asked: the position is on its way here. [any]
+  /// Requests a checkpoint from the peers, then waits for events that are in transit to this node. Calls `answered`
+  /// once, on the control thread: when this node can determine what a client at `position` has received, when no peer
+  /// knows the position, or after twice `timeout`. With an event log, it only waits for the position to arrive. [any]
   void ask(const channel::Position& position, std::function<void()> answered);
 
  private:
   /// A client that has events which this node may still get.
   struct Waiting {
-    std::vector<Identity> strangers;  ///< epochs of which nothing was known when it came
-    std::vector<Identity> events;     ///< that it has, and that were on their way here
+    std::vector<Identity> strangers;  ///< epochs that were unknown when the client connected
+    std::vector<Identity> events;     ///< events that the client has and that had not arrived here yet
     std::optional<Identity> name;     ///< a position of the log that this node follows
     std::function<void()> answered;
     Registration timer;
@@ -123,7 +122,7 @@ class OtherNodes final : public Checkpoints {
   std::optional<std::uint64_t> recorded_;  // position of the newest own checkpoint
   Registration recorder_;
   CheckpointFinder finder_;
-  std::map<std::uint64_t, Waiting> waiting_;  // in the order of coming
+  std::map<std::uint64_t, Waiting> waiting_;  // in order of arrival
   std::uint64_t asked_ = 0;
   bool poll_scheduled_ = false;
   std::atomic<bool> copying_{false};

@@ -47,7 +47,8 @@ Plan startWithoutId(const ResumeRequest& request, const Channels& channels) {
   return start;
 }
 
-/// What is gone from the channels is told only for those that `lack` something, and for no channel a second time.
+/// Adds a gap for each channel for which `lack` returns true, and marks the existing losses of all channels as
+/// reported.
 void tellChannels(Start& start, const Channels& channels, std::string_view reason,
                   const std::function<bool(std::size_t channel)>& lack) {
   start.told_broadcasts = channels.broadcasts().floor;
@@ -62,8 +63,8 @@ Start startUnknown(std::string_view id, std::string_view reason, const Channels&
   auto start = startAfter(0, Start::Basis::Unknown, id, channels);
   tellChannels(start, channels, reason, [](std::size_t) { return true; });
   if (!channels.followsLog()) return start;
-  // The memory reaches back differently for each channel, and the log is not read: what is missing is told in its
-  // place.
+  // Memory reaches back to a different position for each channel, and the log is not read here. Each further loss is
+  // therefore reported at its own position.
   const auto least = std::ranges::min(start.told);
   for (std::size_t i = 0; i < channels.size(); ++i) {
     if (start.told[i] > least) start.gaps.push_back({i, "history", channels.extent(i), start.told[i]});
@@ -103,11 +104,11 @@ Plan startOnThisNode(std::uint64_t position, const channel::Position& name, std:
 }
 
 struct SeenElsewhere : Seen {
-  bool exact = false;            ///< false: it may have more events, which came between the checkpoint and the position
-  std::vector<Identity> newest;  ///< as `newestEvents` gives them
+  bool exact = false;            ///< if false, the client may also have events between the checkpoint and its position
+  std::vector<Identity> newest;  ///< the result of `newestEvents`
 };
 
-/// What a client has that was on another node; none: this node cannot tell.
+/// Returns what a client has received from another node, or nullopt if this node cannot determine that.
 std::optional<SeenElsewhere> seenElsewhere(const channel::Position& id, const Checkpoints& checkpoints) {
   const auto checkpoint = checkpoints.find(id.deliverer.origin, id.deliverer.number);
   if (!checkpoint) return std::nullopt;
@@ -116,14 +117,14 @@ std::optional<SeenElsewhere> seenElsewhere(const channel::Position& id, const Ch
   return checkpoints.knows(seen.numbers()) ? std::optional(std::move(seen)) : std::nullopt;
 }
 
-/// Whether the client has events that are on their way here. Until these have come, an id of this node would say that
-/// it lacks them.
+/// Returns true if the client has events that are still in transit to this node. Until they arrive, an ID from this
+/// node would imply that the client lacks them.
 bool isAhead(const SeenElsewhere& seen, const Checkpoints& checkpoints) {
   const auto on_its_way = [&](const Identity& id) { return !checkpoints.hasHad(id) && checkpoints.linked(id.origin); };
   return std::ranges::any_of(seen.newest, on_its_way);
 }
 
-/// Between two checkpoints of its node, if there is none of its very position.
+/// Returns lower and upper bounds for what the client has received, from the checkpoints before and after its position.
 channel::Received receivedAt(const channel::Position& id, const Seen& seen, const Checkpoints& checkpoints) {
   channel::Received client{id.identity, seen.numbers(), {}, false};
   auto later = checkpoints.findFrom(id.deliverer.origin, id.deliverer.number);
@@ -140,7 +141,8 @@ void addGapOnce(Start& start, std::size_t channel, const Channels& channels) {
   start.gaps.insert(start.gaps.begin(), {channel, "history", channels.extent(channel)});
 }
 
-/// Two nodes may show other pieces for the same bytes, so a version vector does not say where a client stands in a run.
+/// Finds the client's position in each run. A version vector is not enough for that, because two nodes may deliver the
+/// same bytes in different chunks.
 void placeInRuns(Start& start, const channel::Received& client, const Channels& channels) {
   for (std::size_t i = 0; i < channels.size(); ++i) {
     const auto run = channels.run(i);
@@ -176,7 +178,7 @@ Plan startFromOtherNode(const channel::Position& position, std::string_view id, 
   return start;
 }
 
-/// Of several ids the one that is the furthest in this node's journal; of those that are not known here the last.
+/// Returns the ID that is furthest ahead in this node's journal. If no position is known here, the last one wins.
 const std::string& newestOf(const std::vector<std::string>& ids, const Channels& channels,
                             const Checkpoints& checkpoints) {
   const std::string* newest = &ids.front();
@@ -206,7 +208,7 @@ Plan planStart(const ResumeRequest& request, const Channels& channels, const Che
   return startFromOtherNode(*position, id, request, channels, checkpoints);
 }
 
-// Channels that have begun to grow.
+// Channels with runs.
 
 /// Whether a client that resumes has the mark of `channel` with this position and id.
 bool hasMark(const Start& start, const std::string& channel, std::uint64_t position, const Identity& id) {
@@ -225,7 +227,7 @@ bool resumesIntoTruncatedRun(const Start& start, std::size_t i, const channel::R
   return after >= std::min(channels.extent(i).floor, channels.evictedFromLog());
 }
 
-/// The client gets the run from its Begin, or from where it stands, and nothing of the run before.
+/// Starts the client at the run's Begin, or at its own position if it resumes. It receives nothing of the previous run.
 void enterRun(Start& start, std::size_t i, const channel::Run& run, const ResumeRequest& request,
               const Channels& channels) {
   start.since[i] = request.resumes() ? run.dropped : run.start - 1;
@@ -269,7 +271,7 @@ void followRuns(Start& start, const ResumeRequest& request, const Channels& chan
     over = over && run->ended() && hasMark(start, channels.name(i), run->last, run->last_id);
     enterRun(start, i, *run, request, channels);
   }
-  // A client from another node may stand at the End and lack something before it.
+  // A client from another node may be positioned at the End and still lack earlier events.
   const bool lacks = start.basis == Start::Basis::OtherNode && !start.gaps.empty() && !namesEnd(start, channels);
   start.nothing = (over && !lacks && !start.since.empty()) || (request.growing && !request.resumes() && !growing);
   if (!live || start.since.empty()) return;

@@ -18,59 +18,59 @@
 /// Where the stream of a returning client starts. docs/journal.md has every rule, with an example.
 namespace sse::resume {
 
-/// A gap repeats at most so many bytes of the client's Last-Event-ID. The ids that nodes give are shorter.
+/// A gap quotes at most this many bytes of the client's Last-Event-ID. The IDs that nodes assign are shorter.
 inline constexpr std::size_t kMaxLastEventId = 256;
 
-/// What the planner asks about positions of other nodes. [any]
+/// The planner's source of information about other nodes' positions. [any]
 class Checkpoints {
  public:
   virtual ~Checkpoints() = default;
 
-  /// True while this node copies history that a client of another node may need: what is missing may be on its way.
+  /// True while this node copies history that another node's client may need, so missing events may still arrive.
   [[nodiscard]] virtual bool copying() const = 0;
   /// The newest checkpoint of the process `node` at or before `position`.
   [[nodiscard]] virtual std::optional<Checkpoint> find(const Tag& node, std::uint64_t position) const = 0;
-  /// The oldest one at or behind it.
+  /// The oldest checkpoint of the process `node` at or after `position`.
   [[nodiscard]] virtual std::optional<Checkpoint> findFrom(const Tag& node, std::uint64_t position) const = 0;
-  /// True if the process `node` was heard of lately, so that events which it had may still come.
+  /// True if the process `node` was active recently, so its events may still arrive.
   [[nodiscard]] virtual bool isRecent(const Tag& node) const = 0;
-  /// True if the event has come here, or is known to be lost.
+  /// True if the event has arrived at this node, or is known to be lost.
   [[nodiscard]] virtual bool hasHad(const Identity& event) const = 0;
-  /// True if the process `node` can be asked for the exact checkpoint of a position: there is a link to it.
+  /// True if there is a link to the process `node`, so the exact checkpoint of a position can be requested from it.
   [[nodiscard]] virtual bool linked(const Tag& node) const = 0;
-  /// True if this node knows what it has of each of these epochs. False if no event of one of them ever arrived and
-  /// there is no link by which it will: then events may be missing that nobody here can name.
+  /// False if, for one of these epochs, no event has ever arrived and there is no link that could deliver one. This
+  /// node may then lack events without knowing which.
   [[nodiscard]] virtual bool knows(const std::vector<Identity>& epochs) const = 0;
-  /// The newest position of this node up to which `seen` has everything; 0: none.
+  /// The newest position of this node up to which `seen` has every event, or 0 if there is none.
   [[nodiscard]] virtual std::uint64_t covered(const Seen& seen) const = 0;
 };
 
-/// What the planner asks the journal of this node about the channels of one stream. A channel is named by its place in
-/// the stream's list, from 0. Used on the stream's loop, for the time of one plan.
+/// The planner's view of one stream's channels in this node's journal. A channel is identified by its zero-based index
+/// in the stream's list. Used on the stream's loop, for the duration of one plan.
 class Channels {
  public:
   virtual ~Channels() = default;
 
-  /// The position of this node that is called `name`, here or still to come. None: the id comes from another node, or
-  /// from before a restart.
+  /// Converts `name` to a position of this node, which may not have been reached yet. Returns nullopt if the ID is from
+  /// another node or from before a restart.
   [[nodiscard]] virtual std::optional<std::uint64_t> positionOf(const Identity& name) const = 0;
   /// True if the event log has skipped the number of `name`: the event that the client received there was lost.
   [[nodiscard]] virtual bool isSkipped(const Identity& /*name*/) const { return false; }
-  /// True if a log outside of this node numbers the events and has those that are gone here. Then the stream is served
-  /// from there, and nothing is lost before the log has been asked.
+  /// True if an event log numbers the events and retains those that were evicted from memory. The stream then reads
+  /// them from the log, and only the log can determine that an event is lost.
   [[nodiscard]] virtual bool followsLog() const = 0;
-  /// True if that log can count back the last events of these channels. It knows no patterns: for those, the events in
-  /// this node's memory count.
+  /// True if the event log can find the last N events of these channels. It does not support patterns, for which only
+  /// the events in memory are counted.
   [[nodiscard]] virtual bool isCountedByLog() const { return followsLog(); }
-  /// The position before the first event of that log; 0 without one.
+  /// The position before the event log's first event, or 0 without a log.
   [[nodiscard]] virtual std::uint64_t first() const = 0;
   /// The newest position when the stream joined its channels.
   [[nodiscard]] virtual std::uint64_t head() const = 0;
   [[nodiscard]] virtual std::size_t size() const = 0;
   [[nodiscard]] virtual std::string name(std::size_t channel) const = 0;
-  /// What is kept of a channel, and up to which position something of it is gone.
+  /// What is retained of a channel, and the position up to which it has lost events.
   [[nodiscard]] virtual channel::Extent extent(std::size_t channel) const = 0;
-  /// The same for events to all channels.
+  /// Like `extent`, for broadcasts.
   [[nodiscard]] virtual channel::Extent broadcasts() const = 0;
   /// True if a channel has lost an event that is not in `seen`.
   [[nodiscard]] virtual bool misses(std::size_t channel, const Seen& seen) const = 0;
@@ -84,9 +84,9 @@ class Channels {
   [[nodiscard]] virtual std::uint64_t pastUntil(std::uint64_t position) const = 0;
   /// The last `count` events that the client may see, or all of them.
   [[nodiscard]] virtual channel::Newest newest(std::size_t count) const = 0;
-  /// The position of the oldest event kept that has this id of its publisher.
+  /// The position of the oldest retained event with this publisher-assigned ID.
   [[nodiscard]] virtual std::optional<std::uint64_t> oldestWith(std::string_view publisher_id) const = 0;
-  /// The run that a channel has begun; none: it is an ordinary channel.
+  /// The channel's run, or nullopt for an ordinary channel.
   [[nodiscard]] virtual std::optional<channel::Run> run(std::size_t /*channel*/) const { return std::nullopt; }
   /// The next three are as in channel::Runs.
   [[nodiscard]] virtual std::uint64_t unknownUpto(std::size_t /*channel*/, bool /*resumes*/) const { return 0; }
@@ -94,46 +94,47 @@ class Channels {
   [[nodiscard]] virtual bool missesRun(std::size_t /*channel*/) const { return false; }
   /// The position up to which the event log is known to have evicted everything.
   [[nodiscard]] virtual std::uint64_t evictedFromLog() const { return 0; }
-  /// True for a channel that tells who reads another one.
+  /// True for a channel that carries the presence events of another channel.
   [[nodiscard]] virtual bool isPresence(std::size_t /*channel*/) const { return false; }
 };
 
-/// What a client says when it opens a stream.
+/// The client's parameters for opening a stream, and the results of the lookups that earlier plans requested.
 struct ResumeRequest {
   std::vector<std::string> last_event_ids;  ///< usually one; several if a library and a page have each sent theirs
-  std::optional<std::size_t> last;          ///< `?last=N`: counts only without an id
-  bool peers_asked = false;                 ///< the peers have answered already, or not in time
-  std::optional<std::uint64_t> log_says;    ///< to AskLog::last: the position before the first of the events
-  std::optional<bool> log_reaches;          ///< to AskLog::position
+  std::optional<std::size_t> last;          ///< `?last=N`; applies only without an ID
+  bool peers_asked = false;                 ///< the peers have responded or timed out
+  std::optional<std::uint64_t> log_says;    ///< result of AskLog::last: the position before the first of those events
+  std::optional<bool> log_reaches;          ///< result of AskLog::position
   int recoveries = 0;                       ///< how often AskLog::recover has been done
   const char* failure = nullptr;            ///< error message if a recovery has failed; the client must retry
-  bool growing = false;                     ///< `?growing=true`: counts only without an id
+  bool growing = false;                     ///< `?growing=true`; applies only without an ID
   bool takes_gaps = true;                   ///< false for the clients of protocol plugins
-  std::optional<bool> log_keeps = {};       ///< the answer to AskLog::keeps_after
+  std::optional<bool> log_keeps = {};       ///< result of AskLog::keeps_after
 
   /// True if the client had a stream before.
   [[nodiscard]] bool resumes() const { return !last_event_ids.empty() && last_event_ids.front() != "earliest"; }
 };
 
-/// Tells the client that events of a channel cannot be had.
+/// Notifies the client that some events of a channel are unavailable.
 struct Gap {
-  std::size_t channel = 0;  ///< its place in the stream's list
+  std::size_t channel = 0;  ///< index in the stream's list
   std::string_view reason;  ///< as docs/subscribe.md lists them
-  channel::Extent kept;     ///< of the channel
+  channel::Extent kept;     ///< what is retained of the channel
   /// The gap follows the events up to this position. With the relay it is always 0, before the first event, because the
-  /// client may go on at another node.
+  /// client may resume on another node.
   std::uint64_t position = 0;
 };
 
 /// Start the stream here.
 struct Start : Baseline {
   enum class Basis : std::uint8_t { End, Last, Earliest, ThisNode, OtherNode, PublisherId, Unknown };
-  Basis basis = Basis::End;            ///< the kind of rule that led here
-  std::optional<std::uint64_t> after;  ///< the stream begins with what follows this position; none: with new events
-  std::string last_event_id;           ///< the one that counted
-  std::vector<Gap> gaps;               ///< by position
-  bool nothing = false;                ///< there is no stream: the client has the End, or wants what grows now
-  std::vector<std::size_t> doubted;    ///< channels for channel::Runs::noteDoubt
+  Basis basis = Basis::End;            ///< the kind of rule that chose this start
+  std::optional<std::uint64_t> after;  ///< the stream starts after this position; if unset, with new events
+  std::string last_event_id;           ///< the ID that was used
+  std::vector<Gap> gaps;               ///< sorted by position
+  /// No stream is opened: the client has already received the End, or it requested a growing run and there is none.
+  bool nothing = false;
+  std::vector<std::size_t> doubted;  ///< channels for channel::Runs::noteDoubt
 };
 
 /// Ask the peers about this position, then plan again with `ResumeRequest::peers_asked`.
@@ -141,11 +142,11 @@ struct AskPeers {
   channel::Position position;
 };
 
-/// Ask the log of the transport, then plan again with its answer.
+/// Query the transport's event log, then plan again with the result.
 struct AskLog {
-  std::size_t last = 0;                   ///< where its last events begin, as there are fewer in memory
-  std::uint64_t position = 0;             ///< above 0: whether it has events from there on, as this node has none yet
-  std::vector<std::string> recover = {};  ///< channels that may have begun to grow before this node knew them
+  std::size_t last = 0;        ///< find the start of this many last events, since memory has fewer
+  std::uint64_t position = 0;  ///< if above 0, check whether the log has reached this position, which this node has not
+  std::vector<std::string> recover = {};  ///< channels to recover, since they may have a run unknown to this node
   /// Whether it still has every event after this position. A client that takes no `gap` must learn of a loss from the
   /// response headers, so its stream cannot start before that is known.
   std::optional<std::uint64_t> keeps_after = {};
@@ -156,7 +157,7 @@ using Plan = std::variant<Start, AskPeers, AskLog>;
 /// Pure: the same inputs give the same plan. [any]
 [[nodiscard]] Plan plan(const ResumeRequest& request, const Channels& channels, const Checkpoints& checkpoints);
 
-/// The gaps for what is gone after the position `after` and not told yet. Notes in `client` that they are told. [any]
+/// Returns gaps for the unreported losses after the position `after`, and marks them as reported in `client`. [any]
 [[nodiscard]] std::vector<Gap> lossesAfter(std::uint64_t after, const Channels& channels, Baseline& client);
 
 }  // namespace sse::resume

@@ -13,19 +13,18 @@ namespace sse::resume {
 class Seen {
  public:
   Seen() = default;
-  /// If an epoch is named several times, its highest number counts.
+  /// If an epoch occurs several times, its highest number applies.
   explicit Seen(std::vector<Identity> numbers);
 
-  /// What a client has whose Last-Event-ID is `id`. `checkpoint` belongs to the node that sent the event, at or before
+  /// Returns what a client with the Last-Event-ID `id` has seen. `checkpoint` is from the sending node, at or before
   /// the position there. Example: the id is `40-c~107-a`, and a had `{a: 99, b: 12, c: 30}` at 100. The client has
   /// `{a: 107, b: 12, c: 40}`: a's own events up to the position, b's up to the checkpoint, c's up to the event itself.
   /// (A node's own events are numbered by their positions.)
   static Seen at(const channel::Position& id, const Checkpoint& checkpoint);
 
-  /// The highest number of `epoch`; 0: none of its events.
+  /// Returns the highest number seen of `epoch`, or 0 if none was seen.
   [[nodiscard]] std::uint64_t number(const Tag& epoch) const;
 
-  /// True if an event is among those that were seen.
   [[nodiscard]] bool has(const Identity& event) const { return event.number <= number(event.origin); }
 
   /// True if everything that a journal had at `checkpoint` was seen.
@@ -38,8 +37,9 @@ class Seen {
   std::vector<Identity> numbers_;
 };
 
-/// For each epoch, an event that a node must have to have all that the client of `id` had by `checkpoint`, which is one
-/// of the node that gave the id. Unlike a position, each of them comes to every peer. [any]
+/// Returns, for each epoch, the newest event that a node needs in order to have everything that the client with `id`
+/// had at `checkpoint`. The checkpoint is from the node that issued the ID. Unlike positions, these events reach every
+/// peer. [any]
 [[nodiscard]] std::vector<Identity> newestEvents(const channel::Position& id, const Checkpoint& checkpoint);
 
 }  // namespace sse::resume

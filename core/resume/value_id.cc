@@ -9,7 +9,7 @@
 namespace sse::resume {
 namespace {
 
-/// Removes the number and the `sign` behind it from `text`.
+/// Parses the number before the delimiter `sign`, and removes both from `text`.
 std::optional<std::uint64_t> numberBefore(char sign, std::string_view& text) {
   const auto end = text.find(sign);
   if (end == std::string_view::npos) return std::nullopt;
@@ -37,7 +37,7 @@ channel::ValueCursor parseValueId(std::string_view id) {
   const auto head = numberBefore('-', id);
   const auto epoch = base::parseTag(id);
   if (!number || !clean || !head || !epoch || std::max(*number, *clean) > *head) return {};
-  // Values of an earlier epoch all have the number 0, so they come again.
+  // Values from an earlier epoch all have the number 0, so they are all sent again.
   return {*epoch, *number == 0 ? 0 : channel::placeOf(*number), *clean, *head};
 }
 
