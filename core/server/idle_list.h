@@ -14,7 +14,7 @@ class Idle {
  public:
   Idle(const Idle&) = delete;
   Idle& operator=(const Idle&) = delete;
-  /// Closes the connection; false where it is not idle after all: a request or a response is under way. [loop]
+  /// Closes the connection. Returns false instead if a request or response turns out to be in progress. [loop]
   virtual bool closeIdle() = 0;
 
  protected:
@@ -30,7 +30,7 @@ class Idle {
 };
 
 /// The idle connections of one loop, in the order in which they became idle. The longest idle one is closed when
-/// another connection needs its place. Owned by an HttpServer, lives on its loop.
+/// another connection needs its slot. Owned by an HttpServer and used on its loop.
 class IdleList {
  public:
   IdleList(net::EventLoop& loop, net::IdleRegistry& registry, Counter& closed)
@@ -54,7 +54,7 @@ class IdleList {
     tell();
   }
 
-  /// Nothing happens to a connection that is not listed. [loop]
+  /// Does nothing if the connection is not in the list. [loop]
   void remove(Idle& idle) {
     if (!idle.listed_) return;
     (idle.older_ != nullptr ? idle.older_->newer_ : oldest_) = idle.newer_;
@@ -76,7 +76,7 @@ class IdleList {
       }
       idle = next;
     }
-    // Behind the connection, whose place is free once it is destroyed.
+    // Notify the registry only after the connection has been destroyed, which frees its slot.
     loop_.bury(std::shared_ptr<void>(nullptr, [this](void*) { registry_.closed(); }));
   }
 

@@ -5,7 +5,7 @@ namespace {
 
 constexpr std::string_view kEnd = "\r\n";
 
-/// What stands in front of `end`, which is taken off as well; empty: there is no `end`.
+/// Returns the text before `end` and removes both from `text`. Returns an empty view if `end` is not found.
 std::string_view takeUpTo(std::string_view& text, std::string_view end) {
   const auto at = text.find(end);
   if (at == std::string_view::npos) return {};
