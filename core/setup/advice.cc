@@ -15,7 +15,7 @@
 namespace sse::setup {
 namespace {
 
-/// The options that choose plugins, by the kind in the owner's name "<kind>/<name>".
+/// The options that select plugins. Each is also the <kind> in the name of an option's owner, "<kind>/<name>".
 constexpr std::array kChoosing = {"auth", "discovery", "filter", "input", "protocol", "transport"};
 
 std::vector<std::string> chosen(const config::Values& values, const std::string& kind) {
@@ -33,8 +33,7 @@ bool isSet(const config::Values& values, const char* key) {
   return values.registry().find(key) != nullptr && values.source(key) != "default" && values.has(key);
 }
 
-/// The options that are set, by the plugin that they belong to. For a secret from a file that is the option that names
-/// the file.
+/// Returns the options that are set, grouped by owner. For a secret from a file, lists the option that names the file.
 std::map<std::string, std::vector<std::string>> setKeys(const config::Values& values) {
   std::map<std::string, std::vector<std::string>> keys;
   std::set<std::string> in_files;
@@ -47,7 +46,7 @@ std::map<std::string, std::vector<std::string>> setKeys(const config::Values& va
   return keys;
 }
 
-/// Nothing else shows that the list alone does not turn CORS on.
+/// Without this warning, nothing would reveal that http.cors.origins alone does not enable CORS.
 void adviseOnOrigins(const config::Values& values, std::vector<Advice>& advice) {
   if (!values.has("http.cors.origins") || values.boolean("http.cors.enabled")) return;
   advice.push_back({Level::Warning, "cors-off",
@@ -58,7 +57,7 @@ void adviseOnGroups(const config::Values& values, std::vector<Advice>& advice) {
   for (auto& text : unusedGroups(values)) advice.push_back({Level::Warning, "group-unused", std::move(text)});
 }
 
-/// A node for its own host is meant to be open.
+/// Open access is assumed to be intentional if the node listens on loopback and has no other auth plugin.
 void adviseOnOpenAuth(const config::Values& values, std::vector<Advice>& advice) {
   const bool meant = isLoopback(values.string("http.address")) && values.list("auth").size() == 1;
   if (meant || !PublicAccess::of(values).everything()) return;
@@ -95,7 +94,7 @@ void adviseOnNeverAsked(const config::Values& values, std::vector<Advice>& advic
                         ") are never used; set open.subscribe to make anonymous access read-only, or remove open"});
 }
 
-/// The option that names other nodes; nullptr: none does.
+/// Returns the option that lists other nodes, or nullptr if there is none.
 const char* namingPeers(const config::Values& values) {
   constexpr std::array<std::pair<const char*, const char*>, 3> kPeers = {
       {{"hosts", "hosts.peers"}, {"gossip", "gossip.hosts"}, {"dns", "dns.name"}}};

@@ -16,31 +16,31 @@ struct Advice {
   std::string text;  ///< the options, why they have no effect, and what to do
 };
 
-/// All advice on a configuration, for `start` and `check`. Examples: options of a plugin that is not loaded; peers that
-/// cannot link. `open_auth`: also warns if everybody may do everything. At a start, the plugin `open` does that. Of
-/// files it looks only whether `plugins.path` has plugins. [any]
+/// Returns all advice on a configuration, for `start` and `check`. Examples are options of a plugin that is not loaded,
+/// and peers that cannot connect. With `open_auth`, it also warns if anyone may do everything; at startup, the plugin
+/// `open` logs that warning itself. [any]
 std::vector<Advice> adviceOn(const config::Values& values, bool open_auth = false);
 
-/// Why a transport for one node cannot be used: the configuration names other nodes. Empty: it names none. [any]
+/// Returns the error for a single-node transport if the configuration lists other nodes, or an empty string. [any]
 std::string whyNotAlone(const config::Values& values);
 
-/// What asks for presence: an option, or "a protocol" where one needs it (`protocol`). Empty: nothing does. [any]
+/// Returns what requires presence: an option's name, "a protocol" if `protocol` is set, or an empty string. [any]
 std::string askingForPresence(const config::Values& values, bool protocol);
 
-/// Why presence cannot be told with a transport of these `guarantees`. `asking`: from askingForPresence. Empty: it can,
-/// or nothing asks for it. [any]
+/// Returns an error if presence is required but the transport does not support it, otherwise an empty string. `asking`
+/// is the result of askingForPresence. [any]
 std::string whyNoPresence(const config::Values& values, const Guarantees& guarantees, const std::string& asking);
 
-/// What the protocols of a configuration may be sent, and a transport with these `guarantees` cannot carry. Empty: it
-/// carries all events, or there are no protocols. [any]
+/// Returns a warning for each kind of event that the configured protocols may receive but the transport does not
+/// support. Returns none if no protocol is configured. [any]
 std::vector<Advice> adviceOnTransport(const config::Values& values, const Guarantees& guarantees);
 
 /// Writes the advice of adviceOn to the log. [any]
 void tellAdvice(const config::Values& values, Logger& log, bool open_auth = false);
 
-/// For protocols that keep channels: why they cannot with this transport; empty: they can.
+/// Returns the reason why a ChannelProtocol cannot work with this transport, or an empty string if it can.
 std::string whyNoEdits(const config::Values& values, const Guarantees& guarantees);
-/// Which limits end the life of such channels.
+/// Returns a warning that states the retention limits for the channels of a ChannelProtocol.
 Advice adviceOnKeeping(const config::Values& values, const Guarantees& guarantees);
 
 }  // namespace sse::setup

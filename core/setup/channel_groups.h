@@ -20,7 +20,7 @@ inline constexpr Option kChannelGroups{
     .default_text = nullptr,
     .help = "channel groups with their own history, presence or rate limit settings; the first matching group applies"};
 
-/// What an object of `channels` may have. What it leaves out is as the node has it.
+/// The members of an object in `channels`. Omitted members default to the node's settings.
 inline constexpr std::array kChannelGroupMembers = std::to_array<Option>({
     {.key = "match",
      .type = OptionType::String,
@@ -61,7 +61,7 @@ inline constexpr std::array kChannelGroupMembers = std::to_array<Option>({
      .min = 1},
 });
 
-/// The option `channels`, as each module uses it. Immutable. [any]
+/// Converts the option `channels` to the form that each module needs. Immutable. [any]
 class ChannelGroups {
  public:
   explicit ChannelGroups(const config::Values& values);
@@ -69,11 +69,11 @@ class ChannelGroups {
   [[nodiscard]] const match::PatternList& patterns() const { return patterns_; }
   /// Adds the groups to the limits of all channels.
   [[nodiscard]] channel::Limits in(channel::Limits limits) const;
-  /// Whether the channel's group tells presence.
+  /// Returns true if the channel's group enables presence.
   [[nodiscard]] bool tellsPresence(std::string_view channel) const;
-  /// The patterns of the groups that do.
+  /// Returns the patterns of the groups that enable presence.
   [[nodiscard]] std::vector<std::string> withPresence() const;
-  /// `publish_rate` of each group; 0: none.
+  /// Returns each group's `publish_rate`, or 0 for a group without one.
   [[nodiscard]] std::vector<std::uint64_t> rates() const;
 
  private:
@@ -81,10 +81,10 @@ class ChannelGroups {
   match::PatternList patterns_;
 };
 
-/// What is wrong with the patterns of `channels`: one text each, without the option's source. [any]
+/// Returns a message for each invalid pattern in `channels`, without the option's source. [any]
 std::vector<std::string> wrongGroups(const config::Values& values);
 
-/// The groups of `channels` that no channel can belong to, as an earlier group has all of theirs: one text each. [any]
+/// Returns a message for each group that is unreachable because an earlier group matches all its channels. [any]
 std::vector<std::string> unusedGroups(const config::Values& values);
 
 }  // namespace sse::setup

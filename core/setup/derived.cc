@@ -8,7 +8,7 @@
 namespace sse::setup {
 namespace {
 
-/// True for an entry of gossip.hosts ("127.0.0.1:42000", "localhost") that names this very host.
+/// Returns true if an entry of gossip.hosts refers to the local host, such as "127.0.0.1:42000" or "localhost".
 bool isThisHost(const std::string& entry) {
   const auto host = entry.substr(0, entry.find(':'));
   return host == "localhost" || isLoopback(host) || entry.starts_with("[::1]");

@@ -4,9 +4,9 @@
 
 namespace sse::setup {
 
-/// Sets options that follow from others. There is one: `gossip.bind` becomes `http.address` if that is a loopback
-/// address, and gossip has no address of its own and no other host to join. So a node for this host alone opens no port
-/// to other hosts. [main]
+/// Converts plugin names to lower case and sets the one derived default: `gossip.bind` becomes `http.address` if that
+/// is a loopback address and gossip has neither its own address nor a remote host to join. A local-only node thus opens
+/// no port to other hosts. [main]
 void derive(config::Values& values);
 
 }  // namespace sse::setup

@@ -20,7 +20,7 @@ std::string addressOf(const config::Values& values) {
          (port == 0 ? " at a free port" : ":" + std::to_string(port));
 }
 
-/// What everybody may do by `open`: "read only", "read and publish".
+/// Describes what `open` allows anonymous clients to do, such as "read only" or "read and publish".
 std::string whatOpenAllows(const PublicAccess& access) {
   if (!access.rights) return "anyone can do everything";
   const auto& rights = *access.rights;
@@ -52,12 +52,12 @@ std::size_t othersIn(const std::vector<std::string>& peers, const config::Values
   }));
 }
 
-/// By gossip a node finds others by their addresses, or is found by its own: nobody looks for nodes in the network.
+/// Gossip does not scan the network. Without gossip.hosts, a node has no peers until another node contacts it.
 bool isGossipWithoutHosts(const std::string& plugin, const config::Values& values) {
   return plugin == "gossip" && values.registry().find("gossip.hosts") != nullptr && values.list("gossip.hosts").empty();
 }
 
-/// How one discovery plugin finds other nodes; empty: it knows none.
+/// Describes the peers of one discovery plugin. Returns an empty string if it has none.
 std::string peersBy(const std::string& plugin, const config::Values& values) {
   if (isGossipWithoutHosts(plugin, values)) return {};
   if (plugin != "hosts" || values.registry().find("hosts.peers") == nullptr) return "peers via " + plugin;

@@ -9,13 +9,13 @@ namespace {
 constexpr const char* kOpen = "open";
 constexpr std::array kLists = {"open.subscribe", "open.publish", "open.end", "open.admin"};
 
-/// Empty also if the plugin `open` is not ours and has no such option.
+/// Also returns an empty list if `open` is a third-party plugin that lacks this option.
 std::vector<std::string> listOf(const config::Values& values, const char* key) {
   return values.registry().find(key) == nullptr ? std::vector<std::string>() : values.list(key);
 }
 
-/// The place that sets the row's option to an empty value; empty: none. `values` does not know empty variables: for all
-/// other options they count as not set.
+/// Returns the source that sets the option to an empty value, or an empty string if none does. Reads the environment
+/// directly, because `values` treats empty variables as unset.
 std::string placeOfEmpty(const config::Input& input, const config::Values& values, const config::Row& row) {
   if (input.environment) {
     for (const auto& bare : row.variables) {

@@ -11,10 +11,10 @@
 
 namespace sse::setup {
 
-/// The rights of clients without credentials. The plugin `open` gives them, if `auth` names it. A value.
+/// The permissions of clients without credentials. The plugin `open` grants them if `auth` lists it. A value type.
 struct PublicAccess {
   bool open = false;             ///< `auth` names `open`
-  std::optional<Rights> rights;  ///< from the lists of `open`; none: no list is set, so `open` allows everything
+  std::optional<Rights> rights;  ///< from the `open.*` lists; nullopt if none is set, which allows everything
 
   /// [any]
   static PublicAccess of(const config::Values& values);
@@ -25,12 +25,12 @@ struct PublicAccess {
   [[nodiscard]] bool everywhere() const;
 };
 
-/// The plugin `open` if its lists limit what it allows; else nullptr. A limited `open` is asked apart from the others.
-/// `auths`: the auth plugins in the order of the option `auth`. [any]
+/// Returns the plugin `open` if its lists restrict what it allows, otherwise nullptr. A restricted `open` is consulted
+/// separately from the others. `auths` contains the auth plugins in the order of the option `auth`. [any]
 Auth* limitedOpen(const config::Values& values, const std::vector<Auth*>& auths);
 
-/// Problems with the lists of `open`: a text for each list that is set but empty. Such a list reads like "nobody", but
-/// without another list `open` would let everybody do everything. [main]
+/// Returns an error for each `open.*` list that is set but empty. Such a list appears to deny access, but unless
+/// another list is set, `open` would allow everything. [main]
 std::vector<std::string> emptyOpenLists(const config::Input& input, const config::Values& values);
 
 }  // namespace sse::setup
