@@ -4,17 +4,18 @@
 
 namespace sse::stream {
 
-/// How a client takes the blocks of a stream that hold no event.
+/// How a client handles SSE blocks that contain no event.
 enum class ClientKind : std::uint8_t {
-  /// Shows its application every block that ends, also an empty one: it gets none.
+  /// Passes every terminated block to its application, even an empty one, so it is sent no such blocks.
   Plain,
-  /// An `EventSource` by the standard. Some (Firefox, Safari) keep an id only if data comes with it, so that it gets
-  /// its position as an event too, for which no application listens.
+  /// A standard `EventSource`. Some (Firefox, Safari) remember an ID only if it comes with data, so the position is
+  /// also sent as an event for which no application listens.
   EventSource,
-  /// Keeps the id of each block that ends, and shows its application events alone, of every name: this program's own
-  /// commands, htmx 4, and an `EventSource` made with XMLHttpRequest, as in React Native.
+  /// Remembers the ID of every terminated block, and passes only events to its application, whatever their name.
+  /// Examples are this program's own commands, htmx 4, and an `EventSource` built on XMLHttpRequest, as in React
+  /// Native.
   KeepsId,
-  /// A client of another protocol (sse/protocol.h): it gets events and comments, and no position or `gap` of ours.
+  /// A client of a protocol plugin (sse/protocol.h). It receives events and comments, but no position updates or `gap`.
   EventsOnly,
 };
 

@@ -17,7 +17,7 @@
 namespace sse::stream {
 namespace {
 
-constexpr std::size_t kMostExamples = 4096;  ///< bytes: every client unpacks them once for each event
+constexpr std::size_t kMostExamples = 4096;  ///< in bytes; every client decompresses the examples with each event
 constexpr std::size_t kWindow = 32768;       ///< how far a match may point back
 
 const Bytef* bytesOf(std::string_view text) { return reinterpret_cast<const Bytef*>(text.data()); }
@@ -30,7 +30,7 @@ void addNumber(std::string& out, std::size_t number, int bytes) {
   for (int i = 0; i < bytes; ++i) out += static_cast<char>(number >> (8 * i));
 }
 
-/// RFC 1951 3.2.4.
+/// Appends `text` as stored (uncompressed) blocks. RFC 1951 3.2.4.
 void addStored(std::string& out, std::string_view text) {
   for (std::string_view part; !(part = text.substr(0, UINT16_MAX)).empty(); text.remove_prefix(part.size())) {
     out += '\0';
@@ -40,7 +40,7 @@ void addStored(std::string& out, std::string_view text) {
   }
 }
 
-/// Writes what follows stored blocks. zlib would need some µs for it, at each heartbeat of each stream.
+/// Writes the DEFLATE blocks that follow stored blocks. Using zlib would cost several µs per heartbeat and stream.
 class Bits {
  public:
   explicit Bits(std::string& out) : out_(out) {}
@@ -63,14 +63,14 @@ class Bits {
     return *this;
   }
 
-  /// An empty stored block. It ends on a byte, and Go's client shows nothing before it has one.
+  /// Writes an empty stored block, which ends on a byte boundary. Go's client returns no data until it receives one.
   void sync() {
     put(0, 3);
     out_.append("\0\0\xff\xff", 4);
   }
 
  private:
-  /// The number of a length's or distance's symbol, and how many of the value's bits follow it.
+  /// Returns the symbol index for a length or distance, and the number of extra bits that follow the symbol.
   static std::pair<unsigned, unsigned> split(unsigned value, unsigned bits) {
     const unsigned more = std::max<unsigned>(std::bit_width(value), bits + 1) - bits - 1;
     return {(more << bits) + (value >> more), more};
@@ -89,7 +89,7 @@ class Bits {
   unsigned count_ = 0;
 };
 
-/// zlib's compressor, which takes 260 KB. One for each thread that uses it.
+/// Wraps zlib's compressor, which needs 260 KB. Each thread that compresses has one.
 class Deflater {
  public:
   Deflater() { SSE_CHECK(deflateInit2(&z_, Z_DEFAULT_COMPRESSION, Z_DEFLATED, -MAX_WBITS, 8, 0) == Z_OK); }
@@ -97,7 +97,7 @@ class Deflater {
   Deflater(const Deflater&) = delete;
   Deflater& operator=(const Deflater&) = delete;
 
-  /// For a client whose text ends with `before`.
+  /// Compresses `text` for a client whose stream so far ends with `before`.
   static std::string run(std::string_view text, std::string_view before) {
     thread_local Deflater deflater;
     z_stream& z = deflater.z_;
@@ -159,7 +159,7 @@ Result<std::string> readDictionary(const std::string& path) {
 }
 
 struct Packer::Forms {
-  channel::EntryRef entry;  ///< so that no other entry gets its address
+  channel::EntryRef entry;  ///< keeps the entry alive, because its address is the cache key
   std::atomic<bool> wanted_compressed = false;
   std::array<std::once_flag, 2> made;
   std::array<Packed, 2> packed;  ///< stored, compressed

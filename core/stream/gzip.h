@@ -13,26 +13,27 @@
 #include "sse/metrics.h"
 #include "sse/result.h"
 
-/// Streams in gzip (RFC 1952, RFC 1951) that share their bytes. gzip points back into what a client got last, and that
-/// differs from client to client. So a comment with the dictionary follows each compressed event. Then the last bytes
-/// of all clients are the same, and the next event may point into them. Decision 0019 has the reasons.
+/// Compresses each event once for all gzip streams (RFC 1952, RFC 1951). gzip refers back to the bytes that a client
+/// received last, which normally differ between clients. Each compressed event is therefore followed by an SSE comment
+/// that contains the dictionary. All streams then end with the same bytes, to which the next event can refer. See
+/// design decision 0019.
 namespace sse::stream {
 
-/// A piece of a gzip stream, ready for any client. Never changes; any thread may read it.
+/// A fragment of a gzip stream that clients can share. Immutable, so any thread may read it.
 struct Packed {
   channel::EntryRef frame;   ///< its bytes, as `block()` and `chunk()`
-  std::uint32_t size = 0;    ///< of the text in it
-  std::uint32_t crc = 0;     ///< of that text
-  std::uint32_t shift = 0;   ///< moves a checksum past that many bytes
-  std::uint32_t needs = 0;   ///< the dictionary that has to come right before it; 0: none
-  std::uint32_t leaves = 0;  ///< the dictionary that it ends with; 0: none
+  std::uint32_t size = 0;    ///< size of the uncompressed text
+  std::uint32_t crc = 0;     ///< CRC-32 of the uncompressed text
+  std::uint32_t shift = 0;   ///< the operator that advances a CRC by `size` bytes
+  std::uint32_t needs = 0;   ///< ID of the dictionary that must directly precede the fragment, or 0
+  std::uint32_t leaves = 0;  ///< ID of the dictionary that the fragment ends with, or 0
 };
 
-/// What one gzip stream has had. Owned by the stream's Streamer, lives on its loop.
+/// The running state of one gzip stream. Owned by the stream's Streamer and used on its loop.
 struct GzipState {
   std::uint32_t crc = 0;
   std::uint32_t size = 0;
-  std::uint32_t dictionary = 0;  ///< that its text ends with; 0: none
+  std::uint32_t dictionary = 0;  ///< ID of the dictionary that the text sent so far ends with, or 0
 
   [[nodiscard]] bool takes(const Packed& packed) const { return packed.needs == 0 || packed.needs == dictionary; }
   void add(const Packed& packed);
@@ -43,32 +44,32 @@ struct GzipState {
 /// The first bytes of the stream.
 inline constexpr std::string_view kGzipHeader{"\x1f\x8b\x08\0\0\0\0\0\0\xff", 10};
 
-/// The examples in the file of `stream.dictionary`, as one line; empty without a file. [any]
+/// Reads the examples in the `stream.dictionary` file as one line. Returns an empty string if no file is set. [any]
 Result<std::string> readDictionary(const std::string& path);
 
-/// Packs each event once for all streams of a node, and keeps the newest results. Shared by the settings of all loops;
-/// a reload makes a new one. [any]
+/// Encodes each event once for all gzip streams of a node, and caches the newest results. Shared by the settings of all
+/// loops; a configuration reload creates a new one. [any]
 class Packer {
  public:
-  /// Bytes of the events that are kept, together with their packed forms.
+  /// The cache's size limit in bytes, for the events and their encoded forms together.
   static constexpr std::size_t kMostKept = 32UL << 20;
 
-  /// An event is compressed if at least `least_readers` get it. `tag` is the one in this node's ids.
+  /// An event is compressed if it has at least `least_readers` recipients. `tag` is the tag in this node's event IDs.
   Packer(std::string_view examples, Tag tag, std::uint32_t least_readers, Metrics& metrics);
 
-  /// The entry's `block()`, or with `plain` its `plainBlock()`. For few `readers` it is only wrapped, unless it was
-  /// compressed already.
+  /// Encodes the entry's `block()`, or its `plainBlock()` if `plain` is set. With too few `readers`, the text is framed
+  /// without compression, unless a compressed form is cached.
   std::shared_ptr<const Packed> pack(const channel::EntryRef& entry, bool plain, std::uint32_t readers);
-  /// The dictionary alone: for a stream that does not take the next event yet.
+  /// Returns a fragment with only the dictionary, for a stream that needs it before the next event.
   [[nodiscard]] const Packed& dictionary() const { return dictionary_; }
-  /// Lines for one stream alone, such as a heartbeat. They are not compressed, and count as sent in `state`.
+  /// Frames lines for a single stream, such as a heartbeat, without compression, and records them in `state`.
   std::string wrap(std::string_view lines, GzipState& state) const;
 
  private:
   struct Forms;
   std::shared_ptr<Forms> formsOf(const channel::EntryRef& entry, bool plain);
 
-  const std::string comment_;  ///< empty: there is no dictionary
+  const std::string comment_;  ///< the dictionary as an SSE comment, or empty if there is none
   const std::uint32_t least_readers_;
   Packed dictionary_;
   Counter& compressed_;

@@ -8,21 +8,22 @@
 #include "channel/journal.h"
 #include "stream/stream_options.h"
 
-/// The comments by which a client tells events apart: `?names=true` and `?identities=true`. No publisher can write
-/// them. A stream that has them always goes by the pump. All functions: [any]
+/// Builds the SSE comments that identify events for `?names=true` and `?identities=true`. Publishers cannot forge them.
+/// A stream with these comments is always served by the Pump. All functions: [any]
 namespace sse::stream {
 
-/// `: channel news`, for each channel of `entry` that the stream reads, and `: identity 42-0a1b2c3d`.
+/// Returns a line such as `: channel news` for each channel of `entry` that the stream reads, and a line such as `:
+/// identity 42-0a1b2c3d`, as far as `options` requests them.
 [[nodiscard]] std::string namingLines(const StreamOptions& options, const channel::Entry& entry);
 
 /// `: channel news`
 [[nodiscard]] std::string channelLine(std::string_view channel);
 void appendChannelLine(std::string& out, std::string_view channel);
 
-/// What a stream with identities begins with, if its client has these events from another node.
+/// Returns the first line of a stream with identities whose client has received the events `had` from another node.
 [[nodiscard]] std::string hadLine(const std::vector<Identity>& had);
 
-/// What such a stream is told when it has caught up. `after`: where it starts.
+/// Returns the line that a stream with identities receives when it has caught up. `after` is its start position.
 [[nodiscard]] std::string currentLine(const channel::Journal& journal, std::uint64_t after);
 
 }  // namespace sse::stream

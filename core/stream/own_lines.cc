@@ -26,7 +26,8 @@ void OwnLines::begin(Session& session, std::string head) {
 
 void OwnLines::add(std::string& out, const Session& session, std::string_view lines, GzipState& state) const {
   if (!session.gzipped()) return addFramed(out, session, lines);
-  // Their heartbeats end no block. With the dictionary in each, an idle stream would soon fill a client's buffer.
+  // Heartbeats for these clients do not end the SSE block. If each repeated the dictionary, an idle stream would soon
+  // fill the client's buffer.
   if (takesPlainBlocks(session.kind())) state.dictionary = 0;
   addFramed(out, session, settings_.packer->wrap(lines, state));
 }
@@ -35,7 +36,8 @@ void OwnLines::tell(Session& session, std::string_view lines) {
   if (!isBare(session)) add(session.extras().pending, session, lines, stateOf(session));
 }
 
-/// Bytes in the middle of a frame would be worse than a bare close, and an id would pass gaps that are not out yet.
+/// Writes nothing if output is pending: bytes inside a frame would be worse than an abrupt close, and an ID would move
+/// the client past gaps that it has not received.
 void OwnLines::end(Session& session, std::string_view lines) {
   const auto* extra = session.extra();
   if (!fit(session) || (extra != nullptr && (!extra->pending.empty() || !extra->gaps.empty()))) return;

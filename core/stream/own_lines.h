@@ -10,24 +10,24 @@
 
 namespace sse::stream {
 
-/// Puts the node's own lines, such as heartbeats, into the form that a stream has on the wire. Knows what each stream
-/// in gzip has had. Owned by the Streamer, lives on its loop.
+/// Encodes the lines that the node generates, such as heartbeats, in a stream's wire format, and tracks the state of
+/// each gzip stream. Owned by the Streamer and used on its loop.
 class OwnLines {
  public:
   explicit OwnLines(const StreamSettings& settings) : settings_(settings) {}
 
-  /// False while something is half written: bytes in the middle of it would spoil it.
+  /// Returns false while the socket is blocked or a frame is partly written, since inserted bytes would corrupt it.
   [[nodiscard]] static bool fit(const Session& session) { return !session.blocked() && !isHalfWritten(session); }
-  /// The first bytes of a stream, to be sent before anything else. `head`: as Opening::head.
+  /// Queues the first bytes of a stream. For `head`, see Opening::head.
   void begin(Session& session, std::string head);
-  /// Lines to be sent before any event. Only where they `fit`.
+  /// Queues lines to be sent before the next event. Requires `fit(session)`.
   void tell(Session& session, std::string_view lines);
-  /// Writes the last lines and the end of the stream, if all before them is out. `lines` tell the client to come
-  /// back; empty: it is not to.
+  /// Writes the last lines and ends the stream, provided that all earlier output has been written. `lines` instruct the
+  /// client to reconnect, and are empty if it should not.
   void end(Session& session, std::string_view lines);
-  /// Appends lines for a stream that has had `state` when their turn comes.
+  /// Appends the encoded lines to `out`. `state` must be the stream's gzip state at the point where they will be sent.
   void add(std::string& out, const Session& session, std::string_view lines, GzipState& state) const;
-  /// What a stream in gzip has begun to send, or has in `pending`. Of another stream: nothing that counts.
+  /// Returns a stream's gzip state, which includes partly sent and `pending` output. Without gzip, returns a dummy.
   [[nodiscard]] GzipState& stateOf(const Session& session) {
     return session.gzipped() ? states_[session.slot()] : unused_;
   }

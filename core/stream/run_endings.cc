@@ -3,14 +3,14 @@
 namespace sse::stream {
 namespace {
 
-/// `message` is a string of JSON, with its quotes.
+/// `message` is a JSON string, including its quotes.
 std::string errorLines(std::string_view event, std::string_view code, std::string_view message) {
   const auto rest = '"' + std::string(code) + R"(","message":)" + std::string(message);
   return "event: " + std::string(event) + "\n" + R"(data: {"type":"RUN_ERROR","code":)" + rest +
          R"(,"error":{"type":)" + rest + "}}\n";
 }
 
-/// Empty if `text` lacks `before`.
+/// Returns the text between `before` and `after`, or an empty view if `before` is not found.
 std::string_view between(std::string_view text, std::string_view before, std::string_view after) {
   const auto at = text.find(before);
   if (at == std::string_view::npos) return {};
@@ -40,7 +40,7 @@ std::string_view sdkGap() {
 std::string interruptionFor(const StreamOptions& options, ClientKind kind) {
   const bool is_told = options.sdk_ending || (options.growing && kind != ClientKind::EventSource);
   if (!is_told || options.tap != nullptr) return {};
-  // Libraries that imitate an EventSource would take an event `error` for one of their own.
+  // Libraries that emulate EventSource would mistake an event named `error` for one of their own errors.
   const auto* event = options.sdk_ending ? "error" : "interrupted";
   return errorLines(event, "interrupted", R"("the stream ends before its run does; connect again")") + "\n";
 }

@@ -19,7 +19,7 @@ std::optional<std::size_t> backlogOf(const Session& session, const channel::Jour
   query.client_hash = session.clientHash();
   query.max_events = Search::kMostBacklog;
   query.max_bytes = SIZE_MAX;
-  // Events that are gone must not end the count of those that are kept.
+  // Treat all losses as reported, so that evicted events do not stop the count of retained ones.
   const std::vector<std::uint64_t> told(logs.size(), UINT64_MAX);
   query.told = told;
   query.told_broadcasts = UINT64_MAX;
@@ -45,7 +45,7 @@ bool Search::step(const Streamer& streamer) {
     if (!named && !(generated && generated->slot == session->slot() && session->client() == user_)) continue;
     if (++total_ > kMostFound) continue;
     found_.push_back(describe(streamer, *session));
-    return true;  // counting a backlog is work enough for one step
+    return true;  // counting a backlog is expensive, so it ends this step
   }
   if (slot_ < streamer.slots_.size()) return true;
   slot_ = 0;

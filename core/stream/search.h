@@ -17,26 +17,26 @@ struct FoundStream {
   std::string identity;
   std::vector<std::string> channels;
   std::int64_t age_s = 0;
-  std::optional<std::size_t> backlog;  ///< events that are not written yet; none: it reads values
+  std::optional<std::size_t> backlog;  ///< number of events not yet written; unset for a stream of current values
   bool blocked = false;                ///< its socket is full
   std::optional<std::int64_t> expires_in_s;
 };
 
-/// Finds the streams of an identity or client id by looking at all streams, as an index would cost each of them memory.
-/// Owned by one look-up, which hands it from loop to loop.
+/// Finds the streams of an identity or client ID by scanning all streams, because an index would cost memory for every
+/// stream. Owned by one lookup, which passes it from loop to loop.
 class Search {
  public:
-  static constexpr std::size_t kSlice = 4096;  ///< streams of one step
+  static constexpr std::size_t kSlice = 4096;  ///< maximum number of streams scanned per step
   static constexpr std::size_t kMostFound = 50;
   static constexpr std::size_t kMostBacklog = 1000;  ///< counting stops here
 
   explicit Search(std::string user) : user_(std::move(user)) {}
 
-  /// Looks at the next slice. False: this streamer has no more, and the next step begins another one. [loop]
+  /// Scans the next slice. Returns false when this streamer is finished; the next call starts on another one. [loop]
   bool step(const Streamer& streamer);
 
   [[nodiscard]] const std::string& user() const { return user_; }
-  /// The first kMostFound of `total`.
+  /// Returns the first kMostFound matches. `total` counts all of them.
   [[nodiscard]] const std::vector<FoundStream>& found() const { return found_; }
   [[nodiscard]] std::size_t total() const { return total_; }
 

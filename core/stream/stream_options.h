@@ -9,25 +9,25 @@
 
 namespace sse::stream {
 
-/// What a stream was asked for besides its channels and its start. One value, which goes from the request to the
-/// session unchanged: a new parameter of `/subscribe` is a field here.
+/// A stream's options, other than its channels and start position. They pass unchanged from the request to the session,
+/// so add a field here for each new parameter of `/subscribe`.
 struct StreamOptions {
-  std::string client = {};                        ///< id that the client chose; empty: generated
-  std::shared_ptr<const ChannelSet> rights = {};  ///< channels whose restricted events it gets; null: none
-  std::shared_ptr<Tap> tap = {};                  ///< null: it has none
-  Duration life = {};                             ///< with a tap: the stream ends after so long; 0: it does not
-  std::shared_ptr<const ChannelSet> named = {};   ///< `?names=true`: its channels, to name them before each event
+  std::string client = {};                        ///< the client's chosen ID, or empty to generate one
+  std::shared_ptr<const ChannelSet> rights = {};  ///< channels whose restricted events the stream receives, or null
+  std::shared_ptr<Tap> tap = {};                  ///< may be null
+  Duration life = {};                             ///< with a tap, the stream's maximum duration; 0 for no limit
+  std::shared_ptr<const ChannelSet> named = {};   ///< `?names=true`: the channels to name before each event
   bool identities = false;                        ///< `?identities=true`
-  bool restrictions = false;                      ///< `?restrictions=true`; only beside `named`
-  /// Datastar reconnects only after an error, so its stream is broken off where it is to come back. It also keeps an id
-  /// before it has the whole event, so `id:` is the last line of its events. Never with gzip.
+  bool restrictions = false;                      ///< `?restrictions=true`; applies only with `named`
+  /// Datastar reconnects only after an error, so its stream is aborted when it should reconnect. It also stores an ID
+  /// before the event is complete, so `id:` is sent as each event's last line. Never combined with gzip.
   bool datastar = false;
   bool growing = false;     ///< `?growing=true`
   bool sdk_ending = false;  ///< `?ending=sdk`: see run_endings.h. Never with gzip
 
-  /// Whether comments stand before its events: see naming.h.
+  /// Returns true if naming comments precede each event; see naming.h.
   [[nodiscard]] bool hasNaming() const { return named != nullptr || identities; }
-  /// Whether the bytes of each event are made for this stream alone.
+  /// Returns true if each event is encoded separately for this stream.
   [[nodiscard]] bool hasOwnFrames() const { return hasNaming() || datastar || sdk_ending; }
 };
 

@@ -13,30 +13,32 @@ namespace sse::stream {
 
 class ValueReader;
 
-/// Has a say in what a stream sends, and in when it ends: for long polling, and for protocols with events of their own
-/// form. Such a stream always goes by the pump. Owned by its session, lives on its loop.
+/// A hook that controls what a stream sends and when it ends. It is used for long polling and for protocols with their
+/// own event format. A stream with a tap is always served by the Pump. Owned by its session and used on its loop.
 class Tap {
  public:
   virtual ~Tap() = default;
 
-  /// Gets each entry of the stream once, in order. `current`: the journal has no more. Returns the bytes to send in
-  /// place of the entries and of all gaps; none: the usual ones, and then entries may come again.
+  /// Receives each entry of the stream once, in order. `current` is true if the journal has no more. Returns the bytes
+  /// to send instead of the entries and all gaps, or nullopt for the default encoding, in which case entries may be
+  /// passed again.
   virtual std::optional<std::string> render(std::span<const channel::EntryRef> /*entries*/, bool /*current*/) {
     return std::nullopt;
   }
-  /// The stream has caught up. `line` is that of `currentLine`, which is not sent: empty without identities, and after
-  /// the first call.
+  /// Called when the stream has caught up. `line` is the result of `currentLine`, which is not sent. It is empty
+  /// without identities, and after the first call.
   virtual void takeCurrent(std::string_view /*line*/) {}
-  /// Everything up to `cursor` is out. True ends the stream.
+  /// Called when everything up to `cursor` has been written. Returns true to end the stream.
   virtual bool isOver(std::uint64_t cursor, bool current) = 0;
-  /// Whether the stream is an ordinary body, and gets no lines of the node. It ends in order only if it `isWhole`.
+  /// Returns true if the stream is an ordinary response body, to which the node adds no lines. Such a body is
+  /// terminated cleanly only if `isWhole` returns true.
   [[nodiscard]] virtual bool isBare() const { return false; }
-  /// Whether `render` has given the last bytes of such a body.
+  /// Returns true once `render` has returned the last bytes of a bare body.
   [[nodiscard]] virtual bool isWhole() const { return false; }
   /// Null if the stream reads events, as most do.
   [[nodiscard]] virtual ValueReader* values() { return nullptr; }
 
-  Registration timer;  ///< ends the stream after Opening::life
+  Registration timer;  ///< ends the stream after StreamOptions::life
 };
 
 }  // namespace sse::stream

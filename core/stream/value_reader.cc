@@ -15,7 +15,7 @@ ValueReader::Chunk ValueReader::read(std::span<channel::Log* const> logs, std::s
   }
   const bool complete = current_ && !isInBatch();
   if (complete) addCurrent(chunk.bytes);
-  // A change since the batch was fetched has not woken the stream, which was not waiting for one.
+  // Read again after a resumed batch: the stream was not waiting, so changes since the fetch did not wake it.
   chunk.more = !complete || resumes;
   return chunk;
 }
