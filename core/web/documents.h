@@ -4,19 +4,20 @@
 
 namespace sse::web {
 
-/// A page or script that the node was built with. It loads nothing from elsewhere and holds no data. Made at build time
-/// by cmake/Documents.cmake from the files in the folders of core/web, where generated/ has the scripts.
+/// A page or script that is embedded in the binary. It loads no external resources and contains no runtime data.
+/// cmake/Documents.cmake generates these from the folders of core/web, of which generated/ contains the scripts.
 struct Document {
-  std::string_view text;    ///< UTF-8
-  std::string_view type;    ///< Content-Type
-  std::string_view policy;  ///< Content-Security-Policy: lets run the page's style and script, by their hashes, and no
-                            ///< other; empty where the document is no page
-  std::string_view etag;    ///< with its quotes; another one for another text
+  std::string_view text;  ///< UTF-8
+  std::string_view type;  ///< Content-Type
+  /// The Content-Security-Policy, which allows only the page's own style and script, identified by their hashes. Empty
+  /// if the document is not a page.
+  std::string_view policy;
+  std::string_view etag;  ///< includes the quotes; changes whenever the text does
 };
 
-extern const Document kConsolePage;           ///< `GET /console`; asks the node for its data, by the usual rights
-extern const Document kStartPage;             ///< `GET /` for people
-extern const Document kStartPageWithConsole;  ///< the same where the console is served
+extern const Document kConsolePage;           ///< `GET /console`; fetches its data with the usual permission checks
+extern const Document kStartPage;             ///< `GET /` for browsers
+extern const Document kStartPageWithConsole;  ///< `GET /` for browsers if the console is enabled
 extern const Document kEventsModule;          ///< `GET /events.js`
 extern const Document kOpenApi;               ///< `GET /openapi.json`
 

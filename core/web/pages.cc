@@ -12,7 +12,7 @@ void serve(server::Exchange& connection, const http::Head& head, const Document&
            std::vector<http::Header> headers) {
   headers.insert(headers.end(),
                  {{"ETag", document.etag}, {"Cache-Control", "no-cache"}, {"X-Content-Type-Options", "nosniff"}});
-  // A tag is in quotes, so it is nowhere a part of another one.
+  // A substring search is enough, because the quotes prevent one ETag from matching part of another.
   const bool kept = head.header("If-None-Match").find(document.etag) != std::string_view::npos;
   if (kept) return connection.respond(304, "", "", headers);
   connection.respond(200, document.type, document.text, headers);

@@ -3,8 +3,8 @@
 #include "http/head.h"
 #include "server/exchange.h"
 
-/// Serves the pages and scripts that the node was built with. They hold no data, so everybody may have them. All
-/// functions answer the request `head`. [loop]
+/// Serves the embedded pages and scripts. They contain no runtime data, so they need no authorization. Each function
+/// responds to the request `head`. [loop]
 namespace sse::web {
 
 /// `GET /` for a browser.
