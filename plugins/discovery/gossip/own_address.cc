@@ -36,13 +36,14 @@ bool isPrivate(const std::string& address) {
                                (at(0) == 192 && at(1) == 168) || (at(0) == 100 && (at(1) & 0xc0) == 64));
 }
 
-/// `told` where it is one of `good`, else the first of them; empty where there is none.
+/// Returns `told` if it is in `good`, otherwise the first address, preferring IPv4. Empty if `good` is empty.
 std::string keptOrFirst(const std::string& told, Addresses good) {
   if (good.empty() || isAmong(good, told)) return good.empty() ? std::string() : told;
   return *std::ranges::min_element(good, {}, [](const std::string& address) { return !isV4(address); });
 }
 
-/// The addresses from which others are reached. Who is on this machine says nothing of how others reach it.
+/// Returns the source addresses for reaching `others`. Skips local ones, which do not show how remote nodes reach this
+/// machine.
 Addresses sourcesTo(const Addresses& others, const std::string& told, const Surroundings& around) {
   Addresses sources;
   for (const auto& other : others) {
@@ -72,7 +73,7 @@ std::string chooseAddress(const std::string& told, const Surroundings& around) {
   const auto unlisted = [&](const auto& address) { return isLoopback(address) || !isAmong(around.hosts, address); };
   if (auto found = keptOrFirst(told, without(own, unlisted)); !found.empty()) return found;
   const auto elsewhere = [&](const auto& address) { return !isLoopback(address) && !isAmong(own, address); };
-  // Nodes on this machine have lost the same address, and learn the new one likewise.
+  // Ignore members at the old address: they are on this machine, and will find its new address in the same way.
   const auto members = without(around.members, [&](const auto& address) { return address == told; });
   const bool away = std::ranges::any_of(around.hosts, elsewhere) || std::ranges::any_of(members, elsewhere);
   return away && !told.empty() && !isLoopback(told) ? told : chooseAlone(told, own);
@@ -82,12 +83,12 @@ Addresses ownAddresses() {
   ifaddrs* found = nullptr;
   if (getifaddrs(&found) != 0) return {};
   Addresses all;
-  std::ptrdiff_t v4 = 0;  // they come first
+  std::ptrdiff_t v4 = 0;  // the number of IPv4 addresses, which are listed first
   for (const auto* one = found; one != nullptr; one = one->ifa_next) {
     if (one->ifa_addr == nullptr || (one->ifa_flags & IFF_UP) == 0) continue;
     const auto family = one->ifa_addr->sa_family;
     if (family == AF_INET) all.insert(all.begin() + v4++, numericText(one->ifa_addr, sizeof(sockaddr_in)));
-    // An address of one link only, with its "%eth0", is of no use to others.
+    // Link-local addresses, which have a zone such as "%eth0", are useless to other nodes.
     if (family != AF_INET6) continue;
     auto text = numericText(one->ifa_addr, sizeof(sockaddr_in6));
     if (text.find('%') == std::string::npos) all.push_back(std::move(text));
@@ -98,11 +99,11 @@ Addresses ownAddresses() {
 
 std::string sourceTo(const std::string& to) {
   constexpr std::uint16_t kAnyPort = 42000;
-  constexpr int kPreferPublic = 2;  // IPV6_PREFER_SRC_PUBLIC of linux/in6.h, which does not go with netinet/in.h
+  constexpr int kPreferPublic = 2;  // IPV6_PREFER_SRC_PUBLIC from linux/in6.h, which conflicts with netinet/in.h
   const int family = isV4(to) ? AF_INET : AF_INET6;
   const auto target = socketAddress(family, {addressBytes(to), kAnyPort});
   const Descriptor socket(::socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  // Of the addresses that change every day for privacy none is of use to others.
+  // Avoid temporary privacy addresses, which change daily and are therefore useless to other nodes.
   if (family == AF_INET6) {
     setsockopt(socket.get(), IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &kPreferPublic, sizeof kPreferPublic);
   }

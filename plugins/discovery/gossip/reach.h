@@ -9,20 +9,20 @@
 
 namespace sse::gossip {
 
-/// Warns of members that this node hears of and cannot reach, for as long as it is so. A node that has answered before
-/// and fails is none of them. Owned by the plugin; the control thread's.
+/// Warns about known members that this node cannot reach, for as long as the problem lasts. A member that responded
+/// earlier and then fails causes no warning. Owned by the plugin and used on the control thread.
 class Reach {
  public:
-  static constexpr int kTries = 2;  ///< probes that fail, or are answered by TCP alone, before it is said
+  static constexpr int kTries = 2;  ///< probes that must fail, or succeed only over TCP, before a warning
 
   explicit Reach(Host& host) : host_(host) {}
   ~Reach() { warnings_.clear(); }
   Reach(const Reach&) = delete;
   Reach& operator=(const Reach&) = delete;
 
-  /// One probe has ended; `own` is where others are to reach this node. [control]
+  /// Records the result of a probe. `own` is this node's advertised endpoint. [control]
   void probed(const ProbeEnded& probe, const Endpoint& own);
-  /// The member is in the table no more. [control]
+  /// Called when the member has been removed from the membership table. [control]
   void forgotten(const std::string& name);
 
  private:
@@ -30,7 +30,7 @@ class Reach {
     Endpoint at;
     bool answered = false;
     int failures = 0;
-    int by_stream = 0;  // answers in a row that came by TCP, with none by UDP
+    int by_stream = 0;  // consecutive probes that succeeded over TCP but not UDP
   };
   void warn(const char* id, const std::string& name, const std::string& text);
 
