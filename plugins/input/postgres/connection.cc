@@ -12,7 +12,7 @@ namespace {
 
 constexpr Duration kRepollDelay{20};
 
-/// libpq writes a line for each host that it has tried, and indents its advice.
+/// Joins the lines of a libpq error, which has one for each host tried. Drops the indented lines, which are hints.
 std::string asOneLine(const std::string& message) {
   std::istringstream lines(message);
   std::string joined;
@@ -28,7 +28,7 @@ std::string_view encodingOf(const PGconn* connection) {
   return encoding != nullptr ? encoding : "UTF8";
 }
 
-/// What the URL says wins over the settings before it, and not over those behind it. [worker]
+/// The URL overrides the parameters listed before `dbname`, but not those after it. [worker]
 std::shared_ptr<PGconn> connectTo(const std::string& url) {
   const auto trust = trustOverridesFor(url);
   const std::pair<const char*, const char*> parameters[] = {{"connect_timeout", "5"},
@@ -48,7 +48,7 @@ std::shared_ptr<PGconn> connectTo(const std::string& url) {
     values.push_back(value);
   }
   std::shared_ptr<PGconn> connection(PQconnectdbParams(names.data(), values.data(), 1), PQfinish);
-  // Such a database may hold any bytes, and one row that is no UTF-8 would fail its whole page.
+  // A SQL_ASCII database may contain any bytes, and one row with invalid UTF-8 would fail its whole page.
   if (encodingOf(connection.get()) == "SQL_ASCII") PQsetClientEncoding(connection.get(), "SQL_ASCII");
   return connection;
 }
@@ -96,7 +96,8 @@ void Connection::run(const std::string& statements, std::function<void(const Row
   patience_ = host_.loop().after(sent ? kPatience : Duration(0), [this, why] { fail(why); });
 }
 
-/// False: the connection is broken. Then libpq has closed its socket, so no watch may be left on it during its calls.
+/// Flushes the output and watches the socket. Returns false if the connection is broken. libpq closes the socket of a
+/// broken connection, so no watch may be active while libpq does I/O.
 bool Connection::watch() {
   const int unsent = PQflush(connection_.get());
   if (unsent < 0 || PQstatus(connection_.get()) != CONNECTION_OK) return false;
@@ -112,7 +113,7 @@ void Connection::exchange() {
   if (PQconsumeInput(connection) == 0) return fail(PQerrorMessage(connection));
   if (!readResults()) return;
   if (!watch()) return fail(PQerrorMessage(connection));
-  // Before 15.20, libpq leaves the rest of a large TLS record with OpenSSL, and the socket does not tell of that.
+  // Before 15.20, libpq leaves the rest of a large TLS record in OpenSSL's buffer, where polling cannot detect it.
   if (patience_.active() && PQsslInUse(connection) != 0) {
     repoll_ = host_.loop().after(kRepollDelay, [this] { exchange(); });
   }
@@ -122,7 +123,7 @@ void Connection::exchange() {
   if (notified && connection_) callbacks_.notified();
 }
 
-/// Ends `patience_` behind the last result. False: the connection has failed.
+/// Reads the available results and cancels the timeout after the last one. Returns false if the connection has failed.
 bool Connection::readResults() {
   while (done_ && patience_.active() && PQisBusy(connection_.get()) == 0) {
     PGresult* result = PQgetResult(connection_.get());

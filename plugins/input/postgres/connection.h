@@ -10,7 +10,7 @@
 
 namespace sse::postgres {
 
-/// What a statement has returned, as texts.
+/// The result of a statement, in text format.
 class Rows {
  public:
   explicit Rows(PGresult* result = nullptr) : result_(result, PQclear) {}
@@ -25,12 +25,12 @@ class Rows {
   std::shared_ptr<PGresult> result_;
 };
 
-/// One connection to PostgreSQL that never blocks the control thread: a worker connects, as libpq looks up names only
-/// by blocking. It runs one query at a time. After any failure it is closed, and may be opened again. Owned by the
-/// plugin. No callback is called after `close`. [control]
+/// A PostgreSQL connection that does not block the control thread. It connects on a worker, because libpq's DNS lookups
+/// block. It runs one query at a time. Any failure closes it, and it can then be reopened. Owned by the plugin. No
+/// callback is called after `close`. [control]
 class Connection {
  public:
-  static constexpr Duration kPatience{30'000};  ///< for the answer to a query
+  static constexpr Duration kPatience{30'000};  ///< the query timeout
 
   struct Callbacks {
     std::function<void(const std::string& why)> failed;
@@ -42,19 +42,19 @@ class Connection {
   Connection& operator=(const Connection&) = delete;
 
   void open(const std::string& url, std::function<void()> opened);
-  /// Runs statements as one transaction, and hands over the rows of the last one. [idle]
+  /// Runs the statements as one transaction and passes the rows of the last one to `done`. [idle]
   void run(const std::string& statements, std::function<void(const Rows& rows)> done);
-  /// Blocks until no query is under way, for `limit` at most.
+  /// Blocks until no query is in progress, but no longer than `limit`.
   void finish(Duration limit);
   void close();
   /// Closes, and calls `failed`.
   void fail(const std::string& why);
 
-  /// It is open, and no query is under way.
+  /// Returns true if the connection is open and no query is in progress.
   [[nodiscard]] bool idle() const { return connection_ && !done_; }
-  /// The server's process, as it was told at the login. A pooler makes one up. [open]
+  /// Returns the backend's process ID as reported at login. A connection pooler reports a fake one. [open]
   [[nodiscard]] std::string process() const { return std::to_string(PQbackendPID(connection_.get())); }
-  /// The server converts texts, and fails where one has a character that UTF-8 lacks. [open]
+  /// Returns true if the server converts text to UTF-8, which fails for characters that have no equivalent. [open]
   [[nodiscard]] bool converts() const;
 
  private:

@@ -63,7 +63,8 @@ void Database::greeted(const Rows& rows) {
   rows.text(0, "process") == connection_.process() ? begin(true) : probe();
 }
 
-/// There is a pooler in between. In transaction mode it takes LISTEN, and passes on no notification.
+/// Tests whether notifications pass through a connection pooler. In transaction mode, a pooler accepts LISTEN but
+/// forwards no notifications.
 void Database::probe() {
   probing_ = true;
   timer_ = host_.loop().after(Connection::kPatience / 10, [this] { poll(kPooled); });
@@ -90,7 +91,7 @@ void Database::begin(bool notified) {
   reader_.begin(notified);
 }
 
-/// Only now, as a statement that the server refuses fails each connection at once.
+/// Recovery is reported after a delay, because a statement that the server rejects fails each new connection at once.
 void Database::recovered() {
   if (std::exchange(problem_, {}).empty()) return;
   warnings_.clear();

@@ -20,7 +20,7 @@ class Database {
 
   /// Reconnects if the URL has changed, since it may name another server. No row is lost, as after any disconnection.
   void followUrl();
-  /// Gives the lease up, and blocks for a moment. Else the next node would wait for it to run out.
+  /// Releases the lease, blocking briefly, so that the next node need not wait for it to expire.
   void end();
 
  private:
@@ -43,7 +43,7 @@ class Database {
   Connection probe_;
   Reader reader_;
   bool probing_ = false;
-  std::string problem_;  ///< as it was logged last
+  std::string problem_;  ///< the last error that was logged
   StandingWarnings warnings_;
   Registration timer_;
   Registration state_;

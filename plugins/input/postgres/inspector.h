@@ -10,8 +10,8 @@
 
 namespace sse::postgres {
 
-/// Warns of what is wrong with the tables, and does not keep a node from reading them. A warning goes to the log once,
-/// and stands in /status while it holds. Owned by the Reader. [control]
+/// Warns about problems with the tables that do not prevent reading them. Each warning is logged once and appears in
+/// /status for as long as it applies. Owned by the Reader. [control]
 class Inspector {
  public:
   explicit Inspector(Host& host);
@@ -19,9 +19,9 @@ class Inspector {
   Inspector(const Inspector&) = delete;
   Inspector& operator=(const Inspector&) = delete;
 
-  /// `found` is the answer to Statements::inspect.
+  /// `found` is the result of Statements::inspect.
   void report(const Rows& found);
-  /// Whether published rows stay in the table, as the node is cut off.
+  /// Reports whether published rows are being kept in the table because the node cannot reach its peers.
   void reportKept(bool kept);
 
   /// Whether the last inspection found that this node is not connected to the node with the lease.
@@ -34,7 +34,7 @@ class Inspector {
   void warn(bool holds, const char* id, std::string_view text);
 
   Host& host_;
-  std::map<std::string, std::string> told_;  ///< the text of each id
+  std::map<std::string, std::string> told_;  ///< the reported text for each warning ID
   StandingWarnings warnings_;
   SplitDetector detector_;
   bool disconnected_ = false;

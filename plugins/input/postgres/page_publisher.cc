@@ -12,7 +12,7 @@ namespace {
 constexpr const char* kWaits = "postgres-waits";
 constexpr const char* kRowsHelp = "outbox rows processed, by outcome";
 
-/// Of two ids such as `12-0a1b2c3d`. False if their epochs differ, as nobody can tell then.
+/// Compares two event IDs such as `12-0a1b2c3d`. Returns false if their epochs differ, since they then have no order.
 bool isLater(std::string_view id, std::string_view other) {
   const auto epoch = [](std::string_view text) { return text.substr(text.find('-') + 1); };
   const auto number = [](std::string_view text) { return parseNumber<std::uint64_t>(text.substr(0, text.find('-'))); };

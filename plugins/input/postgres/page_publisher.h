@@ -14,23 +14,23 @@
 
 namespace sse::postgres {
 
-/// Publishes the rows of one page after the other, and repeats those for which the node has no room. It remembers the
-/// newest rows that it has published and leaves them out: after a crash of the database they may be read again, however
-/// much later. Owned by the Reader. [control]
+/// Publishes rows one page at a time, and retries those that the node temporarily cannot accept. It remembers recently
+/// published rows and skips them, because after a database crash they may be read again at any later time. Owned by the
+/// Reader. [control]
 ///
-/// A channel's current value has to be its last row. Example: the log refuses `price 1`, takes `price 2`, and then the
-/// repeat of `price 1`. So `price 2` is published once more, under a key that every node would choose.
+/// A channel's current value must be its last row. For example, if the log rejects `price 1`, stores `price 2` and then
+/// stores the retry of `price 1`, `price 2` is published again, with an idempotency key that is the same on every node.
 class PagePublisher {
  public:
   static constexpr Duration kAgain{500};
-  static constexpr std::size_t kRemembered = 20'000;  ///< rows, at least
+  static constexpr std::size_t kRemembered = 20'000;  ///< minimum number of recent rows to remember
 
-  /// `done` is called when each row of a page is published or refused for good, never from within `begin`.
+  /// `done` is called when every row of a page is published or permanently rejected, but never from within `begin`.
   PagePublisher(Host& host, std::function<void(const Settled& page)> done);
 
-  /// `rows` are those of Statements::readPage, and at least one.
+  /// Starts publishing a result of Statements::readPage, which must contain at least one row.
   void begin(const Rows& rows);
-  /// Gives the page up. Rows that are on their way may still be published.
+  /// Abandons the page. Rows that are in flight may still be published.
   void cancel();
   [[nodiscard]] bool busy() const { return current_ != nullptr; }
 
@@ -40,7 +40,7 @@ class PagePublisher {
     std::string key;
     Publication event;
     bool settled = false;
-    std::string event_id = {};  ///< empty: it is not published
+    std::string event_id = {};  ///< empty until the row is published
   };
 
   void offer();
@@ -61,9 +61,9 @@ class PagePublisher {
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::shared_ptr<bool> current_;  ///< exists while a page is under way
   std::vector<Row> rows_;
-  std::size_t open_ = 0;  ///< rows without an answer
+  std::size_t open_ = 0;  ///< number of publishes in flight
   Settled page_;
-  std::string problem_;                                 ///< why a row has to be repeated
+  std::string problem_;                                 ///< why a row has to be retried
   std::unordered_map<std::string, std::string> newer_;  ///< from a row's key to its event's id
   std::unordered_map<std::string, std::string> older_;
   StandingWarnings warnings_;

@@ -6,7 +6,7 @@
 namespace sse::postgres {
 namespace {
 
-constexpr long long kOldestSeconds = 1'000'000'000;  ///< a row may name any time, and the clock counts nanoseconds
+constexpr long long kOldestSeconds = 1'000'000'000;  ///< caps a row's age, which could overflow the nanosecond clock
 
 }  // namespace
 
@@ -30,7 +30,8 @@ Reader::Reader(Host& host, Connection& connection, const Statements& statements)
         step();
       })) {}
 
-/// After an outage every lease has run out. The node that had it knows which rows it has published, so it goes first.
+/// After an outage the lease has expired. Its last holder knows which rows it has published, so other nodes wait to let
+/// it reacquire the lease.
 void Reader::begin(bool notified) {
   if (polite_until_ != Clock::time_point()) polite_until_ = now() + kLease;
   notified_ = notified;
@@ -123,8 +124,8 @@ void Reader::repairOffset() {
   });
 }
 
-/// A pass over the whole table finds rows behind the cursor: those that a policy hid, or that replication brought. It
-/// walks over dead rows, too, so it gets a hundredth of the time at most.
+/// A periodic scan of the whole table finds rows that the cursor has already passed, because a policy hid them or
+/// replication added them. The scan also visits dead rows, so it is limited to 1% of the time.
 void Reader::read() {
   const bool passes = now() >= pass_due_ && cursor_.between() && settled_.size() == 0;
   if (passes) cursor_ = {};
@@ -132,13 +133,13 @@ void Reader::read() {
   const auto statement = statements_.readPage(cursor_, connection_.converts());
   connection_.run(statement, [this, passes, asked_at = now()](const Rows& rows) {
     if (passes) pass_due_ = now() + std::max<Clock::duration>(kReview, (now() - asked_at) * 100);
-    // Else this process stood still, and another node may have published the page since.
+    // If the lease has expired, this process was stalled, and another node may already have published the page.
     if (now() < renewed_at_ + kLease) receive(rows);
     step();
   });
 }
 
-/// A pooler keeps the connection when another server takes over, and that gives out xids again.
+/// Resets the cursor after a failover: a pooler keeps the connection open, but the new server may reuse xids.
 void Reader::receive(const Rows& rows) {
   const auto server = rows.text(0, "server");
   if (rows.isTrue(0, "ahead") || (!server_.empty() && server != server_)) return rewind();
@@ -156,7 +157,7 @@ void Reader::receive(const Rows& rows) {
   page_.begin(rows);
 }
 
-/// The lease is written only when it has to be, as each version of its row stays while a snapshot is open.
+/// The lease is written only when necessary, because an open snapshot retains every version of its row.
 void Reader::save(const Lease& lease) {
   const bool renews = lease != lease_ || lease.hold != Lease::Hold::Firm || now() >= renewed_at_ + kRenew;
   const auto statement = statements_.save(hasRowsToDelete() ? settled_.pop() : Settled(), renews ? &lease : nullptr);

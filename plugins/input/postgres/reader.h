@@ -11,29 +11,29 @@
 
 namespace sse::postgres {
 
-/// Reads the table while this node has the lease: a page, its publishes, their deletion, and the next page. Owned by
-/// the Database, which keeps the connection open. [control]
+/// Reads the outbox table while this node holds the lease: it reads a page, publishes the rows, deletes them, and
+/// repeats. Owned by the Database, which keeps the connection open. [control]
 ///
-/// Always holds: it deletes a row only if it has read that very row, and the row is safely published or refused.
+/// Invariant: it deletes a row only after it has read that exact row, and the row is safely published or rejected.
 class Reader {
  public:
-  static constexpr Duration kLease{10'000};  ///< as the statements have it
+  static constexpr Duration kLease{10'000};  ///< must match the lease duration in statements.cc
   static constexpr Duration kRenew{3'000};
-  static constexpr Duration kPoll{5};              ///< while events come
-  static constexpr Duration kPollUnnotified{100};  ///< where notifications do not arrive
-  static constexpr Duration kQuiet{1'000};         ///< without an event; then it sleeps, and polls so often
-  static constexpr Duration kStalled{5'000};       ///< by one page; then it yields the lease
+  static constexpr Duration kPoll{5};              ///< poll interval while events are arriving
+  static constexpr Duration kPollUnnotified{100};  ///< poll interval if notifications do not work
+  static constexpr Duration kQuiet{1'000};         ///< idle time before the reader sleeps, and its poll interval then
+  static constexpr Duration kStalled{5'000};       ///< the reader yields the lease if one page takes this long
   static constexpr Duration kReview{5'000};        ///< between inspections, and between passes over the whole table
 
   Reader(Host& host, Connection& connection, const Statements& statements);
 
-  /// The connection is open. `notified`: notifications arrive by it.
+  /// Called when the connection has opened. `notified` is true if it delivers notifications.
   void begin(bool notified);
-  /// The connection is gone.
+  /// Called when the connection is lost.
   void interrupt();
-  /// A transaction with events has committed.
+  /// Called when a transaction with events has committed.
   void wake();
-  /// Gives the lease up when the page under way is published.
+  /// Releases the lease once the current page is published.
   void leave();
 
  private:
@@ -64,17 +64,17 @@ class Reader {
   bool notified_ = false;
   bool leaving_ = false;
   bool holds_ = false;
-  bool cut_off_ = false;  ///< as ReachChanged says
-  Lease lease_;           ///< as it was written last
+  bool cut_off_ = false;  ///< from the last ReachChanged
+  Lease lease_;           ///< as last written to the database
   Cursor cursor_;
-  std::string server_;  ///< that the cursor is of
+  std::string server_;  ///< the server that `cursor_` belongs to
   SettledRows settled_;
-  Clock::time_point polite_until_{};  ///< no lease of another node is taken before
+  Clock::time_point polite_until_{};  ///< another node's lease is not taken over before this time
   Clock::time_point renewed_at_{};
-  Clock::time_point event_at_{};   ///< when the last page had rows
-  Clock::time_point page_at_{};    ///< when the page under way was read
+  Clock::time_point event_at_{};   ///< time of the last non-empty page or wake-up
+  Clock::time_point page_at_{};    ///< when the current page was read
   Clock::time_point oldest_at_{};  ///< when its first row was written
-  Clock::time_point due_{};        ///< of the next page, or of the next try for the lease
+  Clock::time_point due_{};        ///< when to read the next page or try to acquire the lease
   Clock::time_point pass_due_{};
   Clock::time_point inspection_due_{};
   Registration timer_;

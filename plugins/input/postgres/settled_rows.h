@@ -7,9 +7,9 @@
 
 namespace sse::postgres {
 
-/// The rows that this node has published and not deleted yet, oldest first. As a rule that is one page. While the node
-/// is cut off from its peers the rows stay in the table, so that another node can publish them, too. Owned by the
-/// Reader. [control]
+/// The rows that this node has published but not yet deleted, oldest first. Normally that is one page. While the node
+/// cannot reach its peers, the rows stay in the table so that another node can publish them too. Owned by the Reader.
+/// [control]
 class SettledRows {
  public:
   static constexpr std::size_t kMostKept = 1'000'000;
@@ -20,7 +20,7 @@ class SettledRows {
 
   /// Whether there are rows to delete. With `keeps`, only those beyond kMostKept.
   [[nodiscard]] bool due(bool keeps) const { return size_ > (keeps ? kMostKept : 0); }
-  /// The oldest rows, as many as one statement deletes. [due]
+  /// Removes and returns the oldest rows, as many as one statement deletes. [due]
   Settled pop();
 
  private:

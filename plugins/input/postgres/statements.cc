@@ -7,8 +7,8 @@
 namespace sse::postgres {
 namespace {
 
-/// The table is mostly dead rows, so its statistics mislead the planner. A deletion that a crash of the server takes
-/// back only makes rows be read again.
+/// The table consists mostly of dead rows, so its statistics mislead the planner. Asynchronous commit is safe: if a
+/// server crash undoes a deletion, the rows are merely read again.
 constexpr std::string_view kBegin = R"(SET TRANSACTION ISOLATION LEVEL {isolation};
 SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL synchronous_commit = off;
 SET LOCAL statement_timeout = '30s';
@@ -20,7 +20,7 @@ constexpr std::string_view kGreet = R"(LISTEN sse_events;
 SELECT pg_backend_pid() AS process, current_setting('max_prepared_transactions') <> '0' AS prepares,
   'sse_events'::regclass)";
 
-/// A role is named if everybody can have it, or if default privileges gave it more than an application needs.
+/// A role is reported if anyone can assume it, or if default privileges granted it more than an application needs.
 constexpr std::string_view kInspect = R"(WITH tables AS (
   SELECT * FROM pg_class WHERE oid IN ('sse_events'::regclass, 'sse_offset'::regclass, 'sse_refused'::regclass)
 ), open AS (
@@ -53,8 +53,9 @@ WHERE upto::text = '1:1:' AND xmin = written::xid)";
 constexpr std::string_view kYields = " yields";
 constexpr std::string_view kLogPrefix = "log=";
 
-/// Rows of a restored dump have the xids of another server, which may lie anywhere, also in the future. A node of
-/// abd4bb8 saves its cursor here, and leaves published rows behind it.
+/// Rows from a restored dump have another server's xids, which may even be in the future, so `unread` replaces them. A
+/// node of 0.1.0 preview 3 stores its cursor in `sse_offset` and leaves published rows in the table; `swept` deletes
+/// those.
 constexpr std::string_view kTake = R"(WITH old AS (
   SELECT past, upto, last,
     xmin <> written::xid OR pg_snapshot_xmax(upto) > pg_snapshot_xmax(pg_current_snapshot()) AS restored
@@ -76,28 +77,28 @@ SELECT EXISTS (SELECT FROM taken) AS taken, (SELECT restored FROM taken) AS rest
 
 constexpr std::string_view kRenewed = "until = clock_timestamp() + '10s', written = pg_current_xact_id()";
 constexpr std::string_view kServer = "(extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint";
-/// The microseconds of the last years that the server knows do not fit into a bigint.
+/// The time is capped because PostgreSQL's latest timestamps overflow a bigint in microseconds.
 constexpr std::string_view kWrittenAt =
     "(CASE WHEN isfinite(at) THEN least(extract(epoch FROM at), 9e12) * 1000000 ELSE 0 END)::bigint";
 
-/// A statement sees exactly what pg_current_snapshot() shows. Both halves go by the index of xid.
+/// A statement sees exactly the rows that are visible in pg_current_snapshot(). Both branches use the index on xid.
 constexpr std::string_view kFirstPage = R"(SELECT id, place FROM (
   SELECT id, ctid AS place FROM sse_events WHERE xid >= pg_snapshot_xmax({past})
   UNION ALL
   SELECT id, ctid FROM sse_events WHERE xid = ANY (ARRAY(SELECT pg_snapshot_xip({past})))
   OFFSET 0) since)";
-/// By the index of id: else each page of a large window would sort all of it.
+/// Uses the index on id. Otherwise, each page of a large window would sort the whole window.
 constexpr std::string_view kNextPage = R"(SELECT id, ctid AS place FROM sse_events
   WHERE id > {last} AND pg_visible_in_snapshot(xid, {upto}) AND NOT pg_visible_in_snapshot(xid, {past}))";
 
-/// A page has 4 MiB and one more row at most.
+/// A page contains at most 4 MiB of data plus one row.
 constexpr std::string_view kPage = R"(SELECT * FROM (
   SELECT e.*, count(*) OVER () AS found, sum(size) OVER (ORDER BY e.id) - size AS before
   FROM ({wanted} ORDER BY id LIMIT {rows}) wanted,
     LATERAL (SELECT *, octet_length(data) AS size FROM sse_events WHERE ctid = place OFFSET 0) e
 ) sized WHERE before < 4 << 20)";
 
-/// One character that UTF-8 lacks would fail the whole page, so the server tries each row first.
+/// One character without a UTF-8 equivalent would fail the whole page, so the server first tests each row's conversion.
 constexpr std::string_view kTryRows = R"(DO $try$
 DECLARE
   tried record;
@@ -147,7 +148,7 @@ SELECT EXISTS (SELECT FROM saved) AS held,
 
 using Values = std::initializer_list<std::pair<std::string_view, std::string_view>>;
 
-/// `text` with its {names} replaced. What is put in is not looked at again.
+/// Replaces the {name} placeholders in `text`. Substituted values are not scanned for placeholders.
 std::string filled(std::string_view text, Values values) {
   std::string out;
   for (auto open = text.find('{'); open != std::string_view::npos; open = text.find('{')) {
@@ -159,7 +160,7 @@ std::string filled(std::string_view text, Values values) {
   return out.append(text);
 }
 
-/// A constant of SQL that fits into a database of any encoding: all but ASCII becomes "?".
+/// Returns an SQL string literal that is valid in any database encoding. Bytes other than printable ASCII become "?".
 std::string literal(std::string_view text) {
   std::string out = "E'";
   for (const char each : text) {

@@ -10,22 +10,22 @@ namespace sse::postgres {
 
 constexpr int kPageRows = 1000;
 
-/// How far this node has read the table. A *window* is the rows that `upto` shows and `past` does not: those of the
-/// transactions that committed between the two snapshots. It is read by id, in pages. So a transaction that stays open
-/// for an hour holds up nobody, and its rows come in the window of its commit.
+/// This node's read position in the table. A *window* consists of the rows that are visible in the snapshot `upto` but
+/// not in `past`, that is, those committed between the two. It is read in pages, ordered by ID. A long-running
+/// transaction therefore delays no others, and its rows appear in the window in which it commits.
 ///
-/// It only saves work. No row is deleted by it, so a wrong one loses none.
+/// The cursor is only an optimization. Deletions do not depend on it, so a wrong cursor cannot lose rows.
 struct Cursor {
-  std::string past = "1:1:";  ///< a pg_snapshot as text; this one shows no row
+  std::string past = "1:1:";  ///< a pg_snapshot as text; in this initial one, no row is visible
   std::string upto = "1:1:";
-  std::string last = "0";  ///< the id of the newest row of the window that is published
+  std::string last = "0";  ///< the ID of the last row that was read in this window
 
-  /// The window is read to its end, and the next page begins a new one.
+  /// Returns true if the window has been read completely, so that the next page starts a new one.
   [[nodiscard]] bool between() const { return past == upto; }
 };
 
-/// Rows that are published or refused, and may be deleted. An id alone does not name a row: after a failover or a
-/// TRUNCATE it is given again, but by another server or later.
+/// Rows that were published or rejected, and can be deleted. IDs may be reused after a failover or a TRUNCATE, so the
+/// rows are also identified by their server and write time.
 struct Settled {
   std::string ids = {};  ///< "7,8,9"
   std::size_t count = 0;
@@ -33,7 +33,7 @@ struct Settled {
   std::int64_t newest_us = 0;                       ///< when the last of them was written
   std::map<std::string, std::string> refused = {};  ///< the reason for each id
 
-  /// `other` is of the same server.
+  /// `other` must be from the same server.
   void add(const Settled& other);
 };
 
@@ -41,7 +41,7 @@ struct Settled {
 struct Lease {
   enum class Hold : std::uint8_t {
     Firm,
-    Yielding,  ///< its node does not deliver, and one that can may take it at once
+    Yielding,  ///< the holder cannot deliver events, so a node that can may take over immediately
     GivenUp,
   };
   Hold hold = Hold::Firm;
@@ -60,33 +60,38 @@ struct Holder {
   static Holder parse(std::string_view node);
 };
 
-/// The SQL of one node. Each query is one transaction, so that it works behind a pooler. A value, for any thread.
+/// Builds the SQL for one node. Each query is a single transaction, so that it works through a connection pooler. A
+/// value type that any thread may use.
 class Statements {
  public:
   /// `node` names this process. The tables are looked for in `schema` first, unless that is empty.
   Statements(std::string_view node, std::string_view schema);
 
-  /// Listens. Returns `process`, and `prepares`, which says that transactions may be prepared and so never notify.
+  /// Runs LISTEN. Returns the backend's `process` ID, and `prepares`: whether prepared transactions, which cannot
+  /// notify, are enabled.
   [[nodiscard]] std::string greet() const;
-  /// Returns `old`, `hides`, and `revoke`: the statement that takes rights from `roles`, which should not have them.
+  /// Returns `old` (the schema is outdated), `hides` (row security may hide rows), `roles` that have privileges that
+  /// they should not have, and `revoke`, the statement that revokes those.
   /// Also returns the lease's `node` and `until`, and `split`: whether a node has run reportSplit in the last 15 s.
   [[nodiscard]] std::string inspect() const;
   /// Notifies all nodes that this one is not connected to the node with the lease.
   [[nodiscard]] std::string reportSplit() const;
 
-  /// Takes the lease if it is free or this node's, with `expired` also if it has run out, and with `yielded` also if
-  /// its node yields it. Returns `taken`, `restored`, and `emptied`, which says that `sse_offset` has no row.
+  /// Acquires the lease if it is free or already this node's. `expired` and `yielded` also allow taking over an expired
+  /// or a yielded lease. Returns `taken`, `restored` (the tables come from a dump) and `emptied` (`sse_offset` has no
+  /// row).
   [[nodiscard]] std::string takeLease(bool expired, bool yielded) const;
   [[nodiscard]] std::string repairOffset() const;
 
-  /// Returns `upto`, `server` and `ahead` in at least one row. `ahead` says that the cursor is of another history.
-  /// Rows of the page also have `id`, `key`, `at_us`, `age`, `channel`, `event`, `data`, and `found`, which is more
-  /// than their number if the page was cut for its size. A row that cannot be fetched has a `flaw` and no texts.
-  /// `converts`: the database's encoding may have characters that UTF-8 lacks.
+  /// Returns at least one row, with `upto`, `server` and `ahead`. `ahead` means that the cursor is beyond the server's
+  /// current snapshot, so it belongs to a different transaction history. Event rows also have `id`, `key`, `at_us`,
+  /// `age`, `channel`, `event`, `data` and `found`, which exceeds the row count if the size limit truncated the page. A
+  /// row that cannot be fetched has a `flaw` instead of its text columns. Set `converts` if the database's encoding may
+  /// have characters without a UTF-8 equivalent.
   [[nodiscard]] std::string readPage(const Cursor& cursor, bool converts) const;
 
-  /// Deletes `rows`, copies the refused ones to `sse_refused`, and writes `lease` unless that is null. Returns `held`,
-  /// which says that it was written, and `stuck`, which says that rows are there and were not deleted.
+  /// Deletes `rows`, copies the rejected ones to `sse_refused`, and writes `lease` unless it is null. Returns `held`
+  /// (the lease was written) and `stuck` (some of the rows exist but were not deleted).
   [[nodiscard]] std::string save(const Settled& rows, const Lease* lease) const;
 
  private:

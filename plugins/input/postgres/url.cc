@@ -12,7 +12,7 @@ namespace {
 
 constexpr auto kNone = std::string_view::npos;
 
-/// Parameters by which frameworks tune their own pools.
+/// Parameters that configure the connection pools of frameworks. They are not passed to libpq.
 constexpr std::array<std::string_view, 9> kForeign = {"pgbouncer",
                                                       "connection_limit",
                                                       "pool_timeout",

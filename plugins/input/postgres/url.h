@@ -9,22 +9,22 @@
 
 namespace sse::postgres {
 
-/// Where the database is: the option `postgres.url`, checked and made fit for libpq. A value, for any thread.
+/// The option `postgres.url`, validated and normalized for libpq. A value type that any thread may use.
 ///
 /// Example: "postgresql+asyncpg://u@db/shop?schema=sales&pgbouncer=true" has the text "postgresql://u@db/shop" and the
 /// schema "sales".
 class Url {
  public:
-  /// Takes what libpq takes, and the URLs of Prisma and SQLAlchemy. An error has no part of the password.
+  /// Accepts libpq connection strings and the URLs of Prisma and SQLAlchemy. Errors contain no part of the password.
   static Result<Url> parse(std::string_view written);
 
-  /// For libpq.
+  /// Returns the connection string for libpq.
   [[nodiscard]] const std::string& text() const { return text_; }
-  /// Where the tables are looked for first; empty for the role's search_path.
+  /// Returns the schema to search first, or an empty string to use the role's search_path.
   [[nodiscard]] const std::string& schema() const { return schema_; }
 
-  /// `message` without what may be a part of the password. libpq takes "u:12/x@db" for the host "u" and the port 12,
-  /// and quotes both in its errors.
+  /// Masks anything in `message` that may be part of the password. For example, libpq parses "u:12/x@db" as the host
+  /// "u" and the port 12, and quotes both in its errors.
   [[nodiscard]] std::string mask(std::string message) const;
 
  private:
