@@ -1,4 +1,4 @@
-// POST: appends to a stream, and closes it.
+// POST: appends to a stream, closes it, or both.
 #include <memory>
 #include <utility>
 
@@ -7,11 +7,11 @@
 namespace sse::durable {
 namespace {
 
-constexpr std::size_t kLongestName = 256;  ///< of a producer, and of a Stream-Seq
+constexpr std::size_t kLongestName = 256;  ///< maximum size of a Producer-Id or Stream-Seq, in bytes
 
-/// A writer that numbers its requests. The channel has its newest one as the value "producer NAME".
+/// A writer that numbers its requests. The channel value "producer NAME" stores its latest epoch and sequence number.
 struct Producer {
-  std::string name;  ///< empty: the request names none
+  std::string name;  ///< empty if the request has no producer
   std::uint64_t epoch = 0;
   std::uint64_t seq = 0;
 
@@ -35,7 +35,7 @@ struct Appending {
   JsonCheck json = {};
   mutable std::optional<bool> has_messages = {};
 
-  /// Whether the body is JSON, and no empty array. It is parsed once, however often the append is decided.
+  /// Returns true if the body is JSON other than an empty array. The result is cached, since `decide` may run again.
   [[nodiscard]] bool hasMessages() const {
     if (!has_messages) has_messages = json.accepts(body) && !messagesOf(body).empty();
     return *has_messages;
@@ -54,7 +54,7 @@ Result<Producer> producerOf(const ProtocolRequest& request) {
   return Producer{std::string(name), *epoch, *seq};
 }
 
-/// The answer to a producer's request that is not its next one; none: it is.
+/// Returns the response to a duplicate or out-of-order request, or nullopt if the request is the producer's next one.
 std::optional<Reply> outOfTurn(const Producer& producer, const Stream& stream, const Tail& tail) {
   if (producer.name.empty()) return std::nullopt;
   const auto place = tail.value(producer.key());

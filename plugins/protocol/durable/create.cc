@@ -1,4 +1,4 @@
-// PUT and DELETE: streams and forks begin and go.
+// PUT and DELETE: creates and deletes streams and forks.
 #include <chrono>
 #include <memory>
 #include <tuple>
@@ -14,7 +14,7 @@ constexpr std::size_t kLongestType = 256;
 constexpr std::size_t kMostSources = 32;
 constexpr std::size_t kToNanoseconds = 29;  ///< bytes of a time such as 2030-01-31T12:00:00.123456789
 
-/// A PUT. What it leaves unsaid of a fork is filled in from the source.
+/// The parameters of a PUT. A fork inherits unspecified settings from its source.
 struct Creation {
   std::string channel;
   std::string location;
@@ -24,8 +24,8 @@ struct Creation {
   std::string body;
   bool closes = false;
   std::vector<Reading::Stretch> inherited;
-  std::string prefix;              ///< of the source's next event
-  std::uint64_t source_first = 0;  ///< its Tail::first
+  std::string prefix;              ///< the part of the source's next event that the fork inherits
+  std::uint64_t source_first = 0;  ///< the source's Tail::first
   JsonCheck json = {};
 };
 using SharedCreation = std::shared_ptr<const Creation>;
@@ -35,7 +35,7 @@ Result<void> readTimes(const ProtocolRequest& request, Stream& stream) {
   if (has(request, "Stream-Expires-At") && !timeFrom(stream.expires)) {
     return invalid("Stream-Expires-At: expected a time such as 2030-01-31T12:00:00Z");
   }
-  // Further digits mean nothing, and would be kept with each append.
+  // Drop digits beyond nanoseconds, which have no effect but would be stored with each append.
   if (const auto zone = stream.expires.find_first_of("Z+-", kToNanoseconds); zone != std::string::npos) {
     const bool has_fraction = stream.expires.find('.') < kToNanoseconds;
     if (has_fraction) stream.expires.erase(kToNanoseconds, zone - kToNanoseconds);
@@ -67,7 +67,7 @@ Result<void> readFork(const ProtocolRequest& request, Creation& creation) {
   return {};
 }
 
-/// Whether the log keeps the stream for as long as the PUT says.
+/// Returns an error if the requested lifetime exceeds the retention time `keeps`.
 Result<void> checkLife(const Stream& stream, Duration keeps) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(keeps).count();
   const auto expires = timeFrom(stream.expires);
@@ -78,7 +78,8 @@ Result<void> checkLife(const Stream& stream, Duration keeps) {
       " s from now, which is this node's retention limit; see the transport's max_age option, or durable.max_age");
 }
 
-/// The stream's first event: a fork's part of the source's next one, and the body. Code::InvalidArgument: bad JSON.
+/// Returns the stream's first event, if any: a fork's `prefix` followed by the body. Returns Code::InvalidArgument for
+/// invalid JSON.
 Result<std::optional<std::string>> firstEvent(const Creation& creation) {
   const auto& [prefix, body] = std::tie(creation.prefix, creation.body);
   if (!creation.stream.isJson()) return prefix.empty() && body.empty() ? std::nullopt : std::optional(prefix + body);
@@ -130,7 +131,7 @@ Next make(const SharedCreation& creation, const Tail& tail) {
 
 Next takeSource(const SharedCreation& creation);
 
-/// `ready`: all is known of a fork's source.
+/// `ready` is false if the stream is a fork whose source has not been read yet.
 Change createAs(const SharedCreation& creation, std::vector<Action> rights, bool ready) {
   return {creation->channel, std::move(rights), [creation, ready](const Tail& tail) -> Next {
             if (!tail.exists && !tail.taken) return ready ? make(creation, tail) : takeSource(creation);
@@ -185,7 +186,7 @@ Next inherit(Creation fork, const Stream& source, const Tail& tail) {
     stretch.last = std::min(stretch.last, stream.at);
     if (stretch.after < stretch.last) fork.inherited.push_back(std::move(stretch));
   }
-  // A source that the release abd4bb8 has written last does not say how deep it is.
+  // A source that was last written by 0.1.0 preview 3 has no stored depth.
   stream.depth = std::max(source.depth + 1, fork.inherited.size());
   if (stream.depth > kMostSources)
     return refusal(400, "Stream-Forked-From: forks can be nested at most 32 levels deep");
@@ -202,7 +203,7 @@ Next takeSource(const SharedCreation& creation) {
                 }};
 }
 
-/// Erases a stream that is dead and has no forks left, and then its source likewise.
+/// Erases a deleted or expired stream that has no forks left, and then does the same for its source.
 Next tidy(const std::string& channel) {
   if (channel.empty()) return reply(204);
   return Change{channel, {}, [channel](const Tail& tail) -> Next {

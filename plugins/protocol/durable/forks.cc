@@ -1,5 +1,5 @@
-// What a source and its forks know of each other. A source has a numbered place for each fork: the value "fork 7" is
-// the fork's channel. The value "has CHANNEL" says that this fork has a place.
+// Tracks the forks of a source stream. The source has a numbered slot (`place`) for each fork: its value "fork 7" holds
+// the channel of the fork in slot 7, and its value "has CHANNEL", called a note, records that this fork has a slot.
 #include <memory>
 #include <utility>
 
@@ -11,15 +11,15 @@ namespace {
 std::string placeName(std::size_t place) { return "fork " + std::to_string(place); }
 std::string noteName(const std::string& fork) { return "has " + fork; }
 
-// Whether a dead stream is still needed.
+// Determining whether a dead (deleted or expired) stream is still needed.
 
-/// A search through the forks of a dead stream, and through the forks of those that are dead too. The way down is a
-/// list, as a stored chain of forks may have any length. Each step says where it stands, and so may be taken again.
+/// A depth-first search for a live fork of a dead stream, which descends into dead forks. It uses an explicit stack,
+/// because a stored chain of forks may have any length. Each step carries its own position, so it can be retried.
 struct Search {
   struct Level {
     std::string channel;
     std::uint64_t first = 0;  ///< as Tail::first
-    std::size_t index = 0;    ///< among the forks of the level before
+    std::size_t index = 0;    ///< index among the forks of the parent level
     std::vector<std::string> forks = {};
   };
   std::vector<Level> levels;
@@ -37,7 +37,7 @@ Search::Level levelOf(const std::string& channel, const Stream& stream, const Ta
 
 Next visit(const SharedSearch& search, std::size_t depth, std::size_t index);
 
-/// None of the forks of this level's stream is left.
+/// Erases this level's stream, which has no forks left, and continues the search.
 Next eraseLevel(const SharedSearch& search, std::size_t depth) {
   const auto& level = search->levels[depth];
   const auto go_on = [search, depth, next = level.index + 1]() -> Next {
@@ -67,18 +67,18 @@ Next visit(const SharedSearch& search, std::size_t depth, std::size_t index) {
                 }};
 }
 
-// A place for a new fork.
+// Allocating a slot for a new fork.
 
 using SharedFork = std::shared_ptr<const NewFork>;
 
-/// A place whose fork may be gone, and what the source said of that fork before it was looked at.
+/// A slot that may be reusable, with the source's values for it from before its fork was checked.
 struct Vacancy {
   std::size_t place = 0;
   std::string fork;
   std::string note;
 };
 
-/// Takes back a fork that has just been made.
+/// Erases the fork if this request created it, and responds with `refused`.
 Next undo(const SharedFork& fork, const Reply& refused) {
   if (!fork->is_new) return refused;
   return Change{fork->channel, {}, [fork, refused](const Tail& tail) -> Next {
@@ -87,7 +87,8 @@ Next undo(const SharedFork& fork, const Reply& refused) {
                 }};
 }
 
-/// The note is the fork's own number. So a request that has found a fork of this name gone sees that it is back.
+/// Returns the Edit that stores the fork's note. The note is the fork's Tail::first, so a concurrent request that found
+/// this fork missing can detect that it was recreated.
 Edit noting(const SharedFork& fork, const Stream& source, const Tail& tail) {
   auto edit = source.edit(fork->limits.keeps(tail));
   edit.values[noteName(fork->channel)] = std::to_string(fork->first);
@@ -100,7 +101,7 @@ Edit noting(const SharedFork& fork, const Stream& source, const Tail& tail) {
 
 Change findPlace(const SharedFork& fork, std::size_t probed, std::optional<Vacancy> vacancy);
 
-/// Goes on with the vacancy, unless its fork lives or is needed by forks of its own.
+/// Tries to reuse the slot, unless its fork is alive or is needed by its own forks.
 Next probePlace(const SharedFork& fork, std::size_t probed, const Vacancy& vacancy) {
   if (vacancy.fork.empty()) return findPlace(fork, probed, vacancy);
   return Change{vacancy.fork, {}, [fork, probed, vacancy](const Tail& tail) -> Next {
@@ -113,7 +114,7 @@ Next probePlace(const SharedFork& fork, std::size_t probed, const Vacancy& vacan
                 }};
 }
 
-/// With all places given, they are looked at in turn, from behind the one that was given last.
+/// Called when all slots are allocated. Probes them in turn, starting after the one that was assigned last.
 Next reusePlace(const SharedFork& fork, Stream source, const Tail& tail, std::size_t probed,
                 const std::optional<Vacancy>& vacancy) {
   const auto vacancy_at = [&tail](std::size_t place) {
@@ -134,7 +135,7 @@ Next reusePlace(const SharedFork& fork, Stream source, const Tail& tail, std::si
   return probePlace(fork, probed + 1, vacancy_at((source.next_place + probed) % source.forks));
 }
 
-/// `probed`: at so many places.
+/// `probed` is the number of slots checked so far.
 Change findPlace(const SharedFork& fork, std::size_t probed, std::optional<Vacancy> vacancy) {
   return {fork->source, {}, [fork, probed, vacancy = std::move(vacancy)](const Tail& tail) -> Next {
             auto source = Stream::of(tail);
@@ -155,7 +156,7 @@ Change findPlace(const SharedFork& fork, std::size_t probed, std::optional<Vacan
 
 }  // namespace
 
-/// No fork can be made of a dead stream, so what is found of its forks stays true.
+/// A dead stream cannot be forked, so no new fork can invalidate the search.
 Next whenDead(const std::string& channel, const Tail& tail, const WithStatus& then) {
   const auto stream = Stream::of(tail);
   if (!stream) return then(404);

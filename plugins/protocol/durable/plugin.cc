@@ -9,11 +9,11 @@
 namespace sse::durable {
 namespace {
 
-/// Clients send a batch once it has reached 1 MiB, or all that came while their last request was on its way.
+/// Clients send a batch once it reaches 1 MiB, or send everything that accumulated during their previous request.
 constexpr std::size_t kMostAppend = 4 << 20;
 
-/// The protocol of Durable Streams. A stream is a channel of the same name, and all that is known of it is kept with
-/// that channel. So the plugin has no state, and every node answers alike.
+/// Implements the Durable Streams protocol. Each stream is a channel of the same name, which also stores all of its
+/// metadata. The plugin is therefore stateless, and every node gives the same responses.
 class Durable final : public ChannelProtocol {
  public:
   Result<void> configure(Host& /*host*/, std::string_view settings_json) override {

@@ -1,4 +1,4 @@
-// GET and HEAD: reads a stream at once, by long polling, or as server-sent events.
+// GET and HEAD: reads a stream with an immediate response, with long polling, or as server-sent events.
 #include <algorithm>
 #include <bit>
 #include <chrono>
@@ -15,7 +15,7 @@
 namespace sse::durable {
 namespace {
 
-/// The protocol lets caches join the readers of a live stream, who come back after this time.
+/// The maximum duration of an SSE response. Readers then reconnect, which lets caches collapse their requests.
 constexpr Duration kLongestEvents{60'000};
 constexpr std::size_t kMostHeld = 1 << 20;
 
@@ -25,22 +25,22 @@ enum class Live : std::uint8_t { No, LongPoll, Events };
 struct ReadParams {
   std::string channel;
   Limits limits;
-  std::optional<Offset> offset = Offset();  ///< none: `now`
+  std::optional<Offset> offset = Offset();  ///< nullopt for `offset=now`
   Live live = Live::No;
   std::uint64_t cursor = 0;
   std::string etags;  ///< If-None-Match
 };
 using SharedParams = std::shared_ptr<const ReadParams>;
 
-/// A read on its way.
+/// The state of a read in progress.
 struct Reader {
   SharedParams params;
   Stream stream;
   std::uint64_t first = 0;      ///< as Tail::first
-  std::uint64_t after = 0;      ///< the client has all up to this number
+  std::uint64_t after = 0;      ///< the client has received all events up to this number
   bool ended = false;           ///< the stream was closed already when the read began
-  std::string held = {};        ///< with live=sse: appends of text behind `after` that end within a character
-  std::uint64_t held_upto = 0;  ///< the number of the last of them
+  std::string held = {};        ///< with live=sse, buffered text after `after` that ends inside a UTF-8 character
+  std::uint64_t held_upto = 0;  ///< the number of the last event in `held`
 
   [[nodiscard]] bool isAtEnd(const Found& found) const { return found.ended || (ended && found.current); }
 };
@@ -62,7 +62,8 @@ Result<void> readQuery(std::string_view query, ReadParams& params) {
   return {};
 }
 
-/// Steps of 20 s since 9 October 2024, and more than the client's: so no cache answers it with what it had before.
+/// Returns the next cursor: the number of 20 s intervals since 9 October 2024, but always more than the client's
+/// cursor, so that a cache cannot serve the client an earlier response.
 std::string cursorAfter(std::uint64_t known) {
   constexpr std::int64_t kFirstSecond = 1'728'432'000;
   const auto now =
@@ -84,12 +85,12 @@ std::string bodyOf(const Stream& stream, std::span<const Found::Event> events) {
 
 bool isText(const Stream& stream) { return stream.isJson() || sameWithoutCase(stream.type.substr(0, 5), "text/"); }
 
-/// A client takes one blank behind the colon away.
+/// Appends `text` as SSE data lines. A leading space is doubled, because clients strip one space after the colon.
 void addData(std::string& out, std::string_view text) {
   constexpr std::string_view kField = "data:";
   constexpr std::size_t kOfControl = 256;
   const auto is_break = [](char letter) { return letter == '\r' || letter == '\n'; };
-  // Room is made once, as one append may have millions of lines.
+  // Resize only once, since one append may have millions of lines.
   const auto lines = 1 + static_cast<std::size_t>(std::ranges::count_if(text, is_break));
   const auto before = std::ssize(out);
   out.resize(out.size() + text.size() + lines * (kField.size() + 1) + kOfControl);
@@ -110,7 +111,7 @@ void addData(std::string& out, std::string_view text) {
   out += "\n\n";
 }
 
-/// Whether the last bytes begin a character of UTF-8, and lack its rest.
+/// Returns true if `text` ends with an incomplete UTF-8 sequence.
 bool endsInCharacter(std::string_view text) {
   for (std::size_t size = 1; size <= std::min<std::size_t>(text.size(), 3); ++size) {
     const auto ones = static_cast<std::size_t>(std::countl_one(static_cast<unsigned char>(text[text.size() - size])));
@@ -119,12 +120,12 @@ bool endsInCharacter(std::string_view text) {
   return false;
 }
 
-/// Each new request counts as a use of a stream with a TTL, so a reader comes back within half of that.
+/// Limits the wait to about half the stream's TTL, so that the reader's next request renews the TTL in time.
 Duration waitOf(const Stream& stream, Duration longest) {
   return stream.ttl_s ? std::min(longest, Duration(*stream.ttl_s * 500 + 500)) : longest;
 }
 
-/// What was found, as server-sent events: each append, and behind it where the client stands.
+/// Formats the appends as server-sent events, each followed by a control event with the client's next offset.
 std::string eventsOf(Reader& reader, const Found& found) {
   std::string out;
   const auto control = [&](bool last) {
@@ -133,7 +134,7 @@ std::string eventsOf(Reader& reader, const Found& found) {
     out += closed ? R"(,"streamClosed":true)" : R"(,"streamCursor":")" + cursorAfter(reader.params->cursor) + "\"";
     out += last && found.current ? ",\"upToDate\":true}\n\n" : "}\n\n";
   };
-  bool told = false;  // where the client stands behind all that was found
+  bool told = false;  // a control event has followed the last event found
   for (const auto& event : found.events) {
     const bool last = &event == &found.events.back();
     reader.held += bodyOf(reader.stream, {&event, 1});
@@ -156,7 +157,7 @@ std::string eventsOf(Reader& reader, const Found& found) {
   return out;
 }
 
-/// Where the events behind those that were found are.
+/// Returns the ranges that remain to be read after the events in `found`.
 std::vector<Reading::Stretch> behind(const Found& found, std::vector<Reading::Stretch> rest) {
   const auto newest = found.events.empty() ? 0 : found.events.back().number;
   for (auto& stretch : rest) stretch.after = std::max(stretch.after, newest);
@@ -184,7 +185,7 @@ Next answerEvents(Reader reader, const Found& found, std::vector<Reading::Stretc
   return Reading{std::move(rest), life, {}, std::move(head), std::move(more)};
 }
 
-/// The answer without its body, which ends behind the event `last`.
+/// Returns the status and headers for a response that ends with the event `last`.
 Reply headOf(const Reader& reader, std::uint64_t last, bool current, bool closed) {
   const auto& params = *reader.params;
   auto answer = reply(200, endHeaders(last, reader.stream.era, closed));
@@ -212,8 +213,8 @@ Reply answerOnce(const Reader& reader, const Found& found) {
   return answer;
 }
 
-/// Clients that do not follow a stream ask once, whatever the answer says of further appends. So it has all that were
-/// there when the read began, up to `last`, and is sent piece by piece.
+/// Streams all events that existed when the read began, up to `last`, as one response. Clients that do not follow a
+/// stream send only one request, even if the response indicates that more data is available.
 Next answerWhole(const Reader& reader, const Found& found, std::vector<Reading::Stretch> stretches,
                  std::uint64_t last) {
   auto head = headOf(reader, last, true, reader.ended);
@@ -254,7 +255,7 @@ Next readFrom(const SharedParams& params, const Stream& stream, const Tail& tail
   return Reading{*stretches, waits ? waitOf(stream, params->limits.long_poll) : Duration(), then};
 }
 
-/// `noted`: the read counts as a use already, or could not be noted.
+/// `noted` is true if this read has already tried to renew the stream's TTL, whether or not that succeeded.
 Change readAs(const SharedParams& params, std::vector<Action> rights, bool noted) {
   return {params->channel, std::move(rights), [params, noted](const Tail& tail) -> Next {
             const auto stream = Stream::of(tail);

@@ -17,10 +17,10 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kDigits = 16;
-/// Bytes of the values that a source has for one fork. They take nothing from its producers.
+/// Bytes added to a source's value allowance for each fork, so that forks do not use up the space for producers.
 constexpr std::size_t kMostOfFork = 750;
-constexpr std::int64_t kLongestTime = std::int64_t{1} << 60U;  ///< in ms; two of them do not overflow
-constexpr std::size_t kOfEachReply = 3;                        ///< headers
+constexpr std::int64_t kLongestTime = std::int64_t{1} << 60U;  ///< in ms; the sum of two does not overflow
+constexpr std::size_t kOfEachReply = 3;                        ///< number of headers that reply() adds
 constexpr std::string_view kBlanks = " \t\r\n";
 constexpr std::string_view kExposed =
     "Stream-Next-Offset, Stream-Up-To-Date, Stream-Closed, Stream-Cursor, Stream-TTL, Stream-Expires-At, "
@@ -33,10 +33,10 @@ std::int64_t millisecondsOf(std::chrono::system_clock::time_point time) {
 
 std::int64_t nowMs() { return millisecondsOf(std::chrono::system_clock::now()); }
 
-/// The time in which one read of a stream with a TTL is noted.
+/// Returns the minimum interval at which reads renew a stream's TTL.
 std::int64_t useMs(std::int64_t ttl_s) { return std::min<std::int64_t>(ttl_s * 1000 / 8, 60'000); }
 
-/// When the stream expires after its last use; none: never.
+/// Returns when the stream expires if it was last used at `used_ms`, or nullopt if it never does.
 std::optional<std::int64_t> endMs(const Stream& stream, std::int64_t used_ms) {
   if (stream.ttl_s) return used_ms + *stream.ttl_s * 1000 + useMs(*stream.ttl_s);
   if (stream.expires.empty()) return std::nullopt;
@@ -49,10 +49,11 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
 
-/// Header values need not be UTF-8, which JSON wants.
+/// Serializes JSON, replacing invalid UTF-8, which header values may contain.
 std::string textOf(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
 
-/// Whether `body` may have what only the parser refuses: half a surrogate pair, or a number too large for a double.
+/// Returns true if `body` may contain something that only the full parser rejects: an unpaired surrogate, or a number
+/// too large for a double.
 bool needsParser(std::string_view body) {
   constexpr std::size_t kSafeDigits = 200;
   constexpr std::size_t kSafeExponent = 2;
@@ -67,10 +68,10 @@ bool needsParser(std::string_view body) {
   return body.find("\\ud") != std::string_view::npos || body.find("\\uD") != std::string_view::npos;
 }
 
-/// The eight digits of a tag to the base 32.
+/// The number of possible log tags, which have eight base-32 digits.
 constexpr std::uint64_t kLogs = std::uint64_t{1} << 40U;
 
-/// The Yjs server of Durable Streams adds 1 to the second half of an offset, to read on behind it.
+/// The Yjs server of Durable Streams adds 1 to the second half of an offset to continue reading after it.
 bool isCode(std::uint64_t given, std::uint64_t code) { return given == code || given == code + 1; }
 
 }  // namespace
@@ -82,7 +83,7 @@ std::optional<Offset> Offset::parse(std::string_view text) {
   return number && log ? std::optional(Offset{*number, *log}) : std::nullopt;
 }
 
-/// A log leaves out a million numbers or more where it may have lost some. Codes repeat after 9,000 million.
+/// After a possible data loss, a log skips at least a million numbers. Codes repeat after 9 billion numbers.
 std::uint64_t Era::code() const {
   std::uint64_t code = loss == 0 ? 0 : 1 + loss / 1'000'000 % 9000;
   for (const char c : log) code = code * 32 + static_cast<std::uint64_t>(c <= '9' ? c - '0' : c - 'a' + 10);
@@ -109,7 +110,7 @@ std::string Offset::text() const {
 
 namespace {
 
-/// Throws where a member is of another type.
+/// Throws if a member has the wrong type.
 Stream streamOf(const json& kept) {
   Stream stream;
   stream.type = kept.value("type", "");
@@ -143,7 +144,7 @@ std::optional<Stream> parseStream(const std::string& text) {
   }
 }
 
-/// Writes a JSON object without building one, which would be a large part of an append.
+/// Writes a JSON object directly as text. Building a json value first would be a large part of an append's cost.
 class ObjectText {
  public:
   void addRaw(std::string_view name, std::string_view value) {
@@ -188,7 +189,8 @@ std::string encodeStream(const Stream& stream, std::int64_t used_ms) {
 }  // namespace
 
 std::optional<Stream> Stream::of(const Tail& tail) {
-  // Streams without a TTL, a source or a Stream-Seq have the same text if they have the same type.
+  // Cache the last result. Streams of one content type have identical metadata unless they have fields such as a TTL, a
+  // source or a Stream-Seq.
   thread_local std::string last_text;
   thread_local std::optional<Stream> last;
   if (auto text = tail.exists ? tail.value("") : ""; text != last_text) {
