@@ -28,10 +28,10 @@
 namespace sse::mercure {
 namespace {
 
-/// Says which topics are meant, in a token or in a subscription. Immutable. [any]
+/// A topic selector from a token or a subscription. Immutable. [any]
 class Selector {
  public:
-  /// `*` means every topic, any other text the topic of that name.
+  /// `*` matches every topic, and any other text matches only the topic with that name.
   static Selector exact(std::string_view text) {
     Selector selector;
     selector.every_ = text == "*";
@@ -40,7 +40,7 @@ class Selector {
     return selector;
   }
 
-  /// The same, or the topics that fit a URI Template, such as `https://example.com/users/7/{?topic}`. Errors as of
+  /// Like `exact`, but also accepts a URI Template such as `https://example.com/users/7/{?topic}`. For errors, see
   /// Host::pattern.
   static Result<Selector> ofTemplate(Host& host, std::string_view text) {
     if (text.find('{') == std::string_view::npos) return exact(text);
@@ -49,12 +49,12 @@ class Selector {
     return selector;
   }
 
-  /// A URL pattern, such as `https://example.com/books/:id`. `origin` is the hub's, as `https://hub.example.com`:
-  /// relative topics and patterns begin there. Errors as of Host::pattern.
+  /// Creates a selector from a URL pattern such as `https://example.com/books/:id`. Relative topics and patterns are
+  /// resolved against the hub's `origin`, such as `https://hub.example.com`. For errors, see Host::pattern.
   static Result<Selector> ofUrlPattern(Host& host, std::string_view text, std::string_view origin) {
     if (text == "*") return exact(text);
     std::vector<std::string> forms{std::string(text)};
-    // The hub's own topics begin there and nowhere else.
+    // The hub's own topics always start with this relative path, so they need no absolute form.
     const bool own = text.starts_with(kSubscriptions);
     if (text.starts_with('/') && !own) forms.push_back(std::string(origin).append(text));
     if (text.starts_with(origin) && text.substr(origin.size()).starts_with('/'))
@@ -62,19 +62,19 @@ class Selector {
     return ofForms(host, &ChannelPattern::urlPatternName, forms);
   }
 
-  /// `channel`: as channelOf gives it.
+  /// `channel` is a result of channelOf.
   [[nodiscard]] bool matches(std::string_view channel) const {
     return every_ || channel == exact_ ||
            std::ranges::any_of(patterns_, [channel](const auto& channels) { return channels->has(channel); });
   }
 
-  /// As a stream's list of channels has it: names, and those of patterns (see ChannelPattern).
+  /// Returns the entries for a stream's channel list: channel names or encoded patterns (see ChannelPattern).
   [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
 
  private:
   using Naming = Result<std::string> (*)(std::string_view text);
 
-  /// `forms`: the pattern, and as it is written for other names of the same topics.
+  /// `forms` contains the pattern, followed by its variants for other spellings of the same topics.
   static Result<Selector> ofForms(Host& host, Naming name, std::vector<std::string> forms) {
     for (std::size_t i = forms.size(); i-- > 0;) {
       if (auto digested = withDigests(forms[i]); digested != forms[i]) forms.push_back(std::move(digested));
@@ -83,7 +83,7 @@ class Selector {
     for (const auto& form : forms) {
       const auto named = name(form);
       const auto channels = named ? host.pattern(*named) : named.error();
-      // Another form than the first may be too long, or its host need an escape.
+      // Only the first form must be valid. A variant may be too long, or its host may need escaping.
       if (!channels && selector.names_.empty()) return channels.error();
       if (!channels) continue;
       selector.names_.push_back(*named);
@@ -93,12 +93,12 @@ class Selector {
   }
 
   bool every_ = false;
-  std::string exact_;  ///< the channel that is meant by its own name; empty: none
+  std::string exact_;  ///< the channel that matches by exact name, or empty
   std::vector<std::string> names_;
   std::vector<std::shared_ptr<const ChannelSet>> patterns_;
 };
 
-/// Whether one of them matches. [any]
+/// Returns true if any selector matches the topic. [any]
 [[nodiscard]] bool anyMatches(std::span<const Selector> selectors, std::string_view topic) {
   const auto digested = topic.size() > kLongestTopic ? channelOf(topic) : std::string();
   const auto channel = digested.empty() ? topic : std::string_view(digested);
@@ -107,8 +107,8 @@ class Selector {
   });
 }
 
-/// Names patterns of tokens in the log that give no right, as the node cannot read them. Each is named once, as the
-/// same token comes with every request; the first kMost are. [any]
+/// Logs the patterns in tokens that grant no permission because the node cannot parse them. Each is logged only once,
+/// since every request repeats the same token, and at most kMost are logged. [any]
 class UnreadPatterns {
  public:
   static constexpr std::size_t kMost = 100;
@@ -129,21 +129,21 @@ class UnreadPatterns {
   std::set<std::string> told_;
 };
 
-/// What a token allows. Mercure 1 has `authorization_details` for it, Mercure 0 the claim `mercure`.
+/// A token's permissions, from the claim `authorization_details` in Mercure 1 or `mercure` in Mercure 0.
 struct Grants {
-  std::vector<Selector> publish;    ///< each topic of an update has to be among them
-  std::vector<Selector> subscribe;  ///< private updates are readable if one of their topics is among them
-  /// What the token tells other subscribers of this one: of each payload, as JSON, the matchers that it belongs to.
+  std::vector<Selector> publish;    ///< every topic of an update must match one of these
+  std::vector<Selector> subscribe;  ///< a private update is readable if any of its topics matches one of these
+  /// The JSON payloads that describe this subscriber to others, each with the selectors that it applies to.
   std::vector<std::pair<std::vector<Selector>, std::string>> payloads = {};
 
-  /// The first of `topics` that may not be published to; null: all may be.
+  /// Returns the first of `topics` that the token may not publish to, or null if all are allowed.
   [[nodiscard]] const std::string* refused(const std::vector<std::string>& topics) const {
     const auto found =
         std::ranges::find_if_not(topics, [this](const std::string& topic) { return anyMatches(publish, topic); });
     return found == topics.end() ? nullptr : &*found;
   }
 
-  /// The first payload for a subscription by this matcher; empty: there is none.
+  /// Returns the first payload that applies to a subscription with this matcher, or an empty view.
   [[nodiscard]] std::string_view payloadOf(std::string_view matcher) const {
     for (const auto& [selectors, payload] : payloads) {
       if (anyMatches(selectors, matcher)) return payload;
@@ -152,14 +152,14 @@ struct Grants {
   }
 };
 
-/// How a token has to be besides its signature, for Mercure 1.
+/// The context for reading a token's claims, including what Mercure 1 checks besides the signature.
 struct TokenTerms {
-  std::string_view type;                     ///< `typ` of its header
+  std::string_view type;                     ///< the `typ` in the token's header
   const std::vector<std::string>& audience;  ///< one of them must be in `aud`
   Host& host;                                ///< compiles patterns
-  std::string_view origin;                   ///< the hub's (see Selector::ofUrlPattern)
+  std::string_view origin;                   ///< the hub's origin; see Selector::ofUrlPattern
   bool has_rights;                           ///< as Caller::has_rights
-  UnreadPatterns& unread;                    ///< those that give no right, while the others of the token count
+  UnreadPatterns& unread;                    ///< logs unparsable patterns; the token's other patterns still apply
 };
 
 using Json = nlohmann::json;
@@ -167,7 +167,7 @@ constexpr const char* kDetail = "https://mercure.rocks/authorization-detail";
 
 Error bad(const std::string& text) { return {Code::Unauthenticated, text}; }
 
-/// The member of that name; nullptr: there is none, or it is null.
+/// Returns the member with this name, or nullptr if it is missing or null.
 const Json* memberOf(const Json& object, const char* name) {
   const auto found = object.find(name);
   return found == object.end() || found->is_null() ? nullptr : &*found;
@@ -276,9 +276,9 @@ Result<std::optional<Grants>> readDetails(const Json& claims, const TokenTerms& 
   return std::optional(std::move(grants));
 }
 
-/// Reads the claims of a token. One that grants nothing still lets its owner read what is public. None: it has rights
-/// of an auth plugin's own and none of Mercure's, so that auth plugins check it. An error means that the whole token
-/// counts for nothing. [any]
+/// Reads a token's permissions from its claims. A token that grants nothing still allows reading public updates.
+/// Returns nullopt if the token has permissions only in an auth plugin's own format, so the auth plugins must check it.
+/// An error invalidates the whole token. [any]
 Result<std::optional<Grants>> readGrants(const std::string& claims, const TokenTerms& terms) {
   const auto json = Json::parse(claims, nullptr, false);
   if (!json.is_object()) return bad("expected claims");
@@ -300,7 +300,7 @@ class Fields {
   }
 
   [[nodiscard]] const std::vector<std::pair<std::string, std::string>>& list() const { return list_; }
-  /// The first of that name; null: there is none.
+  /// Returns the value of the first field with this name, or null.
   [[nodiscard]] const std::string* find(std::string_view name) const {
     for (const auto& [each, value] : list_) {
       if (each == name) return &value;
@@ -312,13 +312,13 @@ class Fields {
   std::vector<std::pair<std::string, std::string>> list_;
 };
 
-/// Answers with an error, as text. [any]
+/// Returns a plain-text error response. [any]
 [[nodiscard]] Reply problem(int status, std::string text) {
   return {status, "text/plain; charset=utf-8", std::move(text) + "\n"};
 }
 
-/// The same because of the client's credentials, with the challenge of RFC 6750. `code`: empty if there are none, else
-/// `invalid_token`, `insufficient_scope` or `invalid_request`. [any]
+/// Returns an error response with an RFC 6750 challenge. `code` is empty if the client sent no credentials, and
+/// otherwise `invalid_token`, `insufficient_scope` or `invalid_request`. [any]
 [[nodiscard]] Reply challenged(std::string_view origin, int status, std::string_view code, std::string text) {
   std::string challenge = "Bearer resource_metadata=\"";
   challenge.append(origin).append("/.well-known/oauth-protected-resource").append(kHub).append("\"");
@@ -328,7 +328,7 @@ class Fields {
   return reply;
 }
 
-/// The answer to a publisher whose event the node did not take. [any]
+/// Returns the response for an error from the node, such as a rejected publish. [any]
 [[nodiscard]] Reply refusal(const Error& error) {
   if (error.code == Code::PermissionDenied) return problem(403, error.text);
   if (error.code == Code::Unauthenticated) {
@@ -345,11 +345,11 @@ class Fields {
 }
 
 constexpr std::string_view kMetadata = "/.well-known/oauth-protected-resource/.well-known/mercure";
-constexpr std::size_t kMostTopics = 100;  ///< of one request
+constexpr std::size_t kMostTopics = 100;  ///< per request
 
-constexpr std::size_t kMostListed = 10'000;  ///< subscriptions in one answer
+constexpr std::size_t kMostListed = 10'000;  ///< subscriptions per response
 
-/// Topics whose private updates a token allows to read.
+/// The topics whose private updates a token may read.
 class Readable final : public ChannelSet {
  public:
   explicit Readable(std::vector<Selector> selectors) : selectors_(std::move(selectors)) {}
@@ -359,7 +359,7 @@ class Readable final : public ChannelSet {
   const std::vector<Selector> selectors_;
 };
 
-/// What is wrong with an id that a publisher has chosen; empty: nothing.
+/// Returns why a publisher's event ID is invalid, or an empty string if it is valid.
 std::string idProblem(std::string_view id) {
   if (!isVisible(id)) return "id: expected UTF-8 without control or invisible characters";
   if (id.front() == '#') return "id: must not start with #";
@@ -368,13 +368,13 @@ std::string idProblem(std::string_view id) {
 
 constexpr std::size_t kMostId = 128;
 
-/// Whether events can have the id. The protocol lets a hub choose another one.
+/// Returns true if the node can use this ID for an event. If not, the protocol allows the hub to assign another.
 bool isId(std::string_view id) {
   const bool printable = std::ranges::all_of(id, [](char c) { return c >= ' ' && c <= '~'; });
   return printable && id.front() != ' ' && id.back() != ' ' && id.size() <= kMostId;
 }
 
-/// The fields of an update besides its topics.
+/// Reads all fields of an update except its topics.
 Result<void> readUpdate(const Fields& fields, Publication& update) {
   if (const auto* id = fields.find("id"); id != nullptr && !id->empty()) {
     if (auto wrong = idProblem(*id); !wrong.empty()) return Error{Code::InvalidArgument, std::move(wrong)};
@@ -395,13 +395,13 @@ Result<void> readUpdate(const Fields& fields, Publication& update) {
   return {};
 }
 
-/// What one parameter of a stream's request selects. `name`: in lower case.
+/// Returns the selector for one parameter of a subscribe request. `name` must be in lower case.
 Result<Selector> selectorOf(Host& host, std::string_view origin, const std::string& name, const std::string& value) {
   if (name == "match_urlpattern") return Selector::ofUrlPattern(host, value, origin);
   return name == "topic" ? Selector::ofTemplate(host, value) : Selector::exact(value);
 }
 
-/// The topics that a request names, as a stream has them, each once. Error: one of them cannot be had.
+/// Returns the requested topics as a stream's channel list, without duplicates. Fails if any of them is invalid.
 Result<std::vector<std::string>> topicsOf(Host& host, std::string_view origin, const Fields& fields) {
   std::vector<std::string> topics;
   std::size_t matchers = 0;
@@ -427,7 +427,7 @@ Result<std::vector<std::string>> topicsOf(Host& host, std::string_view origin, c
   return every ? std::vector{std::string(kEveryChannel)} : topics;
 }
 
-/// What a stream's request asks for, in a request that topicsOf has read.
+/// Returns the matchers of a subscribe request that topicsOf has validated.
 std::vector<Matcher> matchersIn(const Fields& fields) {
   std::vector<Matcher> matchers;
   for (const auto& [name, value] : fields.list()) {
@@ -438,7 +438,7 @@ std::vector<Matcher> matchersIn(const Fields& fields) {
   return matchers;
 }
 
-/// Where the client stands; the header counts first. In the query each library has a spelling of its own:
+/// Returns the client's last event ID. The header takes precedence. Libraries spell the query parameter differently:
 /// `last_event_id`, `lastEventID`, `Last-Event-Id`.
 std::string lastEventIdOf(const ProtocolRequest& request, const Fields& fields) {
   if (const auto header = request.header("Last-Event-ID"); !header.empty()) return std::string(header);
@@ -460,8 +460,8 @@ HeaderLines headOf(const std::string& asked, bool complete) {
           {"Access-Control-Expose-Headers", std::string(kLastEventId) + ", Last-Event-ID"}};
 }
 
-/// A hub of the Mercure protocol, versions 0 and 1: topics are channels of the same name. Once it is configured,
-/// nothing changes but what has been logged.
+/// A hub for versions 0 and 1 of the Mercure protocol. Each topic is a channel of the same name. After configuration,
+/// its only mutable state is the set of logged patterns.
 class Mercure final : public Protocol {
  public:
   Result<void> configure(Host& host, std::string_view settings_json) override {
@@ -549,7 +549,7 @@ class Mercure final : public Protocol {
     Subscription stream{*std::move(topics)};
     stream.patterns = true;
     auto& grants = std::get<std::optional<Grants>>(verified);
-    // What strangers may read, the owner of a good token may read as well.
+    // A client with a valid token may also read whatever anonymous clients may.
     stream.judged = grants.has_value() || (anonymous_ && request.caller.kind != Caller::Kind::Other);
     if (grants && !grants->subscribe.empty()) {
       stream.rights = std::make_shared<const Readable>(std::move(grants->subscribe));
@@ -606,7 +606,7 @@ class Mercure final : public Protocol {
              {"Access-Control-Expose-Headers", "Link, ETag"}}};
   }
 
-  /// What the token allows; none: auth plugins authorize the client. An error is the answer.
+  /// Returns the token's permissions, nullopt if the auth plugins must authorize the client, or an error response.
   [[nodiscard]] std::variant<std::optional<Grants>, Reply> grantsOf(const ProtocolRequest& request) const {
     const auto& caller = request.caller;
     using Kind = Caller::Kind;
@@ -624,7 +624,7 @@ class Mercure final : public Protocol {
     return *std::move(grants);
   }
 
-  /// A client finds the metadata at the host of the resource that they name (RFC 9728 3.1).
+  /// The challenge points to the metadata on the host of the resource that the metadata names (RFC 9728 3.1).
   [[nodiscard]] Reply unauthorized(const ProtocolRequest& request, int status, std::string_view code,
                                    std::string text) const {
     const auto resource = audienceOf(request).front();
@@ -639,9 +639,9 @@ class Mercure final : public Protocol {
 
   Host* host_ = nullptr;  ///< set by `configure`
   bool anonymous_ = false;
-  bool subscriptions_ = false;  ///< they are listed, and told by updates
+  bool subscriptions_ = false;  ///< enables the subscription API and subscription updates
   std::string cookie_;
-  std::vector<std::string> audience_;  ///< empty: the URL by which the client came
+  std::vector<std::string> audience_;  ///< if empty, the hub URL that the client used applies
   mutable UnreadPatterns unread_;
 };
 
