@@ -12,7 +12,7 @@ namespace sse::channel {
 /// Tracks which loops have new entries to read, and in which channels. Owned by the journal. Callers must hold the
 /// journal's lock.
 ///
-/// Invariant: once a loop's reader bit is set in a log, the loop is notified of every entry appended to that log.
+/// Invariant: once a loop's reader bit is set in a log, the loop is notified of every later entry of that log.
 class WakeList {
  public:
   static constexpr unsigned kMaxLoops = 64;
@@ -21,8 +21,8 @@ class WakeList {
   void mark(StoredLog& log, std::uint64_t position);
   /// Called when `loop` stops reading `log`.
   void forget(StoredLog& log, unsigned loop);
-  /// Returns a bit mask of the loops that have received entries since the last call. The caller wakes them after it
-  /// releases the lock.
+  /// Returns a bit mask of the loops that had nothing to read and have received entries since the last call. The caller
+  /// wakes them after it releases the lock.
   [[nodiscard]] std::uint64_t takeToWake() { return std::exchange(to_wake_, 0); }
 
   [[nodiscard]] bool hasNews(unsigned loop) const { return !news_[loop].empty(); }

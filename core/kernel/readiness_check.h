@@ -34,7 +34,7 @@ class ReadinessCheck {
     Logger& log;
     WarningBoard& warnings;
     Metrics& metrics;
-    Duration patience;  ///< grace period after startup before a node that was never ready reports that
+    Duration patience;  ///< how long after startup a node that has never been ready waits to report the reason
     OnReady on_ready = nullptr;
   };
 

@@ -23,7 +23,8 @@ constexpr const char* kNotAlone =
     "transport: this node has discovered another node, but its transport cannot order changes across nodes; use nats "
     "or redis";
 
-/// How long a request loses conflicts before it asks for a pause. Other requests also get this long between pauses.
+/// How long a request must keep losing conflicts before it asks other requests to pause. It waits this long again after
+/// each pause, so that the others can make progress.
 constexpr Duration kLosing{250};
 /// How long the log may reject an Edit of an unchanged channel as a duplicate before the request uses another name.
 constexpr Duration kBlocked{1000};

@@ -93,8 +93,8 @@ struct CopyAnswered {
 };
 
 /// Reports whether the saved copy may lack events that are already old. While it does, the log should suspend eviction
-/// by age if it can. If CopyAnswered has a subscriber, assume a lag from startup. Published by: kernel. For: persistent
-/// transports.
+/// by age if it can. Until the first report, assume that the copy lags if CopyAnswered has a subscriber. Published by:
+/// kernel. For: persistent transports.
 struct CopyLagChanged {
   static constexpr std::string_view kTopic = "values.lag/1";
   bool lags = true;

@@ -25,8 +25,8 @@ struct Offset {
 };
 
 /// The second half of a stream's offsets. It identifies the event log and the last data loss in the stream's lifetime.
-/// For example, a failover at 1,000,042 may lose appends, so it changes the offset of event 40. A reader that presents
-/// the old offset must have received it before the failover, and gets status 410.
+/// For example, a failover at event 1,000,042 may lose appends, so it changes the offset of event 40. A reader that
+/// presents the old offset must have received it before the failover, and gets status 410.
 struct Era {
   Tag log{};
   std::uint64_t loss = 0;  ///< as Tail::loss

@@ -41,7 +41,7 @@ struct Stored {
   bool repeated = false;     ///< its key is known, and `number` is that of the earlier event
 };
 
-/// Current values for metrics, and what has happened since the last call of EventFile::takeStatus.
+/// Metric readings, and what has happened since the last call of EventFile::takeStatus.
 struct Status {
   std::size_t index_bytes = 0;  ///< memory used by the channel index
   std::size_t index_blocks = 0;

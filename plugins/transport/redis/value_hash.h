@@ -23,7 +23,7 @@ class ValueHash {
   /// Uses `session` from now on; null means that Redis is unreachable. Pass a session only once the journal has caught
   /// up with that server's log, so that the node learns of a failover before it saves.
   void use(std::shared_ptr<Session> session, const Tag& log);
-  /// The last value of CopyLagChanged::lags.
+  /// Whether the saved copy may lack old events. See CopyLagChanged, which also defines the initial value.
   [[nodiscard]] bool lags() const { return lags_; }
 
  private:
