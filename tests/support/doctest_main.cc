@@ -1,6 +1,7 @@
-#define DOCTEST_CONFIG_IMPLEMENT_WITH_MAIN
+#define DOCTEST_CONFIG_IMPLEMENT
 #include <doctest/doctest.h>
 #include <iostream>
+#include <sys/resource.h>
 
 namespace {
 
@@ -35,3 +36,12 @@ class SkipListener final : public doctest::IReporter {
 }  // namespace
 
 REGISTER_LISTENER("skips", 1, SkipListener);
+
+int main(int argc, char** argv) {
+  // A login session may open only 1,024 files by default, and some tests need more. The node raises its limit too.
+  if (rlimit limit{}; ::getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+    limit.rlim_cur = limit.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &limit);
+  }
+  return doctest::Context(argc, argv).run();
+}
