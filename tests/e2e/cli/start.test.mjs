@@ -47,7 +47,7 @@ scenario('scripts/run starts nothing where another process would answer in place
   writeFileSync(file, JSON.stringify({ http: { port } }));
   const { status, stdout, stderr } = spawnSync(join(root, 'scripts/run'), [file], { encoding: 'utf8', timeout: 20000 });
   assert.deepEqual([status, stdout], [1, '']);
-  assert.match(stderr, new RegExp(`^run: .*taken\\.json: port ${port} is taken`));
+  assert.match(stderr, new RegExp(`^run: .*taken\\.json: port ${port} is already in use`));
 });
 
 scenario('a port that is taken is told with its address, and the system is to blame: 1, not 78', async (stage) => {
