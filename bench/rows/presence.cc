@@ -35,8 +35,8 @@ RowResult runPresence(Server& server, const Sizes& sizes) {
   const int64_t cpu = other->process().cpuNs();
   RowResult result;
   const double plain = cpuOfJoins(server, connections, nullptr);
-  const double told = cpuOfJoins(*host, connections, other.get());
-  result.metrics["cpu_us_per_join"] = (told - plain) / members;
+  const double with_presence = cpuOfJoins(*host, connections, other.get());
+  result.metrics["cpu_us_per_join"] = (with_presence - plain) / members;
   result.metrics["cpu_us_elsewhere"] = static_cast<double>(other->process().cpuNs() - cpu) / 1e3 / members;
   result.metrics["bytes_elsewhere"] = (static_cast<double>(other->process().anonymousBytes()) - bytes) / members;
   return result;

@@ -29,7 +29,7 @@ bool WriterQuota::Place::resize(std::size_t bytes) {
   Use& use = quota_.uses_.at(who_);
   const std::size_t of_all = quota_.bytes_ - bytes_ + bytes;
   const std::size_t own = use.bytes - bytes_ + bytes;
-  const bool asks = bytes > bytes_ && own > kLeastShare;
+  const bool asks = bytes > bytes_ && own > kMinShare;
   if (asks && (of_all > quota_.limits_.bytes || own > quota_.limits_.bytes / 2)) return false;
   quota_.bytes_ = of_all;
   use.bytes = own;

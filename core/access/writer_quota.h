@@ -22,7 +22,7 @@ class WriterQuota {
     std::size_t writers = 20'000;
     std::size_t bytes = 64 << 20;
   };
-  static constexpr std::size_t kLeastShare = 64 << 10;  ///< bytes guaranteed to each publisher, whatever the others use
+  static constexpr std::size_t kMinShare = 64 << 10;  ///< bytes guaranteed to each publisher, whatever the others use
 
   /// One writer's slot in the quota. The destructor releases the slot and its bytes. [one thread]
   class Place final : public http::BodyRoom {

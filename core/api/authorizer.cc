@@ -13,7 +13,7 @@ namespace {
 using Verdict = Decision::Verdict;
 
 /// Maximum number of pending asynchronous decisions for one request.
-constexpr std::size_t kMostAsked = 64;
+constexpr std::size_t kMaxAsked = 64;
 
 Decision unavailable(const char* reason) { return {.verdict = Verdict::Unavailable, .reason = reason}; }
 
@@ -125,7 +125,7 @@ bool Authorizer::decideEach(const Request& request, Action action, std::span<con
   const auto gathering = std::make_shared<Gathering>();
   for (const auto channel : channels) {
     auto& decision = gathering->verdicts[std::string(channel)];
-    if (gathering->open == kMostAsked) {
+    if (gathering->open == kMaxAsked) {
       decision = unavailable(
           "channel: too many channels in this batch are waiting for authorization; resend this line in a smaller "
           "batch");

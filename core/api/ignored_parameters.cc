@@ -11,7 +11,7 @@
 namespace sse::api {
 namespace {
 
-constexpr std::size_t kMostNames = 8;
+constexpr std::size_t kMaxNames = 8;
 constexpr std::size_t kLongestName = 32;
 
 constexpr std::string_view kOfPublishes[] = {"access_token", "subscribers", "end"};
@@ -33,7 +33,7 @@ std::vector<std::string> ignoredIn(std::string_view query, std::span<const std::
   forEachParam(query, [&](std::string_view name, std::string_view /*value*/) {
     const auto is_in = [name](const auto& names) { return std::ranges::find(names, name) != std::end(names); };
     const bool shown =
-        name.size() > 2 && name.size() <= kLongestName && isHttpToken(name) && ignored.size() < kMostNames;
+        name.size() > 2 && name.size() <= kLongestName && isHttpToken(name) && ignored.size() < kMaxNames;
     const bool escaped = name.find('%') != std::string_view::npos;
     if (shown && !escaped && !is_in(known) && !is_in(kAgainstCaches) && !is_in(ignored)) ignored.emplace_back(name);
   });

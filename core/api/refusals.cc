@@ -41,7 +41,7 @@ void putFirst(std::vector<Refusals::Row>& rows, Refusals::Row row) {
     row.count += same->count;
     rows.erase(same);
   }
-  if (rows.size() == Refusals::kMostOfUser) rows.pop_back();
+  if (rows.size() == Refusals::kMaxPerUser) rows.pop_back();
   rows.insert(rows.begin(), std::move(row));
 }
 
@@ -61,11 +61,11 @@ void Refusals::add(Logger& log, const Refusal& refusal, Clock::time_point now) {
     row.address = refusal.address;
     row.last = now;
     ++row.count;
-    ++row.untold;
-    if (row.count > 1 && now - row.told < kPeriod) return;
-    row.told = now;
+    ++row.unlogged;
+    if (row.count > 1 && now - row.logged_at < kPeriod) return;
+    row.logged_at = now;
     due = row;
-    row.untold = 0;
+    row.unlogged = 0;
   }
   write(log, due);
 }
@@ -105,7 +105,7 @@ void Refusals::ByName::add(std::string_view name, Row row) {
   size_ -= rows.size();
   putFirst(rows, std::move(row));
   size_ += rows.size();
-  if (size_ <= kMostOfUsers) return;
+  if (size_ <= kMaxForAllUsers) return;
   size_ -= users_.back().rows.size();
   places_.erase(users_.back().name);
   users_.pop_back();
@@ -118,12 +118,12 @@ void Refusals::ByName::appendTo(std::vector<Row>& rows, std::string_view name) c
 
 Refusals::Row& Refusals::rowOf(std::string kind, Clock::time_point now) {
   if (const auto found = rows_.find(kind); found != rows_.end()) return found->second;
-  if (rows_.size() >= kMostReasons) {
+  if (rows_.size() >= kMaxReasons) {
     // Evict the rows that are fully logged and whose minute has elapsed.
-    std::erase_if(rows_,
-                  [now](const auto& each) { return each.second.untold == 0 && now - each.second.told >= kPeriod; });
+    std::erase_if(
+        rows_, [now](const auto& each) { return each.second.unlogged == 0 && now - each.second.logged_at >= kPeriod; });
   }
-  if (rows_.size() < kMostReasons) return rows_[std::move(kind)];
+  if (rows_.size() < kMaxReasons) return rows_[std::move(kind)];
   auto& others = rows_[std::string(kOthers)];
   others.reason = kOthers;
   return others;
@@ -134,12 +134,12 @@ void Refusals::tell(Logger& log, Clock::time_point now, bool all) {
   {
     const std::lock_guard lock(mutex_);
     std::erase_if(rows_,
-                  [now](const auto& each) { return each.second.untold == 0 && now - each.second.last >= kKept; });
+                  [now](const auto& each) { return each.second.unlogged == 0 && now - each.second.last >= kKept; });
     for (auto& [kind, row] : rows_) {
-      if (row.untold == 0 || (!all && now - row.told < kPeriod)) continue;
+      if (row.unlogged == 0 || (!all && now - row.logged_at < kPeriod)) continue;
       due.push_back(row);
-      row.untold = 0;
-      row.told = now;
+      row.unlogged = 0;
+      row.logged_at = now;
     }
   }
   for (const auto& row : due) write(log, row);
@@ -158,7 +158,7 @@ std::vector<Refusals::Row> Refusals::rows() const {
 void Refusals::write(Logger& log, const Row& row) {
   log.write(Level::Info, "request-refused", row.reason,
             {{"status", std::to_string(row.status)},
-             {"count", std::to_string(row.untold)},
+             {"count", std::to_string(row.unlogged)},
              {"method", row.method},
              {"path", row.path},
              {"address", row.address}});

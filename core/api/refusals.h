@@ -38,11 +38,11 @@ struct Refusal {
 class Refusals {
  public:
   static constexpr Duration kPeriod{60'000};
-  static constexpr Duration kKept{300'000};          ///< how long a reason stays listed after its last request
-  static constexpr std::size_t kMostReasons = 63;    ///< further reasons are combined in one additional row
-  static constexpr std::size_t kMaxText = 200;       ///< reasons and paths are truncated to this many bytes
-  static constexpr std::size_t kMostOfUsers = 1000;  ///< row limit for all identities, and again for all client IDs
-  static constexpr std::size_t kMostOfUser = 10;     ///< row limit for one identity or client ID
+  static constexpr Duration kKept{300'000};             ///< how long a reason stays listed after its last request
+  static constexpr std::size_t kMaxReasons = 63;        ///< further reasons are combined in one additional row
+  static constexpr std::size_t kMaxText = 200;          ///< reasons and paths are truncated to this many bytes
+  static constexpr std::size_t kMaxForAllUsers = 1000;  ///< row limit for all identities, and again for all client IDs
+  static constexpr std::size_t kMaxPerUser = 10;        ///< row limit for one identity or client ID
 
   struct Row {
     int status = 0;
@@ -51,9 +51,9 @@ class Refusals {
     std::string path;     ///< path of the latest request
     std::string address;  ///< client address of the latest request
     std::uint64_t count = 0;
-    std::uint64_t untold = 0;  ///< the part of `count` that has not been logged yet
-    Clock::time_point told;    ///< time of the latest log line
-    Clock::time_point last;    ///< time of the latest request
+    std::uint64_t unlogged = 0;   ///< the part of `count` that has not been logged yet
+    Clock::time_point logged_at;  ///< time of the latest log line
+    Clock::time_point last;       ///< time of the latest request
   };
 
   /// [any]

@@ -9,7 +9,7 @@
 #include "channel/runs/mark.h"
 #include "sse/result.h"
 
-/// The records of an export file, and their encoding as lines of JSON. docs/formats.md describes the format.
+/// The records of an export file, and their encoding as lines of JSON. docs/internals/formats.md describes the format.
 /// All functions: [any]
 namespace sse::archive {
 

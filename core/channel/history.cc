@@ -7,7 +7,7 @@
 namespace sse::channel {
 namespace {
 
-constexpr std::uint64_t kMostBehind = 4096;
+constexpr std::uint64_t kMaxBehind = 4096;
 /// How many entries lostInBetween examines while it holds the lock. Those that it looks for are among the oldest.
 constexpr std::uint32_t kMaxExamined = 4096;
 /// Nodes order events that were published at about the same time differently, and so evict them in different orders.
@@ -148,7 +148,7 @@ std::optional<Checkpoint> History::checkpointAt(std::uint64_t position) const {
   const base::Lock lock(parts_.mutex);
   const auto& store = parts_.store;
   const std::uint64_t head = store.head();
-  if (position > head || head - position > kMostBehind || parts_.retention.anyLost() > position) return std::nullopt;
+  if (position > head || head - position > kMaxBehind || parts_.retention.anyLost() > position) return std::nullopt;
   auto checkpoint = parts_.checkpoint(position);
   for (const Entry* entry = store.newest(); entry != nullptr && entry->position() > position;
        entry = Store::previous(*entry)) {

@@ -8,7 +8,7 @@
 namespace sse::channel {
 namespace {
 
-constexpr std::size_t kMostStretches = 64;  // beyond this, the oldest is forgotten and its readers receive the gap
+constexpr std::size_t kMaxStretches = 64;  // beyond this, the oldest is forgotten and its readers receive the gap
 
 /// Returns the entry's idempotency key, or an empty string.
 std::string_view keyOf(const Entry& entry) { return idempotencyKeyIn(entry.idempotency()); }
@@ -166,10 +166,10 @@ void Intake::dropUnkept(const Entry& entry, std::int64_t now_us) {
   };
   visit(entry.channel());
   forEachName(entry.moreChannels(), visit);
-  const bool tells = awaited && (isForViews(entry.kind()) || entry.kind() == EventKind::Hole);
+  const bool causes_gap = awaited && (isForViews(entry.kind()) || entry.kind() == EventKind::Hole);
   // With an event log, the gap takes the event's own position. Using another position would shift all later IDs.
-  if (!tells || !in_log) store_.skip();
-  if (tells) addGap(entry.identity(), now_us);
+  if (!causes_gap || !in_log) store_.skip();
+  if (causes_gap) addGap(entry.identity(), now_us);
 }
 
 /// Records a loss and returns its channel's log. Returns null if the loss is known or there is no room for the channel.
@@ -231,7 +231,7 @@ void Intake::addLate(std::span<const EntryRef> entries, std::int64_t now_us) {
   }
   stretch.until = store_.head();
   if (stretch.last < stretch.first) return;
-  if (stretches_.size() == kMostStretches) stretches_.erase(stretches_.begin());
+  if (stretches_.size() == kMaxStretches) stretches_.erase(stretches_.begin());
   stretches_.push_back(stretch);
 }
 
@@ -280,8 +280,8 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
     store_.addTo(entry, *each, retention_.limits().backlog_bytes);
     if (ordinary) marks.noteOrdinary(*each, entry, arrival);
   }
-  tell(*log, entry, arrival.now_us);
-  for (StoredLog* each : more) tell(*each, entry, arrival.now_us);
+  notify(*log, entry, arrival.now_us);
+  for (StoredLog* each : more) notify(*each, entry, arrival.now_us);
   return true;
 }
 
@@ -320,7 +320,7 @@ std::vector<StoredLog*> Intake::logsOf(const Entry& entry, std::int64_t now_us) 
 }
 
 /// Notifies the readers of `log` of a new entry, and enforces the retention limits.
-void Intake::tell(StoredLog& log, const Entry& entry, std::int64_t now_us) {
+void Intake::notify(StoredLog& log, const Entry& entry, std::int64_t now_us) {
   if (log.loops.readers != 0) {
     if (!entry.backfilled() && !entry.hidden()) wakes_.mark(log, entry.position());
   } else if (&log != &store_.broadcasts() && !ChannelPattern::isName(log.name())) {

@@ -85,7 +85,7 @@ class Intake {
   bool link(Entry& entry, const Arrival& arrival);
   [[nodiscard]] std::vector<StoredLog*> logsOf(const Entry& entry, std::int64_t now_us);
   void addViews(StoredLog& channel, std::vector<StoredLog*>& more, std::vector<StoredLog*>& untried);
-  void tell(StoredLog& log, const Entry& entry, std::int64_t now_us);
+  void notify(StoredLog& log, const Entry& entry, std::int64_t now_us);
 
   const Tag own_;
   const PositionNames& names_;

@@ -9,11 +9,11 @@ namespace sse::channel {
 namespace {
 
 /// With fewer channels, the logs stay in the CPU cache, and their entries are laid out almost in eviction order.
-constexpr std::size_t kLeastChannels = 128;
+constexpr std::size_t kMinChannels = 128;
 
 }  // namespace
 
-bool Lookahead::pays() const { return store_.channels().size() >= kLeastChannels; }
+bool Lookahead::pays() const { return store_.channels().size() >= kMinChannels; }
 
 void Lookahead::beforeAppend(std::span<const Entry* const> entries) const {
   if (entries.size() < 2 || !pays()) return;

@@ -138,9 +138,9 @@ void Retention::enforce(StoredLog& log) {
 /// Returns the oldest entry of the run that ended first, or null. Skips runs that peers or live readers have not had
 /// time to read. The End itself is kept, as it is when the run's `ttl` expires.
 const Entry* Retention::oldestOfEndedRuns() {
-  constexpr std::size_t kMostPassed = 64;
+  constexpr std::size_t kMaxPassed = 64;
   std::size_t passed = 0;
-  for (auto next = ended_.upper_bound(emptied_); next != ended_.end() && passed < kMostPassed; ++next) {
+  for (auto next = ended_.upper_bound(emptied_); next != ended_.end() && passed < kMaxPassed; ++next) {
     const StoredLog& log = *next->second;
     // A Begin is appended before its channel leaves `ended_`.
     const Run* run = log.run();
@@ -351,7 +351,7 @@ bool Retention::sweep(std::int64_t now_us, std::size_t max) {
 std::int64_t Retention::dueAt(const StoredLog& log) const {
   const std::int64_t age = policies_.of(log).age_ms * 1000;
   const bool needed = log.loops.readers != 0 || unread(log.at(0));
-  return log.at(0)->appendedAt() + (needed ? std::max(age, kLeastIdleUs) : age);
+  return log.at(0)->appendedAt() + (needed ? std::max(age, kMinIdleUs) : age);
 }
 
 // Channels with runs.

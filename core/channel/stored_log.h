@@ -45,8 +45,8 @@ struct LossMark {
 
 /// Sets of loops, one bit each.
 struct LoopBits {
-  std::uint64_t readers = 0;  ///< loops with readers of this channel
-  std::uint64_t told = 0;     ///< those of `readers` that were notified of new entries and have not read them all
+  std::uint64_t readers = 0;   ///< loops with readers of this channel
+  std::uint64_t notified = 0;  ///< those of `readers` that were notified of new entries and have not read them all
 };
 
 /// Fields that a log needs only after it has lost events, received its own deadline, or been matched against patterns.

@@ -6,7 +6,7 @@
 namespace sse::channel {
 namespace {
 
-constexpr std::int64_t kTellAgainUs = 1'000'000;
+constexpr std::int64_t kReportIntervalUs = 1'000'000;
 
 /// Creates the run's `lost` End, which is accepted only if no event restarts the writer timeout in the meantime.
 EntryRef lostEnd(const StoredLog& log) {
@@ -74,7 +74,7 @@ std::size_t Retention::Sweep::sweepOld(std::size_t max) {
     }
     if (passed == nullptr && owner_.aged_ != 0) passed = Store::previous(*oldest);
     const bool needed = log.loops.readers != 0 || owner_.unread(oldest);
-    if (needed && oldest->appendedAt() + kLeastIdleUs > now_us_) break;
+    if (needed && oldest->appendedAt() + kMinIdleUs > now_us_) break;
     owner_.evictOldest(log);
     ++owner_.losses_.by_age;
   }
@@ -115,7 +115,7 @@ std::size_t Retention::Sweep::sweepRun(StoredLog& log, std::size_t max) {
     owner_.forgetRun(log);
   } else {
     owner_.overdue.push_back(lostEnd(log));
-    owner_.ages_.add(log, owner_.latest_us_ + kTellAgainUs);
+    owner_.ages_.add(log, owner_.latest_us_ + kReportIntervalUs);
   }
   return done;
 }
@@ -128,7 +128,7 @@ bool Retention::Sweep::outlives(const StoredLog& log) const {
 }
 
 std::size_t Retention::Sweep::sweepIdle(std::size_t max) {
-  const std::int64_t age = std::max(owner_.limits_.history_age_ms * 1000, kLeastIdleUs);
+  const std::int64_t age = std::max(owner_.limits_.history_age_ms * 1000, kMinIdleUs);
   std::size_t done = 0;
   for (; done < max; ++done) {
     StoredLog* oldest = store_.idle.oldest();

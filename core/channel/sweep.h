@@ -33,20 +33,20 @@ class Retention::Sweep {
 };
 
 /// A channel without readers keeps its floor at least this long, regardless of the history settings.
-inline constexpr std::int64_t kLeastIdleUs = 60'000'000;
+inline constexpr std::int64_t kMinIdleUs = 60'000'000;
 /// An ended channel is kept at least this long, unless its writer has set a TTL.
-inline constexpr std::int64_t kLeastTtlMs = 600'000;
+inline constexpr std::int64_t kMinTtlMs = 600'000;
 
 /// Returns true for an event that was sent to a single live stream at least a minute ago. A stream can miss it only if
 /// it has been lagging ever since, which the stream detects through `StoredLog::silentFloor`.
 inline bool missedByNobody(const Entry& entry, std::int64_t now_us) {
-  return entry.ephemeral() && entry.appendedAt() + kLeastIdleUs <= now_us;
+  return entry.ephemeral() && entry.appendedAt() + kMinIdleUs <= now_us;
 }
 
 /// Returns how long the events of an ended run are retained, in microseconds.
 inline std::int64_t ttlOf(const StoredLog& log, const Policies& policies) {
   const std::int64_t named = log.run()->ttl_ms;
-  return 1000 * (named != 0 ? named : std::max(policies.ofName(log).age_ms, kLeastTtlMs));
+  return 1000 * (named != 0 ? named : std::max(policies.ofName(log).age_ms, kMinTtlMs));
 }
 
 }  // namespace sse::channel

@@ -22,7 +22,7 @@ Identity& VersionVector::touch(const Tag& epoch) {
     std::rotate(at, at + 1, ids_.end());
     return ids_.back();
   }
-  if (ids_.size() == kMost) {
+  if (ids_.size() == kLimit) {
     const auto quiet = std::ranges::find(ids_, 0U, &Identity::number);
     ids_.erase(quiet != ids_.end() ? quiet : ids_.begin());
   }
@@ -59,7 +59,7 @@ std::vector<Identity> VersionVector::heard() const { return select(true); }
 std::vector<Identity> VersionVector::quiet() const { return select(false); }
 
 bool VersionVector::crowded() const {
-  constexpr std::size_t kAlmostAll = kMost - kMost / 16;
+  constexpr std::size_t kAlmostAll = kLimit - kLimit / 16;
   return ids_.size() >= kAlmostAll && heard().size() >= kAlmostAll;
 }
 

@@ -11,11 +11,11 @@ namespace sse::channel {
 /// Maps each epoch to its highest event number, such as `{a: 41, b: 7}`. An epoch (`Tag`) is one lifetime of a node's
 /// process. The number 0 means that the epoch is known, but none of its events have arrived.
 ///
-/// Every restart adds an epoch, so the size is limited to kMost. A full vector evicts an epoch with number 0, or else
+/// Every restart adds an epoch, so the size is limited to kLimit. A full vector evicts an epoch with number 0, or else
 /// the least recently raised one. A copyable value without locking.
 class VersionVector {
  public:
-  static constexpr std::size_t kMost = 1024;
+  static constexpr std::size_t kLimit = 1024;
 
   /// Raises the number of `id.origin` to `id.number`. Returns false if it was already at least that high.
   bool raise(const Identity& id);

@@ -49,7 +49,7 @@ bool WakeList::takeNews(unsigned loop, const Take& take) {
     if (const std::uint64_t left = take(*log, first); left != 0) {
       news[kept++] = {log, left};
     } else {
-      log->loops.told &= ~(std::uint64_t{1} << loop);
+      log->loops.notified &= ~(std::uint64_t{1} << loop);
     }
   }
   news.resize(kept);

@@ -38,41 +38,41 @@ std::string part(const json& value) {
   return base64::encodeUrl(value.dump(-1, ' ', false, json::error_handler_t::replace));
 }
 
-json claimsOf(const TokenCommand& command, const WebTokenTerms& terms, std::time_t now) {
+json claimsOf(const TokenCommand& command, const WebTokenConfig& config, std::time_t now) {
   json claims{{"iat", now}, {"exp", command.expires.empty() ? now + kGoodFor : unixTime(command.expires)}};
-  if (!terms.issuer.empty()) claims["iss"] = terms.issuer;
-  if (!terms.audience.empty()) claims["aud"] = terms.audience;
-  if (!command.name.empty()) place(claims, terms.identity_claim, command.name);
+  if (!config.issuer.empty()) claims["iss"] = config.issuer;
+  if (!config.audience.empty()) claims["aud"] = config.audience;
+  if (!command.name.empty()) place(claims, config.identity_claim, command.name);
   json rights{{"publish", command.publish}, {"subscribe", command.subscribe}, {"admin", command.admin}};
   if (!command.end.empty()) rights["end"] = command.end;
-  place(claims, terms.claim, std::move(rights));
+  place(claims, config.claim, std::move(rights));
   return claims;
 }
 
 }  // namespace
 
-Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenTerms& terms, std::time_t now) {
+Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenConfig& config, std::time_t now) {
   if (!command.givesRights()) {
     return wrongClaim(
         "expected --subscribe, --publish, --end or --admin, because a token without permissions allows nothing");
   }
-  if (terms.secret.empty()) {
+  if (config.secret.empty()) {
     return wrongClaim(
         "expected the node's jwt.secret; provide it with -c FILE, the JWT_SECRET variable or --jwt.secret");
   }
   // If the configured algorithm is for the node's public keys, secrets use HS256.
   const Signature* signature = &kSignatures.front();
   for (const auto& row : kSignatures) {
-    if (row.name == terms.algorithm) signature = &row;
+    if (row.name == config.algorithm) signature = &row;
   }
-  if (terms.secret.size() < signature->least) {
+  if (config.secret.size() < signature->least) {
     return wrongClaim("expected a secret of at least " + std::to_string(signature->least) + " bytes for " +
-                      std::string(signature->name) + ", got " + std::to_string(terms.secret.size()));
+                      std::string(signature->name) + ", got " + std::to_string(config.secret.size()));
   }
   try {
     const auto head = part({{"alg", signature->name}, {"typ", "JWT"}});
-    const auto text = head + "." + part(claimsOf(command, terms, now));
-    return text + "." + base64::encodeUrl(base::hmac(signature->sha, terms.secret, text));
+    const auto text = head + "." + part(claimsOf(command, config, now));
+    return text + "." + base64::encodeUrl(base::hmac(signature->sha, config.secret, text));
   } catch (const json::exception&) {
     return wrongClaim(
         "jwt.claim and jwt.identity_claim: expected claim names or JSON Pointers that do not conflict with each other");

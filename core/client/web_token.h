@@ -9,7 +9,7 @@
 namespace sse::client {
 
 /// What a node expects of a JSON Web Token. The fields correspond to the `jwt.*` options of the same names.
-struct WebTokenTerms {
+struct WebTokenConfig {
   std::string secret{};
   std::string algorithm = "HS256";  ///< HS256, HS384 or HS512
   /// The claim that holds the permissions. Here and in `identity_claim`, a leading slash indicates a JSON Pointer.
@@ -21,6 +21,6 @@ struct WebTokenTerms {
 
 /// Returns a token with the permissions and name from `command`, signed with the secret. It is valid for one hour
 /// unless `command` sets an expiry time. A Code::InvalidArgument error names the invalid flag or option. [any]
-Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenTerms& terms, std::time_t now);
+Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenConfig& config, std::time_t now);
 
 }  // namespace sse::client

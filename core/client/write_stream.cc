@@ -34,7 +34,7 @@ constexpr std::size_t kPiece = 65536;
 /// The node's offset is requested after sending this many bytes, if not sooner.
 constexpr std::uint64_t kAskEvery = std::uint64_t{1} << 20U;
 /// Reading the input pauses while this many bytes are unconfirmed.
-constexpr std::uint64_t kMostUnconfirmed = std::uint64_t{32} << 20U;
+constexpr std::uint64_t kMaxUnconfirmed = std::uint64_t{32} << 20U;
 constexpr Duration kTick = 100ms;
 constexpr Duration kShortestRound = 250ms;
 
@@ -64,7 +64,7 @@ void awaitAny(std::span<pollfd> fds) { ::poll(fds.data(), fds.size(), static_cas
 class NodeRing {
  public:
   /// `patience` is the timeout for connecting, including the handshake.
-  NodeRing(const StreamCommand& command, Duration patience) : patience_(patience) {
+  NodeRing(const StreamCommand& command, Duration patience) : timeout_(patience) {
     for (const auto& url : command.nodes) nodes_.emplace_back(url, command.access);
   }
 
@@ -73,7 +73,7 @@ class NodeRing {
   /// Starts connecting to the current address. Fails if the node's host name cannot be resolved.
   Result<std::unique_ptr<Call>> dial() {
     auto target = node().target();
-    target.timeout = patience_;
+    target.timeout = timeout_;
     if (addresses_.empty()) {
       auto found = target.names(target.host);
       if (!found) return found.error();
@@ -91,7 +91,7 @@ class NodeRing {
   }
 
  private:
-  const Duration patience_;
+  const Duration timeout_;
   std::vector<Connector> nodes_;
   std::size_t at_ = 0;
   std::vector<std::string> addresses_;  ///< remaining addresses of `node()`, starting with the current one
@@ -111,7 +111,7 @@ class StreamWriter {
         err_(err),
         stopped_(stopped),
         beat_(std::clamp<Duration>(command.writer_timeout / 4, 1s, 10s)),
-        patience_(3 * command.writer_timeout),
+        timeout_(3 * command.writer_timeout),
         ring_(command, beat_) {}
 
   /// Returns the last event ID once the whole body is stored.
@@ -171,7 +171,7 @@ class StreamWriter {
 
   [[nodiscard]] bool hasUnsent() const { return sent_ < backlog_.end() || (backlog_.finished() && !closed_); }
   [[nodiscard]] bool takesInput() const {
-    return !input_ended_ && backlog_.end() - backlog_.confirmed() < kMostUnconfirmed;
+    return !input_ended_ && backlog_.end() - backlog_.confirmed() < kMaxUnconfirmed;
   }
 
   /// If a program produces the input, the body is complete only when the program exits with status 0.
@@ -214,7 +214,7 @@ class StreamWriter {
   /// Sends HEAD requests and handles their responses. An error means that the PUT must be abandoned.
   Result<void> watch() {
     const auto now = Clock::now();
-    if (!takesInput() && now - std::max(moved_at_, begun_at_) > patience_) {
+    if (!takesInput() && now - std::max(moved_at_, begun_at_) > timeout_) {
       return Error{Code::Timeout, "the node has stopped storing data"};
     }
     const auto pause = takesInput() ? beat_ : kShortestRound;
@@ -256,7 +256,7 @@ class StreamWriter {
 
   void worked() {
     worked_at_ = Clock::now();
-    told_.clear();
+    reported_.clear();
   }
 
   /// Prepares a retry, or returns the error that prevents one.
@@ -281,9 +281,9 @@ class StreamWriter {
   Result<void> moveOn(const std::string& why) {
     put_.reset();
     const auto tried = std::chrono::floor<std::chrono::seconds>(Clock::now() - worked_at_);
-    if (tried >= patience_) return failure(why + "; gave up after " + std::to_string(tried.count()) + " s");
+    if (tried >= timeout_) return failure(why + "; gave up after " + std::to_string(tried.count()) + " s");
     const auto text = failure(why).text;
-    if (told_.insert(text).second) err_ << "publish: " << text << "; retrying" << std::endl;
+    if (reported_.insert(text).second) err_ << "publish: " << text << "; retrying" << std::endl;
     if (ring_.advance()) {
       std::this_thread::sleep_until(round_at_ + kShortestRound);
       round_at_ = Clock::now();
@@ -330,12 +330,12 @@ class StreamWriter {
   std::ostream& err_;
   const std::function<bool()>& stopped_;
   const Duration beat_;
-  const Duration patience_;
+  const Duration timeout_;
   NodeRing ring_;
   Backlog backlog_;
   std::string piece_;
-  std::string unreadable_;      ///< why the input failed
-  std::set<std::string> told_;  ///< failures printed to `err_` since `worked_at_`
+  std::string unreadable_;          ///< why the input failed
+  std::set<std::string> reported_;  ///< failures printed to `err_` since `worked_at_`
   Clock::time_point worked_at_ = Clock::now();
   Clock::time_point moved_at_;  ///< when input last arrived or the confirmed offset advanced
   Clock::time_point heard_at_;  ///< when a node last reported an offset

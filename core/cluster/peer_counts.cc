@@ -20,12 +20,12 @@ void PeerCounts::ask(std::vector<std::string> channels, Done done) {
 
 void PeerCounts::begin(std::vector<std::string> channels, Done done) {
   const std::size_t expected = linked_();
-  if (expected == 0 || open_.size() >= kMost) return done({});
+  if (expected == 0 || open_.size() >= kLimit) return done({});
   const std::uint64_t ticket = ++last_ticket_;
   auto& question = open_[ticket];
   question.expected = expected;
   question.done = std::move(done);
-  question.timer = loop_.after(kPatience, [this, ticket] { end(ticket); });
+  question.timer = loop_.after(kTimeout, [this, ticket] { end(ticket); });
   channels.resize(std::min(channels.size(), PeerCountsWanted::kMostChannels));
   bus_.publish(PeerCountsWanted{ticket, std::move(channels)});
 }

@@ -15,11 +15,11 @@
 namespace sse::cluster {
 
 /// Requests the counts of all linked nodes. Owned by the cluster. `ask` may be called from any thread, and everything
-/// else runs on the control thread. At most kMost requests are pending at a time.
+/// else runs on the control thread. At most kLimit requests are pending at a time.
 class PeerCounts {
  public:
-  static constexpr std::size_t kMost = 64;
-  static constexpr Duration kPatience{500};
+  static constexpr std::size_t kLimit = 64;
+  static constexpr Duration kTimeout{500};
   /// Receives one entry for each node that responded in time. Called once on the control thread, unless this node shuts
   /// down first.
   using Done = std::function<void(std::vector<PeerCounted> answers)>;
@@ -27,7 +27,7 @@ class PeerCounts {
   /// `linked` returns the number of linked nodes. [control]
   PeerCounts(Bus& bus, Loop& loop, std::function<std::size_t()> linked);
 
-  /// Calls `done` when all linked nodes have responded, or after kPatience. If kMost requests are already pending,
+  /// Calls `done` when all linked nodes have responded, or after kTimeout. If kLimit requests are already pending,
   /// `done` receives an empty list. Only the first PeerCountsWanted::kMostChannels of `channels` are requested. [any]
   void ask(std::vector<std::string> channels, Done done);
 

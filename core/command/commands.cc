@@ -247,7 +247,7 @@ Result<std::string> secretFor(const client::TokenCommand& command, const config:
 }
 
 /// Reads the token settings from the node's configuration.
-Result<client::WebTokenTerms> termsOf(const config::CommandLine& line, const client::TokenCommand& command) {
+Result<client::WebTokenConfig> configOf(const config::CommandLine& line, const client::TokenCommand& command) {
   const auto input = kernel::inputOf(line);
   const auto setup = kernel::readSetup(input, kernel::catalogueOf(input));
   if (!setup.errors.empty()) return Error{Code::InvalidArgument, setup.errors.front()};
@@ -257,18 +257,18 @@ Result<client::WebTokenTerms> termsOf(const config::CommandLine& line, const cli
   }
   auto secret = secretFor(command, values);
   if (!secret) return secret.error();
-  return client::WebTokenTerms{.secret = std::move(*secret),
-                               .algorithm = values.string("jwt.algorithm"),
-                               .claim = values.string("jwt.claim"),
-                               .identity_claim = values.string("jwt.identity_claim"),
-                               .issuer = firstOf(values.list("jwt.issuer")),
-                               .audience = firstOf(values.list("jwt.audience"))};
+  return client::WebTokenConfig{.secret = std::move(*secret),
+                                .algorithm = values.string("jwt.algorithm"),
+                                .claim = values.string("jwt.claim"),
+                                .identity_claim = values.string("jwt.identity_claim"),
+                                .issuer = firstOf(values.list("jwt.issuer")),
+                                .audience = firstOf(values.list("jwt.audience"))};
 }
 
 int webToken(const config::CommandLine& line, const client::TokenCommand& command) {
-  const auto terms = termsOf(line, command);
-  if (!terms) return complain({terms.error().text});
-  const auto token = client::makeWebToken(command, *terms, std::time(nullptr));
+  const auto settings = configOf(line, command);
+  if (!settings) return complain({settings.error().text});
+  const auto token = client::makeWebToken(command, *settings, std::time(nullptr));
   if (!token) return complain({token.error().text});
   std::cout << *token << std::endl;
   return std::cout ? kOk : kSystem;

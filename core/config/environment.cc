@@ -52,16 +52,16 @@ std::string serviceAddressAdvice(const std::string& variable) {
 }
 
 std::vector<std::string> unknownVariables(const Registry& registry, const Input& input) {
-  std::vector<std::string> told;
+  std::vector<std::string> warnings;
   for (const auto& name : input.variables) {
     if (!name.starts_with(kOwnPrefix) || name == kOfClients) continue;
     const auto rest = name.substr(kOwnPrefix.size());
     if (registry.hasVariable(rest) || isOfService(name, input.environment(name.c_str()))) continue;
     const auto* meant = registry.find(registry.suggestion(asKey(rest)));
-    auto& line = told.emplace_back("environment " + name + ": ignored, because it matches no option");
+    auto& line = warnings.emplace_back("environment " + name + ": ignored, because it matches no option");
     if (meant != nullptr) line.append("; did you mean ").append(kOwnPrefix).append(meant->variables[0]).append("?");
   }
-  return told;
+  return warnings;
 }
 
 }  // namespace sse::config

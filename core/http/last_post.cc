@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::string_view kStart = "POST /";
 constexpr std::size_t kTargetAt = kStart.size() - 1;
-constexpr std::size_t kMostDigits = 9;
+constexpr std::size_t kMaxDigits = 9;
 constexpr std::size_t kWord = sizeof(std::uint64_t);
 
 std::uint64_t wordAt(std::string_view bytes, std::size_t at) {
@@ -60,7 +60,7 @@ std::size_t LastPost::recognise(std::string_view bytes, Head& into) const {
   if (!beginsWith(rest, before_)) return 0;
   std::size_t digits = 0;
   std::uint64_t length = 0;
-  for (const char c : rest.substr(before_.size(), kMostDigits)) {
+  for (const char c : rest.substr(before_.size(), kMaxDigits)) {
     if (c < '0' || c > '9') break;
     length = length * 10 + static_cast<std::uint64_t>(c - '0');
     ++digits;

@@ -24,10 +24,10 @@ Error memberError(std::string_view member, std::string_view detail) {
 }
 
 Result<void> PublishBody::setRetry(std::string_view digits) {
-  constexpr std::uint64_t kMost = std::uint64_t{1} << 53;
+  constexpr std::uint64_t kLimit = std::uint64_t{1} << 53;
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  if (error != std::errc() || end != digits.data() + digits.size() || number > kMost) {
+  if (error != std::errc() || end != digits.data() + digits.size() || number > kLimit) {
     return memberError("retry", "expected a whole number of milliseconds, 0 to 2^53");
   }
   retry_ms = number;

@@ -22,7 +22,7 @@ namespace sse::kernel {
 
 /// Takes a node out of service in steps. The node reports not ready, closes its port and its streams, rejects
 /// publishes, and finally waits for peers to copy its events and current values. Owned by the node and used on the
-/// control thread. docs/architecture.md describes the steps.
+/// control thread. docs/internals/architecture.md describes the steps.
 class Drain {
  public:
   struct Settings {

@@ -126,10 +126,10 @@ presence::Presence::Parts Node::presenceParts() {
           .control = control_.loop(),
           .metrics = parts_.metrics,
           .channels = parts_.values.list("presence.channels"),
-          .most_told = static_cast<std::size_t>(parts_.values.integer("presence.events")),
+          .max_reported = static_cast<std::size_t>(parts_.values.integer("presence.events")),
           .tell = [this](const auto& moves) { api::publishMoves(moves, api_.shared(), replica_.appender()); },
           .groups = groups->withPresence(),
-          .in_groups = [groups](std::string_view channel) { return groups->tellsPresence(channel); }};
+          .in_groups = [groups](std::string_view channel) { return groups->hasPresence(channel); }};
 }
 
 NodeApi::Parts Node::apiParts() {
@@ -304,7 +304,7 @@ Result<void> Node::start() {
       Level::Info, "listening", "listening",
       {{"http_port", std::to_string(info_.http_port)}, {"node", info_.name}, {"tag", std::string(text(info_.tag))}});
   warnIfOpen();
-  setup::tellAdvice(parts_.values, *log_);
+  setup::logAdvice(parts_.values, *log_);
   warnAboutPluginFolders(parts_.values, *log_);
   warnings_->started();
   control_.run([this] {
@@ -389,7 +389,7 @@ Result<void> Node::check() {
   auto problems = configurePlugins();
   parts_.plugins.stop();
   for (auto& problem : ports_.problems()) problems.push_back(std::move(problem));
-  setup::tellAdvice(parts_.values, *log_, problems.empty());
+  setup::logAdvice(parts_.values, *log_, problems.empty());
   warnAboutPluginFolders(parts_.values, *log_);
   return outcomeOf(problems);
 }

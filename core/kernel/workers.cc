@@ -10,7 +10,7 @@ namespace {
 constexpr std::size_t kPageThreads = 2;
 constexpr std::size_t kPluginThreads = 4;
 constexpr std::size_t kPluginQueue = 1024;
-constexpr Duration kPatience{1000};
+constexpr Duration kTimeout{1000};
 
 }  // namespace
 
@@ -25,7 +25,7 @@ void Workers::runForPage(std::function<void()> work) { SSE_CHECK(pages_->offload
 
 bool Workers::stop() {
   pages_.reset();
-  return plugins_.abandon(kPatience);
+  return plugins_.abandon(kTimeout);
 }
 
 }  // namespace sse::kernel

@@ -26,7 +26,7 @@ void Allowance::charge(std::size_t instructions) {
 }
 
 Result<void> Allowance::check() const {
-  if (used_ <= kMost) return {};
+  if (used_ <= kLimit) return {};
   return Error{
       Code::Unsupported,
       "the regular expressions are too many or too large; for example, use + instead of a count such as {1,999}"};

@@ -10,11 +10,11 @@ namespace sse::match {
 /// milliseconds to compile.
 ///
 /// While an Allowance exists, it is charged for every Expression that its thread compiles, including those of plugins.
-/// Compilation fails beyond kMost, so never call Pattern::named in its scope. Declare it as a non-const local variable.
-/// [one thread]
+/// Compilation fails beyond kLimit, so never call Pattern::named in its scope. Declare it as a non-const local
+/// variable. [one thread]
 class Allowance {
  public:
-  static constexpr std::size_t kMost = 50'000;  ///< in RE2 instructions, each of which takes about 0.4 µs to compile
+  static constexpr std::size_t kLimit = 50'000;  ///< in RE2 instructions, each of which takes about 0.4 µs to compile
 
   Allowance();
   ~Allowance();
@@ -26,7 +26,7 @@ class Allowance {
 
   /// Charges for an expression with the given number of instructions.
   void charge(std::size_t instructions);
-  /// Returns Code::Unsupported if more than kMost has been charged.
+  /// Returns Code::Unsupported if more than kLimit has been charged.
   [[nodiscard]] Result<void> check() const;
 
  private:

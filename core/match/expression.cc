@@ -8,7 +8,7 @@
 namespace sse::match {
 namespace {
 
-constexpr std::int64_t kMostMemory = 1 << 20;    ///< bytes per compiled expression
+constexpr std::int64_t kMaxMemory = 1 << 20;     ///< bytes per compiled expression
 constexpr std::int64_t kTrialMemory = 64 << 10;  ///< enough for about 5,000 instructions
 
 std::shared_ptr<const re2::RE2> compileWithin(const std::string& text, std::int64_t memory) {
@@ -31,10 +31,10 @@ bool isTooLarge(const std::string& text) {
 Result<Expression> Expression::compile(const std::string& text) {
   Allowance* allowance = Allowance::current();
   if (allowance != nullptr) {
-    if (allowance->check() && isTooLarge(text)) allowance->charge(Allowance::kMost);
+    if (allowance->check() && isTooLarge(text)) allowance->charge(Allowance::kLimit);
     if (const auto left = allowance->check(); !left) return left.error();
   }
-  auto compiled = compileWithin(text, kMostMemory);
+  auto compiled = compileWithin(text, kMaxMemory);
   if (!compiled->ok()) return Error{Code::Unsupported, "invalid regular expression: " + compiled->error()};
   if (allowance != nullptr) {
     allowance->charge(static_cast<std::size_t>(compiled->ProgramSize()));

@@ -135,7 +135,7 @@ std::string expressionOf(const Piece& piece) {
 /// Reads the tokens from left to right, as the standard's parser of pattern strings does.
 class Parser {
  public:
-  Parser(std::vector<Token> tokens, const Component::Terms& terms) : tokens_(std::move(tokens)), terms_(terms) {}
+  Parser(std::vector<Token> tokens, const Component::Config& config) : tokens_(std::move(tokens)), config_(config) {}
 
   Result<std::vector<Piece>> read() {
     while (!problem_ && !has(TokenType::End)) readNext();
@@ -157,7 +157,7 @@ class Parser {
       text_ += take().text;
     } else if (has(TokenType::Char) || hasVariable()) {
       std::string before(has(TokenType::Char) ? take().text : std::string_view());
-      if (before != std::string_view(&terms_.prefix, 1)) text_ += std::exchange(before, {});
+      if (before != std::string_view(&config_.prefix, 1)) text_ += std::exchange(before, {});
       endText();
       auto expression = takeVariable();
       add({std::move(before), std::move(expression), {}, takeModifier()});
@@ -202,7 +202,7 @@ class Parser {
       const auto name = take().text;
       if (!names_.insert(name).second) refuse("unique variable names, got :" + std::string(name) + " twice");
       if (!has(TokenType::Regexp)) {
-        return terms_.delimiter == 0 ? "(?s:.)+" : std::string("[^") + '\\' + terms_.delimiter + "]+";
+        return config_.delimiter == 0 ? "(?s:.)+" : std::string("[^") + '\\' + config_.delimiter + "]+";
       }
     }
     return has(TokenType::Asterisk) ? (take(), ".*") : std::string(take().text);
@@ -221,7 +221,7 @@ class Parser {
   void add(Piece piece) {
     for (auto* text : {&piece.before, &piece.behind}) {
       if (text->empty()) continue;
-      auto encoded = terms_.encode(*text);
+      auto encoded = config_.encode(*text);
       if (!encoded) return refuse("characters that are valid in this part of a URL, got \"" + *text + "\"");
       *text = *std::move(encoded);
     }
@@ -234,7 +234,7 @@ class Parser {
   }
 
   const std::vector<Token> tokens_;
-  const Component::Terms& terms_;
+  const Component::Config& config_;
   std::size_t next_ = 0;
   std::string text_;  ///< literal text that is not yet in `pieces_`
   std::vector<Piece> pieces_;
@@ -244,10 +244,10 @@ class Parser {
 
 }  // namespace
 
-Result<Component> Component::compile(std::string_view pattern, const Terms& terms) {
+Result<Component> Component::compile(std::string_view pattern, const Config& config) {
   auto tokens = tokenize(pattern);
   if (!tokens) return tokens.error();
-  const auto pieces = Parser(*std::move(tokens), terms).read();
+  const auto pieces = Parser(*std::move(tokens), config).read();
   if (!pieces) return pieces.error();
   Component component;
   std::string expression;
@@ -283,17 +283,17 @@ std::optional<std::string>& at(UrlPattern::Parts& parts, Part part) { return par
 
 /// An empty `protocol` stands for any special protocol.
 Result<Component> compile(Part part, std::string_view pattern, const std::string& protocol) {
-  Component::Terms terms;
-  if (part == Part::Hostname) terms.delimiter = '.';
-  if (part == Part::Pathname && (protocol.empty() || isSpecial(protocol))) terms.delimiter = terms.prefix = '/';
+  Component::Config config;
+  if (part == Part::Hostname) config.delimiter = '.';
+  if (part == Part::Pathname && (protocol.empty() || isSpecial(protocol))) config.delimiter = config.prefix = '/';
   const bool is_v6 =
       part == Part::Hostname && (pattern.starts_with('[') || pattern.starts_with("{[") || pattern.starts_with("\\["));
-  terms.encode = [part, protocol, is_v6](std::string_view text) -> std::optional<std::string> {
+  config.encode = [part, protocol, is_v6](std::string_view text) -> std::optional<std::string> {
     if (!is_v6) return canonical(part, text, part == Part::Port ? "" : protocol);
     const bool good = text.find_first_not_of("0123456789abcdefABCDEF[]:") == std::string_view::npos;
     return good ? std::optional(lowered(text)) : std::nullopt;
   };
-  return Component::compile(pattern, terms);
+  return Component::compile(pattern, config);
 }
 
 /// Returns true if the pattern matches any special protocol; see `isSpecial`.

@@ -19,7 +19,7 @@ namespace sse::match {
 /// in the length of the text.
 class Component {
  public:
-  struct Terms {
+  struct Config {
     char delimiter = 0;  ///< ends the text that a variable such as `:id` matches; 0 for none
     char prefix = 0;     ///< belongs to the variable after it, so that `/books/:id?` matches `/books`
     /// Canonicalizes literal text. Returns nullopt if the text is not valid in this part of a URL.
@@ -28,7 +28,7 @@ class Component {
 
   /// Returns Code::InvalidArgument if `pattern` is malformed, and Code::Unsupported if its regular expression cannot be
   /// compiled, for example because it uses lookahead.
-  static Result<Component> compile(std::string_view pattern, const Terms& terms);
+  static Result<Component> compile(std::string_view pattern, const Config& config);
 
   [[nodiscard]] bool matches(std::string_view text) const;
 

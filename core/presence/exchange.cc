@@ -138,7 +138,7 @@ void Exchange::settle() {
   const auto now = parts_.control.now();
   const bool known = std::ranges::all_of(peers_, [](const auto& each) { return each.second.whole; });
   const bool answered = returned_ >= begun_ && now >= begun_ + kAnswer && known;
-  if (!answered && now < begun_ + kPatience) {
+  if (!answered && now < begun_ + kTimeout) {
     start_ = parts_.control.after(kListen, [this] { settle(); });
     return;
   }
@@ -170,8 +170,8 @@ void Exchange::sendSoon() {
 void Exchange::take(const PresenceChanged& message) {
   if (message.change.whole) {
     list_ = message.change.here;
-    told_ = 0;
-    return tellPart();
+    reported_ = 0;
+    return sendPart();
   }
   const auto& [whole, here, gone] = message.change;
   for (std::size_t come = 0, left = 0; come < here.size() || left < gone.size();) {
@@ -180,22 +180,22 @@ void Exchange::take(const PresenceChanged& message) {
     send(std::move(notice));
   }
   open_.emplace_back(number_, message.ticket);
-  tellHeld();
+  sendHeld();
 }
 
 /// Ignores requests while the list is being sent. A peer that missed the first part will request the list again.
-void Exchange::tellList() {
+void Exchange::sendList() {
   if (!std::exchange(telling_, true)) parts_.bus.publish(PresenceWanted{parts_.own});
 }
 
-void Exchange::tellPart() {
-  Notice part{.begins = told_ == 0};
-  part.list = cut(list_, told_);
-  part.ends = told_ == list_.size();
+void Exchange::sendPart() {
+  Notice part{.begins = reported_ == 0};
+  part.list = cut(list_, reported_);
+  part.ends = reported_ == list_.size();
   telling_ = !part.ends;
   send(std::move(part));
   if (telling_) {
-    pace_ = parts_.control.after(kPace * std::ssize(peers_), [this] { tellPart(); });
+    pace_ = parts_.control.after(kPace * std::ssize(peers_), [this] { sendPart(); });
   } else {
     list_ = {};
   }
@@ -219,13 +219,13 @@ void Exchange::take(const NoticeArrived& message) {
   peer.heard = parts_.control.now();
   peer.owed = peer.owed || !notice->here.empty() || !notice->gone.empty();
   takeClients(peer, *notice);
-  if (notice->number == 1 || std::ranges::count(notice->wants, parts_.own) > 0) tellList();
+  if (notice->number == 1 || std::ranges::count(notice->wants, parts_.own) > 0) sendList();
   for (const auto& [origin, number] : notice->taken) {
     if (origin == parts_.own) peer.taken = number;
   }
   if (notice->leaves) return lose(node, peer.heard);
   if (peer.owed || peer.isWanted(peer.heard)) sendSoon();
-  tellHeld();
+  sendHeld();
 }
 
 void Exchange::takeClients(Peer& peer, Notice& notice) {
@@ -266,10 +266,10 @@ void Exchange::takeOwn() {
 void Exchange::lose(const Tag& node, Clock::time_point heard) {
   peers_.erase(node);
   parts_.presence.lose(node, heard);
-  tellHeld();
+  sendHeld();
 }
 
-void Exchange::tellHeld() {
+void Exchange::sendHeld() {
   auto held = number_;
   for (const auto& [node, peer] : peers_) held = std::min(held, peer.taken);
   std::uint64_t ticket = 0;

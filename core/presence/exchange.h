@@ -51,7 +51,7 @@ class Exchange {
   static constexpr Duration kBeat{2'000};
   static constexpr Duration kSilence{10'000};
   /// The maximum time that a starting node waits for the other nodes' lists.
-  static constexpr Duration kPatience{5'000};
+  static constexpr Duration kTimeout{5'000};
   static constexpr std::size_t kPart = std::size_t{64} << 10;  ///< approximate bytes of client data per notice
 
   struct Parts {
@@ -90,13 +90,13 @@ class Exchange {
   void send(Notice notice);
   void sendSoon();
   void take(const PresenceChanged& message);
-  void tellList();
-  void tellPart();
+  void sendList();
+  void sendPart();
   void take(const NoticeArrived& message);
   void takeClients(Peer& peer, Notice& notice);
   void takeOwn();
   void lose(const Tag& node, Clock::time_point heard);
-  void tellHeld();
+  void sendHeld();
   void settle();
 
   const Parts parts_;
@@ -108,7 +108,7 @@ class Exchange {
   int unheard_ = 0;               ///< heartbeats sent since `returned_`
   bool settled_ = false;
   std::vector<PresentClient> list_;  ///< this node's full list, while it is being sent
-  std::size_t told_ = 0;             ///< number of clients in `list_` that have been sent
+  std::size_t reported_ = 0;         ///< number of clients in `list_` that have been sent
   bool telling_ = false;
   Registration beat_;
   Registration soon_;

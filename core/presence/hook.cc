@@ -78,7 +78,7 @@ void Hook::moved(const Move& move, std::optional<Clock::time_point> known_from) 
   move.here ? ++channel.members : --channel.members;
   if (!known_from) return;
   if (occupied) note({"channel_occupied", client.channel, "", true, known});
-  if (channel.members <= settings_.most_told) {
+  if (channel.members <= settings_.max_reported) {
     note({move.here ? "member_added" : "member_removed", client.channel, client.client, move.here, known});
   }
   if (channel.members > 0) return;
@@ -92,7 +92,7 @@ void Hook::lost() { next_ = first_; }
 void Hook::note(Change change) {
   change.at = now();
   changes_.push_back(std::move(change));
-  if (changes_.size() > kMost) forgetOld();
+  if (changes_.size() > kLimit) forgetOld();
   if (!timer_.active()) timer_ = host_.loop().after(kHookTick, [this] { tick(); });
 }
 
@@ -117,7 +117,7 @@ void Hook::vacate() {
 void Hook::forgetOld() {
   for (; !changes_.empty(); changes_.pop_front(), next_ = std::max(next_, ++first_)) {
     const bool due = isDue(changes_.front());
-    if (changes_.size() <= kMost && (due || changes_.front().at + kMemory > now())) return;
+    if (changes_.size() <= kLimit && (due || changes_.front().at + kMemory > now())) return;
     if (!due) continue;
     dropped_.add();
     if (!failing_since_)
@@ -175,7 +175,7 @@ void Hook::answered(const Result<HttpAnswer>& answer, const std::vector<std::uin
     pause_ = failing_since_ ? std::min(pause_ * 2, kLongestPause) : kFirstPause;
     paused_until_ = now() + pause_;
     if (!failing_since_ || isOutage(answer)) failing_since_ = now();
-    if (now() < *failing_since_ + kPatience) return;
+    if (now() < *failing_since_ + kTimeout) return;
     host_.log().write(Level::Error, "presence-hook-dropped",
                       "dropped presence changes after repeated failures: " + text,
                       {{"changes", std::to_string(numbers.size())}});

@@ -24,10 +24,10 @@ namespace sse::presence {
 class Hook final : public Watcher {
  public:
   static constexpr Duration kMemory{60'000};
-  static constexpr Duration kVacant{5'000};      ///< how long a channel must be empty to be reported as vacated
-  static constexpr Duration kPatience{300'000};  ///< how long a request that the endpoint rejects is retried
-  static constexpr std::size_t kBatch = 100;     ///< maximum number of changes per request
-  static constexpr std::size_t kMost = 100'000;  ///< maximum number of buffered changes; the oldest is dropped
+  static constexpr Duration kVacant{5'000};       ///< how long a channel must be empty to be reported as vacated
+  static constexpr Duration kTimeout{300'000};    ///< how long a request that the endpoint rejects is retried
+  static constexpr std::size_t kBatch = 100;      ///< maximum number of changes per request
+  static constexpr std::size_t kLimit = 100'000;  ///< maximum number of buffered changes; the oldest is dropped
 
   struct Settings {
     std::string url;
@@ -35,7 +35,7 @@ class Hook final : public Watcher {
     std::string secret;
     std::string ca_file;
     Duration timeout;
-    std::size_t most_told;  ///< presence.events
+    std::size_t max_reported;  ///< presence.events
   };
   /// Validates the settings without opening a connection. `host` and `presence` must outlive the hook.
   static Result<std::unique_ptr<Hook>> create(Host& host, const Presence& presence, Settings settings);

@@ -128,7 +128,7 @@ Presence::Presence(Parts parts)
     : parts_(std::move(parts)),
       clients_(parts_.metrics.gauge("sse_presence_clients",
                                     "clients present in channels with presence enabled, across all nodes")),
-      untold_(parts_.metrics.counter(
+      unreported_(parts_.metrics.counter(
           "sse_presence_untold_total",
           "join and leave events suppressed because the channel has more than presence.events clients")) {
   for (const auto& text : parts_.channels) {
@@ -147,7 +147,7 @@ Presence::Presence(Parts parts)
   subscriptions_.push_back(bus.subscribe<LinkChanged>([this](const LinkChanged& message) { take(message); }));
 }
 
-bool Presence::isTold(std::string_view channel) const {
+bool Presence::hasPresence(std::string_view channel) const {
   const auto fits = [channel](const ChannelPattern& pattern) { return pattern.matches(channel); };
   if (names_.contains(channel) || std::ranges::any_of(patterns_, fits)) return true;
   return parts_.in_groups && parts_.in_groups(channel);
@@ -218,7 +218,7 @@ void Presence::takeNoted() {
   for (auto& each : noted) {
     if (!each.known) continue;
     if (asked) {
-      waiting_.push_back({last_ticket_, std::move(each.known), parts_.control.now() + kPatience});
+      waiting_.push_back({last_ticket_, std::move(each.known), parts_.control.now() + kTimeout});
     } else {
       each.known();
     }
@@ -237,15 +237,15 @@ void Presence::expire() {
   for (; !waiting_.empty() && waiting_.front().until <= parts_.control.now(); waiting_.pop_front()) {
     waiting_.front().known();
   }
-  if (waiting_.empty() || patience_.active()) return;
-  patience_ = parts_.control.after(kPatience, [this] {
-    patience_.cancel();
+  if (waiting_.empty() || timeout_.active()) return;
+  timeout_ = parts_.control.after(kTimeout, [this] {
+    timeout_.cancel();
     expire();
   });
 }
 
 void Presence::schedulePoll() {
-  if (ended_ || timer_.active() || (leaving_.empty() && lost_.empty() && untold_moves_.empty())) return;
+  if (ended_ || timer_.active() || (leaving_.empty() && lost_.empty() && unreported_moves_.empty())) return;
   timer_ = parts_.control.after(kPollInterval, [this] {
     timer_.cancel();
     poll();
@@ -264,10 +264,10 @@ void Presence::poll() {
     moves.push_back({std::move(client), false});
   }
   change(std::move(moves));
-  for (; !untold_moves_.empty() && untold_moves_.front().at <= now; untold_moves_.pop_front()) {
-    auto& untold = untold_moves_.front().moves;
-    std::erase_if(untold, [this](const Move& move) { return roster_.has(move.client) != move.here; });
-    tell(std::move(untold));
+  for (; !unreported_moves_.empty() && unreported_moves_.front().at <= now; unreported_moves_.pop_front()) {
+    auto& unreported = unreported_moves_.front().moves;
+    std::erase_if(unreported, [this](const Move& move) { return roster_.has(move.client) != move.here; });
+    tell(std::move(unreported));
   }
   for (const auto& [node, lost] : std::map(lost_)) {
     if (lost.until <= now) forget(node, lost.heard);
@@ -313,22 +313,22 @@ void Presence::correctEvents(const Move& of_peer, std::uint64_t known) {
   if (here && !of_peer.here && !roster_.has(own.client, parts_.own)) return;
   // Delay the correction so that it follows any event that the peer has published.
   const auto at = parts_.control.now() + kAgain;
-  if (untold_moves_.empty() || untold_moves_.back().at != at) untold_moves_.push_back({{}, at});
-  untold_moves_.back().moves.push_back({of_peer.here ? of_peer.client : own.client, here});
+  if (unreported_moves_.empty() || unreported_moves_.back().at != at) unreported_moves_.push_back({{}, at});
+  unreported_moves_.back().moves.push_back({of_peer.here ? of_peer.client : own.client, here});
   schedulePoll();
 }
 
 void Presence::tell(std::vector<Move> moves) {
   clients_.set(static_cast<std::int64_t>(roster_.size()));
   const auto before = moves.size();
-  std::erase_if(moves, [this](const Move& move) { return roster_.count(move.client) > parts_.most_told; });
-  untold_.add(before - moves.size());
+  std::erase_if(moves, [this](const Move& move) { return roster_.count(move.client) > parts_.max_reported; });
+  unreported_.add(before - moves.size());
   if (!moves.empty() && !ended_) parts_.tell(moves);
 }
 
-void Presence::tellAgain(std::vector<Move> moves) {
+void Presence::publishAgain(std::vector<Move> moves) {
   parts_.control.post([this, moves = std::move(moves)]() mutable {
-    untold_moves_.push_back({std::move(moves), parts_.control.now() + kAgain});
+    unreported_moves_.push_back({std::move(moves), parts_.control.now() + kAgain});
     schedulePoll();
   });
 }

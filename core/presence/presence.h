@@ -122,7 +122,7 @@ class Presence {
   /// Delay before the leave of a client that chose its own ID or was reported by a protocol plugin. Such clients
   /// usually reconnect immediately, after a page reload, a node restart or a token's expiry.
   static constexpr Duration kReturn{5'000};
-  static constexpr Duration kPatience{100};
+  static constexpr Duration kTimeout{100};
   /// Joins and leaves within this interval are batched.
   static constexpr Duration kTogether{2};
   /// A withheld move is kept for one to two times this duration, which is longer than an unresponsive node's clients
@@ -135,7 +135,7 @@ class Presence {
     Loop& control;
     Metrics& metrics;
     std::vector<std::string> channels;                             ///< presence.channels
-    std::size_t most_told;                                         ///< presence.events
+    std::size_t max_reported;                                      ///< presence.events
     std::function<void(const std::vector<Move>& moves)> tell;      ///< publishes the moves as events. [control]
     std::vector<std::string> groups = {};                          ///< the channel groups with `presence` enabled
     std::function<bool(std::string_view channel)> in_groups = {};  ///< whether a channel is in such a group. [any]
@@ -143,20 +143,20 @@ class Presence {
   explicit Presence(Parts parts);
 
   /// Returns true if presence is enabled for the channel. [any]
-  [[nodiscard]] bool isTold(std::string_view channel) const;
+  [[nodiscard]] bool hasPresence(std::string_view channel) const;
   [[nodiscard]] const std::vector<std::string>& channels() const { return shown_; }  ///< as configured. [any]
   [[nodiscard]] const Roster& roster() const { return roster_; }                     ///< [any]
   /// The content of a `clients` event. [any]
   [[nodiscard]] Roster::Page listOf(std::string_view channel) const { return roster_.page(channel, "", kMaxListed); }
   /// Whether a channel with so many clients has a complete `clients` event, and reports joins and leaves. [any]
   [[nodiscard]] bool isFullyReported(std::size_t clients) const {
-    return clients <= kMaxListed && clients <= parts_.most_told;
+    return clients <= kMaxListed && clients <= parts_.max_reported;
   }
   /// Records that a stream on this node has opened (`here`) or closed. `chosen` is true if the client chose its own ID.
-  /// Calls `known` when all linked nodes have the change, or after kPatience. [any]
+  /// Calls `known` when all linked nodes have the change, or after kTimeout. [any]
   void note(std::vector<PresentClient> clients, bool here, bool chosen, std::function<void()> known = {});
   /// Schedules a retry for moves that `tell` could not publish. Moves that are outdated by then are dropped. [any]
-  void tellAgain(std::vector<Move> moves);
+  void publishAgain(std::vector<Move> moves);
   /// Applies a peer's update of its client list. [control]
   void take(const PeerPresence& message);
   /// Records that this node now receives updates from `node`. [control]
@@ -239,7 +239,7 @@ class Presence {
   std::vector<ChannelPattern> patterns_;
   std::set<std::string, std::less<>> names_;
   Gauge& clients_;
-  Counter& untold_;
+  Counter& unreported_;
   Roster roster_;
 
   std::mutex mutex_;  ///< guards `noted_`
@@ -251,13 +251,13 @@ class Presence {
   /// Stream counts of the clients that may reconnect, keyed by channel and client ID.
   std::map<std::pair<std::string, std::string>, unsigned> streams_;
   std::deque<Leaving> leaving_;
-  std::deque<Untold> untold_moves_;
+  std::deque<Untold> unreported_moves_;
   std::map<std::pair<std::string, std::string>, Withheld> withheld_;  ///< keyed by channel and client ID
   Registration sweep_;
   std::uint64_t last_ticket_ = 0;
   std::uint64_t confirmed_ticket_ = 0;
   std::deque<Waiting> waiting_;  ///< in the order of their tickets
-  Registration patience_;
+  Registration timeout_;
   std::map<Tag, Clock::time_point> linked_;  ///< when each node was linked
   std::map<Tag, Lost> lost_;
   std::map<Tag, Forgotten> forgotten_;  ///< lost nodes whose clients were removed

@@ -115,9 +115,10 @@ void Appender::answerFromLog(const Submissions& outcomes, Source source, Done do
   if (ended.empty()) return;
   catchUp([this, ended = std::move(ended), indexes = std::move(indexes), done = std::move(done)](bool current) mutable {
     if (current) shared_.journal.review(ended);
-    const auto for_now = std::make_shared<const Error>(Error{Code::Unavailable, current ? kOpenAgain : kLogAway});
+    const auto temporary_error =
+        std::make_shared<const Error>(Error{Code::Unavailable, current ? kOpenAgain : kLogAway});
     for (std::size_t i = 0; i < ended.size(); ++i) {
-      if (!ended[i].problem) ended[i].problem = for_now;
+      if (!ended[i].problem) ended[i].problem = temporary_error;
       done(indexes[i], ended[i]);
     }
   });

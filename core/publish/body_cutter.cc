@@ -61,9 +61,9 @@ Result<BodyCutter::Cut> BodyCutter::cut(std::string_view bytes, bool first, bool
   if (kind_ == Kind::Text) return cutText(bytes, last);
   const std::size_t end = endOf(bytes);
   const auto whole = bytes.substr(0, end);
-  if (whole.size() > most_ + 2) {
+  if (whole.size() > limit_ + 2) {
     return Error{Code::TooLarge, std::string("body: expected a ") + (kind_ == Kind::Lines ? "line" : "block") +
-                                     " of at most " + std::to_string(most_) + " bytes (limits.body)"};
+                                     " of at most " + std::to_string(limit_) + " bytes (limits.body)"};
   }
   if (end == std::string_view::npos && !last) return Cut{};
   searched_ = 0;
@@ -81,7 +81,7 @@ Result<BodyCutter::Cut> BodyCutter::cut(std::string_view bytes, bool first, bool
 /// A trailing CR is buffered until the next byte arrives, so that a CRLF is never split.
 Result<BodyCutter::Cut> BodyCutter::cutText(std::string_view bytes, bool last) const {
   constexpr std::size_t kLongestCharacter = 4;
-  std::size_t size = wholeCharacters(bytes.substr(0, std::max(most_, kLongestCharacter)));
+  std::size_t size = wholeCharacters(bytes.substr(0, std::max(limit_, kLongestCharacter)));
   if (size == 0 && !bytes.empty() && (last || bytes.size() >= kLongestCharacter)) return invalid(kNoUtf8);
   if (size > 0 && bytes[size - 1] == '\r' && (size < bytes.size() ? bytes[size] == '\n' : !last)) --size;
   return size == 0 ? Cut{} : Cut{size, bytes.substr(0, size)};

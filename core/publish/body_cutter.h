@@ -28,7 +28,7 @@ class BodyCutter {
   };
 
   /// `most` is the maximum size of one event, in bytes.
-  BodyCutter(Kind kind, std::size_t most) : kind_(kind), most_(most) {}
+  BodyCutter(Kind kind, std::size_t most) : kind_(kind), limit_(most) {}
 
   /// Parses the next event from `bytes`, which must begin where the previous cut ended. `first` is true at the start of
   /// the body, and `last` is true if no more input will follow.
@@ -44,7 +44,7 @@ class BodyCutter {
   Result<Cut> readBlock(std::string_view block);
 
   const Kind kind_;
-  const std::size_t most_;
+  const std::size_t limit_;
   std::size_t searched_ = 0;  ///< input bytes already searched without finding the end of a line or block
   std::string data_;
 };

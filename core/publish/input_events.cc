@@ -20,8 +20,8 @@ constexpr Duration kStaleAfter{3'000};
 
 Result<void> InputEvents::check(const Publication& event) const {
   if (auto open = parts_.appender.check(Source::Input); !open) return open;
-  if (event.data.size() > parts_.most_bytes) {
-    return Error{Code::TooLarge, "data: expected at most " + std::to_string(parts_.most_bytes) +
+  if (event.data.size() > parts_.max_bytes) {
+    return Error{Code::TooLarge, "data: expected at most " + std::to_string(parts_.max_bytes) +
                                      " bytes (limits.body), got " + std::to_string(event.data.size())};
   }
   if (!parts_.transport.carries(kindOf(event.channels.size(), event.restricted), event.channels.size() > 1))
@@ -64,7 +64,7 @@ void InputEvents::publish(std::string_view owner, const Publication& event, std:
 void InputEvents::flush() {
   Loop& control = parts_.appender.loop();
   if (!parts_.appender.shared().hasLog() || (!failed_ && control.now() < current_until_)) return append(false);
-  if (!failed_) patience_ = control.after(kAfterPause, [this] { append(false); });
+  if (!failed_) timeout_ = control.after(kAfterPause, [this] { append(false); });
   parts_.appender.catchUp([this](bool current) {
     failed_ = !current;
     current ? append(true) : refuse();
@@ -72,7 +72,7 @@ void InputEvents::flush() {
 }
 
 void InputEvents::append(bool has_caught_up) {
-  patience_.cancel();
+  timeout_.cancel();
   const auto& history = parts_.appender.shared().journal.history();
   const bool has_log = parts_.appender.shared().hasLog();
   const auto now = parts_.appender.loop().now();
@@ -105,7 +105,7 @@ void InputEvents::append(bool has_caught_up) {
 }
 
 void InputEvents::refuse() {
-  patience_.cancel();
+  timeout_.cancel();
   submissions_.clear();
   for (const auto& answer : std::exchange(answers_, {}))
     answer(Error{Code::Unavailable, "log: the event log is temporarily unavailable"});

@@ -23,7 +23,7 @@ class InputEvents {
   struct Parts {
     Appender& appender;  ///< the control thread's Appender
     Guarantees transport;
-    std::size_t most_bytes;  ///< maximum size of an event's data
+    std::size_t max_bytes;  ///< maximum size of an event's data
   };
   explicit InputEvents(const Parts& parts) : parts_(parts) {}
 
@@ -50,7 +50,7 @@ class InputEvents {
   /// When all of `submissions_` expire, if the node keeps current values. During a pause of the process, another node
   /// can take over the input and publish newer values. Events that are not values expire too, so they overtake none.
   Clock::time_point stale_at_;
-  Registration patience_;
+  Registration timeout_;
   Clock::time_point current_until_;  ///< until then, the log remembers the keys of all events that the journal lacks
 };
 

@@ -23,7 +23,7 @@ PeerWaits::PeerWaits(Shared& shared, Loop& loop) : shared_(shared), loop_(loop) 
 void PeerWaits::add(const Identity& event, Done done) {
   const bool is_newest =
       event.origin == shared_.journal.tag() && (in_order_.empty() || in_order_.back().event.number <= event.number);
-  (is_newest ? in_order_ : repeats_).push_back({event, loop_.now() + kPatience, std::move(done)});
+  (is_newest ? in_order_ : repeats_).push_back({event, loop_.now() + kTimeout, std::move(done)});
   waiting_.store(true);
   if (!timer_.active() || isConfirmed(event)) settleSoon();
 }

@@ -14,14 +14,14 @@ namespace sse::publish {
 /// used on that thread.
 class PeerWaits {
  public:
-  static constexpr Duration kPatience{10'000};
+  static constexpr Duration kTimeout{10'000};
   using Done = std::function<void(const Result<void>& confirmed)>;
 
   /// Construct it before the threads start.
   PeerWaits(Shared& shared, Loop& loop);
 
   /// Waits until all connected peers have `event`, then calls `done` once, in a later iteration of the loop. Reports
-  /// Code::Unavailable if a peer has not confirmed the event within kPatience, or lagged so far that it may have a gap
+  /// Code::Unavailable if a peer has not confirmed the event within kTimeout, or lagged so far that it may have a gap
   /// in its place. The event remains published in both cases.
   void add(const Identity& event, Done done);
 

@@ -60,9 +60,9 @@ struct Shared {
   PeerProgress peers = {};
   InflightLimiter inflight = {};
   Filters filters = {};
-  /// Calls `done`, on any thread, when the journal has everything that peers have sent so far. `patience` limits the
+  /// Calls `done`, on any thread, when the journal has everything that peers have sent so far. `timeout` limits the
   /// wait for buffered marks. Must be set before PeerProgress::isReported becomes true.
-  std::function<void(std::function<void()> done, Duration patience)> await_arrivals = {};
+  std::function<void(std::function<void()> done, Duration timeout)> await_arrivals = {};
   /// Source of the random bits in run numbers and writer numbers.
   std::function<std::uint64_t()> random = base::randomNumber;
   std::function<std::int64_t()> unix_ms = base::unixMilliseconds;

@@ -11,7 +11,7 @@ namespace {
 using channel::Ending;
 using channel::Step;
 
-constexpr int kMostTries = 5;  ///< attempts to open a channel that other writers are changing concurrently
+constexpr int kMaxTries = 5;  ///< attempts to open a channel that other writers are changing concurrently
 /// If a resent body arrives slowly, its writer takes over after this time without finishing the comparison. Otherwise
 /// the run could time out as `lost`.
 constexpr Duration kLongestCheck{500};
@@ -37,11 +37,11 @@ channel::Basis::Found foundOf(const channel::Run& run) {
 }
 
 /// How often an idle writer restarts its timeout.
-std::uint32_t refreshIntervalMs(const Writer::Terms& terms) { return terms.timeout_ms / 3; }
+std::uint32_t refreshIntervalMs(const Writer::Config& config) { return config.timeout_ms / 3; }
 
 /// The newest mark may precede a pause by one refresh interval, and the client is due its whole timeout after a pause.
-std::uint32_t storedTimeoutMs(const Writer::Terms& terms) {
-  return terms.timeout_ms + (terms.pauses() ? refreshIntervalMs(terms) : 0);
+std::uint32_t storedTimeoutMs(const Writer::Config& config) {
+  return config.timeout_ms + (config.pauses() ? refreshIntervalMs(config) : 0);
 }
 
 std::size_t slotsOf(const Submissions& pieces) {
@@ -52,12 +52,12 @@ std::size_t slotsOf(const Submissions& pieces) {
 
 }  // namespace
 
-Writer::Writer(Appender& appender, Terms terms, std::unique_ptr<Client> client)
+Writer::Writer(Appender& appender, Config config, std::unique_ptr<Client> client)
     : appender_(appender),
-      terms_(std::move(terms)),
+      config_(std::move(config)),
       client_(std::move(client)),
-      cutter_(terms_.kind, terms_.most_bytes),
-      at_(terms_.from),
+      cutter_(config_.kind, config_.max_bytes),
+      at_(config_.from),
       marked_at_(appender.loop().now()) {
   if (at_ == 0) digest_ = channel::kEmptyDigest;
 }
@@ -74,15 +74,15 @@ channel::WriterMark Writer::nextMark(Step step) {
 void Writer::appendMark(const channel::WriterMark& mark, Source source,
                         std::function<void(const channel::Submission&)> done) {
   appender_.append(
-      {{channel::entryOf(terms_.channel, mark)}}, source,
+      {{channel::entryOf(config_.channel, mark)}}, source,
       [self = shared_from_this(), done = std::move(done)](std::size_t, const channel::Submission& outcome) {
         if (done) done(outcome);
       });
 }
 
 Source Writer::lastSource() const {
-  if (terms_.pauses()) return Source::Writer;
-  return terms_.ends() ? Source::BodyEnd : Source::BodyClose;
+  if (config_.pauses()) return Source::Writer;
+  return config_.ends() ? Source::BodyEnd : Source::BodyClose;
 }
 
 // Opening the run.
@@ -97,7 +97,7 @@ void Writer::recover() {
   if (++recoveries_ > kMaxRecoveries) return abort(tryAgain(kEvictedRepeatedly));
   state_ = State::Opening;
   setReading(false);
-  appender_.recover(terms_.channel, [self = shared_from_this()](bool known) { self->decideIfKnown(known); });
+  appender_.recover(config_.channel, [self = shared_from_this()](bool known) { self->decideIfKnown(known); });
 }
 
 void Writer::decideIfKnown(bool known) {
@@ -109,7 +109,7 @@ void Writer::decide() {
   const auto found = snapshot();
   if (found.unknown) return recover();
   const auto& run = found.run;
-  const auto* body = run.find(terms_.key);
+  const auto* body = run.find(config_.key);
   stored_ = body != nullptr ? *body : channel::Body();
   last_id_ = run.last_id;
   auto rejection = rejectionBy(found);
@@ -128,7 +128,7 @@ void Writer::decide() {
     return abort(std::move(rejection->error));
   }
   if (body != nullptr) return resume(found, *body);
-  if (run.growing() && !terms_.renews) return open(found, Step::Open);
+  if (run.growing() && !config_.renews) return open(found, Step::Open);
   beginRun(found);
 }
 
@@ -137,13 +137,13 @@ bool Writer::mayLackMarks(const channel::ChannelState& found) const {
   // A `POST` into a run can arrive from one peer before the run's Begin arrives from another.
   if (!found.run.begun() && found.plain) return true;
   // A pause is acknowledged without waiting for peers, so the client's next request can overtake its marks.
-  return terms_.from > stored_.bytes;
+  return config_.from > stored_.bytes;
 }
 
 void Writer::beginRun(const channel::ChannelState& found) {
   using channel::Headroom;
   const bool has_headroom = found.headroom == Headroom::Plenty || found.run.growing() ||
-                            (found.headroom == Headroom::Reserve && (terms_.ends() || client_->mayUseReserve()));
+                            (found.headroom == Headroom::Reserve && (config_.ends() || client_->mayUseReserve()));
   if (!has_headroom) {
     appender_.shared().counters.limited_state.add();
     return abort(tryAgain(kNoHeadroom));
@@ -154,16 +154,16 @@ void Writer::beginRun(const channel::ChannelState& found) {
 
 std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState& found) const {
   const auto& run = found.run;
-  const auto* body = run.find(terms_.key);
+  const auto* body = run.find(config_.key);
   if (run.edited)
     return Rejection{
         takenNoMore("channel: it is managed by a protocol plugin; write to it through that protocol's API")};
   if (body != nullptr && !body->complete && (run.ended() || body != &run.body)) return Rejection{whyClosed(run)};
-  if (body == nullptr && run.ended() && !terms_.renews) {
+  if (body == nullptr && run.ended() && !config_.renews) {
     return Rejection{takenNoMore("channel: it has ended; to start a new run, add ?new=true"), Conflict::NewRequired};
   }
-  if (terms_.from > 0 && run.deleted) return Rejection{whyClosed(run)};
-  if (terms_.from > stored_.bytes) {
+  if (config_.from > 0 && run.deleted) return Rejection{whyClosed(run)};
+  if (config_.from > stored_.bytes) {
     return Rejection{takenNoMore("Upload-Offset: expected at most " + std::to_string(stored_.bytes)),
                      Conflict::OffsetMismatch};
   }
@@ -175,7 +175,7 @@ std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState
     return Rejection{takenNoMore(
         "channel: it contains ordinary events, and a run would end it for its subscribers; use another channel name")};
   }
-  if (body != nullptr || !run.growing() || terms_.renews || run.state == channel::Run::Writer::None) {
+  if (body != nullptr || !run.growing() || config_.renews || run.state == channel::Run::Writer::None) {
     return std::nullopt;
   }
   return Rejection{takenNoMore("channel: it has another writer; send that writer's Idempotency-Key to resume its run, "
@@ -185,8 +185,8 @@ std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState
 
 void Writer::resume(const channel::ChannelState& found, const channel::Body& body) {
   if (!digest_ && at_ == body.bytes) digest_ = body.digest;
-  if (!digest_ && &body == &found.run.body) digest_ = appender_.shared().journal.runs().digestAt(terms_.channel, at_);
-  const bool checks_first = tries_ == 0 && (terms_.pauses() || found.run.state == channel::Run::Writer::Here);
+  if (!digest_ && &body == &found.run.body) digest_ = appender_.shared().journal.runs().digestAt(config_.channel, at_);
+  const bool checks_first = tries_ == 0 && (config_.pauses() || found.run.state == channel::Run::Writer::Here);
   if (!body.complete && !checks_first) return open(found, Step::Open);
   state_ = body.complete ? State::Repeating : State::Checking;
   work();
@@ -198,26 +198,26 @@ void Writer::takeOver() {
 }
 
 void Writer::open(const channel::ChannelState& found, Step step) {
-  if (++tries_ > kMostTries)
+  if (++tries_ > kMaxTries)
     return abort(tryAgain("channel: other writers are changing it concurrently; retry the request"));
   state_ = State::Opening;
   setReading(false);
   const Shared& shared = appender_.shared();
   const auto& run = found.run;
   Submissions marks;
-  if (step == Step::Begin && run.growing()) marks.push_back({endOf(shared, terms_.channel, found, {Ending::Stopped})});
+  if (step == Step::Begin && run.growing()) marks.push_back({endOf(shared, config_.channel, found, {Ending::Stopped})});
   mark_ = {.run = step == Step::Begin ? run.nextRun(shared.unix_ms(), shared.random()) : run.id,
            .writer = run.nextWriter(shared.random(), found.may_miss_lost_writers),
-           .key = terms_.key,
-           .timeout_ms = storedTimeoutMs(terms_),
-           .ttl_ms = terms_.ttl_ms};
+           .key = config_.key,
+           .timeout_ms = storedTimeoutMs(config_),
+           .ttl_ms = config_.ttl_ms};
   auto mark = nextMark(step);
-  mark.about = terms_.about;
+  mark.about = config_.about;
   // An Open depends only on the previous body. If peers buffered it until a `POST` arrived, the next body could
   // overtake it.
   mark.after = step == Step::Open ? run.body.last_id : found.newest;
-  mark.basis = {.found = foundOf(run), .renews = terms_.renews, .read = found.head.number, .body = run.body.name};
-  marks.push_back({channel::entryOf(terms_.channel, mark)});
+  mark.basis = {.found = foundOf(run), .renews = config_.renews, .read = found.head.number, .body = run.body.name};
+  marks.push_back({channel::entryOf(config_.channel, mark)});
   const auto done = [self = shared_from_this(), last = marks.size() - 1](std::size_t index, const auto& outcome) {
     if (index == last) self->opened(outcome);
   };
@@ -271,7 +271,7 @@ void Writer::work() {
   // A pause may end before the stored offset, for example if it is a late duplicate.
   const bool level = at_ >= stored_.bytes || body_ended_;
   if (level && state_ == State::Checking) {
-    if (!terms_.pauses() || !unread().empty()) return takeOver();
+    if (!config_.pauses() || !unread().empty()) return takeOver();
     if (body_ended_) return finishIdlePause();
   }
   if (level && state_ == State::Repeating && body_ended_) {
@@ -291,10 +291,10 @@ void Writer::work() {
 void Writer::finishIdlePause() {
   const auto found = snapshot();
   const auto& run = found.run;
-  const bool is_current = run.growing() && run.body.key == terms_.key && !run.body.complete;
-  const bool has_same_terms = run.timeout_ms == storedTimeoutMs(terms_) && run.ttl_ms == terms_.ttl_ms;
+  const bool is_current = run.growing() && run.body.key == config_.key && !run.body.complete;
+  const bool has_same_config = run.timeout_ms == storedTimeoutMs(config_) && run.ttl_ms == config_.ttl_ms;
   const auto silent_ms = (base::microseconds(appender_.loop().now()) - found.active_us) / 1000;
-  if (!is_current || !has_same_terms || silent_ms >= refreshIntervalMs(terms_)) return takeOver();
+  if (!is_current || !has_same_config || silent_ms >= refreshIntervalMs(config_)) return takeOver();
   stored_ = run.body;
   last_id_ = run.last_id;
   finishPause();
@@ -310,7 +310,7 @@ void Writer::consume(std::size_t size) {
 bool Writer::skipStored() {
   if (at_ < stored_.bytes) {
     consume(std::min<std::size_t>(unread().size(), stored_.bytes - at_));
-    if (at_ < stored_.bytes) return !body_ended_ || terms_.pauses();
+    if (at_ < stored_.bytes) return !body_ended_ || config_.pauses();
     if (digest_.value_or(stored_.digest) != stored_.digest) return false;
   }
   if (!digest_) digest_ = stored_.digest;
@@ -330,11 +330,11 @@ bool Writer::write() {
       yield();
     } else if (!cut) {
       // The rest is an unfinished line, block or character, which the client's next request sends again.
-      if (terms_.pauses() && body_ended_ && !held_back_) buffer_.resize(used_);
+      if (config_.pauses() && body_ended_ && !held_back_) buffer_.resize(used_);
       break;
     }
   }
-  if (state_ == State::Writing && body_ended_ && unread().empty() && on_way_ == 0) terms_.pauses() ? pause() : close();
+  if (state_ == State::Writing && body_ended_ && unread().empty() && on_way_ == 0) config_.pauses() ? pause() : close();
   return !held_back_;
 }
 
@@ -380,14 +380,14 @@ void Writer::appendLot(Submissions pieces) {
 
 bool Writer::filter(const BodyCutter::Cut& cut, Filters::Changes& changes) {
   // Text must stay as it is: the journal trims a chunk that overlaps stored bytes by its offsets in the body.
-  const bool is_text = terms_.kind == BodyCutter::Kind::Text;
-  const std::string_view channel = terms_.channel;
+  const bool is_text = config_.kind == BodyCutter::Kind::Text;
+  const std::string_view channel = config_.channel;
   auto checked =
       appender_.shared().filters.check({.type = is_text ? FilterEvent::Type::RunText : FilterEvent::Type::RunEvent,
                                         .channels = {&channel, 1},
                                         .event = cut.event,
                                         .data = *cut.data,
-                                        .identity = terms_.identity,
+                                        .identity = config_.identity,
                                         .may_rewrite = !is_text});
   if (!checked) {
     filter_error_ = std::move(checked).error();
@@ -404,7 +404,7 @@ Result<Submissions> Writer::cutPieces() {
   Filters::Changes changes;
   Submissions pieces;
   while (on_way_ + pieces.size() < InflightLimiter::kLot && !unread().empty() && cuts_ < slice_) {
-    auto cut = cutter_.cut(unread(), at_ == 0, body_ended_ && !terms_.pauses());
+    auto cut = cutter_.cut(unread(), at_ == 0, body_ended_ && !config_.pauses());
     if (!cut && pieces.empty()) return cut.error();
     if (!cut || cut->size == 0) break;
     held_back_ = cut->data && !client_->mayPublish();
@@ -415,14 +415,14 @@ Result<Submissions> Writer::cutPieces() {
       if (changes.data) cut->data = *changes.data;
     }
     consume(cut->size);
-    if (++cuts_ == kLeastSlice) {
-      slice_ = std::clamp(appender_.shared().journal.history().eventsPerStep(), kLeastSlice, kSlice);
+    if (++cuts_ == kMinSlice) {
+      slice_ = std::clamp(appender_.shared().journal.history().eventsPerStep(), kMinSlice, kSlice);
     }
     if (!cut->data) continue;
     auto piece = nextMark(Step::Piece);
     piece.to = mark_.to = at_;
     piece.digest = mark_.digest = digest_.value_or(0);
-    pieces.push_back({channel::entryOf(terms_.channel, piece, cut->event, cut->data)});
+    pieces.push_back({channel::entryOf(config_.channel, piece, cut->event, cut->data)});
   }
   return pieces;
 }
@@ -452,7 +452,7 @@ void Writer::tick() {
   if (state_ == State::Announcing && silent >= kLateMarks) return finish({});
   if (state_ != State::Writing) return;
   if (turn_->load(std::memory_order_relaxed) != mark_.writer) return failSuperseded();
-  if (on_way_ == 0 && silent >= Duration(refreshIntervalMs(terms_)))
+  if (on_way_ == 0 && silent >= Duration(refreshIntervalMs(config_)))
     appendMark(nextMark(Step::Alive), Source::Writer, nullptr);
   if (held_back_) work();
 }
@@ -461,15 +461,15 @@ void Writer::tick() {
 
 void Writer::close() {
   // A body without any event is typically an LLM server's error response that was piped through.
-  if (terms_.kind == BodyCutter::Kind::Blocks && stored_.events == 0 && at_ > 0) {
+  if (config_.kind == BodyCutter::Kind::Blocks && stored_.events == 0 && at_ > 0) {
     return abort(invalid("body: expected text/event-stream, got no block with data"));
   }
   state_ = State::Closing;
-  auto mark = nextMark(terms_.ends() ? Step::End : Step::Close);
-  mark.ending = terms_.ends() ? Ending::Done : Ending::None;
+  auto mark = nextMark(config_.ends() ? Step::End : Step::Close);
+  mark.ending = config_.ends() ? Ending::Done : Ending::None;
   mark.to = at_;
   mark.digest = digest_.value_or(0);
-  if (terms_.ends()) mark.after = snapshot().newest;
+  if (config_.ends()) mark.after = snapshot().newest;
   appendMark(mark, lastSource(), [this](const channel::Submission& outcome) {
     const bool stored = outcome.accepted() || outcome.outcome == channel::Submission::Outcome::Unconfirmed;
     if (!stored) return failAppend(outcome);
@@ -522,7 +522,7 @@ void Writer::failSuperseded() {
   }
   turn_.reset();
   if (run.id == 0) return end(tryAgain("channel: this node has lost the run; resend the whole body"));
-  const auto* body = run.find(terms_.key);
+  const auto* body = run.find(config_.key);
   if (body != nullptr && (body->complete || (run.growing() && body == &run.body))) {
     return end(tryAgain("channel: another request with this Idempotency-Key has taken over; resend the body"));
   }
@@ -549,9 +549,9 @@ void Writer::end(std::optional<Error> refusal) {
 void Writer::reply(std::optional<Error> refusal) {
   const auto run = snapshot().run;
   const bool replaced = run.begun() && opened_run_ != 0 && run.id != opened_run_;
-  auto ending = run.endingFor(terms_.key);
+  auto ending = run.endingFor(config_.key);
   if (refusal && replaced) ending = Ending::Stopped;
-  if (!refusal && opened_run_ != 0) ending = terms_.ends() ? Ending::Done : Ending::None;
+  if (!refusal && opened_run_ != 0) ending = config_.ends() ? Ending::Done : Ending::None;
   const bool filtered = refusal && filter_error_ && refusal->text == filter_error_->text;
   client_->reply({std::move(refusal), stored_.bytes, stored_.events, last_id_, ending, conflict_, filtered});
 }

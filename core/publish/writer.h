@@ -40,13 +40,13 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   /// The conflicts that a client can resolve by changing its request.
   enum class Conflict : std::uint8_t { None, OffsetMismatch, NewRequired };
   /// The parameters of the request.
-  struct Terms {
+  struct Config {
     std::string channel;
     BodyCutter::Kind kind = BodyCutter::Kind::Text;
-    std::size_t most_bytes = 1 << 20;  ///< maximum size of one event
-    std::uint64_t key = 0;             ///< see WriterMark::key
-    std::uint64_t from = 0;            ///< offset in the body of the first byte that this request sends
-    bool renews = false;               ///< true for `?new=true`
+    std::size_t max_bytes = 1 << 20;  ///< maximum size of one event
+    std::uint64_t key = 0;            ///< see WriterMark::key
+    std::uint64_t from = 0;           ///< offset in the body of the first byte that this request sends
+    bool renews = false;              ///< true for `?new=true`
     AtBodyEnd at_body_end = AtBodyEnd::EndRun;
     std::uint32_t timeout_ms = 10'000;
     std::uint32_t ttl_ms = 0;
@@ -90,9 +90,9 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   /// Maximum number of cuts before the writer yields to other work on its thread.
   static constexpr std::size_t kSlice = 1024;
   /// Lower bound of that limit, when many patterns may match the channel.
-  static constexpr std::size_t kLeastSlice = 8;
+  static constexpr std::size_t kMinSlice = 8;
 
-  Writer(Appender& appender, Terms terms, std::unique_ptr<Client> client);
+  Writer(Appender& appender, Config config, std::unique_ptr<Client> client);
 
   /// Looks up the channel's state, then begins a run, continues one, or rejects the request.
   void begin();
@@ -167,12 +167,12 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   void appendMark(const channel::WriterMark& mark, Source source, std::function<void(const channel::Submission&)> done);
   [[nodiscard]] Source lastSource() const;
   [[nodiscard]] channel::ChannelState snapshot() const {
-    return appender_.shared().journal.runs().state(terms_.channel);
+    return appender_.shared().journal.runs().state(config_.channel);
   }
   [[nodiscard]] std::string_view unread() const { return std::string_view(buffer_).substr(used_); }
 
   Appender& appender_;
-  const Terms terms_;
+  const Config config_;
   const std::unique_ptr<Client> client_;
   BodyCutter cutter_;
   State state_ = State::Opening;
@@ -203,7 +203,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
 
 /// How long `?end=done` waits for marks from peers. The End must follow every body that was acknowledged with 200, so
 /// the wait covers the longest time for which such marks can be buffered.
-inline constexpr Duration kPatienceOfDone{6000};
+inline constexpr Duration kDoneTimeout{6000};
 
 /// The parameters of a request with `?end=`.
 struct EndRequest {

@@ -16,7 +16,8 @@
 
 namespace sse::replica {
 
-/// Metadata of the saved copy of the current values. docs/formats.md describes its text format and that of the rows.
+/// Metadata of the saved copy of the current values. docs/internals/formats.md describes its text format and that of
+/// the rows.
 struct CopyState {
   Tag log{};  ///< the event log that the numbers in `saved` refer to; all zeros if there is no copy yet
   /// Epoch of the rows and of readers' IDs. Changing it makes all nodes reload and resets all readers.

@@ -27,7 +27,7 @@ void CheckpointFinder::ask(const Identity& position, Done done) {
     open->second.waiting.push_back(std::move(done));
     return;
   }
-  if (open_.size() >= kMost || wasUnknown(position)) return done(std::move(here));
+  if (open_.size() >= kLimit || wasUnknown(position)) return done(std::move(here));
   auto& question = open_[position];
   question.waiting.push_back(std::move(done));
   question.timer = control_.after(timeout_, [this, position] { nobodyKnows(position); });
@@ -121,7 +121,7 @@ void OtherNodes::wait(const Seen& seen, std::vector<Identity> events, std::funct
   std::erase_if(events, [this](const Identity& event) { return hasHad(event); });
   const auto on_its_way = [this](const Identity& event) { return isOnItsWay(event); };
   const bool served = !copying() && knows(seen.numbers()) && std::ranges::none_of(events, on_its_way);
-  if (served || waiting_.size() >= kMostWaiting) return answered();
+  if (served || waiting_.size() >= kMaxWaiting) return answered();
   auto& one = add(std::move(answered));
   one.events = std::move(events);
   for (const auto& epoch : parts_.journal.history().strangers(seen.numbers())) one.strangers.push_back({epoch, 1});
@@ -129,7 +129,7 @@ void OtherNodes::wait(const Seen& seen, std::vector<Identity> events, std::funct
 
 /// Waits even if the tag is unknown, because the log may have a new tag that this node has not seen yet.
 void OtherNodes::await(const Identity& name, std::function<void()> answered) {
-  if (isHere(name) || waiting_.size() >= kMostWaiting) return answered();
+  if (isHere(name) || waiting_.size() >= kMaxWaiting) return answered();
   add(std::move(answered)).name = name;
 }
 

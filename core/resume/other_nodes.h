@@ -19,11 +19,11 @@
 namespace sse::resume {
 
 /// Finds the checkpoint that a returning client needs. If none is stored for the exact position, it queries the peers
-/// and stores what they send. At most kMost queries are pending at once, and a negative result is cached for one
+/// and stores what they send. At most kLimit queries are pending at once, and a negative result is cached for one
 /// timeout. Owned by OtherNodes. `find` may be called from any thread; everything else runs on the control thread.
 class CheckpointFinder {
  public:
-  static constexpr std::size_t kMost = 4096;
+  static constexpr std::size_t kLimit = 4096;
   /// Called once on the control thread, unless the finder is destroyed first.
   using Done = std::function<void(std::optional<Checkpoint>)>;
 
@@ -66,7 +66,7 @@ class CheckpointFinder {
 /// runs on the control thread. Waiting clients are woken by bus messages about checkpoints, links and events.
 class OtherNodes final : public Checkpoints {
  public:
-  static constexpr std::size_t kMostWaiting = 4096;  ///< further calls of `ask` complete without waiting for events
+  static constexpr std::size_t kMaxWaiting = 4096;  ///< further calls of `ask` complete without waiting for events
 
   /// The referenced objects must outlive this one.
   struct Parts {

@@ -49,8 +49,8 @@ Plan startWithoutId(const ResumeRequest& request, const Channels& channels) {
 
 /// Adds a gap for each channel for which `lack` returns true, and marks the existing losses of all channels as
 /// reported.
-void tellChannels(Start& start, const Channels& channels, std::string_view reason,
-                  const std::function<bool(std::size_t channel)>& lack) {
+void reportGaps(Start& start, const Channels& channels, std::string_view reason,
+                const std::function<bool(std::size_t channel)>& lack) {
   start.told_broadcasts = channels.broadcasts().floor;
   for (std::size_t i = 0; i < channels.size(); ++i) {
     auto extent = channels.extent(i);
@@ -61,7 +61,7 @@ void tellChannels(Start& start, const Channels& channels, std::string_view reaso
 
 Start startUnknown(std::string_view id, std::string_view reason, const Channels& channels) {
   auto start = startAfter(0, Start::Basis::Unknown, id, channels);
-  tellChannels(start, channels, reason, [](std::size_t) { return true; });
+  reportGaps(start, channels, reason, [](std::size_t) { return true; });
   if (!channels.followsLog()) return start;
   // Memory reaches back to a different position for each channel, and the log is not read here. Each further loss is
   // therefore reported at its own position.
@@ -171,7 +171,7 @@ Plan startFromOtherNode(const channel::Position& position, std::string_view id, 
   auto start = startAfter(checkpoints.covered(*seen), Start::Basis::OtherNode, id, channels);
   start.had = seen->numbers();
   start.had_until = channels.head();
-  tellChannels(start, channels, "history", [&](std::size_t channel) { return channels.misses(channel, *seen); });
+  reportGaps(start, channels, "history", [&](std::size_t channel) { return channels.misses(channel, *seen); });
   const auto client = receivedAt(position, *seen, checkpoints);
   start.ahead = isAhead(*seen, checkpoints) || (!client.all_here && checkpoints.isRecent(position.deliverer.origin));
   placeInRuns(start, client, channels);

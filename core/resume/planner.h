@@ -15,7 +15,7 @@
 #include "resume/seen.h"
 #include "sse/event.h"
 
-/// Where the stream of a returning client starts. docs/journal.md has every rule, with an example.
+/// Where the stream of a returning client starts. docs/internals/journal.md has every rule, with an example.
 namespace sse::resume {
 
 /// A gap quotes at most this many bytes of the client's Last-Event-ID. The IDs that nodes assign are shorter.

@@ -51,7 +51,7 @@ class IdleList {
     (newest_ != nullptr ? newest_->newer_ : oldest_) = &idle;
     newest_ = &idle;
     ++count_;
-    tell();
+    report();
   }
 
   /// Does nothing if the connection is not in the list. [loop]
@@ -62,7 +62,7 @@ class IdleList {
     idle.older_ = idle.newer_ = nullptr;
     idle.listed_ = false;
     --count_;
-    tell();
+    report();
   }
 
  private:
@@ -80,7 +80,7 @@ class IdleList {
     loop_.bury(std::shared_ptr<void>(nullptr, [this](void*) { registry_.closed(); }));
   }
 
-  void tell() {
+  void report() {
     places_->count.store(count_, std::memory_order_relaxed);
     places_->oldest_ms.store(oldest_ != nullptr ? oldest_->since_ms_ : net::IdlePlaces::kNone,
                              std::memory_order_relaxed);

@@ -202,7 +202,7 @@ std::vector<Advice> adviceOnTransport(const config::Values& values, const Guaran
   return advice;
 }
 
-void tellAdvice(const config::Values& values, Logger& log, bool open_auth) {
+void logAdvice(const config::Values& values, Logger& log, bool open_auth) {
   for (const auto& each : adviceOn(values, open_auth)) log.write(each.level, each.id, each.text);
 }
 

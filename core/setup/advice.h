@@ -36,7 +36,7 @@ std::string whyNoPresence(const config::Values& values, const Guarantees& guaran
 std::vector<Advice> adviceOnTransport(const config::Values& values, const Guarantees& guarantees);
 
 /// Writes the advice of adviceOn to the log. [any]
-void tellAdvice(const config::Values& values, Logger& log, bool open_auth = false);
+void logAdvice(const config::Values& values, Logger& log, bool open_auth = false);
 
 /// Returns the reason why a ChannelProtocol cannot work with this transport, or an empty string if it can.
 std::string whyNoEdits(const config::Values& values, const Guarantees& guarantees);

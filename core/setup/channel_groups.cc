@@ -38,7 +38,7 @@ channel::Limits ChannelGroups::in(channel::Limits limits) const {
   return limits;
 }
 
-bool ChannelGroups::tellsPresence(std::string_view channel) const {
+bool ChannelGroups::hasPresence(std::string_view channel) const {
   const auto group = patterns_.find(channel);
   return group < items_.size() && items_[group].boolean("presence");
 }

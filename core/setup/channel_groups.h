@@ -70,7 +70,7 @@ class ChannelGroups {
   /// Adds the groups to the limits of all channels.
   [[nodiscard]] channel::Limits in(channel::Limits limits) const;
   /// Returns true if the channel's group enables presence.
-  [[nodiscard]] bool tellsPresence(std::string_view channel) const;
+  [[nodiscard]] bool hasPresence(std::string_view channel) const;
   /// Returns the patterns of the groups that enable presence.
   [[nodiscard]] std::vector<std::string> withPresence() const;
   /// Returns each group's `publish_rate`, or 0 for a group without one.

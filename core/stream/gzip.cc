@@ -17,8 +17,8 @@
 namespace sse::stream {
 namespace {
 
-constexpr std::size_t kMostExamples = 4096;  ///< in bytes; every client decompresses the examples with each event
-constexpr std::size_t kWindow = 32768;       ///< how far a match may point back
+constexpr std::size_t kMaxExamples = 4096;  ///< in bytes; every client decompresses the examples with each event
+constexpr std::size_t kWindow = 32768;      ///< how far a match may point back
 
 const Bytef* bytesOf(std::string_view text) { return reinterpret_cast<const Bytef*>(text.data()); }
 
@@ -147,8 +147,8 @@ Result<std::string> readDictionary(const std::string& path) {
   if (path.empty()) return std::string();
   auto text = readFile(path, 1);
   if (!text) return invalid(path + " " + text.error().text);
-  if (text->size() > kMostExamples) {
-    return invalid(path + ": expected at most " + std::to_string(kMostExamples) + " bytes, got " +
+  if (text->size() > kMaxExamples) {
+    return invalid(path + ": expected at most " + std::to_string(kMaxExamples) + " bytes, got " +
                    std::to_string(text->size()) + "; keep one short example for each kind of event");
   }
   if (!base::validUtf8(*text) || text->find('\0') != std::string::npos) {
@@ -165,9 +165,9 @@ struct Packer::Forms {
   std::array<Packed, 2> packed;  ///< stored, compressed
 };
 
-Packer::Packer(std::string_view examples, Tag tag, std::uint32_t least_readers, Metrics& metrics)
+Packer::Packer(std::string_view examples, Tag tag, std::uint32_t min_readers, Metrics& metrics)
     : comment_(commentOf(examples, tag)),
-      least_readers_(least_readers),
+      min_readers_(min_readers),
       compressed_(
           metrics.counter("sse_stream_packed_total", "events encoded for gzip streams", {{"as", "compressed"}})),
       stored_(metrics.counter("sse_stream_packed_total", "events encoded for gzip streams", {{"as", "stored"}})) {
@@ -186,7 +186,7 @@ std::shared_ptr<Packer::Forms> Packer::formsOf(const channel::EntryRef& entry, b
   auto forms = found->second = std::make_shared<Forms>();
   forms->entry = entry;
   order_.push_back(key);
-  for (bytes_ += weight(entry); bytes_ > kMostKept && order_.size() > 1; order_.pop_front()) {
+  for (bytes_ += weight(entry); bytes_ > kMaxKept && order_.size() > 1; order_.pop_front()) {
     bytes_ -= weight(kept_.extract(order_.front()).mapped()->entry);
   }
   return forms;
@@ -194,7 +194,7 @@ std::shared_ptr<Packer::Forms> Packer::formsOf(const channel::EntryRef& entry, b
 
 std::shared_ptr<const Packed> Packer::pack(const channel::EntryRef& entry, bool plain, std::uint32_t readers) {
   const auto forms = formsOf(entry, plain && entry->hasPlainBlock());
-  if (readers >= least_readers_) forms->wanted_compressed = true;
+  if (readers >= min_readers_) forms->wanted_compressed = true;
   const bool compress = forms->wanted_compressed;
   Packed& packed = forms->packed[compress ? 1 : 0];
   std::call_once(forms->made[compress ? 1 : 0], [&] {

@@ -52,10 +52,10 @@ Result<std::string> readDictionary(const std::string& path);
 class Packer {
  public:
   /// The cache's size limit in bytes, for the events and their encoded forms together.
-  static constexpr std::size_t kMostKept = 32UL << 20;
+  static constexpr std::size_t kMaxKept = 32UL << 20;
 
-  /// An event is compressed if it has at least `least_readers` recipients. `tag` is the tag in this node's event IDs.
-  Packer(std::string_view examples, Tag tag, std::uint32_t least_readers, Metrics& metrics);
+  /// An event is compressed if it has at least `min_readers` recipients. `tag` is the tag in this node's event IDs.
+  Packer(std::string_view examples, Tag tag, std::uint32_t min_readers, Metrics& metrics);
 
   /// Encodes the entry's `block()`, or its `plainBlock()` if `plain` is set. With too few `readers`, the text is framed
   /// without compression, unless a compressed form is cached.
@@ -70,7 +70,7 @@ class Packer {
   std::shared_ptr<Forms> formsOf(const channel::EntryRef& entry, bool plain);
 
   const std::string comment_;  ///< the dictionary as an SSE comment, or empty if there is none
-  const std::uint32_t least_readers_;
+  const std::uint32_t min_readers_;
   Packed dictionary_;
   Counter& compressed_;
   Counter& stored_;

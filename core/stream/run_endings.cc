@@ -38,8 +38,8 @@ std::string_view sdkGap() {
 }
 
 std::string interruptionFor(const StreamOptions& options, ClientKind kind) {
-  const bool is_told = options.sdk_ending || (options.growing && kind != ClientKind::EventSource);
-  if (!is_told || options.tap != nullptr) return {};
+  const bool reports_ending = options.sdk_ending || (options.growing && kind != ClientKind::EventSource);
+  if (!reports_ending || options.tap != nullptr) return {};
   // Libraries that emulate EventSource would mistake an event named `error` for one of their own errors.
   const auto* event = options.sdk_ending ? "error" : "interrupted";
   return errorLines(event, "interrupted", R"("the stream ends before its run does; connect again")") + "\n";

@@ -17,7 +17,7 @@ std::optional<std::size_t> backlogOf(const Session& session, const channel::Jour
   query.after = session.cursor();
   query.client = client;
   query.client_hash = session.clientHash();
-  query.max_events = Search::kMostBacklog;
+  query.max_events = Search::kMaxBacklog;
   query.max_bytes = SIZE_MAX;
   // Treat all losses as reported, so that evicted events do not stop the count of retained ones.
   const std::vector<std::uint64_t> told(logs.size(), UINT64_MAX);
@@ -43,7 +43,7 @@ bool Search::step(const Streamer& streamer) {
     const auto* extra = session->extra();
     const bool named = extra != nullptr && (extra->identity == user_ || extra->client == user_);
     if (!named && !(generated && generated->slot == session->slot() && session->client() == user_)) continue;
-    if (++total_ > kMostFound) continue;
+    if (++total_ > kMaxFound) continue;
     found_.push_back(describe(streamer, *session));
     return true;  // counting a backlog is expensive, so it ends this step
   }

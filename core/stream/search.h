@@ -27,8 +27,8 @@ struct FoundStream {
 class Search {
  public:
   static constexpr std::size_t kSlice = 4096;  ///< maximum number of streams scanned per step
-  static constexpr std::size_t kMostFound = 50;
-  static constexpr std::size_t kMostBacklog = 1000;  ///< counting stops here
+  static constexpr std::size_t kMaxFound = 50;
+  static constexpr std::size_t kMaxBacklog = 1000;  ///< counting stops here
 
   explicit Search(std::string user) : user_(std::move(user)) {}
 
@@ -36,7 +36,7 @@ class Search {
   bool step(const Streamer& streamer);
 
   [[nodiscard]] const std::string& user() const { return user_; }
-  /// Returns the first kMostFound matches. `total` counts all of them.
+  /// Returns the first kMaxFound matches. `total` counts all of them.
   [[nodiscard]] const std::vector<FoundStream>& found() const { return found_; }
   [[nodiscard]] std::size_t total() const { return total_; }
 

@@ -16,7 +16,7 @@ namespace sse::simulator {
 
 inline constexpr const char* kRun = "run";    ///< the channel that grows
 inline constexpr const char* kNews = "news";  ///< an ordinary one
-inline constexpr std::size_t kMostBodies = 12;
+inline constexpr std::size_t kMaxBodies = 12;
 inline constexpr std::size_t kLongestBody = 6;
 inline constexpr Duration kWriterTimeout{2000};
 
@@ -42,8 +42,8 @@ struct Body {
 
 /// What one reader has got, on whichever nodes.
 struct Reading {
-  std::optional<std::size_t> body;             ///< of its last letter
-  std::array<std::size_t, kMostBodies> got{};  ///< of each body, the place behind its last letter
+  std::optional<std::size_t> body;            ///< of its last letter
+  std::array<std::size_t, kMaxBodies> got{};  ///< of each body, the place behind its last letter
   std::set<std::string> news;
   bool after_gap = false;  ///< anything may come next
   bool between_runs = true;
@@ -120,7 +120,7 @@ class Checker {
   std::uint64_t order_ = 0;
   std::map<std::uint64_t, std::size_t> names_;
   std::map<Identity, Made> made_;  ///< with the relay
-  std::array<std::vector<Identity>, kMostBodies> last_marks_;
+  std::array<std::vector<Identity>, kMaxBodies> last_marks_;
   std::vector<Renewal> renewals_;
   std::map<Tag, channel::Run> last_seen_;  ///< by process
 

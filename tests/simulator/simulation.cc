@@ -25,7 +25,7 @@ void endRun(Node& node, channel::Ending ending) {
                          [](std::size_t /*index*/, const channel::Submission& /*outcome*/) {});
   };
   if (ending != channel::Ending::Done || !node.appender.hasPeers()) return append(true);
-  node.appender.catchUp(append, publish::kPatienceOfDone);
+  node.appender.catchUp(append, publish::kDoneTimeout);
 }
 
 }  // namespace
@@ -180,7 +180,7 @@ void Simulation::post(std::size_t index) {
 void Simulation::addClient() {
   auto& bodies = checker_.bodies;
   const bool busy = std::ranges::any_of(clients_, &Client::alive);
-  if (bodies.size() == kMostBodies || (busy && (kind_.fault_free || rng_.chance(75)))) return;
+  if (bodies.size() == kMaxBodies || (busy && (kind_.fault_free || rng_.chance(75)))) return;
   Body body{.length = 1 + rng_.below(kLongestBody),
             .keyed = rng_.chance(taste_.keyed),
             .ends = !rng_.chance(taste_.open_ended),
@@ -267,15 +267,15 @@ void Simulation::begin(Request& request) {
   const Body& body = checker_.bodies[request.client];
   const auto completion = body.ends ? EndRun : KeepRunOpen;
   const auto timeout = static_cast<std::uint32_t>(kind_.fault_free ? 600'000 : kWriterTimeout.count());
-  publish::Writer::Terms terms{.channel = kRun,
-                               .kind = taste_.text ? Cut::Text : Cut::Lines,
-                               .key = body.keyed ? 2 * request.client + 1 : 0,
-                               .from = request.from * bytesPerLetter(),
-                               .renews = request.renews,
-                               .at_body_end = request.pauses ? Pause : completion,
-                               .timeout_ms = timeout,
-                               .ttl_ms = 2 * timeout,
-                               .about = std::to_string(request.client)};
+  publish::Writer::Config terms{.channel = kRun,
+                                .kind = taste_.text ? Cut::Text : Cut::Lines,
+                                .key = body.keyed ? 2 * request.client + 1 : 0,
+                                .from = request.from * bytesPerLetter(),
+                                .renews = request.renews,
+                                .at_body_end = request.pauses ? Pause : completion,
+                                .timeout_ms = timeout,
+                                .ttl_ms = 2 * timeout,
+                                .about = std::to_string(request.client)};
   request.writer = std::make_shared<publish::Writer>(nodes_[request.node]->appender, std::move(terms),
                                                      std::make_unique<Connection>(*this, request));
   if (body.pauses && !kind_.has_log && lacksNewestWriter(request.node)) checker_.expects_no_gap = false;

@@ -13,7 +13,7 @@
 namespace sse::api {
 namespace {
 
-constexpr std::size_t kMostListedClients = 1000;
+constexpr std::size_t kMaxListedClients = 1000;
 
 }  // namespace
 
@@ -28,10 +28,10 @@ void ClientsHandler::list(const Request& request) {
 void ClientsHandler::answer(const Request& request) const {
   const auto after = http::param(request.head.query, "after");
   if (!after) return request.connection.problem(http::kInvalidParameter, "query: invalid percent-encoding");
-  if (!parts_.presence.isTold(request.channel)) return request.connection.problem(404, kNoPresence);
+  if (!parts_.presence.hasPresence(request.channel)) return request.connection.problem(404, kNoPresence);
   // Read the position before the list, so that a stream that resumes from it misses no join or leave.
   const auto position = channel::identityText(parts_.journal.names().nameOf(parts_.journal.head()));
-  const auto page = parts_.presence.roster().page(request.channel, after->value_or(""), kMostListedClients);
+  const auto page = parts_.presence.roster().page(request.channel, after->value_or(""), kMaxListedClients);
   auto clients = nlohmann::json::array();
   for (const auto& client : page.clients) clients.push_back({{"client", client.client}, {"since", client.since}});
   const auto next = page.more ? nlohmann::json(page.clients.back().client) : nlohmann::json(nullptr);

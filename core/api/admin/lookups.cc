@@ -11,8 +11,8 @@
 namespace sse::api {
 namespace {
 
-constexpr std::size_t kMostChannelsShown = 50;
-constexpr std::size_t kMostStreamBytes = LookupSent::kMostBytes / 4;
+constexpr std::size_t kMaxChannelsShown = 50;
+constexpr std::size_t kMaxStreamBytes = LookupSent::kMostBytes / 4;
 
 nlohmann::json silentNode(const std::string& name) { return {{"node", name}, {"state", "silent"}}; }
 
@@ -22,7 +22,7 @@ nlohmann::json foundJson(const stream::FoundStream& found) {
   nlohmann::json row{
       {"client", found.client},         {"identity", found.identity}, {"channels", nlohmann::json::array()},
       {"channels_total", names.size()}, {"age_s", found.age_s},       {"blocked", found.blocked}};
-  names.resize(std::min(names.size(), kMostChannelsShown));
+  names.resize(std::min(names.size(), kMaxChannelsShown));
   for (const auto& name : names) row["channels"].push_back(ChannelPattern::shown(name));
   if (found.backlog) row["backlog"] = *found.backlog;
   if (found.expires_in_s) row["expires_in_s"] = *found.expires_in_s;
@@ -35,7 +35,7 @@ nlohmann::json searchJson(const stream::Search& search, const Refusals& refusals
   for (const auto& found : search.found()) {
     auto row = foundJson(found);
     bytes += jsonText(row).size();
-    if (bytes > kMostStreamBytes) break;
+    if (bytes > kMaxStreamBytes) break;
     streams.push_back(std::move(row));
   }
   return {{"state", "answered"},
@@ -65,7 +65,7 @@ void Lookups::begin(const std::string& user, const Done& done) {
   const auto ticket = ++last_ticket_;
   auto& question = open_[ticket];
   question.done = done;
-  question.deadline = parts_.control.after(kPatience, [this, ticket] { end(ticket); });
+  question.deadline = parts_.control.after(kTimeout, [this, ticket] { end(ticket); });
   question.roll_call = parts_.control.after(kRollCall, [this, ticket] {
     open_.at(ticket).called = true;
     endIfWhole(ticket);
@@ -102,7 +102,7 @@ void Lookups::arrived(const std::string& message) {
 }
 
 void Lookups::search(const nlohmann::json& question) {
-  if (searches_ == kMostSearches) return reply(question, {{"state", "busy"}});
+  if (searches_ == kMaxSearches) return reply(question, {{"state", "busy"}});
   const auto search = std::make_shared<stream::Search>(question.at("user").get<std::string>());
   reply(question, {{"state", "searching"}});
   ++searches_;

@@ -24,11 +24,11 @@ namespace sse::api {
 /// nodes that share only an event log find out which nodes to wait for.
 class Lookups {
  public:
-  static constexpr Duration kRollCall{500};   ///< time for nodes to report that they are searching
-  static constexpr Duration kPatience{5000};  ///< timeout for the search results
+  static constexpr Duration kRollCall{500};  ///< time for nodes to report that they are searching
+  static constexpr Duration kTimeout{5000};  ///< timeout for the search results
   /// With an event log, a node that has responded is expected to respond to further lookups for this long.
   static constexpr Duration kRemembered{600'000};
-  static constexpr std::size_t kMostSearches = 4;  ///< maximum number of concurrent searches on this node
+  static constexpr std::size_t kMaxSearches = 4;  ///< maximum number of concurrent searches on this node
 
   struct Parts {
     const Node& node;
@@ -41,7 +41,7 @@ class Lookups {
   /// Must be constructed before the transport starts. [control]
   explicit Lookups(Parts parts);
 
-  /// Starts a lookup. Calls `done` on the control thread within kPatience, unless the node stops first. [any]
+  /// Starts a lookup. Calls `done` on the control thread within kTimeout, unless the node stops first. [any]
   void ask(std::string user, Done done);
 
  private:

@@ -220,10 +220,10 @@ void PagesHandler::channelPage(const Request& request) {
   // A pattern requires permission on all channels, as the channel list does.
   const std::span channels(&request.channel, *match ? 0 : 1);
   parts_.authorizer.authorizeOperator(request, channels,
-                                      [this, name, count](const Request& asked) { tellChannel(asked, name, count); });
+                                      [this, name, count](const Request& asked) { sendChannel(asked, name, count); });
 }
 
-void PagesHandler::tellChannel(const Request& request, const std::string& name, std::size_t events) const {
+void PagesHandler::sendChannel(const Request& request, const std::string& name, std::size_t events) const {
   const auto listed = parts_.channels.find(name);
   if (!listed) return request.connection.problem(404, "channel: no subscribers and no history on this node");
   auto row = channelJson(*listed);

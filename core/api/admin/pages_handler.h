@@ -55,7 +55,7 @@ class PagesHandler {
   void listWithPeers(const std::vector<channel::Listed>& listed, std::size_t count,
                      const PageMaker::Finish& finish) const;
   /// Responds with the details of one channel. `events` is the number of recent events to list.
-  void tellChannel(const Request& request, const std::string& name, std::size_t events) const;
+  void sendChannel(const Request& request, const std::string& name, std::size_t events) const;
   void beginStatus(const Request& request);
   /// Collects the streams of each loop in turn, starting at `index`, then renders the page on a worker. [any]
   void gather(std::size_t index, const std::shared_ptr<Streams>& into, const PageMaker::Finish& finish) const;

@@ -29,7 +29,7 @@ constexpr Duration kLosing{250};
 /// How long the log may reject an Edit of an unchanged channel as a duplicate before the request uses another name.
 constexpr Duration kBlocked{1000};
 /// Maximum number of failed Edits per request. A plugin that retried forever would block its loop.
-constexpr int kMostFailed = 8;
+constexpr int kMaxFailed = 8;
 
 /// Prevents pages of other origins from loading the response, overriding the plugin's policy.
 void forbidEmbedding(HeaderLines& headers) {
@@ -85,7 +85,7 @@ struct ChangeHandler::Task {
   std::unique_ptr<EditFilter> filter = {};  ///< null if the node has no filters
 };
 
-ChangeHandler::ChangeHandler(const Parts& parts) : parts_(parts) { bodies_->set({SIZE_MAX, kMostWaiting}); }
+ChangeHandler::ChangeHandler(const Parts& parts) : parts_(parts) { bodies_->set({SIZE_MAX, kMaxWaiting}); }
 
 void respond(server::Exchange& connection, const Reply& reply, bool filtered) {
   std::vector<http::Header> headers;
@@ -112,7 +112,7 @@ void ChangeHandler::run(const Request& request, const Shared& task, const std::f
   try {
     auto step = first();
     while (step && std::holds_alternative<Change>(*step)) {
-      if (task->failed > kMostFailed)
+      if (task->failed > kMaxFailed)
         return parts_.errors.retryLater(request, 503, "channel: the change failed repeatedly; retry later");
       if (++task->steps > kSlice) {
         task->steps = 0;

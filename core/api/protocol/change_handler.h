@@ -50,7 +50,7 @@ class ChangeHandler {
   /// Number of steps after which a request yields to the loop's other work.
   static constexpr int kSlice = 64;
   /// Maximum total size in bytes of the request bodies waiting for the event log. One publisher may use half.
-  static constexpr std::size_t kMostWaiting = 128 << 20;
+  static constexpr std::size_t kMaxWaiting = 128 << 20;
 
  private:
   struct Task;

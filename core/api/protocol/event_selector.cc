@@ -29,8 +29,8 @@ void EventSelector::take(const channel::Entry& entry) {
   if (number <= stretch->after || (!open && number > stretch->last)) return;
   const auto mark = entry.step() != channel::Step::None ? channel::parseMark(entry.idempotency()) : channel::Mark();
   const auto* edit = std::get_if<channel::EditMark>(&mark);
-  const bool made_anew = edit != nullptr && edit->count == 1 && number > stretch->last;
-  found.gone = entry.kind() == EventKind::DeleteChannel || made_anew;
+  const bool recreated = edit != nullptr && edit->count == 1 && number > stretch->last;
+  found.gone = entry.kind() == EventKind::DeleteChannel || recreated;
   if (found.gone || edit == nullptr) return;
   found.lost = edit->previous_event > stretch->after || lacks(index);
   if (found.lost) return;

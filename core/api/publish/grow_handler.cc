@@ -48,34 +48,34 @@ Result<void> readTime(std::string_view query, const std::string& name, const cha
   return {};
 }
 
-Result<void> readWriterQuery(std::string_view query, publish::Writer::Terms& terms) {
+Result<void> readWriterQuery(std::string_view query, publish::Writer::Config& config) {
   using enum publish::Writer::AtBodyEnd;
   const auto renews = http::flag(query, "new");
   if (!renews) return renews.error();
-  terms.renews = *renews;
+  config.renews = *renews;
   const auto ends = http::param(query, "end");
   const auto end = ends ? ends->value_or("true") : "";
   if (end != "true" && end != "false" && end != "pause") return invalid("end: expected true, false or pause");
-  if (end != "true") terms.at_body_end = end == "pause" ? Pause : KeepRunOpen;
-  if (auto good = readTime(query, "writer_timeout", "1h", terms.timeout_ms); !good) return good.error();
-  return readTime(query, "ttl", "1d", terms.ttl_ms);
+  if (end != "true") config.at_body_end = end == "pause" ? Pause : KeepRunOpen;
+  if (auto good = readTime(query, "writer_timeout", "1h", config.timeout_ms); !good) return good.error();
+  return readTime(query, "ttl", "1d", config.ttl_ms);
 }
 
 /// Call it after `readWriterQuery`.
-Result<void> readWriterHeaders(const Request& request, const Decision& publisher, publish::Writer::Terms& terms) {
+Result<void> readWriterHeaders(const Request& request, const Decision& publisher, publish::Writer::Config& config) {
   const auto kind = bodyKindOf(request.head.header("Content-Type"));
   if (!kind) return kind.error();
-  terms.kind = *kind;
-  terms.key = keyOf(request, publisher);
-  if (terms.pauses() && terms.key == 0) {
+  config.kind = *kind;
+  config.key = keyOf(request, publisher);
+  if (config.pauses() && config.key == 0) {
     return invalid("Idempotency-Key: required with end=pause; send the same key in each request of the run");
   }
   const auto offset = request.head.header("Upload-Offset");
   const auto from = offset.empty() ? 0 : parseNumber<std::uint64_t>(offset);
-  if (!from || (*from > 0 && terms.key == 0)) {
+  if (!from || (*from > 0 && config.key == 0)) {
     return invalid("Upload-Offset: expected a number of bytes, together with an Idempotency-Key header");
   }
-  terms.from = *from;
+  config.from = *from;
   return {};
 }
 
@@ -176,15 +176,15 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
     return parts_.errors.problem(
         request, 400, "latest: a channel that keeps a current value cannot have a run; publish its value with POST");
   }
-  publish::Writer::Terms terms{.channel = std::string(request.channel)};
-  if (const auto read = readWriterQuery(request.head.query, terms); !read) {
+  publish::Writer::Config config{.channel = std::string(request.channel)};
+  if (const auto read = readWriterQuery(request.head.query, config); !read) {
     return parts_.errors.problem(request, http::kInvalidParameter, read.error().text);
   }
-  if (const auto read = readWriterHeaders(request, publisher, terms); !read) {
+  if (const auto read = readWriterHeaders(request, publisher, config); !read) {
     return parts_.errors.problem(request, problemCodeOf(read.error()), read.error().text);
   }
   const auto address = access::clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
-  terms.most_bytes = server_->settings().body;
+  config.max_bytes = server_->settings().body;
   if (const auto& filters = parts_.appender.shared().filters; !filters.empty()) {
     // Even a run without events takes over its channel, and its end closes the streams of all subscribers.
     const auto accepted = filters.check({.type = FilterEvent::Type::RunStart,
@@ -192,17 +192,17 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
                                          .identity = publisher.identity,
                                          .may_rewrite = false});
     if (!accepted) return parts_.publishes.rejectFiltered(request, accepted.error());
-    terms.identity = publisher.identity;
+    config.identity = publisher.identity;
   }
   auto rate_name = parts_.publishes.nameOf(request, publisher);
   auto place = enterQuota(request, rate_name);
   if (place == nullptr) return;
-  terms.about =
-      aboutWriter(node.info->name, address, publisher.identity, runNameIn(request.head.query), terms.pauses());
+  config.about =
+      aboutWriter(node.info->name, address, publisher.identity, runNameIn(request.head.query), config.pauses());
   auto upload = std::make_unique<Upload>(Upload::Parts{node, *server_, parts_.loop}, request.connection.hold(),
-                                         terms.channel, std::move(rate_name), std::move(place));
+                                         config.channel, std::move(rate_name), std::move(place));
   Upload& client = *upload;
-  const auto writer = std::make_shared<publish::Writer>(parts_.appender, std::move(terms), std::move(upload));
+  const auto writer = std::make_shared<publish::Writer>(parts_.appender, std::move(config), std::move(upload));
   client.attach(*writer, ignoredByWriter(request.head.query));
   writers_.push_back({writer, publisher.expires, publisher.credential});
   node.counters->writers.add(1);
@@ -324,7 +324,7 @@ void GrowHandler::endWhenCurrent(const Request& request, const channel::ChannelS
   auto go_on = later(request, [this, append](const Request& kept) { whenKnown(kept, append); });
   // If this node knows that the run is open, the End waits for an unavailable event log, as any publish does.
   parts_.appender.catchUp([growing = found.run.growing(), go_on](bool current) { go_on(current || growing); },
-                          publish::kPatienceOfDone);
+                          publish::kDoneTimeout);
 }
 
 void GrowHandler::endEarly(const Request& request, const Decision& publisher, std::string run,

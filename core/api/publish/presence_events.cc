@@ -46,7 +46,7 @@ void publishMoves(const std::vector<presence::Move>& moves, const Node& node, pu
                   std::size_t index, const channel::Submission& outcome) mutable {
     const bool may_pass_later = outcome.problem && outcome.problem->code != Code::TooLarge && !outcome.isLeftOut();
     if (may_pass_later) failed.push_back(published[index]);
-    if (index + 1 == published.size() && !failed.empty()) node.presence->tellAgain(std::move(failed));
+    if (index + 1 == published.size() && !failed.empty()) node.presence->publishAgain(std::move(failed));
   };
   appender.append(std::move(events), publish::Source::Presence, std::move(done));
 }

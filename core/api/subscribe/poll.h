@@ -47,7 +47,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   void leave() override;
 
   /// Approximate limit on the size of the events in one response.
-  static constexpr std::size_t kMostBytes = 1 << 20;
+  static constexpr std::size_t kMaxBytes = 1 << 20;
   /// A relay node cannot tell how much of an evicted run a client from another node has, so it sends the gap and the
   /// End again. Such a response waits this long, or a client behind a load balancer would poll in a tight loop. The
   /// delay ignores `wait`, which the browser client leaves out after an End.
@@ -62,7 +62,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   [[nodiscard]] virtual bool hasOnlyRepeats() const { return false; }
   /// Returns true if the response should be sent now, given that `bytes` of events have been collected.
   [[nodiscard]] bool hasEnough(std::size_t bytes, bool current) const {
-    return bytes >= kMostBytes || (current && (bytes > 0 || wait_ == Duration()));
+    return bytes >= kMaxBytes || (current && (bytes > 0 || wait_ == Duration()));
   }
   [[nodiscard]] const stream::Streamer& streamer() const { return parts_.streamer; }
   /// See resume::Baseline::ahead.

@@ -7,7 +7,7 @@ namespace sse::api {
 std::vector<PresentClient> presentIn(const presence::Presence& presence, const std::vector<std::string>& channels) {
   std::vector<PresentClient> present;
   for (const auto& channel : channels) {
-    if (!presence.isTold(channel)) continue;
+    if (!presence.hasPresence(channel)) continue;
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(now).count();
     present.push_back({channel, "", static_cast<std::uint64_t>(seconds)});
@@ -18,7 +18,7 @@ std::vector<PresentClient> presentIn(const presence::Presence& presence, const s
 std::vector<std::string> withPresence(const presence::Presence& presence, const std::vector<std::string>& channels) {
   auto all = channels;
   for (const auto& channel : channels) {
-    if (presence.isTold(channel)) all.push_back(std::string(kPresenceOf) + channel);
+    if (presence.hasPresence(channel)) all.push_back(std::string(kPresenceOf) + channel);
   }
   return all;
 }

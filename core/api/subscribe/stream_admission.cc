@@ -15,7 +15,7 @@ constexpr const char* kForSeveralDevices =
     "channel per user";
 
 /// No empty line follows the `retry` field: it would clear the client's last ID, and some clients would emit an event.
-void tellToComeBack(const Request& request, std::string_view why, std::int64_t retry_ms) {
+void sendRetry(const Request& request, std::string_view why, std::int64_t retry_ms) {
   std::string body = ": " + std::string(why) + "\nretry: " + std::to_string(retry_ms) + "\n";
   const auto growing = http::flag(request.head.query, "growing");
   const stream::StreamOptions asked{.growing = growing && *growing, .sdk_ending = wantsSdkEnding(request.head.query)};
@@ -37,7 +37,7 @@ void StreamAdmission::refuse(const Request& request, std::string_view why, int s
   if (!acceptsStream(request.head)) return request.connection.retryLater(status, why, retryAfter());
   const bool closing = parts_.state.load(std::memory_order_acquire) >= publish::NodeState::Closing;
   const auto& settings = parts_.streamer.settings();
-  tellToComeBack(request, why, stream::jittered(closing ? settings.drain_retry_ms : settings.retry_ms, 0.5));
+  sendRetry(request, why, stream::jittered(closing ? settings.drain_retry_ms : settings.retry_ms, 0.5));
 }
 
 bool StreamAdmission::isOpen(const Request& request) const {
@@ -86,11 +86,11 @@ std::optional<bool> StreamAdmission::claimClient(const Request& request, const s
       parts_.clients.claim(joined.logs[0]->name(), request.client, {parts_.loop, 0, 0, identity},
                            {resumes, acceptsStream(request.head), retry, full ? 1 : settings.streams_per_client});
   // The other streams may belong to an earlier page that has lost its network, so check whether they are alive.
-  const auto patience = claim.granted ? stream::LifeCheck::kLongPatience : stream::LifeCheck::kPatience;
+  const auto timeout = claim.granted ? stream::LifeCheck::kLongPatience : stream::LifeCheck::kPatience;
   for (const auto& other : claim.others) {
     const auto& owner = parts_.loops[other.loop];
-    owner.loop->post([streamer = owner.streamer, other, patience] {
-      streamer->lifeCheck().begin(other.slot, other.generation, patience);
+    owner.loop->post([streamer = owner.streamer, other, timeout] {
+      streamer->lifeCheck().begin(other.slot, other.generation, timeout);
     });
   }
   if (!claim.granted) {
@@ -111,7 +111,7 @@ void StreamAdmission::refuseClient(const Request& request) const {
       "client: \"" + std::string(request.client) + "\" is connected to this channel already; " + kForSeveralDevices;
   if (!acceptsStream(request.head)) return request.connection.problem(409, why);
   parts_.counters.clients_waiting.add();
-  tellToComeBack(request, why, stream::LifeCheck::retryMs());
+  sendRetry(request, why, stream::LifeCheck::retryMs());
 }
 
 /// A replacement may exceed the limit by one, because the replaced stream is counted until it closes.

@@ -100,8 +100,8 @@ void SubscribeHandler::parse(const Request& request) {
                                       "presence: expected true; omit the parameter to disable it");
   }
   if (*presence) {
-    const auto told = [this](const std::string& channel) { return parts_.presence.isTold(channel); };
-    if (std::ranges::none_of(*channels, told)) return request.connection.problem(404, kNoPresence);
+    const auto has_presence = [this](const std::string& channel) { return parts_.presence.hasPresence(channel); };
+    if (std::ranges::none_of(*channels, has_presence)) return request.connection.problem(404, kNoPresence);
   }
   Wanted wanted{std::move(*channels), resumeRequestOf(request.head), {}, {}, presence->has_value()};
   wanted.options.client = request.client;

@@ -30,7 +30,7 @@ bool ViewQueue::prepare(const std::vector<std::string>& channels, Clock::time_po
 
 void ViewQueue::add(WaitingRequests::Ticket ticket, std::vector<std::string> channels,
                     std::function<void(bool ready)> done) {
-  queue_.push_back({ticket, std::move(channels), std::move(done), loop_.now() + kPatience});
+  queue_.push_back({ticket, std::move(channels), std::move(done), loop_.now() + kTimeout});
   if (!timer_.active()) timer_ = loop_.after(kBetweenSlices, [this] { work(); });
 }
 

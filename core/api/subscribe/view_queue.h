@@ -19,7 +19,7 @@ namespace sse::api {
 class ViewQueue {
  public:
   static constexpr Duration kSlice{4};
-  static constexpr Duration kPatience{10'000};
+  static constexpr Duration kTimeout{10'000};
 
   ViewQueue(channel::Journal& journal, const WaitingRequests& waiting, Loop& loop)
       : journal_(journal), waiting_(waiting), loop_(loop) {}
@@ -30,7 +30,7 @@ class ViewQueue {
   /// Builds views for the rest of the current time slice. Returns true if the channels are ready to be joined. [loop]
   [[nodiscard]] bool prepare(const std::vector<std::string>& channels) { return prepare(channels, loop_.now()); }
   /// Continues building views in later loop iterations for the request that waits with `ticket`. Calls `done` once,
-  /// with false if kPatience has elapsed or the client has disconnected. Partial results are kept for a retry. [loop]
+  /// with false if kTimeout has elapsed or the client has disconnected. Partial results are kept for a retry. [loop]
   void add(WaitingRequests::Ticket ticket, std::vector<std::string> channels, std::function<void(bool ready)> done);
 
  private:

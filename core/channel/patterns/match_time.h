@@ -46,9 +46,9 @@ class MatchTime {
 
   void charge(Account& pattern, Time began, Time ended) {
     const Time::duration taken = ended - began;
-    if (isSlow(pattern, began) || taken > kMostOfOne) of_slow_ += std::min(taken, kOfStep / 10);
+    if (isSlow(pattern, began) || taken > kMaxOfOne) of_slow_ += std::min(taken, kOfStep / 10);
     const Time now = began - matching_;
-    const auto paid_at = std::max(pattern.paid_at, now) + std::min(taken - kFree, kMostOfOne) * kOwnPrice;
+    const auto paid_at = std::max(pattern.paid_at, now) + std::min(taken - kFree, kMaxOfOne) * kOwnPrice;
     pattern.paid_at = std::min(paid_at, now + 4 * kOwnDebt * kOwnPrice);
     matching_ += taken;
   }
@@ -58,7 +58,7 @@ class MatchTime {
   static constexpr Time::duration kFree = std::chrono::microseconds(30);
   /// The maximum charge for one match. A single slow match proves nothing: it may be the pattern's first, or the thread
   /// may have been preempted.
-  static constexpr Time::duration kMostOfOne = std::chrono::microseconds(200);
+  static constexpr Time::duration kMaxOfOne = std::chrono::microseconds(200);
   static constexpr Time::duration kOwnDebt = std::chrono::microseconds(300);
   static constexpr Time::duration kOfStep = std::chrono::milliseconds(20);
   /// A debt takes this many times its own length to decay.

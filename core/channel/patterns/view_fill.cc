@@ -11,15 +11,15 @@ bool belongsInViews(const Entry& entry) {
 
 }  // namespace
 
-bool ViewFill::advance(Store& store, const Terms& terms) {
+bool ViewFill::advance(Store& store, const Config& config) {
   if (!searched_) {
-    const auto add = [&](const StoredLog& channel) { addChannel(channel, terms.policy.events); };
+    const auto add = [&](const StoredLog& channel) { addChannel(channel, config.policy.events); };
     const match::Pattern& pattern = store.views.patternOf(view_);
     searched_ = store.search(pattern, search_, pattern.mayBeSlow() ? kSlice / 32 : kSlice, add);
     return false;
   }
   for (std::size_t step = 0; step < kSlice; ++step) {
-    if (next_.empty() || !addNewest(store, terms)) {
+    if (next_.empty() || !addNewest(store, config)) {
       finish();
       return true;
     }
@@ -44,7 +44,7 @@ void ViewFill::addChannel(const StoredLog& channel, std::size_t most) {
   if (next_.size() / 2 > most + kSlice) left_out_ = next_.extract(next_.begin()).key();
 }
 
-bool ViewFill::addNewest(Store& store, const Terms& terms) {
+bool ViewFill::addNewest(Store& store, const Config& config) {
   auto newest = next_.extract(std::prev(next_.end()));
   const auto position = newest.key();
   // Stop if new events have caused evictions from the view in the meantime, or if a newer event was left out.
@@ -66,11 +66,11 @@ bool ViewFill::addNewest(Store& store, const Terms& terms) {
   }
   const bool is_added = view_.size() > 0 && view_.at(0) == &entry;  // through another of its channels
   if (belongsInViews(entry) && !is_added) {
-    if (view_.size() >= terms.policy.events || view_.bytes() >= terms.policy.bytes) {
+    if (view_.size() >= config.policy.events || view_.bytes() >= config.policy.bytes) {
       left_out_ = position;
       return false;
     }
-    store.addBefore(entry, view_, terms.recent_bytes);
+    store.addBefore(entry, view_, config.recent_bytes);
     const auto epoch = std::ranges::find(before_, entry.identity().origin, &Identity::origin);
     if (entry.deliverable() && epoch != before_.end()) epoch->number = entry.identity().number - 1;
   }

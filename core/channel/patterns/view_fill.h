@@ -26,19 +26,19 @@ class ViewFill {
   ViewFill(StoredLog& view, std::uint64_t head, std::vector<Identity> arrived)
       : view_(view), head_(head), first_floor_(view.floor()), before_(std::move(arrived)) {}
 
-  struct Terms {
+  struct Config {
     Policy policy;
     std::size_t recent_bytes;  ///< as for StoredLog::push
   };
   /// Examines about `kSlice` channels or events. Returns true if the view is complete.
-  bool advance(Store& store, const Terms& terms);
+  bool advance(Store& store, const Config& config);
 
   static constexpr std::size_t kSlice = 256;
 
  private:
   void addChannel(const StoredLog& channel, std::size_t most);
   /// Processes the newest remaining event. Returns false if the view cannot accept any more.
-  bool addNewest(Store& store, const Terms& terms);
+  bool addNewest(Store& store, const Config& config);
   void finish();
 
   StoredLog& view_;

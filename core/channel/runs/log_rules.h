@@ -18,7 +18,7 @@
 /// a `lost` End is rejected if the run has been active since the event that the End names.
 ///
 /// After a failover, some nodes have applied marks that the log no longer has. The next writer's number and the next
-/// chunk's offset bring all nodes back to the same state; see docs/journal.md.
+/// chunk's offset bring all nodes back to the same state; see docs/internals/journal.md.
 ///
 /// For a given log, the verdict must never change for any mark that 0.1.0 preview 3 understands. Otherwise,
 /// nodes of different versions would deliver different events under the same IDs.

@@ -12,8 +12,8 @@
 
 /// Marks and their encoding. A mark is metadata that states an event's role in a run, which is a sequence of events
 /// with a beginning and an end, such as one LLM response. The mark is stored in EventView::idempotency, so a node that
-/// does not support marks treats the event as an ordinary one. docs/journal.md describes the binary format. All
-/// functions: [any]
+/// does not support marks treats the event as an ordinary one. docs/internals/journal.md describes the binary format.
+/// All functions: [any]
 namespace sse::channel {
 
 class EntryRef;

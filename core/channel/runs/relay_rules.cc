@@ -117,8 +117,8 @@ bool RelayRules::admitsOwn(const Run& run, const WriterMark& mark, Verdict verdi
 
 void RelayRules::apply(Run& run, const WriterMark& mark, Verdict verdict, const Stamped& stamped, std::int64_t now_us) {
   const bool fits = verdict.accepted && !verdict.gap;
-  const bool only_tells_time = mark.step == Step::Alive || mark.step == Step::Away || mark.ending == Ending::Lost;
-  if (!only_tells_time && (!fits || isIrregular(run, mark))) fork_ = stamped.position;
+  const bool only_updates_time = mark.step == Step::Alive || mark.step == Step::Away || mark.ending == Ending::Lost;
+  if (!only_updates_time && (!fits || isIrregular(run, mark))) fork_ = stamped.position;
   if (mark.step == Step::Begin && fits && now_us - broken_us_ > kBrokenUs) broken_us_ = 0;
   const bool differs_elsewhere = (!verdict.accepted && isRival(run, mark)) || hasOtherPast(run, mark);
   if ((verdict.gap && run.begun()) || differs_elsewhere) broken_us_ = now_us;

@@ -61,7 +61,7 @@ void Run::begin(std::uint64_t number, const Stamped& first, bool is_begin) {
 
 void Run::beginBody(const WriterMark& mark, const Identity& mark_id) {
   if (body.key != 0) earlier.push_back(body);
-  if (earlier.size() > kMostBodies) earlier.erase(earlier.begin());
+  if (earlier.size() > kMaxBodies) earlier.erase(earlier.begin());
   // The key of an End without a writer is that of its request, which has no body.
   const bool has_body = mark.writer != 0;
   body = {.name = has_body ? mark.bodyName() : mark.run, .key = has_body ? mark.key : 0, .last_id = mark_id};

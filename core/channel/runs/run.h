@@ -32,7 +32,7 @@ struct Stamped {
 /// without locking. It validates nothing; log_rules.h, RelayRules and Edits update it for the marks that they accept.
 struct Run {
   enum class Writer : std::uint8_t { None, Here, Away };
-  static constexpr std::size_t kMostBodies = 16;
+  static constexpr std::size_t kMaxBodies = 16;
 
   std::uint64_t id = 0;  ///< see WriterMark::run
   bool deleted = false;  ///< the channel was deleted, so marks of this run that are still in flight are rejected
@@ -50,7 +50,7 @@ struct Run {
   std::string about;
   bool measured = false;      ///< this node has seen the Begin or a chunk, so it knows the length of `body`
   Body body;                  ///< the newest body
-  std::vector<Body> earlier;  ///< up to kMostBodies earlier bodies that had a key, including those of earlier runs
+  std::vector<Body> earlier;  ///< up to kMaxBodies earlier bodies that had a key, including those of earlier runs
 
   std::uint64_t start = 0;  ///< position of the Begin, or of the first mark that this node has seen
   Identity start_id;

@@ -4,7 +4,7 @@
 
 namespace sse::channel {
 
-bool RunState::addFromLog(const Mark& mark, const Stamped& stamped, bool after_loss, std::size_t most_ranges) {
+bool RunState::addFromLog(const Mark& mark, const Stamped& stamped, bool after_loss, std::size_t max_ranges) {
   const auto* edit = std::get_if<EditMark>(&mark);
   const auto* written = std::get_if<WriterMark>(&mark);
   if (edit != nullptr && edits.accepts(run, *edit)) {
@@ -12,7 +12,7 @@ bool RunState::addFromLog(const Mark& mark, const Stamped& stamped, bool after_l
   } else if (written != nullptr && isAcceptedInLog(run, *written, after_loss)) {
     applyFromLog(run, *written, stamped);
   } else {
-    if (!std::holds_alternative<PauseMark>(mark)) left_out.add(stamped.position, most_ranges);
+    if (!std::holds_alternative<PauseMark>(mark)) left_out.add(stamped.position, max_ranges);
     return false;
   }
   left_out.endRange();

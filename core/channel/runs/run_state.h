@@ -26,8 +26,8 @@ struct RunState {
   RejectedRanges left_out;
 
   /// Validates the next mark from the event log, and either applies it or records it as rejected. Returns true if the
-  /// mark is accepted. `after_loss` is passed to `isAcceptedInLog`, and `most_ranges` to RejectedRanges::add.
-  bool addFromLog(const Mark& mark, const Stamped& stamped, bool after_loss, std::size_t most_ranges);
+  /// mark is accepted. `after_loss` is passed to `isAcceptedInLog`, and `max_ranges` to RejectedRanges::add.
+  bool addFromLog(const Mark& mark, const Stamped& stamped, bool after_loss, std::size_t max_ranges);
   /// Records an event without a mark. Returns true if the event restarts the writer timeout, which it does when a run
   /// is in progress and has no writer.
   bool noteOrdinary(const Identity& id);

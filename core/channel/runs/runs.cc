@@ -13,12 +13,12 @@ namespace sse::channel {
 namespace {
 
 /// Limits how many extra entries of a channel a search examines, because it holds the journal's lock.
-constexpr std::uint32_t kMostSearched = 4096;
+constexpr std::uint32_t kMaxSearched = 4096;
 /// A writer whose node has crashed is expected to restart its body on another node within this time.
 constexpr std::int64_t kDoubtUs = 60'000'000;
 /// Dropped Edits with less time than this left to live count as expired. The event log's age limit evicts an Edit at
 /// about the time when its channel expires.
-constexpr std::int64_t kLeastKeptMs = 2000;
+constexpr std::int64_t kMinKeptMs = 2000;
 
 /// Returns false if the entry precedes the query's start position in every log that contains it.
 bool isSince(const Entry& entry, const Query& query) {
@@ -107,7 +107,7 @@ Trace traceOf(const StoredLog& log, const Received& client) {
   bool lacks_piece = false;
   bool names_hidden_piece = false;
   std::uint32_t beyond = 0;
-  for (std::uint32_t i = log.size(); i > 0 && beyond < kMostSearched; --i) {
+  for (std::uint32_t i = log.size(); i > 0 && beyond < kMaxSearched; --i) {
     const Entry& entry = *log.at(i - 1);
     const Identity& id = entry.identity();
     beyond += trace.furthest != 0 ? 1 : 0;
@@ -181,7 +181,7 @@ std::optional<std::uint64_t> Runs::digestAt(std::string_view channel, std::uint6
   const base::Lock lock(parts_.mutex);
   const StoredLog* log = parts_.store.find(channel);
   if (log == nullptr || log->run() == nullptr) return std::nullopt;
-  for (std::uint32_t i = log->size(); i > 0 && log->size() - i < kMostSearched; --i) {
+  for (std::uint32_t i = log->size(); i > 0 && log->size() - i < kMaxSearched; --i) {
     const Entry& entry = *log->at(i - 1);
     if (entry.step() != Step::Piece || entry.hidden()) continue;
     const Mark mark = parseMark(entry.idempotency());
@@ -261,7 +261,7 @@ std::vector<DroppedEdits> Runs::findDropped(std::uint64_t position, std::size_t 
   for (auto next = edited.begin(); next != edited.end() && next->first <= retention.log_begins && most > 0; --most) {
     StoredLog& log = *next++->second;
     auto found = droppedOf(log, retention.latest(), unix_ms);
-    if (found.keep_ms >= kLeastKeptMs) {
+    if (found.keep_ms >= kMinKeptMs) {
       dropped.push_back(std::move(found));
     } else {
       retention.forgetRunState(log);

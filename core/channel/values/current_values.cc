@@ -29,7 +29,7 @@ Page pageAfter(const ValuesByPlace& all, std::uint64_t after, const Wanted& want
   Page page{{}, after};
   std::size_t bytes = 0;
   auto next = all.upper_bound(after);
-  for (std::size_t steps = 0; next != all.end() && steps < ValueTable::kMostSteps; ++steps) {
+  for (std::size_t steps = 0; next != all.end() && steps < ValueTable::kMaxSteps; ++steps) {
     const Value& value = *(next++)->second;
     page.last_place = value.place;
     if (!wanted(*value.entry)) continue;
@@ -110,7 +110,7 @@ bool CurrentValues::needsReset(std::span<ValueView* const> views, const ValueCur
 }
 
 std::optional<CurrentValues::Changes> CurrentValues::readChanges(std::span<Log* const> logs, ValueCursor& cursor,
-                                                                 std::size_t most_bytes) {
+                                                                 std::size_t max_bytes) {
   const base::Lock lock(parts_.mutex);
   if (parts_.value_intake.state != State::Serving) return std::nullopt;
   Changes changes;
@@ -124,7 +124,7 @@ std::optional<CurrentValues::Changes> CurrentValues::readChanges(std::span<Log* 
   cursor.head = head();
   cursor.load = load_;
   SearchTime time;
-  changes.current = parts_.values.read(views, cursor, most_bytes, time, changes.values);
+  changes.current = parts_.values.read(views, cursor, max_bytes, time, changes.values);
   if (changes.current) cursor.place = placeOf(cursor.head);
   if (time.steps() < kMinSearchSteps + kStepsPerValue * changes.values.size()) return changes;
   countSearch(time.elapsed());

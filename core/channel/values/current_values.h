@@ -54,10 +54,10 @@ class CurrentValues final : public ValueSync {
     bool searched = false;      ///< the read matched many patterns and found little; see `maySearch`
     bool untracked = false;     ///< the next change may be announced only through `anyChange`
   };
-  /// Returns the changes after `cursor`, up to about `most_bytes`, and advances the cursor. `logs` must come from
+  /// Returns the changes after `cursor`, up to about `max_bytes`, and advances the cursor. `logs` must come from
   /// `join`. Returns nullopt if the table is not serving.
   [[nodiscard]] std::optional<Changes> readChanges(std::span<Log* const> logs, ValueCursor& cursor,
-                                                   std::size_t most_bytes);
+                                                   std::size_t max_bytes);
   /// Returns false during the short pause that follows each kSearchSlice of searching, on all loops together. Readers
   /// whose last read has `searched` wait for its end: a thread that is waiting for the journal's lock would not get
   /// it from threads that take it again at once.

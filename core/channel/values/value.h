@@ -8,7 +8,7 @@
 #include "channel/entry.h"
 
 /// Basic types for current values. A current value is the newest event of a channel in a channel group with `latest`
-/// enabled. docs/journal.md describes how values are stored. All functions: [any]
+/// enabled. docs/internals/journal.md describes how values are stored. All functions: [any]
 namespace sse::channel {
 
 /// A channel's current value, or the record of its removal.

@@ -153,7 +153,7 @@ bool ValueIntake::sweep(std::int64_t now_us, std::size_t most) {
     if (steps >= most) return true;
     if (!is_old) ++counts_.forgotten_early;
     const Value removal = table_.forget(*rows.by_place.at(place));
-    if (forgotten_.size() == VersionVector::kMost) forgotten_.erase(forgotten_.begin());
+    if (forgotten_.size() == VersionVector::kLimit) forgotten_.erase(forgotten_.begin());
     auto& newest = forgotten_[removal.entry->identity().origin];
     if (removal.stamp > newest.stamp) newest = {removal.entry->identity().number, removal.stamp};
   }

@@ -9,12 +9,12 @@ namespace {
 /// One read of the table.
 struct Reading {
   ValueCursor& cursor;
-  std::size_t most_bytes;
+  std::size_t max_bytes;
   std::vector<Value>& out;
   std::size_t bytes = 0;
   std::size_t steps = 0;
 
-  [[nodiscard]] bool isFull() const { return bytes >= most_bytes || steps >= ValueTable::kMostSteps; }
+  [[nodiscard]] bool isFull() const { return bytes >= max_bytes || steps >= ValueTable::kMaxSteps; }
 
   void add(const Value& value) {
     if (numberAt(value.place) <= cursor.clean && isRemoval(*value.entry)) return;
@@ -114,9 +114,9 @@ void ValueTable::setFloor(std::uint64_t floor) {
   views.startAnew(floor);
 }
 
-bool ValueTable::read(std::span<ValueView* const> wanted, ValueCursor& cursor, std::size_t most_bytes, SearchTime& time,
+bool ValueTable::read(std::span<ValueView* const> wanted, ValueCursor& cursor, std::size_t max_bytes, SearchTime& time,
                       std::vector<Value>& out) {
-  Reading reading{cursor, most_bytes, out};
+  Reading reading{cursor, max_bytes, out};
   // If one view needs a scan, the indexes of the others are of no use and are not built.
   const auto walks = [](const ValueView* view) { return view->search == ValueView::Search::ByWalk; };
   if (std::ranges::any_of(wanted, walks)) return reading.walk(rows_.by_place, wanted, time);

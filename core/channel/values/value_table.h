@@ -33,7 +33,7 @@ class ValueTable {
   };
   /// Maximum number of values or patterns that one read examines. Together with SearchTime, this bounds how long the
   /// journal's lock is held.
-  static constexpr std::size_t kMostSteps = 4096;
+  static constexpr std::size_t kMaxSteps = 4096;
 
   explicit ValueTable(WakeList& wakes) : views(wakes) {}
 
@@ -53,9 +53,9 @@ class ValueTable {
   [[nodiscard]] std::uint64_t floor() const { return floor_; }
   void setFloor(std::uint64_t floor);
 
-  /// Appends to `out` the changes after `cursor` in the `wanted` views, up to about `most_bytes`, and advances
+  /// Appends to `out` the changes after `cursor` in the `wanted` views, up to about `max_bytes`, and advances
   /// `cursor.place`. Stops early if `time` runs out. Returns true if no changes remain.
-  bool read(std::span<ValueView* const> wanted, ValueCursor& cursor, std::size_t most_bytes, SearchTime& time,
+  bool read(std::span<ValueView* const> wanted, ValueCursor& cursor, std::size_t max_bytes, SearchTime& time,
             std::vector<Value>& out);
 
   ValueViews views;

@@ -70,8 +70,8 @@ void ValueViews::decide(ValueView& view, const ValuesByName& values, SearchTime&
   const auto has_prefix = [&](auto row) { return row != values.end() && row->first.starts_with(prefix); };
   if (view.search == Undecided) {
     std::size_t count = 0;
-    for (auto row = values.lower_bound(prefix); has_prefix(row) && count <= kMostInIndex; ++row, ++count) time.spend(1);
-    if (count > kMostInIndex) return dropIndex(view, ByWalk);
+    for (auto row = values.lower_bound(prefix); has_prefix(row) && count <= kMaxInIndex; ++row, ++count) time.spend(1);
+    if (count > kMaxInIndex) return dropIndex(view, ByWalk);
     view.search = Indexing;
     view.next_name = prefix;
   }
@@ -89,7 +89,7 @@ void ValueViews::decide(ValueView& view, const ValuesByName& values, SearchTime&
 
 void ValueViews::addToIndex(ValueView& view, const Value& value) {
   const std::size_t before = view.index.size();
-  const bool is_full = before >= kMostInIndex || indexed_ >= kMostInAll;
+  const bool is_full = before >= kMaxInIndex || indexed_ >= kMaxTotal;
   if (is_full && view.pattern != nullptr) return dropIndex(view, ByWalk);
   // A value that has changed while the view was Indexing is there already.
   view.index.emplace_hint(view.index.end(), value.place, &value);

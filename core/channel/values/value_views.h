@@ -52,9 +52,9 @@ struct ValueView {
 /// its `floor` is not maintained.
 class ValueViews {
  public:
-  static constexpr std::size_t kMostInIndex = 16'384;
-  static constexpr std::size_t kMostInAll = 524'288;  ///< total index entries of all views, about 32 MiB
-  static constexpr std::size_t kMaxCrowd = 2048;      ///< see `crowd`
+  static constexpr std::size_t kMaxInIndex = 16'384;
+  static constexpr std::size_t kMaxTotal = 524'288;  ///< total index entries of all views, about 32 MiB
+  static constexpr std::size_t kMaxCrowd = 2048;     ///< see `crowd`
   /// This many patterns with one prefix are tracked regardless of kMaxCrowd, so that one reader cannot use it all up.
   static constexpr std::size_t kAlwaysTracked = 16;
 

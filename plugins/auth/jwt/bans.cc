@@ -30,8 +30,8 @@ Result<void> Bans::watch(const std::string& path) {
   path_ = path;
   install(std::move(*version));
   if (path.empty()) return {};
-  watching_ = std::make_shared<bool>(true);
-  thread_ = std::jthread([this, file = std::move(file), watching = std::weak_ptr(watching_)](
+  watching_.emplace();
+  thread_ = std::jthread([this, file = std::move(file), watching = watchOf(watching_)](
                              const std::stop_token& stop) mutable { pollUntilStopped(stop, file, watching); });
   return {};
 }
@@ -48,7 +48,7 @@ bool Bans::denies(const Grant& grant, Time now) const {
   return list_->denies(grant, now);
 }
 
-void Bans::pollUntilStopped(const std::stop_token& stop, DenyFile& file, const std::weak_ptr<bool>& watching) {
+void Bans::pollUntilStopped(const std::stop_token& stop, DenyFile& file, const Lifetime::Watch& watching) {
   std::mutex mutex;
   std::condition_variable_any wake;
   std::unique_lock lock(mutex);

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "auth/jwt/deny_file.h"
+#include "shared/lifetime.h"
 #include "sse/host.h"
 #include "sse/standing_warnings.h"
 
@@ -33,7 +34,7 @@ class Bans {
   [[nodiscard]] bool denies(const Grant& grant, Time now) const;
 
  private:
-  void pollUntilStopped(const std::stop_token& stop, DenyFile& file, const std::weak_ptr<bool>& watching);
+  void pollUntilStopped(const std::stop_token& stop, DenyFile& file, const Lifetime::Watch& watching);
   void install(DenyFile::Version version);
   void warn(const std::string& problem);
 
@@ -46,7 +47,7 @@ class Bans {
   std::atomic<bool> has_rows_{false};  ///< lets requests skip the lock
   mutable std::shared_mutex mutex_;    ///< guards `list_`, which only the control thread changes
   std::shared_ptr<const DenyList> list_ = std::make_shared<const DenyList>();
-  std::shared_ptr<bool> watching_;  ///< reset to discard the results that a stopped thread has already posted
+  std::optional<Lifetime> watching_;  ///< reset to discard the results that a stopped thread has already posted
   std::jthread thread_;
 };
 

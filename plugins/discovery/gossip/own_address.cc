@@ -36,47 +36,47 @@ bool isPrivate(const std::string& address) {
                                (at(0) == 192 && at(1) == 168) || (at(0) == 100 && (at(1) & 0xc0) == 64));
 }
 
-/// Returns `told` if it is in `good`, otherwise the first address, preferring IPv4. Empty if `good` is empty.
-std::string keptOrFirst(const std::string& told, Addresses good) {
-  if (good.empty() || isAmong(good, told)) return good.empty() ? std::string() : told;
+/// Returns `advertised` if it is in `good`, otherwise the first address, preferring IPv4. Empty if `good` is empty.
+std::string keptOrFirst(const std::string& advertised, Addresses good) {
+  if (good.empty() || isAmong(good, advertised)) return good.empty() ? std::string() : advertised;
   return *std::ranges::min_element(good, {}, [](const std::string& address) { return !isV4(address); });
 }
 
 /// Returns the source addresses for reaching `others`. Skips local ones, which do not show how remote nodes reach this
 /// machine.
-Addresses sourcesTo(const Addresses& others, const std::string& told, const Surroundings& around) {
+Addresses sourcesTo(const Addresses& others, const std::string& advertised, const Surroundings& around) {
   Addresses sources;
   for (const auto& other : others) {
     auto source = around.source(other);
     if (source.empty() || source == other || isLoopback(source)) continue;
     sources.push_back(std::move(source));
-    if (sources.back() == told) break;
+    if (sources.back() == advertised) break;
   }
   return sources;
 }
 
-std::string chooseAlone(const std::string& told, const Addresses& own) {
+std::string chooseAlone(const std::string& advertised, const Addresses& own) {
   const auto usable = without(own, isLoopback);
   if (usable.empty()) return "127.0.0.1";
-  if (isAmong(usable, told)) return told;
+  if (isAmong(usable, advertised)) return advertised;
   const auto found = std::ranges::find_if(usable, isPrivate);
   return found == usable.end() ? usable.front() : *found;
 }
 
 }  // namespace
 
-std::string chooseAddress(const std::string& told, const Surroundings& around) {
+std::string chooseAddress(const std::string& advertised, const Surroundings& around) {
   for (const auto* others : {&around.hosts, &around.members}) {
-    if (auto found = keptOrFirst(told, sourcesTo(*others, told, around)); !found.empty()) return found;
+    if (auto found = keptOrFirst(advertised, sourcesTo(*others, advertised, around)); !found.empty()) return found;
   }
   const auto own = around.own();
   const auto unlisted = [&](const auto& address) { return isLoopback(address) || !isAmong(around.hosts, address); };
-  if (auto found = keptOrFirst(told, without(own, unlisted)); !found.empty()) return found;
+  if (auto found = keptOrFirst(advertised, without(own, unlisted)); !found.empty()) return found;
   const auto elsewhere = [&](const auto& address) { return !isLoopback(address) && !isAmong(own, address); };
   // Ignore members at the old address: they are on this machine, and will find its new address in the same way.
-  const auto members = without(around.members, [&](const auto& address) { return address == told; });
+  const auto members = without(around.members, [&](const auto& address) { return address == advertised; });
   const bool away = std::ranges::any_of(around.hosts, elsewhere) || std::ranges::any_of(members, elsewhere);
-  return away && !told.empty() && !isLoopback(told) ? told : chooseAlone(told, own);
+  return away && !advertised.empty() && !isLoopback(advertised) ? advertised : chooseAlone(advertised, own);
 }
 
 Addresses ownAddresses() {
@@ -119,8 +119,8 @@ bool isPublic(const std::string& address) {
   return !isLoopback(address) && !isPrivate(address) && !link_local && address != "0.0.0.0" && address != "::";
 }
 
-std::string openAddress(const std::string& told, const Addresses& listens) {
-  if (isPublic(told)) return told;
+std::string openAddress(const std::string& advertised, const Addresses& listens) {
+  if (isPublic(advertised)) return advertised;
   const auto found = std::ranges::find_if(listens, isPublic);
   return found == listens.end() ? std::string() : *found;
 }

@@ -28,7 +28,7 @@ void Batch::publish() {
   for (Entry& entry : entries()) {
     if (entry.is_done) continue;
     ++pending_;
-    auto done = [this, &entry, alive = std::weak_ptr(alive_)](const Result<std::string>& id) {
+    auto done = [this, &entry, alive = alive_.watch()](const Result<std::string>& id) {
       if (alive.expired()) return;
       complete(entry, id);
       if (--pending_ == 0) finish();

@@ -11,6 +11,7 @@
 
 #include "input/kafka/monitor.h"
 #include "input/kafka/partition.h"
+#include "shared/lifetime.h"
 #include "sse/host.h"
 #include "sse/messages.h"
 
@@ -71,7 +72,7 @@ class Batch {
   const ValueSync* const values_;
   Monitor& monitor_;
   const std::function<void()> on_idle_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime alive_;
   std::vector<Entry> entries_;  ///< the first `size_` are in use; the others keep their buffers for the next batch
   std::size_t size_ = 0;
   std::size_t pending_ = 0;  ///< calls of Host::publish that have not completed

@@ -131,12 +131,12 @@ void Reader::handleCommit(rd_kafka_resp_err_t error) {
 }
 
 void Reader::fetchOffsets(const std::vector<PartitionId>& assigned) {
-  assigning_ = std::make_shared<bool>(true);
+  assigning_.emplace();
   const auto commits = std::make_shared<Result<Consumer::Commits>>(Error{Code::Unavailable, "all workers are busy"});
   auto fetch = [consumer = std::weak_ptr(consumer_), assigned, commits] {
     if (const auto open = consumer.lock()) *commits = open->queryCommits(assigned);
   };
-  host_.offload(std::move(fetch), [this, assigned, commits, current = std::weak_ptr(assigning_)] {
+  host_.offload(std::move(fetch), [this, assigned, commits, current = watchOf(assigning_)] {
     if (current.expired()) return;
     if (*commits) return assign(**commits);
     monitor_.failed(commits->error().text);
@@ -281,13 +281,13 @@ void Reader::updateMetrics() {
 /// With a full queue, librdkafka stops fetching and no longer learns the partitions' ends. Version 2.0 also notices
 /// only once a second that the queue has room again, which would limit the throughput; any request wakes it.
 void Reader::queryEnds() {
-  querying_ends_ = std::make_shared<bool>(true);
+  querying_ends_.emplace();
   const auto ends = std::make_shared<std::map<PartitionId, std::int64_t>>();
   for (const auto& [id, partition] : partitions_) ends->emplace(id, partition.end);
   auto query = [consumer = std::weak_ptr(consumer_), ends] {
     if (const auto open = consumer.lock()) open->queryEnds(*ends);
   };
-  host_.offload(std::move(query), [this, ends, current = std::weak_ptr(querying_ends_)] {
+  host_.offload(std::move(query), [this, ends, current = watchOf(querying_ends_)] {
     if (current.expired()) return;
     querying_ends_.reset();
     for (auto& [id, partition] : partitions_) partition.end = (*ends)[id];

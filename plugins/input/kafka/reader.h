@@ -11,6 +11,7 @@
 #include "input/kafka/consumer.h"
 #include "input/kafka/monitor.h"
 #include "input/kafka/partition.h"
+#include "shared/lifetime.h"
 #include "sse/host.h"
 
 namespace sse::kafka {
@@ -69,9 +70,9 @@ class Reader {
   Partitions partitions_;
   Monitor monitor_;
   Batch batch_;
-  Record record_{};                  ///< the record being converted; a member so that its buffers are reused
-  std::shared_ptr<bool> assigning_;  ///< exists while the offsets of a new assignment are being fetched
-  std::shared_ptr<bool> querying_ends_;
+  Record record_{};                    ///< the record being converted; a member so that its buffers are reused
+  std::optional<Lifetime> assigning_;  ///< exists while the offsets of a new assignment are being fetched
+  std::optional<Lifetime> querying_ends_;
   bool is_node_ready_ = false;
   bool is_cut_off_ = false;  ///< see ReachChanged
   bool has_log_ = false;     ///< the transport is persistent

@@ -73,10 +73,10 @@ std::string Rows::text(int row, const char* column) const {
 
 void Connection::open(const std::string& url, std::function<void()> opened) {
   close();
-  opening_ = std::make_shared<bool>(true);
+  opening_.emplace();
   const auto made = std::make_shared<std::shared_ptr<PGconn>>();
   host_.offload([made, url] { *made = connectTo(url); },
-                [this, made, opened = std::move(opened), opening = std::weak_ptr(opening_)] {
+                [this, made, opened = std::move(opened), opening = watchOf(opening_)] {
                   if (opening.expired()) return;
                   connection_ = std::move(*made);
                   if (!connection_) return fail("too many calls are waiting for a worker thread");
@@ -93,7 +93,7 @@ void Connection::run(const std::string& statements, std::function<void(const Row
   watch_.cancel();
   const bool sent = PQsendQuery(connection_.get(), statements.c_str()) == 1 && watch();
   const std::string why = sent ? "no response within 30 s" : PQerrorMessage(connection_.get());
-  patience_ = host_.loop().after(sent ? kPatience : Duration(0), [this, why] { fail(why); });
+  timeout_ = host_.loop().after(sent ? kTimeout : Duration(0), [this, why] { fail(why); });
 }
 
 /// Flushes the output and watches the socket. Returns false if the connection is broken. libpq closes the socket of a
@@ -114,21 +114,21 @@ void Connection::exchange() {
   if (!readResults()) return;
   if (!watch()) return fail(PQerrorMessage(connection));
   // Before 15.20, libpq leaves the rest of a large TLS record in OpenSSL's buffer, where polling cannot detect it.
-  if (patience_.active() && PQsslInUse(connection) != 0) {
+  if (timeout_.active() && PQsslInUse(connection) != 0) {
     repoll_ = host_.loop().after(kRepollDelay, [this] { exchange(); });
   }
   bool notified = false;
   for (; PGnotify* notice = PQnotifies(connection); notified = true) PQfreemem(notice);
-  if (done_ && !patience_.active()) std::exchange(done_, nullptr)(std::exchange(rows_, Rows()));
+  if (done_ && !timeout_.active()) std::exchange(done_, nullptr)(std::exchange(rows_, Rows()));
   if (notified && connection_) callbacks_.notified();
 }
 
 /// Reads the available results and cancels the timeout after the last one. Returns false if the connection has failed.
 bool Connection::readResults() {
-  while (done_ && patience_.active() && PQisBusy(connection_.get()) == 0) {
+  while (done_ && timeout_.active() && PQisBusy(connection_.get()) == 0) {
     PGresult* result = PQgetResult(connection_.get());
     if (result == nullptr) {
-      patience_.cancel();
+      timeout_.cancel();
       break;
     }
     rows_ = Rows(result);
@@ -149,7 +149,7 @@ void Connection::finish(Duration limit) {
 
 void Connection::close() {
   watch_.cancel();
-  patience_.cancel();
+  timeout_.cancel();
   repoll_.cancel();
   opening_.reset();
   connection_.reset();

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "shared/lifetime.h"
 #include "sse/host.h"
 
 namespace sse::postgres {
@@ -30,7 +31,7 @@ class Rows {
 /// callback is called after `close`. [control]
 class Connection {
  public:
-  static constexpr Duration kPatience{30'000};  ///< the query timeout
+  static constexpr Duration kTimeout{30'000};  ///< the query timeout
 
   struct Callbacks {
     std::function<void(const std::string& why)> failed;
@@ -65,11 +66,11 @@ class Connection {
   Host& host_;
   const Callbacks callbacks_;
   std::shared_ptr<PGconn> connection_;
-  std::shared_ptr<bool> opening_;  ///< exists while a worker connects
+  std::optional<Lifetime> opening_;  ///< exists while a worker connects
   std::function<void(const Rows&)> done_;
   Rows rows_;
   Registration watch_;
-  Registration patience_;
+  Registration timeout_;
   Registration repoll_;
 };
 

@@ -67,7 +67,7 @@ void Database::greeted(const Rows& rows) {
 /// forwards no notifications.
 void Database::probe() {
   probing_ = true;
-  timer_ = host_.loop().after(Connection::kPatience / 10, [this] { poll(kPooled); });
+  timer_ = host_.loop().after(Connection::kTimeout / 10, [this] { poll(kPooled); });
   probe_.open(url_.text(), [this] {
     probe_.run("NOTIFY sse_events",
                [this](const Rows&) { timer_ = host_.loop().after(kNotificationWay, [this] { poll(kPooled); }); });

@@ -53,10 +53,10 @@ void Inspector::reportKept(bool kept) {
 
 void Inspector::warn(bool holds, const char* id, std::string_view text) {
   if (!holds) {
-    if (told_.erase(id) > 0) warnings_.withdraw(id, "");
+    if (reported_.erase(id) > 0) warnings_.withdraw(id, "");
     return;
   }
-  if (std::exchange(told_[id], text) == text) return;
+  if (std::exchange(reported_[id], text) == text) return;
   host_.log().write(Level::Warning, id, text);
   warnings_.tell(host_, {id, std::string(text), ""});
 }

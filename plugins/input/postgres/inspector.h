@@ -34,7 +34,7 @@ class Inspector {
   void warn(bool holds, const char* id, std::string_view text);
 
   Host& host_;
-  std::map<std::string, std::string> told_;  ///< the reported text for each warning ID
+  std::map<std::string, std::string> reported_;  ///< the reported text for each warning ID
   StandingWarnings warnings_;
   SplitDetector detector_;
   bool disconnected_ = false;

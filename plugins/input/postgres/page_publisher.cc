@@ -28,7 +28,7 @@ PagePublisher::PagePublisher(Host& host, std::function<void(const Settled&)> don
       refused_(host.metrics().counter("sse_postgres_rows_total", kRowsHelp, {{"outcome", "refused"}})) {}
 
 void PagePublisher::begin(const Rows& rows) {
-  current_ = std::make_shared<bool>(true);
+  current_.emplace();
   page_ = {.server = rows.text(0, "server")};
   for (int i = 0; i < rows.size(); ++i) {
     Row row{rows.text(i, "id"), rows.text(i, "key"), {.channels = {rows.text(i, "channel")}}};
@@ -51,8 +51,8 @@ void PagePublisher::offer() {
   open_ = static_cast<std::size_t>(std::ranges::count(rows_, false, &Row::settled));
   for (Row& row : rows_) {
     if (row.settled) continue;
-    auto done = [this, &row, key = row.key, alive = std::weak_ptr(alive_),
-                 current = std::weak_ptr(current_)](const Result<std::string>& id) {
+    auto done = [this, &row, key = row.key, alive = alive_.watch(),
+                 current = watchOf(current_)](const Result<std::string>& id) {
       if (id && !alive.expired()) remember(key, *id);
       if (current.expired()) return;
       settle(row, id);

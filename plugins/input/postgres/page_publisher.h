@@ -9,6 +9,7 @@
 
 #include "input/postgres/connection.h"
 #include "input/postgres/statements.h"
+#include "shared/lifetime.h"
 #include "sse/host.h"
 #include "sse/standing_warnings.h"
 
@@ -32,7 +33,7 @@ class PagePublisher {
   void begin(const Rows& rows);
   /// Abandons the page. Rows that are in flight may still be published.
   void cancel();
-  [[nodiscard]] bool busy() const { return current_ != nullptr; }
+  [[nodiscard]] bool busy() const { return current_.has_value(); }
 
  private:
   struct Row {
@@ -58,8 +59,8 @@ class PagePublisher {
   const std::function<void(const Settled&)> done_;
   Counter& published_;
   Counter& refused_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  std::shared_ptr<bool> current_;  ///< exists while a page is under way
+  Lifetime alive_;
+  std::optional<Lifetime> current_;  ///< exists while a page is under way
   std::vector<Row> rows_;
   std::size_t open_ = 0;  ///< number of publishes in flight
   Settled page_;

@@ -12,14 +12,14 @@ namespace sse::postgres {
 /// [control]
 class SettledRows {
  public:
-  static constexpr std::size_t kMostKept = 1'000'000;
+  static constexpr std::size_t kMaxKept = 1'000'000;
 
   void add(const Settled& page);
   void clear();
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  /// Whether there are rows to delete. With `keeps`, only those beyond kMostKept.
-  [[nodiscard]] bool due(bool keeps) const { return size_ > (keeps ? kMostKept : 0); }
+  /// Whether there are rows to delete. With `keeps`, only those beyond kMaxKept.
+  [[nodiscard]] bool due(bool keeps) const { return size_ > (keeps ? kMaxKept : 0); }
   /// Removes and returns the oldest rows, as many as one statement deletes. [due]
   Settled pop();
 

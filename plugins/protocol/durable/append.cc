@@ -17,7 +17,7 @@ struct Producer {
 
   [[nodiscard]] std::string key() const { return "producer " + name; }
   [[nodiscard]] std::string place() const { return std::to_string(epoch) + " " + std::to_string(seq); }
-  [[nodiscard]] HeaderLines tell(HeaderLines headers) const {
+  [[nodiscard]] HeaderLines addTo(HeaderLines headers) const {
     if (name.empty()) return headers;
     headers.insert(headers.end(), {{"Producer-Epoch", std::to_string(epoch)}, {"Producer-Seq", std::to_string(seq)}});
     return headers;
@@ -70,7 +70,7 @@ std::optional<Reply> outOfTurn(const Producer& producer, const Stream& stream, c
   }
   const auto expected = place.empty() ? 0 : known.seq + 1;
   if (producer.seq == expected) return std::nullopt;
-  if (producer.seq < expected) return reply(204, known.tell(endHeaders(stream.last(tail), stream.era, false)));
+  if (producer.seq < expected) return reply(204, known.addTo(endHeaders(stream.last(tail), stream.era, false)));
   return refusal(
       409, "Producer-Seq: earlier sequence numbers are missing",
       {{"Producer-Expected-Seq", std::to_string(expected)}, {"Producer-Received-Seq", std::to_string(producer.seq)}});
@@ -80,7 +80,7 @@ Reply toClosed(const Appending& post, const Stream& stream, const HeaderLines& e
   const auto& producer = post.producer;
   const bool again =
       producer.name.empty() ? post.closes && post.body.empty() : stream.closer == producer.key() + producer.place();
-  return again ? reply(204, producer.tell(end)) : refusal(409, "stream: it is closed", end);
+  return again ? reply(204, producer.addTo(end)) : refusal(409, "stream: it is closed", end);
 }
 
 Next appendTo(const Appending& post, Stream& stream, const Tail& tail) {
@@ -105,7 +105,7 @@ Next appendTo(const Appending& post, Stream& stream, const Tail& tail) {
                era = stream.era](const auto& number) -> Next {
     if (!number) return refusal(number.error());
     const int status = has_event && !producer.name.empty() ? 200 : 204;
-    return reply(status, producer.tell(endHeaders(has_event ? *number : last, era, closes)));
+    return reply(status, producer.addTo(endHeaders(has_event ? *number : last, era, closes)));
   };
   return edit;
 }

@@ -11,7 +11,7 @@ namespace sse::durable {
 namespace {
 
 constexpr std::size_t kLongestType = 256;
-constexpr std::size_t kMostSources = 32;
+constexpr std::size_t kMaxSources = 32;
 constexpr std::size_t kToNanoseconds = 29;  ///< bytes of a time such as 2030-01-31T12:00:00.123456789
 
 /// The parameters of a PUT. A fork inherits unspecified settings from its source.
@@ -107,7 +107,7 @@ Next created(const SharedCreation& creation, bool is_new, std::uint64_t first, c
   answer.type = stream.type;
   if (is_new) answer.headers.emplace_back("Location", creation->location);
   if (stream.source.empty()) return answer;
-  return tellSource(
+  return notifySource(
       {creation->channel, first, is_new, stream.source, creation->source_first, creation->limits, answer});
 }
 
@@ -188,8 +188,7 @@ Next inherit(Creation fork, const Stream& source, const Tail& tail) {
   }
   // A source that was last written by 0.1.0 preview 3 has no stored depth.
   stream.depth = std::max(source.depth + 1, fork.inherited.size());
-  if (stream.depth > kMostSources)
-    return refusal(400, "Stream-Forked-From: forks can be nested at most 32 levels deep");
+  if (stream.depth > kMaxSources) return refusal(400, "Stream-Forked-From: forks can be nested at most 32 levels deep");
   if (stream.sub == 0) return createAs(std::make_shared<const Creation>(std::move(fork)), {}, true);
   return Reading{*std::move(rest), {}, [fork](const Found& found) { return takePrefix(fork, found); }};
 }

@@ -146,7 +146,7 @@ Change findPlace(const SharedFork& fork, std::size_t probed, std::optional<Vacan
             if (!tail.value(noteName(fork->channel)).empty()) {
               return fork->is_new ? Next(noting(fork, *source, tail)) : fork->answer;
             }
-            if (source->forks >= kMostForks) return reusePlace(fork, *std::move(source), tail, probed, vacancy);
+            if (source->forks >= kMaxForks) return reusePlace(fork, *std::move(source), tail, probed, vacancy);
             const auto place = source->forks++;
             auto edit = noting(fork, *source, tail);
             edit.values[placeName(place)] = fork->channel;
@@ -163,7 +163,7 @@ Next whenDead(const std::string& channel, const Tail& tail, const WithStatus& th
   return visit(std::make_shared<Search>(Search{{levelOf(channel, *stream, tail, 0)}, then}), 0, 0);
 }
 
-Next tellSource(NewFork fork) {
+Next notifySource(NewFork fork) {
   const bool has_asked = fork.is_new;
   auto change = findPlace(std::make_shared<const NewFork>(std::move(fork)), 0, std::nullopt);
   if (!has_asked) change.rights = {Action::Subscribe};

@@ -10,7 +10,7 @@ namespace sse::durable {
 namespace {
 
 /// Clients send a batch once it reaches 1 MiB, or send everything that accumulated during their previous request.
-constexpr std::size_t kMostAppend = 4 << 20;
+constexpr std::size_t kMaxAppend = 4 << 20;
 
 /// Implements the Durable Streams protocol. Each stream is a channel of the same name, which also stores all of its
 /// metadata. The plugin is therefore stateless, and every node gives the same responses.
@@ -25,7 +25,7 @@ class Durable final : public ChannelProtocol {
   void stop() override {}
 
   [[nodiscard]] Claim claim() const override {
-    return {.paths = {std::string(kPath)}, .most_body = kMostAppend, .slow_bodies = true};
+    return {.paths = {std::string(kPath)}, .most_body = kMaxAppend, .slow_bodies = true};
   }
 
   Next answer(const ProtocolRequest& request) override {

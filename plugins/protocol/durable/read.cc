@@ -17,7 +17,7 @@ namespace {
 
 /// The maximum duration of an SSE response. Readers then reconnect, which lets caches collapse their requests.
 constexpr Duration kLongestEvents{60'000};
-constexpr std::size_t kMostHeld = 1 << 20;
+constexpr std::size_t kMaxHeld = 1 << 20;
 
 enum class Live : std::uint8_t { No, LongPoll, Events };
 
@@ -134,12 +134,12 @@ std::string eventsOf(Reader& reader, const Found& found) {
     out += closed ? R"(,"streamClosed":true)" : R"(,"streamCursor":")" + cursorAfter(reader.params->cursor) + "\"";
     out += last && found.current ? ",\"upToDate\":true}\n\n" : "}\n\n";
   };
-  bool told = false;  // a control event has followed the last event found
+  bool control_sent = false;  // a control event has followed the last event found
   for (const auto& event : found.events) {
     const bool last = &event == &found.events.back();
     reader.held += bodyOf(reader.stream, {&event, 1});
     const bool text = isText(reader.stream);
-    if (text && endsInCharacter(reader.held) && reader.held.size() < kMostHeld) {
+    if (text && endsInCharacter(reader.held) && reader.held.size() < kMaxHeld) {
       reader.held_upto = event.number;
       continue;
     }
@@ -147,13 +147,13 @@ std::string eventsOf(Reader& reader, const Found& found) {
     reader.held.clear();
     reader.after = event.number;
     control(last);
-    told = last;
+    control_sent = last;
   }
   if (reader.isAtEnd(found) && !reader.held.empty()) {
     addData(out.append("event: data\n"), std::exchange(reader.held, {}));
     reader.after = reader.held_upto;
   }
-  if (!told && found.current) control(true);
+  if (!control_sent && found.current) control(true);
   return out;
 }
 
@@ -178,8 +178,9 @@ Next answerEvents(Reader reader, const Found& found, std::vector<Reading::Stretc
   }
   auto rest = behind(found, std::move(stretches));
   const auto life = waitOf(reader.stream, kLongestEvents);
-  auto more = [reader = std::make_shared<Reader>(std::move(reader)), told = found.current](const Found& news) mutable {
-    const bool again = std::exchange(told, news.current) && news.events.empty() && !news.ended;
+  auto more = [reader = std::make_shared<Reader>(std::move(reader)),
+               control_sent = found.current](const Found& news) mutable {
+    const bool again = std::exchange(control_sent, news.current) && news.events.empty() && !news.ended;
     return again ? std::string() : eventsOf(*reader, news);
   };
   return Reading{std::move(rest), life, {}, std::move(head), std::move(more)};

@@ -18,7 +18,7 @@ using nlohmann::json;
 
 constexpr std::size_t kDigits = 16;
 /// Bytes added to a source's value allowance for each fork, so that forks do not use up the space for producers.
-constexpr std::size_t kMostOfFork = 750;
+constexpr std::size_t kMaxOfFork = 750;
 constexpr std::int64_t kLongestTime = std::int64_t{1} << 60U;  ///< in ms; the sum of two does not overflow
 constexpr std::size_t kOfEachReply = 3;                        ///< number of headers that reply() adds
 constexpr std::string_view kBlanks = " \t\r\n";
@@ -205,7 +205,7 @@ std::optional<Stream> Stream::of(const Tail& tail) {
 Edit Stream::edit(Duration keeps) const {
   const auto now_ms = nowMs();
   const auto end = forks == 0 ? endMs(*this, now_ms) : std::nullopt;
-  Edit edit{.keep = end ? Duration(*end - now_ms) : keeps, .allowance = Edit::kMostValues + forks * kMostOfFork};
+  Edit edit{.keep = end ? Duration(*end - now_ms) : keeps, .allowance = Edit::kMostValues + forks * kMaxOfFork};
   edit.values.emplace("", encodeStream(*this, now_ms));
   return edit;
 }
@@ -287,9 +287,9 @@ Next absent(int status) {
 }
 
 bool JsonCheck::accepts(std::string_view body) const {
-  constexpr std::size_t kMostParsed = 1 << 20;
+  constexpr std::size_t kMaxParsed = 1 << 20;
   if (quick == nullptr) return json::accept(body);
-  if (body.size() > kMostParsed) return quick(body);
+  if (body.size() > kMaxParsed) return quick(body);
   return (!needsParser(body) && quick(body)) || json::accept(body);
 }
 

@@ -42,7 +42,7 @@ struct Era {
 };
 
 /// A stream's configuration, as set by PUT. Another PUT with the same configuration gets status 200.
-struct Terms {
+struct DurableConfig {
   std::string type;
   std::optional<std::int64_t> ttl_s;
   std::string expires;    ///< the text of Stream-Expires-At, or empty
@@ -52,7 +52,7 @@ struct Terms {
 };
 
 /// A stream's metadata. Every Edit stores all of it in the channel value with the empty name.
-struct Stream : Terms {
+struct Stream : DurableConfig {
   std::int64_t used_ms = 0;    ///< Unix time of the last recorded write or read
   std::string seq;             ///< the last Stream-Seq
   std::string closer;          ///< the producer, epoch and sequence number that closed the stream
@@ -128,7 +128,7 @@ struct Limits {
   [[nodiscard]] Duration keeps(const Tail& tail) const { return tail.keeps != Duration() ? tail.keeps : memory; }
 };
 
-inline constexpr std::size_t kMostForks = 5000;  ///< per stream
+inline constexpr std::size_t kMaxForks = 5000;  ///< per stream
 inline constexpr std::string_view kNoSource = "Stream-Forked-From: there is no such stream";
 
 /// A fork that a PUT has created, or that already existed.
@@ -144,7 +144,7 @@ struct NewFork {
 /// Registers a fork with its source. This is the last step, so that a source is never retained for a fork that was not
 /// created. A new fork is erased again if its source has disappeared or has no free slot. A retried PUT completes the
 /// registration if the first was interrupted.
-Next tellSource(NewFork fork);
+Next notifySource(NewFork fork);
 
 // The request handlers. `channel` is the stream's name.
 Next create(const ProtocolRequest& request, const std::string& channel, const Limits& limits);

@@ -108,16 +108,16 @@ class Selector {
 }
 
 /// Logs the patterns in tokens that grant no permission because the node cannot parse them. Each is logged only once,
-/// since every request repeats the same token, and at most kMost are logged. [any]
+/// since every request repeats the same token, and at most kLimit are logged. [any]
 class UnreadPatterns {
  public:
-  static constexpr std::size_t kMost = 100;
+  static constexpr std::size_t kLimit = 100;
 
   void tell(Host& host, const std::string& pattern, const Error& error) {
     const auto shown = pattern.substr(0, 256);
     {
       const std::lock_guard lock(mutex_);
-      if (told_.size() == kMost || !told_.insert(shown).second) return;
+      if (reported_.size() == kLimit || !reported_.insert(shown).second) return;
     }
     host.log().write(Level::Warning, "mercure-pattern-unread",
                      "a token contains a topic pattern that this hub cannot parse; that pattern grants no permission",
@@ -126,7 +126,7 @@ class UnreadPatterns {
 
  private:
   std::mutex mutex_;
-  std::set<std::string> told_;
+  std::set<std::string> reported_;
 };
 
 /// A token's permissions, from the claim `authorization_details` in Mercure 1 or `mercure` in Mercure 0.
@@ -153,7 +153,7 @@ struct Grants {
 };
 
 /// The context for reading a token's claims, including what Mercure 1 checks besides the signature.
-struct TokenTerms {
+struct TokenConfig {
   std::string_view type;                     ///< the `typ` in the token's header
   const std::vector<std::string>& audience;  ///< one of them must be in `aud`
   Host& host;                                ///< compiles patterns
@@ -173,7 +173,7 @@ const Json* memberOf(const Json& object, const char* name) {
   return found == object.end() || found->is_null() ? nullptr : &*found;
 }
 
-Result<std::vector<Selector>> readTemplates(const Json& claim, const char* name, const TokenTerms& terms) {
+Result<std::vector<Selector>> readTemplates(const Json& claim, const char* name, const TokenConfig& config) {
   std::vector<Selector> selectors;
   const auto* list = memberOf(claim, name);
   if (list == nullptr) return selectors;
@@ -181,18 +181,18 @@ Result<std::vector<Selector>> readTemplates(const Json& claim, const char* name,
   for (const auto& each : *list) {
     if (!each.is_string()) return bad(std::string("mercure.") + name + ": expected a list of topics");
     const auto text = each.get<std::string>();
-    auto selector = Selector::ofTemplate(terms.host, text);
-    if (!selector) terms.unread.tell(terms.host, text, selector.error());
+    auto selector = Selector::ofTemplate(config.host, text);
+    if (!selector) config.unread.tell(config.host, text, selector.error());
     selectors.push_back(selector ? std::move(*selector) : Selector::exact(text));
   }
   return selectors;
 }
 
-Result<std::optional<Grants>> readClaim(const Json& claim, const TokenTerms& terms) {
+Result<std::optional<Grants>> readClaim(const Json& claim, const TokenConfig& config) {
   if (!claim.is_object()) return bad("mercure: expected an object");
-  auto publish = readTemplates(claim, "publish", terms);
+  auto publish = readTemplates(claim, "publish", config);
   if (!publish) return publish.error();
-  auto subscribe = readTemplates(claim, "subscribe", terms);
+  auto subscribe = readTemplates(claim, "subscribe", config);
   if (!subscribe) return subscribe.error();
   Grants grants{*std::move(publish), *std::move(subscribe)};
   if (const auto payload = claim.find("payload"); payload != claim.end()) {
@@ -201,7 +201,7 @@ Result<std::optional<Grants>> readClaim(const Json& claim, const TokenTerms& ter
   return std::optional(std::move(grants));
 }
 
-Result<std::vector<Selector>> readTopics(const Json& detail, const TokenTerms& terms) {
+Result<std::vector<Selector>> readTopics(const Json& detail, const TokenConfig& config) {
   const auto topics = detail.find("topics");
   if (topics == detail.end() || !topics->is_array() || topics->empty()) {
     return bad("authorization_details: topics: expected a non-empty list");
@@ -217,11 +217,11 @@ Result<std::vector<Selector>> readTopics(const Json& detail, const TokenTerms& t
       return bad("authorization_details: match_type: expected exact or urlpattern");
     }
     auto selector =
-        type == "urlpattern" ? Selector::ofUrlPattern(terms.host, match, terms.origin) : Selector::exact(match);
+        type == "urlpattern" ? Selector::ofUrlPattern(config.host, match, config.origin) : Selector::exact(match);
     if (selector) {
       selectors.push_back(*std::move(selector));
     } else if (selector.error().code == Code::Unsupported || match.size() > ChannelPattern::kLongest) {
-      terms.unread.tell(terms.host, match, selector.error());
+      config.unread.tell(config.host, match, selector.error());
     } else {
       return bad("authorization_details: match: " + selector.error().text);
     }
@@ -229,7 +229,7 @@ Result<std::vector<Selector>> readTopics(const Json& detail, const TokenTerms& t
   return selectors;
 }
 
-Result<void> addDetail(const Json& detail, const TokenTerms& terms, Grants& grants) {
+Result<void> addDetail(const Json& detail, const TokenConfig& config, Grants& grants) {
   if (!detail.is_object()) return bad("authorization_details: expected objects");
   if (detail.value("type", Json()) != kDetail) return {};
   const auto actions = detail.value("actions", Json());
@@ -237,7 +237,7 @@ Result<void> addDetail(const Json& detail, const TokenTerms& terms, Grants& gran
   if (!actions.is_array() || actions.empty() || !std::all_of(actions.begin(), actions.end(), is_text)) {
     return bad("authorization_details: actions: expected a non-empty list of strings");
   }
-  const auto topics = readTopics(detail, terms);
+  const auto topics = readTopics(detail, config);
   if (!topics) return topics.error();
   for (const auto& action : actions) {
     auto* const list = action == "publish" ? &grants.publish : action == "subscribe" ? &grants.subscribe : nullptr;
@@ -262,16 +262,16 @@ bool isFor(const Json& claims, const std::vector<std::string>& audience) {
   return found.is_array() ? std::any_of(found.begin(), found.end(), wanted) : wanted(found);
 }
 
-Result<std::optional<Grants>> readDetails(const Json& claims, const TokenTerms& terms) {
-  if (!isAccessToken(terms.type)) return bad("typ: expected at+jwt");
+Result<std::optional<Grants>> readDetails(const Json& claims, const TokenConfig& config) {
+  if (!isAccessToken(config.type)) return bad("typ: expected at+jwt");
   if (!claims.contains("exp")) return bad("exp: this claim is required");
-  if (!isFor(claims, terms.audience)) return bad("aud: expected " + terms.audience.front());
+  if (!isFor(claims, config.audience)) return bad("aud: expected " + config.audience.front());
   Grants grants;
   const auto* details = memberOf(claims, "authorization_details");
   if (details == nullptr) return std::optional(std::move(grants));
   if (!details->is_array()) return bad("authorization_details: expected a list");
   for (const auto& detail : *details) {
-    if (const auto added = addDetail(detail, terms, grants); !added) return added.error();
+    if (const auto added = addDetail(detail, config, grants); !added) return added.error();
   }
   return std::optional(std::move(grants));
 }
@@ -279,15 +279,15 @@ Result<std::optional<Grants>> readDetails(const Json& claims, const TokenTerms& 
 /// Reads a token's permissions from its claims. A token that grants nothing still allows reading public updates.
 /// Returns nullopt if the token has permissions only in an auth plugin's own format, so the auth plugins must check it.
 /// An error invalidates the whole token. [any]
-Result<std::optional<Grants>> readGrants(const std::string& claims, const TokenTerms& terms) {
+Result<std::optional<Grants>> readGrants(const std::string& claims, const TokenConfig& config) {
   const auto json = Json::parse(claims, nullptr, false);
   if (!json.is_object()) return bad("expected claims");
-  if (memberOf(json, "authorization_details") != nullptr) return readDetails(json, terms);
+  if (memberOf(json, "authorization_details") != nullptr) return readDetails(json, config);
   for (const auto* name : {"https://mercure.rocks/", "mercure"}) {
-    if (const auto* claim = memberOf(json, name)) return readClaim(*claim, terms);
+    if (const auto* claim = memberOf(json, name)) return readClaim(*claim, config);
   }
-  if (terms.has_rights) return std::optional<Grants>();
-  return isAccessToken(terms.type) ? readDetails(json, terms) : std::optional(Grants());
+  if (config.has_rights) return std::optional<Grants>();
+  return isAccessToken(config.type) ? readDetails(json, config) : std::optional(Grants());
 }
 
 /// The fields of a form or a query, decoded, in their order.
@@ -345,9 +345,9 @@ class Fields {
 }
 
 constexpr std::string_view kMetadata = "/.well-known/oauth-protected-resource/.well-known/mercure";
-constexpr std::size_t kMostTopics = 100;  ///< per request
+constexpr std::size_t kMaxTopics = 100;  ///< per request
 
-constexpr std::size_t kMostListed = 10'000;  ///< subscriptions per response
+constexpr std::size_t kMaxListed = 10'000;  ///< subscriptions per response
 
 /// The topics whose private updates a token may read.
 class Readable final : public ChannelSet {
@@ -366,12 +366,12 @@ std::string idProblem(std::string_view id) {
   return id == "earliest" ? "id: earliest is reserved" : "";
 }
 
-constexpr std::size_t kMostId = 128;
+constexpr std::size_t kMaxId = 128;
 
 /// Returns true if the node can use this ID for an event. If not, the protocol allows the hub to assign another.
 bool isId(std::string_view id) {
   const bool printable = std::ranges::all_of(id, [](char c) { return c >= ' ' && c <= '~'; });
-  return printable && id.front() != ' ' && id.back() != ' ' && id.size() <= kMostId;
+  return printable && id.front() != ' ' && id.back() != ' ' && id.size() <= kMaxId;
 }
 
 /// Reads all fields of an update except its topics.
@@ -414,7 +414,7 @@ Result<std::vector<std::string>> topicsOf(Host& host, std::string_view origin, c
       return wrong("expected match, match_exact or match_urlpattern");
     }
     if (value.empty() || !isVisible(value)) return wrong("expected a topic");
-    if (++matchers > kMostTopics) return Error{Code::InvalidArgument, "match: expected at most 100 topics"};
+    if (++matchers > kMaxTopics) return Error{Code::InvalidArgument, "match: expected at most 100 topics"};
     const auto selector = selectorOf(host, origin, name, value);
     if (!selector) return wrong(selector.error().text);
     for (const auto& each : selector->names()) {
@@ -519,7 +519,7 @@ class Mercure final : public Protocol {
       update.channels.push_back(value);
     }
     if (update.channels.empty()) return problem(400, "topic: expected at least one");
-    if (update.channels.size() > kMostTopics) return problem(413, "topic: expected at most 100");
+    if (update.channels.size() > kMaxTopics) return problem(413, "topic: expected at most 100");
     if (const auto read = readUpdate(fields, update); !read) return problem(400, read.error().text);
     const auto& grants = std::get<std::optional<Grants>>(verified);
     if (const auto* topic = grants ? grants->refused(update.channels) : nullptr) {
@@ -592,7 +592,7 @@ class Mercure final : public Protocol {
     if (!grants || !anyMatches(grants->subscribe, request.path)) {
       return unauthorized(request, 403, "insufficient_scope", "the token does not allow subscribing to this path");
     }
-    const auto present = host_->present(collectionOf(request.path), kMostListed);
+    const auto present = host_->present(collectionOf(request.path), kMaxListed);
     const auto document = documentOf(request.path, present.clients);
     if (!document) return problem(404, "path: there is no such subscription");
     const auto link = "<" + std::string(request.base).append(kHub) + R"(>; rel="mercure"; last-event-id=")" +

@@ -15,7 +15,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::size_t kMostAbout = 8192;  ///< size limit of PresentClient::about, in bytes
+constexpr std::size_t kMaxAbout = 8192;  ///< size limit of PresentClient::about, in bytes
 
 /// Everything but letters, digits and -._~ becomes a percent escape.
 std::string escaped(std::string_view text) {
@@ -87,7 +87,7 @@ PresentClient subscriptionOf(const Matcher& matcher, const std::string& subscrib
   auto text = text_of();
   if (!payload.empty()) {
     about["payload"] = Json::parse(payload, nullptr, false);
-    if (auto whole = text_of(); whole.size() <= kMostAbout) text = std::move(whole);
+    if (auto whole = text_of(); whole.size() <= kMaxAbout) text = std::move(whole);
   }
   std::string channel(kSubscriptions);
   if (!matcher.type.empty()) channel.append(1, '/').append(matcher.type);

@@ -33,9 +33,9 @@ bool takeCharacter(std::string_view& text, char32_t& character) {
     if ((next & 0xC0U) != 0x80) return false;
     character = character << 6U | (next & 0x3FU);
   }
-  constexpr std::array<char32_t, 5> kLeast = {0, 0, 0x80, 0x800, 0x10000};
+  constexpr std::array<char32_t, 5> kMinCodePoints = {0, 0, 0x80, 0x800, 0x10000};
   text.remove_prefix(size);
-  return character >= kLeast.at(size) && character <= 0x10FFFF && (character < 0xD800 || character > 0xDFFF);
+  return character >= kMinCodePoints.at(size) && character <= 0x10FFFF && (character < 0xD800 || character > 0xDFFF);
 }
 
 bool isScheme(std::string_view text) {

@@ -67,12 +67,12 @@ std::string bootId() {
 
 /// Everything that needs the tables. It is destroyed before the connection.
 struct EventFile::Tables {
-  Tables(SQLite::Database& db, Scrubber& scrubber, ChannelIndex& index, const Terms& terms, log_index::Range kept,
+  Tables(SQLite::Database& db, Scrubber& scrubber, ChannelIndex& index, const DiskConfig& config, log_index::Range kept,
          IndexWriter::HasRoom has_room)
       : eraser(db, index),
         scrubs(db, scrubber),
-        index_writer(db, index, terms.index_span, std::move(has_room)),
-        keys(db, index.hasher(), terms.max_keys, kept),
+        index_writer(db, index, config.index_span, std::move(has_room)),
+        keys(db, index.hasher(), config.max_keys, kept),
         insert(db, "INSERT INTO event VALUES (?, ?, ?, CAST(? AS TEXT), ?, ?, ?, CAST(? AS TEXT))"),
         insert_also(db, "INSERT OR IGNORE INTO also VALUES (?, ?)") {}
 
@@ -84,7 +84,7 @@ struct EventFile::Tables {
   Statement insert_also;
 };
 
-EventFile::EventFile(Terms terms) : terms_(std::move(terms)), volume_(terms_.path) {}
+EventFile::EventFile(DiskConfig config) : config_(std::move(config)), volume_(config_.path) {}
 
 EventFile::~EventFile() {
   // A file that was rejected must stay unchanged, because it may belong to a newer version.
@@ -97,8 +97,8 @@ EventFile::~EventFile() {
   if (lock_ >= 0) ::close(lock_);
 }
 
-Result<std::shared_ptr<EventFile>> EventFile::open(const Terms& terms) {
-  std::shared_ptr<EventFile> file(new EventFile(terms));
+Result<std::shared_ptr<EventFile>> EventFile::open(const DiskConfig& config) {
+  std::shared_ptr<EventFile> file(new EventFile(config));
   auto opened = file->attempt([&] {
     file->lock();
     file->makeUsable();
@@ -119,7 +119,7 @@ void EventFile::setAside(const std::string& path) {
 
 /// Two connections that write or checkpoint at the same moment can damage the file (before SQLite 3.51.3).
 void EventFile::lock() {
-  lock_ = ::open((terms_.path + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  lock_ = ::open((config_.path + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (lock_ < 0) throw Failure{{Code::System, std::strerror(errno)}};
   if (::flock(lock_, LOCK_EX | LOCK_NB) != 0)
     throw Failure{{Code::Unavailable, "another node uses it; stop that node, or set another disk.path"}};
@@ -128,16 +128,16 @@ void EventFile::lock() {
 /// A file that has filled its volume to the last byte can neither grow nor shrink.
 void EventFile::makeUsable() {
   volume_.refresh();
-  if (bytesTaken(terms_.path) == 0 || volume_.free() > bytesTaken(terms_.path + "-wal") + kMargin) return;
+  if (bytesTaken(config_.path) == 0 || volume_.free() > bytesTaken(config_.path + "-wal") + kMargin) return;
   // If other files fill the volume, nothing can be done here. Publishes are rejected until there is room.
   [[maybe_unused]] const auto outcome =
-      rescue(terms_.path, 2 * std::min(volume_.walBytes(), kWalPages * kPageBytes) + kMargin);
+      rescue(config_.path, 2 * std::min(volume_.walBytes(), kWalPages * kPageBytes) + kMargin);
 }
 
 void EventFile::connect() {
   const int flags = SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE | SQLite::OPEN_NOMUTEX;
   scrubber_.reset();
-  connection_ = std::make_unique<SQLite::Database>(terms_.path, flags, kBusyTimeoutMs);
+  connection_ = std::make_unique<SQLite::Database>(config_.path, flags, kBusyTimeoutMs);
   scrubber_ = std::make_unique<Scrubber>(*connection_);
   connection_->exec("PRAGMA cache_size = -16384; PRAGMA secure_delete = OFF");
   sqlite3_db_config(connection_->getHandle(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
@@ -176,9 +176,9 @@ void EventFile::load() {
 
   tables_.reset();
   index_ =
-      std::make_shared<ChannelIndex>(log_index::Hasher(indexSeed(*connection_), terms_.hash_bits), terms_.index_span);
+      std::make_shared<ChannelIndex>(log_index::Hasher(indexSeed(*connection_), config_.hash_bits), config_.index_span);
   const log_index::Range kept{lost_, last_};
-  tables_ = std::make_unique<Tables>(*connection_, *scrubber_, *index_, terms_, kept, [this](std::size_t bytes) {
+  tables_ = std::make_unique<Tables>(*connection_, *scrubber_, *index_, config_, kept, [this](std::size_t bytes) {
     volume_.refresh();
     return hasRoom(bytes, tables_->eraser.used());
   });
@@ -189,7 +189,7 @@ void EventFile::load() {
 /// After a power failure, numbers may have been assigned that are not in the file. They are never assigned again, and
 /// clients that resume from one of them, or from the last stored event, receive a gap.
 void EventFile::markRunning(const std::string& previous_boot) {
-  const auto boot = terms_.sync == Sync::Always ? std::string() : bootId();
+  const auto boot = config_.sync == Sync::Always ? std::string() : bootId();
   if (previous_boot == boot) return;  // nothing is written, so that a full disk can be read
   syncNext(true);
   Transaction transaction(*connection_, TransactionBehavior::IMMEDIATE);
@@ -240,9 +240,9 @@ void EventFile::requireFileExists() const {
 bool EventFile::trim(std::size_t bytes, std::size_t max_events) {
   auto& eraser = tables_->eraser;
   volume_.refresh();
-  const auto limit = std::min(terms_.max_bytes, volume_.limit(eraser.used()));
+  const auto limit = std::min(config_.max_bytes, volume_.limit(eraser.used()));
   const auto slack = std::min(limit / 64, kMaxSlack);
-  const auto age = keeps_old ? Duration(nowUs() / 1000) : terms_.max_age;
+  const auto age = keeps_old ? Duration(nowUs() / 1000) : config_.max_age;
   const auto trimmed = eraser.trim({limit - std::min<std::uint64_t>(limit, bytes), slack, age, last_}, {max_events});
   lost_ = std::max(lost_, trimmed.upto);
   const auto used = eraser.used();
@@ -255,7 +255,7 @@ bool EventFile::trim(std::size_t bytes, std::size_t max_events) {
 /// New data must fit into the WAL, and from there into the file. Otherwise nothing could be deleted any more.
 bool EventFile::hasRoom(std::size_t bytes, std::uint64_t used) const {
   const auto wanted = bytes + bytes / 4;
-  const auto growth = used + wanted - std::min(used + wanted, bytesTaken(terms_.path));
+  const auto growth = used + wanted - std::min(used + wanted, bytesTaken(config_.path));
   return volume_.free() + idle_wal_ >= wanted + growth + kMargin;
 }
 
@@ -279,7 +279,7 @@ bool EventFile::restartWal() {
   try {
     Statement checkpoint(*connection_, "PRAGMA wal_checkpoint(RESTART)");
     if (!checkpoint.executeStep() || checkpoint.getColumn(0).getInt() != 0) return false;
-    idle_wal_ = bytesTaken(terms_.path + "-wal");
+    idle_wal_ = bytesTaken(config_.path + "-wal");
     return true;
   } catch (const SQLite::Exception&) {
     return false;
@@ -291,7 +291,7 @@ template <typename Work>
 auto EventFile::attempt(Work work) -> Result<decltype(work())> {
   const auto once = [&] {
     const auto before = std::pair(last_, lost_);
-    auto outcome = guarded(terms_.path, work, connection_ ? connection_->getHandle() : nullptr);
+    auto outcome = guarded(config_.path, work, connection_ ? connection_->getHandle() : nullptr);
     if (outcome) return outcome;
     std::tie(last_, lost_) = before;
     headroom_ = 0;
@@ -328,7 +328,7 @@ Result<std::vector<Stored>> EventFile::append(std::span<const EventView> events)
 std::vector<Stored> EventFile::write(std::span<const EventView> events, std::size_t bytes) {
   requireFileExists();
   const auto now = Clock::now();
-  const bool sync = terms_.sync == Sync::Always || now - synced_ > std::chrono::seconds(1);
+  const bool sync = config_.sync == Sync::Always || now - synced_ > std::chrono::seconds(1);
   syncNext(sync);
   std::vector<Stored> stored;
   stored.reserve(events.size());

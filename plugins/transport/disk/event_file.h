@@ -25,7 +25,7 @@ enum class Sync : std::uint8_t {
   Second,  ///< within about a second
 };
 
-struct Terms {
+struct DiskConfig {
   std::string path;  ///< path of the database file
   Sync sync = Sync::Always;
   Duration max_age{};
@@ -57,7 +57,7 @@ struct Status {
 class EventFile {
  public:
   /// Opens or creates the file, locks it against other nodes, and migrates it if an older version wrote it.
-  static Result<std::shared_ptr<EventFile>> open(const Terms& terms);
+  static Result<std::shared_ptr<EventFile>> open(const DiskConfig& config);
   /// Renames a damaged file to `<path>.damaged`, so that `open` creates a new one. The file must not be open.
   static void setAside(const std::string& path);
   ~EventFile();
@@ -86,7 +86,7 @@ class EventFile {
 
  private:
   struct Tables;
-  explicit EventFile(Terms terms);
+  explicit EventFile(DiskConfig config);
   static constexpr std::size_t kNone = SIZE_MAX;
   template <typename Work>
   auto attempt(Work work) -> Result<decltype(work())>;
@@ -109,7 +109,7 @@ class EventFile {
   void syncNext(bool sync);
   void checkpointAfter(std::uint64_t pages);
 
-  const Terms terms_;
+  const DiskConfig config_;
   Volume volume_;
   int lock_ = -1;
   std::unique_ptr<SQLite::Database> connection_;

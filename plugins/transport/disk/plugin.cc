@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "shared/lifetime.h"
 #include "sse/config.h"
 #include "sse/descriptor.h"
 #include "sse/host.h"
@@ -68,19 +69,19 @@ class Disk final : public Transport {
     if (::access(folder.c_str(), W_OK | X_OK) != 0)
       return invalid("disk.path: " + folder +
                      ": expected a directory that this user may write to; fix its owner or permissions");
-    terms_ = {.path = folder + "/events.db",
-              .sync = settings.string("disk.sync") == "always" ? Sync::Always : Sync::Second,
-              .max_age = settings.duration("disk.max_age"),
-              .max_bytes = settings.size("disk.max_size"),
-              .index_span = static_cast<std::uint64_t>(settings.integer("disk.index_span")),
-              .max_keys = static_cast<std::size_t>(settings.integer("disk.max_keys"))};
+    config_ = {.path = folder + "/events.db",
+               .sync = settings.string("disk.sync") == "always" ? Sync::Always : Sync::Second,
+               .max_age = settings.duration("disk.max_age"),
+               .max_bytes = settings.size("disk.max_size"),
+               .index_span = static_cast<std::uint64_t>(settings.integer("disk.index_span")),
+               .max_keys = static_cast<std::size_t>(settings.integer("disk.max_keys"))};
     reporter_.emplace(host);
     values_ = std::make_shared<ValueFile>(folder + "/values.db");
     return {};
   }
 
   Result<void> start() override {
-    alive_ = std::make_shared<bool>(true);
+    alive_.emplace();
     subscriptions_.push_back(host_->bus().subscribe<EventsOffered>([this](const EventsOffered& message) {
       offered_.push_back(message);
       work();
@@ -116,8 +117,8 @@ class Disk final : public Transport {
             .several = true,
             .restricted = true,
             .marks = true,
-            .max_age = terms_.max_age,
-            .max_bytes = terms_.max_bytes,
+            .max_age = config_.max_age,
+            .max_bytes = config_.max_bytes,
             .values = true};
   }
 
@@ -125,7 +126,7 @@ class Disk final : public Transport {
   /// balancer, because its streams keep working.
   [[nodiscard]] Readiness ready() const override {
     if (started_) return {};
-    return {false, problem_.empty() ? "loading the events in " + terms_.path : problem_};
+    return {false, problem_.empty() ? "loading the events in " + config_.path : problem_};
   }
 
  private:
@@ -146,7 +147,7 @@ class Disk final : public Transport {
     using Outcome = decltype(work());
     const auto outcome = std::make_shared<Outcome>(Error{Code::Unavailable, "the queue of the worker threads is full"});
     host_->offload([work = std::move(work), outcome]() mutable { *outcome = work(); },
-                   [alive = std::weak_ptr<bool>(alive_), outcome, done = std::move(done)]() mutable {
+                   [alive = watchOf(alive_), outcome, done = std::move(done)]() mutable {
                      if (!alive.expired()) done(std::move(*outcome));
                    });
   }
@@ -157,19 +158,19 @@ class Disk final : public Transport {
       const auto reply = [this, ticket = message.ticket](Result<CopyAnswered> answer) {
         host_->bus().publish(answer ? std::move(*answer) : CopyAnswered{ticket, answer.error()});
       };
-      if (!current_) return reply(Error{Code::Unavailable, terms_.path + " is not open"});
+      if (!current_) return reply(Error{Code::Unavailable, config_.path + " is not open"});
       onWorker([file = values_, message] { return file->answer(message); }, reply);
     }));
   }
 
   void open() {
     onWorker(
-        [terms = terms_]() -> Result<Connections> {
-          auto writer = EventFile::open(terms);
+        [config = config_]() -> Result<Connections> {
+          auto writer = EventFile::open(config);
           if (!writer) return writer.error();
-          auto reader = EventReader::open(terms.path, (*writer)->tag(), (*writer)->index());
+          auto reader = EventReader::open(config.path, (*writer)->tag(), (*writer)->index());
           if (!reader) return reader.error();
-          auto loader = EventReader::open(terms.path, (*writer)->tag(), (*writer)->index());
+          auto loader = EventReader::open(config.path, (*writer)->tag(), (*writer)->index());
           if (!loader) return loader.error();
           return Connections{*writer, *reader, *loader};
         },
@@ -217,10 +218,10 @@ class Disk final : public Transport {
     current_ = false;
     setFile({}, {});
     if (error.code == Code::Conflict) {
-      EventFile::setAside(terms_.path);
+      EventFile::setAside(config_.path);
       host_->log().write(Level::Error, "disk-damaged",
                          "the event database is corrupt; keeping it and creating a new one",
-                         {{"kept", terms_.path + ".damaged"}});
+                         {{"kept", config_.path + ".damaged"}});
     }
     timer_ = host_->loop().after(kInterval, [this] { open(); });
     work();
@@ -231,14 +232,14 @@ class Disk final : public Transport {
     if (std::exchange(problem_, error.text) == error.text) return;
     host_->log().write(Level::Error, "disk-failed",
                        "events cannot be stored; publishes return 503, and streams stay open", {{"what", error.text}});
-    warnings_.tell(*host_, {"disk-failed", "events cannot be stored: " + error.text, terms_.path});
+    warnings_.tell(*host_, {"disk-failed", "events cannot be stored: " + error.text, config_.path});
     host_->bus().publish(LogAvailabilityChanged{false});
   }
 
   void reportRecovery() {
     if (std::exchange(problem_, {}).empty()) return;
     host_->log().write(Level::Info, "disk-back", "events can be stored again", {});
-    warnings_.withdraw("disk-failed", terms_.path);
+    warnings_.withdraw("disk-failed", config_.path);
     host_->bus().publish(LogAvailabilityChanged{true});
   }
 
@@ -375,7 +376,7 @@ class Disk final : public Transport {
     timer_ = host_->loop().after(kInterval, [this] {
       scheduleMaintenance();
       if (writing_ && host_->loop().now() - began_ > kStallTimeout)
-        reportFailure({Code::Timeout, terms_.path + ": the disk has not responded for 10 s"});
+        reportFailure({Code::Timeout, config_.path + ": the disk has not responded for 10 s"});
       maintenance_due_ = true;
       work();
       scrubValues();
@@ -416,8 +417,8 @@ class Disk final : public Transport {
   }
 
   Host* host_ = nullptr;
-  Terms terms_;
-  std::shared_ptr<bool> alive_;  ///< exists while the plugin runs
+  DiskConfig config_;
+  std::optional<Lifetime> alive_;  ///< exists while the plugin runs
   std::vector<Registration> subscriptions_;
   Registration timer_;
   File writer_;

@@ -182,9 +182,9 @@ class FullFile {
   explicit FullFile(const std::string& path) : path_(path), volume_(path), pages_(path) { connect(); }
 
   void makeRoom(std::uint64_t wanted) {
-    constexpr int kMostTries = 64;
+    constexpr int kMaxTries = 64;
     if (!recognize(*connection_)) return;
-    for (int i = 0; i < kMostTries; ++i) {
+    for (int i = 0; i < kMaxTries; ++i) {
       const bool written = writeBack();
       volume_.refresh();
       if (written && volume_.free() >= wanted) return;

@@ -9,7 +9,7 @@ namespace sse::nats {
 namespace {
 
 constexpr const char* kExpected = "Nats-Expected-Last-Sequence";
-constexpr std::uint64_t kMostFilled = 8'192;  ///< maximum number of messages per call of fillClaim
+constexpr std::uint64_t kMaxFilled = 8'192;  ///< maximum number of messages per call of fillClaim
 
 }  // namespace
 
@@ -61,7 +61,7 @@ void Chain::onAcknowledged(const std::vector<Message>& answers) {
 
 void fillClaim(Connection& connection, const std::string& subject, std::uint64_t after, std::uint64_t upto) {
   std::vector<Message> fillers;
-  for (auto last = after; last < std::min(upto, after + kMostFilled); ++last) {
+  for (auto last = after; last < std::min(upto, after + kMaxFilled); ++last) {
     fillers.emplace_back(subject, "", "").set(kExpected, std::to_string(last));
   }
   connection.send(std::move(fillers));

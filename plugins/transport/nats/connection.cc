@@ -171,7 +171,7 @@ class Mailbox {
   std::mutex mutex_;
   std::vector<Message> messages_;
   std::function<void()> news_;
-  bool told_ = false;  ///< `news_` has been triggered since the last `take`
+  bool reported_ = false;  ///< `news_` has been triggered since the last `take`
 };
 
 /// The deleter of a Subscription, which must not outlive its Line. The Line sends the unsubscribe command to the server
@@ -239,10 +239,10 @@ class Line {
 
 namespace {
 
-constexpr int kConnectTime = 2'000;     ///< connect timeout per server, in milliseconds
-constexpr int kBuffer = 256 << 10;      ///< bytes read at a time
-constexpr int kMostBuffered = 1 << 20;  ///< limit of the library's write buffer, in bytes
-constexpr int kTries = 5;               ///< attempts to reach a server outside Access::avoided
+constexpr int kConnectTime = 2'000;    ///< connect timeout per server, in milliseconds
+constexpr int kBuffer = 256 << 10;     ///< bytes read at a time
+constexpr int kMaxBuffered = 1 << 20;  ///< limit of the library's write buffer, in bytes
+constexpr int kTries = 5;              ///< attempts to reach a server outside Access::avoided
 
 struct FreeOptions {
   void operator()(natsOptions* options) const { natsOptions_Destroy(options); }
@@ -386,12 +386,12 @@ void Mailbox::add(Message message) {
   const std::lock_guard lock(mutex_);
   const bool can_wait = saysStored(message);
   messages_.push_back(std::move(message));
-  if (!can_wait && !std::exchange(told_, true) && news_) news_();
+  if (!can_wait && !std::exchange(reported_, true) && news_) news_();
 }
 
 std::vector<Message> Mailbox::take() {
   const std::lock_guard lock(mutex_);
-  told_ = false;
+  reported_ = false;
   return std::exchange(messages_, {});
 }
 
@@ -470,7 +470,7 @@ void Line::sendFirst(Message message) {
 void Line::write() {
   do {
     // The result is ignored, because the library rejects a message only if the connection is closed.
-    for (; !waiting_.empty() && natsConnection_Buffered(connection_) < kMostBuffered; waiting_.pop_front())
+    for (; !waiting_.empty() && natsConnection_Buffered(connection_) < kMaxBuffered; waiting_.pop_front())
       natsConnection_PublishMsg(connection_, waiting_.front().get());
     if (natsConnection_Buffered(connection_) > 0) call(natsConnection_ProcessWriteEvent);
   } while (!waiting_.empty() && natsConnection_Buffered(connection_) == 0);

@@ -22,7 +22,7 @@ void Health::begin(Time now) {
 
 void Health::follow(Time now, bool replicated) {
   replicated_ = replicated;
-  if (replicated) followed_by_ = now + std::exchange(patience_, patience_ * 2 > kSilence ? kShort : patience_ * 2);
+  if (replicated) followed_by_ = now + std::exchange(timeout_, timeout_ * 2 > kSilence ? kShort : timeout_ * 2);
 }
 
 void Health::followed(Time now) {

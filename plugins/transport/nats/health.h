@@ -27,7 +27,7 @@ class Health {
   void followed(Time now);
   [[nodiscard]] bool isFollowing() const { return followed_by_ != kNever; }
   /// Resets the timeout for creating a consumer. Call it when the node has caught up.
-  void settle() { patience_ = kShort; }
+  void settle() { timeout_ = kShort; }
 
   /// True every two seconds while there is a consumer.
   [[nodiscard]] bool isTimeToAsk(Time now);
@@ -51,7 +51,7 @@ class Health {
   Time followed_by_ = kNever;
   Time ask_at_ = kNever;
   Time requested_at_ = kNever;  ///< when the outstanding request for the stream's state was sent
-  Duration patience_ = kShort;  ///< timeout for the next attempt to create a consumer
+  Duration timeout_ = kShort;   ///< timeout for the next attempt to create a consumer
   bool replicated_ = false;
   Time leaderless_since_ = kNever;  ///< when the current series of responses without a leader began
 };

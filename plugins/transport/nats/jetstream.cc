@@ -177,21 +177,21 @@ Result<void> readOutcome(const Message& answer) {
   return {};
 }
 
-std::string newStream(const StreamTerms& terms, unsigned replicas) {
-  const auto max_age = terms.max_age.count() * kNanoseconds;
+std::string newStream(const StreamConfig& settings, unsigned replicas) {
+  const auto max_age = settings.max_age.count() * kNanoseconds;
   std::random_device random;
   Description description{Json::object()};
   description.count = 1;
   description.tag = tagOf(std::to_string(random()) + std::to_string(random()));
-  return Json{{"name", terms.nameAtServer()},
+  return Json{{"name", settings.nameAtServer()},
               {"description", description.text()},
-              {"subjects", {terms.name + ".>"}},
+              {"subjects", {settings.name + ".>"}},
               {"retention", "limits"},
               {"discard", "old"},
               {"storage", "file"},
               {"num_replicas", replicas},
               {"max_age", max_age},
-              {"max_bytes", terms.max_bytes},
+              {"max_bytes", settings.max_bytes},
               {"max_msgs", -1},
               {"max_msgs_per_subject", -1},
               {"max_msg_size", -1},
@@ -201,9 +201,9 @@ std::string newStream(const StreamTerms& terms, unsigned replicas) {
       .dump();
 }
 
-std::vector<std::string> differences(const StreamState& stream, const StreamTerms& terms) {
+std::vector<std::string> differences(const StreamState& stream, const StreamConfig& settings) {
   const auto is = Json::parse(stream.config);
-  const auto wanted = Json::parse(newStream(terms, 1));
+  const auto wanted = Json::parse(newStream(settings, 1));
   std::vector<std::string> found;
   for (const auto* key : {"subjects", "retention", "discard", "storage", "max_age", "max_bytes", "max_msgs",
                           "max_msgs_per_subject", "max_msg_size", "allow_rollup_hdrs"}) {

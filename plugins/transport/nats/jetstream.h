@@ -21,7 +21,7 @@ namespace sse::nats {
 inline constexpr unsigned kReplicas = 3;  ///< number of replicas of a stream in a cluster
 
 /// The settings with which the plugin creates its stream.
-struct StreamTerms {
+struct StreamConfig {
   std::string name;
   Duration max_age{};
   std::uint64_t max_bytes = 0;
@@ -53,9 +53,9 @@ Result<StreamState> readStream(const Message& answer);
 /// full, and Code::InvalidArgument if the account requires a size limit for each stream.
 Result<void> readOutcome(const Message& answer);
 
-std::string newStream(const StreamTerms& terms, unsigned replicas);
+std::string newStream(const StreamConfig& settings, unsigned replicas);
 /// Returns a human-readable list of the relevant settings in which `stream` differs from one that the plugin creates.
-std::vector<std::string> differences(const StreamState& stream, const StreamTerms& terms);
+std::vector<std::string> differences(const StreamState& stream, const StreamConfig& settings);
 /// A request that changes only the stream's description. If the description has no epoch, it writes `stream.log`.
 /// Otherwise it writes a new epoch, because numbers refer to different events from now on. The new epoch is derived
 /// from `newest`, the last valid one, so nodes that do this concurrently write the same value.

@@ -151,7 +151,7 @@ void Login::test() {
   auto access = reread();
   auto identity = identityOf(access);
   if (identity == in_use_) return cancelTest();
-  testing_ = std::make_shared<bool>(true);
+  testing_.emplace();
   const auto outcome =
       std::make_shared<Result<void>>(Error{Code::Unavailable, "too many calls are waiting for a worker thread"});
   host_.offload(
@@ -159,7 +159,7 @@ void Login::test() {
         const auto connection = Connection::open(access);
         *outcome = connection ? Result<void>() : connection.error();
       },
-      [this, outcome, identity = std::move(identity), testing = std::weak_ptr(testing_)] {
+      [this, outcome, identity = std::move(identity), testing = watchOf(testing_)] {
         if (!testing.expired()) onTested(identity, *outcome);
       });
 }

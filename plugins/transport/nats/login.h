@@ -6,6 +6,7 @@
 
 #include "shared/credentials/credential.h"
 #include "shared/credentials/tls_files.h"
+#include "shared/lifetime.h"
 #include "sse/config.h"
 #include "sse/host.h"
 #include "sse/result.h"
@@ -64,8 +65,8 @@ class Login {
   std::string in_use_;    ///< identifies the credentials of the plugin's connection
   std::string accepted_;  ///< identifies the credentials that a server accepted last
   bool needs_reconnect_ = false;
-  bool has_warned_ = false;        ///< that the new credentials do not work
-  std::shared_ptr<bool> testing_;  ///< exists from the first test of new credentials until they are in use
+  bool has_warned_ = false;          ///< that the new credentials do not work
+  std::optional<Lifetime> testing_;  ///< exists from the first test of new credentials until they are in use
   Registration retry_;
   StandingWarnings warnings_;
 };

@@ -18,12 +18,12 @@ class Spent {
     const std::lock_guard lock(mutex_);
     messages_.push_back(message);
     bytes_ += natsMsg_GetDataLength(message);
-    if (messages_.size() >= kMost || bytes_ >= kMostBytes) free();
+    if (messages_.size() >= kLimit || bytes_ >= kMaxBytes) free();
   }
 
  private:
-  static constexpr std::size_t kMost = 256;
-  static constexpr int kMostBytes = 64 << 10;
+  static constexpr std::size_t kLimit = 256;
+  static constexpr int kMaxBytes = 64 << 10;
   void free() {
     for (auto* message : messages_) natsMsg_Destroy(message);
     messages_.clear();

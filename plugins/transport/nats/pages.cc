@@ -62,12 +62,12 @@ class Reader : public std::enable_shared_from_this<Reader> {
   StoredEvents events_;
   std::function<void(Page)> done_;
   std::uint64_t until_ = 0;
-  std::uint64_t at_;         ///< all events up to this number have been returned or are in `events_`
-  std::uint64_t lost_ = 0;   ///< the stream has dropped events up to here
-  std::uint64_t told_ = 0;   ///< the value of Page::lost for the current page
-  std::uint64_t began_ = 0;  ///< the lowest number at which the last fetch started
-  std::size_t open_ = 0;     ///< number of sources that are still fetching
-  std::size_t looked_ = 0;   ///< messages examined for this page, including unwanted ones
+  std::uint64_t at_;            ///< all events up to this number have been returned or are in `events_`
+  std::uint64_t lost_ = 0;      ///< the stream has dropped events up to here
+  std::uint64_t reported_ = 0;  ///< the value of Page::lost for the current page
+  std::uint64_t began_ = 0;     ///< the lowest number at which the last fetch started
+  std::size_t open_ = 0;        ///< number of sources that are still fetching
+  std::size_t looked_ = 0;      ///< messages examined for this page, including unwanted ones
 };
 
 namespace {
@@ -105,7 +105,7 @@ void Reader::read(std::uint64_t until, std::function<void(Page)> done) {
 
 /// Skips the lost range, which is reported by the page that starts after it.
 void Reader::passLost() {
-  if (lost_ > at_) told_ = at_ = std::min(lost_, until_);
+  if (lost_ > at_) reported_ = at_ = std::min(lost_, until_);
 }
 
 void Reader::goOn() { take() ? finish(false) : fetch(); }
@@ -154,7 +154,7 @@ void Reader::fetch() {
     if (source->messages().size() < kAhead && !source->has(until_)) hungry.push_back(source.get());
   }
   const auto many = static_cast<std::size_t>(std::ranges::count_if(hungry, &Source::isLong));
-  const auto most = many <= kFollowing ? Source::kMost / std::max<std::size_t>(many, 1) : 0;
+  const auto most = many <= kFollowing ? Source::kLimit / std::max<std::size_t>(many, 1) : 0;
   began_ = (*std::ranges::min_element(hungry, {}, &Source::from))->from();
   open_ = hungry.size() + 1;
   for (auto* source : hungry) source->fetch(until_, most, [this] { fetched(); });
@@ -190,20 +190,20 @@ void Reader::checkForLoss(std::uint64_t first) {
 }
 
 void Reader::finish(bool failed) {
-  std::exchange(done_, nullptr)({events_.take(), at_, std::exchange(told_, 0), failed});
+  std::exchange(done_, nullptr)({events_.take(), at_, std::exchange(reported_, 0), failed});
 }
 
 namespace {
 
-constexpr std::size_t kMost = 64;           ///< the kernel's limit of concurrent requests; it forgets older ones
-constexpr std::size_t kMostKept = 32;       ///< maximum number of idle readers
+constexpr std::size_t kLimit = 64;          ///< the kernel's limit of concurrent requests; it forgets older ones
+constexpr std::size_t kMaxKept = 32;        ///< maximum number of idle readers
 constexpr Duration kKept{5'000};            ///< idle readers are dropped this long after the last one was added
 constexpr std::uint64_t kCounted = 10'000;  ///< how many messages a request with `last` searches backward
 
 }  // namespace
 
 void Pages::read(const OlderEventsWanted& wanted, std::uint64_t newest) {
-  if (open_.size() >= kMost) open_.erase(open_.begin());
+  if (open_.size() >= kLimit) open_.erase(open_.begin());
   auto& open = open_[wanted.ticket] = {wanted, wanted.until > asking_.layout.numberOf(newest)};
   if (log_) start(open);
 }
@@ -279,7 +279,7 @@ void Pages::deliver(OlderEventsRead page) {
 
 void Pages::keep(std::shared_ptr<Reader> reader) {
   kept_.push_back(std::move(reader));
-  if (kept_.size() > kMostKept) kept_.pop_front();
+  if (kept_.size() > kMaxKept) kept_.pop_front();
   forget_ = asking_.loop.after(kKept, [this] { kept_.clear(); });
 }
 
@@ -305,26 +305,26 @@ void Pages::askEnd(const OlderEventsWanted& wanted) {
   asking_.ask(asking_.api("STREAM.INFO"), "",
               [this, ticket = wanted.ticket, after = wanted.after](const Message& answer) {
                 const auto stream = readStream(answer);
-                if (!stream || !stream->led) return tell({.ticket = ticket, .failed = true});
+                if (!stream || !stream->led) return report({.ticket = ticket, .failed = true});
                 findEvent(ticket, std::max(asking_.layout.sequenceOf(after + 1), stream->first), stream->last);
               });
 }
 
 /// Skips messages that are not events, because the node would wait for them in vain.
 void Pages::findEvent(std::uint64_t ticket, std::uint64_t first, std::uint64_t last) {
-  if (last < first || !open_.contains(ticket)) return tell({.ticket = ticket});
+  if (last < first || !open_.contains(ticket)) return report({.ticket = ticket});
   asking_.ask(asking_.api("STREAM.MSG.GET"), messageAt(last), [=, this](const Message& answer) {
     auto found = readFound(answer);
-    if (!found && found.error().code != Code::NotFound) return tell({.ticket = ticket, .failed = true});
+    if (!found && found.error().code != Code::NotFound) return report({.ticket = ticket, .failed = true});
     StoredEvents events(asking_.stream, {});
     if (found) events.add(last, std::move(found->message));
     // A missing message was erased by a later event, which the node will also receive.
-    if (!found || events.size() > 0) return tell({.ticket = ticket, .upto = asking_.layout.numberOf(last) - 1});
+    if (!found || events.size() > 0) return report({.ticket = ticket, .upto = asking_.layout.numberOf(last) - 1});
     findEvent(ticket, first, last - 1);
   });
 }
 
-void Pages::tell(OlderEventsRead answer) {
+void Pages::report(OlderEventsRead answer) {
   if (open_.erase(answer.ticket) > 0) done_(std::move(answer));
 }
 
@@ -349,7 +349,7 @@ void Pages::askNewest(const OlderEventsWanted& wanted) {
                   if (found) result.upto = std::max(result.upto, asking_.layout.numberOf(found->number) - 1);
                   if (--search->asked > 0) return;
                   if (result.upto == 0) result.upto = search->counted;
-                  tell(result);
+                  report(result);
                 });
   }
 }

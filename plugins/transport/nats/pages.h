@@ -62,7 +62,7 @@ class Pages {
   void askEnd(const OlderEventsWanted& wanted);
   /// Responds with the number before the newest event in the messages `first` to `last`, or with 0 if they have none.
   void findEvent(std::uint64_t ticket, std::uint64_t first, std::uint64_t last);
-  void tell(OlderEventsRead answer);
+  void report(OlderEventsRead answer);
   void askNewest(const OlderEventsWanted& wanted);
   void keep(std::shared_ptr<Reader> reader);
 

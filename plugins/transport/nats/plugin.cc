@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "shared/lifetime.h"
 #include "sse/config.h"
 #include "sse/descriptor.h"
 #include "sse/host.h"
@@ -47,7 +48,7 @@ constexpr Duration kHealthyAfter{5'000};    ///< time without a rejected write b
 constexpr std::uint64_t kTrial = 0;         ///< ticket of that test write; no event uses it
 constexpr Duration kSettled{500};           ///< time for the server to process what an earlier connection sent
 constexpr Duration kResend{250};            ///< delay before sending again after the server has rejected an event
-constexpr std::size_t kMostSent = 4096;     ///< limit of unacknowledged messages; servers allow 10,000 in total
+constexpr std::size_t kMaxSent = 4096;      ///< limit of unacknowledged messages; servers allow 10,000 in total
 constexpr std::uint64_t kNewest = 200'000;  ///< events read at startup; `history.*` limits how many are kept
 constexpr std::size_t kMaxJumps = 8;        ///< checking more ranges than this takes longer than a new connection
 constexpr Duration kAskAgain{500};
@@ -95,8 +96,8 @@ class Nats final : public Transport {
             .restricted = true,
             .presence = true,
             .marks = true,
-            .max_age = terms_.max_age,
-            .max_bytes = terms_.max_bytes,
+            .max_age = config_.max_age,
+            .max_bytes = config_.max_bytes,
             .values = true};
   }
   /// The node is ready once the newest events are in the journal. A later outage must not remove all nodes from their
@@ -141,7 +142,7 @@ class Nats final : public Transport {
 
   /// The id of the last event of a message.
   [[nodiscard]] Identity idOf(std::uint64_t sequence) const {
-    return {feed_->last().origin, terms_.layout.numberOf(sequence)};
+    return {feed_->last().origin, config_.layout.numberOf(sequence)};
   }
   /// The time for `health_`, `stalls_` and `forbidden_`.
   Clock::time_point runningTime() { return clock_.read(host_->loop().now()); }
@@ -160,7 +161,7 @@ class Nats final : public Transport {
 
   Host* host_ = nullptr;
   std::unique_ptr<Login> login_;
-  StreamTerms terms_;
+  StreamConfig config_;
   Duration timeout_{};
   std::unique_ptr<Feed> feed_;
   std::unique_ptr<LogOutbox> outbox_;
@@ -172,7 +173,7 @@ class Nats final : public Transport {
   Health health_;
   StallDetector stalls_;
   StandingWarnings warnings_;
-  std::shared_ptr<bool> alive_;  ///< exists while the plugin runs
+  std::optional<Lifetime> alive_;  ///< exists while the plugin runs
   std::vector<Registration> subscriptions_;
   Registration ticker_;
   Registration retry_;
@@ -198,20 +199,20 @@ Result<void> Nats::configure(Host& host, std::string_view settings_json) {
   auto login = Login::create(host, settings);
   if (!login) return login.error();
   login_ = std::move(*login);
-  terms_ = {settings.string("nats.stream"), settings.duration("nats.max_age"), settings.size("nats.max_bytes")};
-  terms_.layout.packs = settings.boolean("nats.pack");
-  if (const auto name = checkStreamName(terms_.name); !name) return name.error();
+  config_ = {settings.string("nats.stream"), settings.duration("nats.max_age"), settings.size("nats.max_bytes")};
+  config_.layout.packs = settings.boolean("nats.pack");
+  if (const auto name = checkStreamName(config_.name); !name) return name.error();
   timeout_ = settings.duration("nats.timeout");
-  outbox_ = std::make_unique<LogOutbox>(LogOutbox::Terms{"nats", timeout_, kMostSent, kResend, terms_.layout.packs});
+  outbox_ = std::make_unique<LogOutbox>(LogOutbox::Terms{"nats", timeout_, kMaxSent, kResend, config_.layout.packs});
   return {};
 }
 
 Result<void> Nats::start() {
-  alive_ = std::make_shared<bool>(true);
-  feed_ = std::make_unique<Feed>(terms_.name, terms_.layout);
+  alive_.emplace();
+  feed_ = std::make_unique<Feed>(config_.name, config_.layout);
   const auto done = [this](OlderEventsRead page) { host_->bus().publish(std::move(page)); };
-  pages_ = std::make_unique<Pages>(Asking::by(connection_, terms_.name, host_->loop(), terms_.layout), done);
-  values_ = std::make_unique<ValueStream>(*host_, terms_.name);
+  pages_ = std::make_unique<Pages>(Asking::by(connection_, config_.name, host_->loop(), config_.layout), done);
+  values_ = std::make_unique<ValueStream>(*host_, config_.name);
   auto& bus = host_->bus();
   subscriptions_.push_back(bus.subscribe<EventsOffered>([this](const EventsOffered& message) {
     outbox_->offer(message, host_->loop().now());
@@ -220,7 +221,7 @@ Result<void> Nats::start() {
   }));
   subscriptions_.push_back(bus.subscribe<OlderEventsWanted>(
       [this](const OlderEventsWanted& message) { pages_->read(message, feed_->last().number); }));
-  notices_ = std::make_unique<Notices>(*host_, terms_.name);
+  notices_ = std::make_unique<Notices>(*host_, config_.name);
   versions_ = std::make_unique<Versions>(*host_, login_->servers(), values_->isWanted(),
                                          [this](bool safe) { values_->allowPurges(safe); });
   tick();
@@ -251,7 +252,7 @@ void Nats::connect() {
   const auto outcome =
       std::make_shared<Opened>(Error{Code::Unavailable, "too many calls are waiting for a worker thread"});
   host_->offload([access = login_->forNewConnection(), outcome] { *outcome = Connection::open(access); },
-                 [this, alive = std::weak_ptr<bool>(alive_), outcome] {
+                 [this, alive = watchOf(alive_), outcome] {
                    if (alive.expired()) return;
                    *outcome ? opened(std::move(**outcome)) : fail(outcome->error().text);
                  });
@@ -268,14 +269,14 @@ void Nats::opened(std::shared_ptr<Connection> connection) {
 }
 
 void Nats::ask(const std::string& what, const std::string& body, Connection::Answer answer) {
-  if (connection_) connection_->request("$JS.API." + what + "." + terms_.nameAtServer(), body, std::move(answer));
+  if (connection_) connection_->request("$JS.API." + what + "." + config_.nameAtServer(), body, std::move(answer));
 }
 
 void Nats::follow(const StreamState& stream) {
   head_ = stream.last;
   stalls_ = {};
   health_.follow(runningTime(), stream.replicated);
-  ask("CONSUMER.CREATE", newConsumer(terms_.nameAtServer(), connection_->feedSubject(), feed_->restart(head_)),
+  ask("CONSUMER.CREATE", newConsumer(config_.nameAtServer(), connection_->feedSubject(), feed_->restart(head_)),
       [this](const Message& answer) {
         health_.followed(runningTime());
         const auto pending = readPending(answer);
@@ -300,7 +301,7 @@ void Nats::arrived(Connection::Arrived arrived) {
 void Nats::forbidden(std::string_view text) {
   if (notices_->forbidden(text) || values_->forbidden(text)) return;
   const auto ticket =
-      outbox_->findSent([&](const EventView& event) { return forbids(text, subjectOf(terms_.name, event)); });
+      outbox_->findSent([&](const EventView& event) { return forbids(text, subjectOf(config_.name, event)); });
   const Error problem{Code::LimitReached, std::string(text)};
   if (outbox_->refused(ticket, problem, host_->loop().now())) refused(problem.text);
   if (ticket != 0) return;
@@ -415,7 +416,7 @@ void Nats::checked(const Result<StreamState>& stream, Clock::time_point requeste
 /// Reconnects if an undelivered message up to `overdue` still exists. The stream's leader knows which were deleted.
 void Nats::findMissing(std::uint64_t overdue) {
   const auto delivered = feed_->last().number;
-  ask("STREAM.MSG.GET", nextOf(terms_.name + ".>", delivered + 1), [this, delivered, overdue](const Message& answer) {
+  ask("STREAM.MSG.GET", nextOf(config_.name + ".>", delivered + 1), [this, delivered, overdue](const Message& answer) {
     if (feed_->last().number != delivered) return;
     const auto found = readFound(answer);
     if (found && found->number <= overdue) fail("the NATS server is not delivering the newest events");
@@ -424,7 +425,7 @@ void Nats::findMissing(std::uint64_t overdue) {
 
 /// A new consumer delivers what the old one has skipped. It also needs no check for each range of deleted messages.
 void Nats::checkJump(std::uint64_t target) {
-  const auto request = nextOf(terms_.name + ".>", feed_->last().number + 1);
+  const auto request = nextOf(config_.name + ".>", feed_->last().number + 1);
   ask("STREAM.MSG.GET", request, [this, target](const Message& response) {
     const auto next = readFound(response);
     needs_new_consumer_ = !next || next->number < target || feed_->countJumps() > kMaxJumps;
@@ -456,7 +457,7 @@ void Nats::send() {
   while (const auto next = outbox_->next(now)) {
     const auto encode = outbox_->countOf(next->ticket) > 1 ? storedPack : stored;
     auto message =
-        encode(terms_.name, next->event, {host_->node().tag, next->ticket}, connection_->replyTo(next->ticket));
+        encode(config_.name, next->event, {host_->node().tag, next->ticket}, connection_->replyTo(next->ticket));
     if (message.size() <= most) {
       messages.push_back(std::move(message));
     } else {
@@ -492,7 +493,7 @@ void Nats::tick() {
   }
   if (current_ && now > try_at_) {
     try_at_ = now + kHealthyAfter;
-    connection_->send(Message(marksOf(terms_.name), connection_->replyTo(kTrial), ""));
+    connection_->send(Message(marksOf(config_.name), connection_->replyTo(kTrial), ""));
   }
   outbox_->expire(now, problem_);
   send();
@@ -540,7 +541,7 @@ void Nats::warn(const std::string& what) {
     host_->bus().publish(LogAvailabilityChanged{false});
   }
   if (std::exchange(problem_, reason) != reason)
-    warnings_.tell(*host_, {"nats-lost", "events cannot be stored: " + reason, terms_.name});
+    warnings_.tell(*host_, {"nats-lost", "events cannot be stored: " + reason, config_.name});
 }
 
 void Nats::markHealthy() {
@@ -549,7 +550,7 @@ void Nats::markHealthy() {
     host_->log().write(Level::Info, "nats-back", "events can be stored again");
     host_->bus().publish(LogAvailabilityChanged{true});
   }
-  warnings_.withdraw("nats-lost", terms_.name);
+  warnings_.withdraw("nats-lost", config_.name);
 }
 
 // Before the node follows the stream, it determines the epoch and checks that none of the events it knows were lost.
@@ -571,12 +572,12 @@ void Nats::askStream() {
 
 /// All nodes may call this concurrently, because the server creates the stream only once.
 void Nats::makeStream(unsigned replicas) {
-  ask("STREAM.CREATE", newStream(terms_, replicas), [this, replicas](const Message& answer) {
+  ask("STREAM.CREATE", newStream(config_, replicas), [this, replicas](const Message& answer) {
     const auto outcome = readOutcome(answer);
     if (outcome || outcome.error().code == Code::Conflict) return askStream();
     if (outcome.error().code == Code::Unsupported && replicas > 1) return makeStream(1);
     const auto& why = outcome.error().text;
-    fail("the stream " + terms_.nameAtServer() + " cannot be created: " + why + adviceOn(why));
+    fail("the stream " + config_.nameAtServer() + " cannot be created: " + why + adviceOn(why));
   });
 }
 
@@ -595,7 +596,7 @@ void Nats::found(const StreamState& stream) {
     return;
   }
   const auto gone = stream.first > 0 ? stream.first - 1 : 0;
-  const auto after = std::max(gone, stream.last - std::min(stream.last, readAtStart(stream, terms_.layout)));
+  const auto after = std::max(gone, stream.last - std::min(stream.last, readAtStart(stream, config_.layout)));
   differs_ = false;
   former_.insert(feed_->last().origin);
   feed_->enter(stream.log, after);
@@ -609,7 +610,7 @@ void Nats::found(const StreamState& stream) {
 /// message requires a majority of the replicas, so its sequence number shows where the stream really ends.
 void Nats::prove(const StreamState& stream) {
   if (doubt_until_ == kNever) doubt_until_ = host_->loop().now() + kDoubt;
-  connection_->request(marksOf(terms_.name), "", [this, stream](const Message& answer) {
+  connection_->request(marksOf(config_.name), "", [this, stream](const Message& answer) {
     const auto mark = readAcknowledgement(answer);
     if (mark.number == 0) return fail("the stream rejects writes: " + mark.problem.text);
     const bool restored = stream.log != feed_->last().origin && host_->loop().now() >= doubt_until_;
@@ -623,7 +624,7 @@ void Nats::prove(const StreamState& stream) {
 void Nats::rename(const StreamState& stream) {
   host_->log().write(
       Level::Error, "nats-events-lost", "the stream has lost events; clients that resume will receive a gap",
-      {{"stream", terms_.name}, {"had", std::to_string(feed_->last().number)}, {"has", std::to_string(stream.last)}});
+      {{"stream", config_.name}, {"had", std::to_string(feed_->last().number)}, {"has", std::to_string(stream.last)}});
   describe(stream);
 }
 
@@ -633,20 +634,20 @@ void Nats::describe(const StreamState& stream) {
   ask("STREAM.UPDATE", renamed(stream, feed_->last().origin), [this](const Message& answer) {
     if (const auto outcome = readOutcome(answer); !outcome)
       return fail("cannot update the stream's description: " + outcome.error().text);
-    connection_->request(marksOf(terms_.name), "", [this](const Message&) { reconnect(Duration(0)); });
+    connection_->request(marksOf(config_.name), "", [this](const Message&) { reconnect(Duration(0)); });
   });
 }
 
 void Nats::compare(const StreamState& stream) {
   std::string text;
-  for (const auto& each : differences(stream, terms_)) text += (text.empty() ? "" : "; ") + each;
+  for (const auto& each : differences(stream, config_)) text += (text.empty() ? "" : "; ") + each;
   const std::string id = "nats-stream-differs";
-  if (text.empty()) return warnings_.withdraw(id, terms_.name);
+  if (text.empty()) return warnings_.withdraw(id, config_.name);
   if (!started_)
     host_->log().write(Level::Warning, id, "the existing stream has different settings, and is used unchanged",
                        {{"what", text}});
-  warnings_.tell(*host_, {id, "the stream " + terms_.name + " has different settings, and is used unchanged: " + text,
-                          terms_.name});
+  warnings_.tell(*host_, {id, "the stream " + config_.name + " has different settings, and is used unchanged: " + text,
+                          config_.name});
 }
 
 }  // namespace sse::nats

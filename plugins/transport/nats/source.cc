@@ -13,7 +13,7 @@ constexpr std::size_t kLargeMessage = 64 << 10;
 /// A cluster may assign a consumer to a server that is down. Reading a whole stream with single requests is too slow,
 /// so a source for all subjects uses a short timeout and tries several consumers.
 constexpr int kTriesForAll = 7;
-constexpr Duration kLeastPatience{250};
+constexpr Duration kMinTimeout{250};
 
 }  // namespace
 
@@ -21,15 +21,15 @@ Source::Source(const Asking& asking, std::string subject, std::uint64_t from)
     : asking_(asking),
       subject_(std::move(subject)),
       from_(from),
-      patience_(isAll() ? kLeastPatience : Turns::kPatience),
+      timeout_(isAll() ? kMinTimeout : Turns::kTimeout),
       filtered_(!isAll()) {}
 
 void Source::fetch(std::uint64_t until, std::size_t most, std::function<void()> done) {
   done_ = std::move(done);
   until_ = until;
-  most_ = failures_ < (isAll() ? kTriesForAll : 1) ? most : 0;
-  if (std::exchange(long_, false) && most_ > 0) return follow();
-  left_ = most_ > 0 ? kFew : kMany;
+  limit_ = failures_ < (isAll() ? kTriesForAll : 1) ? most : 0;
+  if (std::exchange(long_, false) && limit_ > 0) return follow();
+  left_ = limit_ > 0 ? kFew : kMany;
   ask();
 }
 
@@ -52,11 +52,11 @@ void Source::answered(Result<Found> found) {
   long_ ? end() : ask();
 }
 
-/// Creates a consumer. Its messages are never acknowledged, so it stops after at most `most_` of them. The server
+/// Creates a consumer. Its messages are never acknowledged, so it stops after at most `limit_` of them. The server
 /// deletes it once its inbox is closed.
 void Source::follow() {
   const std::weak_ptr<Source> self = weak_from_this();
-  if (asking_.turns->taken == Turns::kMost) return asking_.turns->waiting.push_back(self);
+  if (asking_.turns->taken == Turns::kLimit) return asking_.turns->waiting.push_back(self);
   ++asking_.turns->taken;
   has_turn_ = true;
   sent_ = 0;
@@ -64,9 +64,9 @@ void Source::follow() {
     if (const auto source = self.lock()) source->arrived(std::move(messages));
   });
   followed_at_ = asking_.loop.now();
-  wait(patience_);
+  wait(timeout_);
   asking_.ask(asking_.api("CONSUMER.CREATE"),
-              newPage(asking_.layout.nameOf(asking_.stream), filtered_ ? subject_ : "", inbox_.subject, from_, most_),
+              newPage(asking_.layout.nameOf(asking_.stream), filtered_ ? subject_ : "", inbox_.subject, from_, limit_),
               [self, subject = inbox_.subject](const Message& answer) {
                 const auto source = self.lock();
                 if (!source || source->inbox_.subject != subject) return;
@@ -92,19 +92,19 @@ void Source::arrived(std::vector<Message> messages) {
     } else {
       from_ = place->number + 1;
     }
-    if (place->pending == 0 || sent_ == most_ || from_ > until_) return end();
+    if (place->pending == 0 || sent_ == limit_ || from_ > until_) return end();
   }
 }
 
 void Source::onFirstMessage() {
   failures_ = 0;
   const auto took = std::chrono::ceil<Duration>(asking_.loop.now() - followed_at_);
-  if (isAll()) patience_ = std::clamp(2 * took, kLeastPatience, Turns::kPatience);
+  if (isAll()) timeout_ = std::clamp(2 * took, kMinTimeout, Turns::kTimeout);
   wait(Turns::kSlow);
 }
 
-void Source::wait(Duration patience) {
-  timer_ = asking_.loop.after(patience, [self = weak_from_this()] {
+void Source::wait(Duration timeout) {
+  timer_ = asking_.loop.after(timeout, [self = weak_from_this()] {
     if (const auto source = self.lock()) source->giveUp();
   });
 }
@@ -113,7 +113,7 @@ void Source::wait(Duration patience) {
 /// near the end of the stream, NATS 2.9.10 counts all later messages, whereas an unfiltered consumer is fast.
 void Source::giveUp() {
   if (sent_ == 0) ++failures_;
-  patience_ = std::min(2 * patience_, Turns::kPatience);
+  timeout_ = std::min(2 * timeout_, Turns::kTimeout);
   if (!isAll()) filtered_ = !filtered_;
   end();
 }

@@ -22,7 +22,7 @@ struct Asking;
 /// and returns to requests where the consumer ends. Owned by its reader; lives on the control thread.
 class Source : public std::enable_shared_from_this<Source> {
  public:
-  static constexpr std::size_t kMost = 4'096;  ///< limit of the messages that consumers send per client and fetch
+  static constexpr std::size_t kLimit = 4'096;  ///< limit of the messages that consumers send per client and fetch
 
   /// `asking` must outlive this object.
   Source(const Asking& asking, std::string subject, std::uint64_t from);
@@ -52,7 +52,7 @@ class Source : public std::enable_shared_from_this<Source> {
   void follow();
   void arrived(std::vector<Message> messages);
   void onFirstMessage();
-  void wait(Duration patience);
+  void wait(Duration timeout);
   void end();
   void endTurn();
   void giveUp();
@@ -65,14 +65,14 @@ class Source : public std::enable_shared_from_this<Source> {
   std::deque<Found> messages_;
   std::function<void()> done_;
   std::uint64_t until_ = 0;
-  std::size_t most_ = 0;
+  std::size_t limit_ = 0;
   std::size_t left_ = 0;    ///< requests that remain in this fetch
   std::uint64_t sent_ = 0;  ///< messages received from the current consumer
   Connection::Inbox inbox_;
   Registration timer_;
   Clock::time_point followed_at_;
-  Duration patience_;  ///< timeout for the next consumer's first message
-  int failures_ = 0;   ///< consecutive consumers that have delivered nothing
+  Duration timeout_;  ///< timeout for the next consumer's first message
+  int failures_ = 0;  ///< consecutive consumers that have delivered nothing
   bool has_turn_ = false;
   bool long_ = false;
   bool filtered_;  ///< whether consumers filter by subject on the server
@@ -82,9 +82,9 @@ class Source : public std::enable_shared_from_this<Source> {
 /// Limits how many sources use a consumer at a time, and queues the others. New events arrive on the same connection,
 /// and must not be delayed by the messages of many consumers.
 struct Turns {
-  static constexpr std::size_t kMost = 2;
-  static constexpr Duration kPatience{2'000};  ///< timeout for a consumer's first message; then requests take over
-  static constexpr Duration kSlow{300};        ///< timeout for all further messages; a fast consumer needs a tenth
+  static constexpr std::size_t kLimit = 2;
+  static constexpr Duration kTimeout{2'000};  ///< timeout for a consumer's first message; then requests take over
+  static constexpr Duration kSlow{300};       ///< timeout for all further messages; a fast consumer needs a tenth
   std::size_t taken = 0;
   std::deque<std::weak_ptr<Source>> waiting = {};
 };

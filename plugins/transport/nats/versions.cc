@@ -16,7 +16,7 @@ namespace {
 constexpr Duration kAgain{60'000};
 constexpr Duration kAgainIfUnknown{3'000};
 constexpr int kSilentProbes = 3;  ///< failed probes before a warning, as servers may start together with the node
-constexpr std::size_t kMostText = 64 << 10;
+constexpr std::size_t kMaxText = 64 << 10;
 const Poco::Timespan kPatience(2, 0);  ///< connect and read timeout for each server
 
 /// Parses the major, minor and patch numbers of a version such as "2.12.4-RC.1".
@@ -37,7 +37,7 @@ std::string greetingOf(const std::string& server) {
     socket.setReceiveTimeout(kPatience);
     std::string text;
     std::array<char, 4096> part{};
-    while (text.find('\n') == std::string::npos && text.size() < kMostText) {
+    while (text.find('\n') == std::string::npos && text.size() < kMaxText) {
       const int size = socket.receiveBytes(part.data(), part.size());
       if (size <= 0) break;
       text.append(part.data(), static_cast<std::size_t>(size));
@@ -81,7 +81,7 @@ void Versions::ask() {
   const auto probe = [servers = servers_, greetings] {
     for (const auto& server : servers) greetings->push_back(greetingOf(server));
   };
-  host_.offload(probe, [this, alive = std::weak_ptr<bool>(alive_), greetings] {
+  host_.offload(probe, [this, alive = alive_.watch(), greetings] {
     if (!alive.expired()) take(*greetings);
   });
 }
@@ -114,7 +114,7 @@ void Versions::warnUnknown(const std::string& servers) {
 }
 
 void Versions::warn(const std::string& found) {
-  if (std::exchange(told_, found) == found) return;
+  if (std::exchange(reported_, found) == found) return;
   const std::string id = "nats-servers-old";
   if (found.empty()) return warnings_.withdraw(id, "");
   const auto older = " are older than " + std::string(kGoodVersion);

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "shared/lifetime.h"
 #include "sse/host.h"
 #include "sse/standing_warnings.h"
 
@@ -51,9 +52,9 @@ class Versions {
   std::vector<std::string> greetings_;  ///< each server's last greeting; empty until it has sent one
   int silent_probes_ = 0;
   StandingWarnings warnings_;
-  std::string told_;
+  std::string reported_;
   Registration timer_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime alive_;
 };
 
 }  // namespace sse::nats

@@ -21,12 +21,12 @@ constexpr std::size_t kSmallBatch = 256;
 
 }  // namespace
 
-Appender::Appender(Host& host, const Terms& terms, Callbacks callbacks)
+Appender::Appender(Host& host, const RedisConfig& config, Callbacks callbacks)
     : host_(host),
-      terms_(terms),
+      config_(config),
       callbacks_(std::move(callbacks)),
       self_(std::string(text(host.node().tag)) + "."),
-      outbox_({.name = "redis", .patience = terms.timeout, .packs = terms.packs}) {}
+      outbox_({.name = "redis", .patience = config.timeout, .packs = config.packs}) {}
 
 void Appender::offer(const EventsOffered& message) {
   outbox_.offer(message, host_.loop().now());
@@ -63,7 +63,7 @@ bool Appender::sendEntries() {
   std::deque<std::string> texts;
   const auto keep = [&texts](std::string text) -> std::string_view { return texts.emplace_back(std::move(text)); };
   std::vector<std::string_view> words{keep(std::to_string(kFormat)), text(log_),
-                                      keep(std::to_string(terms_.max_bytes))};
+                                      keep(std::to_string(config_.max_bytes))};
   for (std::size_t bytes = 0; next; next = outbox_.next(host_.loop().now())) {
     const auto& [ticket, event] = *next;
     const auto key = event.isPiece() ? std::string_view() : event.idempotency;
@@ -83,7 +83,7 @@ bool Appender::sendEntries() {
     if (tickets.size() >= kMaxCallEvents || bytes >= kMaxCallBytes) break;
   }
   ++calls_;
-  session_->call(Script::Append, words, [this, tickets, alive = std::weak_ptr<bool>(alive_)](const auto& reply) {
+  session_->call(Script::Append, words, [this, tickets, alive = alive_.watch()](const auto& reply) {
     if (!alive.expired()) onEntriesReply(tickets, reply);
   });
   return true;
@@ -121,12 +121,12 @@ void Appender::sendBatch() {
     });
   }
   const auto format = std::to_string(kFormat);
-  const auto max_bytes = std::to_string(terms_.max_bytes);
+  const auto max_bytes = std::to_string(config_.max_bytes);
   std::vector<std::string_view> words{format, text(log_), max_bytes};
   batch.appendArguments(self_, words);
   ++calls_;
   session_->call(Script::AppendBatch, words,
-                 [this, tickets = batch.tickets(), alive = std::weak_ptr<bool>(alive_)](const auto& reply) {
+                 [this, tickets = batch.tickets(), alive = alive_.watch()](const auto& reply) {
                    if (!alive.expired()) onBatchReply(tickets, reply);
                  });
 }

@@ -7,13 +7,14 @@
 #include <string_view>
 #include <vector>
 
+#include "shared/lifetime.h"
 #include "sse/host.h"
 #include "sse/log_outbox.h"
 #include "sse/messages.h"
+#include "transport/redis/config.h"
 #include "transport/redis/event_texts.h"
 #include "transport/redis/outgoing_batch.h"
 #include "transport/redis/session.h"
-#include "transport/redis/terms.h"
 
 namespace sse::redis {
 
@@ -31,7 +32,7 @@ class Appender {
     std::function<bool(std::string_view channel)> may_contain;
   };
 
-  Appender(Host& host, const Terms& terms, Callbacks callbacks);
+  Appender(Host& host, const RedisConfig& config, Callbacks callbacks);
 
   void offer(const EventsOffered& message);
   /// Sends to `log` via `session` from now on. `batches` says whether that log stores batches.
@@ -61,7 +62,7 @@ class Appender {
   void expire();
 
   Host& host_;
-  const Terms& terms_;
+  const RedisConfig& config_;
   const Callbacks callbacks_;
   const std::string self_;  ///< how the field `by` starts
   LogOutbox outbox_;
@@ -75,7 +76,7 @@ class Appender {
   Registration expiry_;
   /// No further call is sent meanwhile. Redis could reject the first one and accept it, which would reorder the input.
   bool has_input_in_flight_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime alive_;
 };
 
 }  // namespace sse::redis

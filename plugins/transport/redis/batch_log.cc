@@ -58,11 +58,11 @@ BatchLog::Step stepOf(const OlderEventsWanted& wanted, Result<BatchPage> page, s
 
 }  // namespace
 
-BatchLog::BatchLog(Host& host, const Terms& terms, const std::shared_ptr<Session>& session, const Tag& log,
+BatchLog::BatchLog(Host& host, const RedisConfig& config, const std::shared_ptr<Session>& session, const Tag& log,
                    const Layout& layout, std::uint64_t after)
     : boundary_(layout.boundary()),
       store_(std::make_shared<BatchStore>(session, log)),
-      index_(std::make_shared<BatchIndex>(host, store_, layout, terms.index_span, after)),
+      index_(std::make_shared<BatchIndex>(host, store_, layout, config.index_span, after)),
       eraser_(std::make_shared<Eraser>(store_, index_, host.node().tag)) {}
 
 void BatchLog::maintain(std::uint64_t evicted, bool has_pending_deletions) {

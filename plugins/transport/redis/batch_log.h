@@ -25,7 +25,7 @@ class BatchLog {
   };
 
   /// The feed will bring the events after number `after`.
-  BatchLog(Host& host, const Terms& terms, const std::shared_ptr<Session>& session, const Tag& log,
+  BatchLog(Host& host, const RedisConfig& config, const std::shared_ptr<Session>& session, const Tag& log,
            const Layout& layout, std::uint64_t after);
   ~BatchLog() { store_->close(); }
   BatchLog(const BatchLog&) = delete;

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "transport/redis/config.h"
 #include "transport/redis/reply.h"
-#include "transport/redis/terms.h"
 
 namespace sse::redis {
 

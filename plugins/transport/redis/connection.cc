@@ -7,7 +7,7 @@ namespace sse::redis {
 namespace {
 
 constexpr std::size_t kReadAtOnce = 1 << 16;
-constexpr std::size_t kMostTaken = 1 << 20;  ///< written bytes after which the output buffer is compacted
+constexpr std::size_t kMaxTaken = 1 << 20;  ///< written bytes after which the output buffer is compacted
 
 /// Maps the first word of an error reply to its code.
 constexpr std::pair<std::string_view, Code> kCodes[] = {
@@ -53,7 +53,7 @@ void Connection::watch(std::uint32_t interest) {
 }
 
 void Connection::onReady(std::uint32_t ready) {
-  const std::weak_ptr<bool> alive = alive_;
+  const Lifetime::Watch alive = alive_.watch();
   if ((ready & kReadable) != 0) read();
   if (!alive.expired() && stream_ && (ready & kWritable) != 0) write();
 }
@@ -84,14 +84,14 @@ void Connection::write() {
     const auto put = stream_->write(std::span<const iovec>(&part, 1));
     // Defer the failure, because the code that it notifies may be in the middle of calling `send`.
     if (!put) {
-      return host_.loop().post([this, error = put.error(), alive = std::weak_ptr<bool>(alive_)] {
+      return host_.loop().post([this, error = put.error(), alive = alive_.watch()] {
         if (!alive.expired()) fail(error);
       });
     }
     if (*put == 0) break;
     written_ += *put;
     taken_ += *put;
-    if (taken_ < output_.size() && taken_ < kMostTaken) continue;
+    if (taken_ < output_.size() && taken_ < kMaxTaken) continue;
     output_.erase(0, std::exchange(taken_, 0));
   }
   watch(output_.empty() ? kReadable : kReadable | kWritable);
@@ -109,7 +109,7 @@ void Connection::read() {
     if (!got) return fail(got.error());
     size = *got;
     if (size > 0 && redisReaderFeed(reader_.get(), buffer.data(), size) != REDIS_OK) break;
-    const std::weak_ptr<bool> alive = alive_;
+    const Lifetime::Watch alive = alive_.watch();
     while (answer()) {
       if (alive.expired() || !stream_) return;
     }
@@ -138,7 +138,7 @@ bool Connection::answer() {
 void Connection::fail(const Error& error) {
   if (!broken_) return;
   const auto broken = std::exchange(broken_, nullptr);
-  const std::weak_ptr<bool> alive = alive_;
+  const Lifetime::Watch alive = alive_.watch();
   watch_.cancel();
   stream_.reset();
   dialer_.cancel();

@@ -10,9 +10,10 @@
 #include <string_view>
 #include <vector>
 
+#include "shared/lifetime.h"
 #include "sse/dialer.h"
+#include "transport/redis/config.h"
 #include "transport/redis/reply.h"
-#include "transport/redis/terms.h"
 
 namespace sse::redis {
 
@@ -87,7 +88,7 @@ class Connection {
   std::uint64_t written_ = 0;  ///< total bytes written to the socket
   std::deque<Command> commands_;
   std::unique_ptr<redisReader, void (*)(redisReader*)> reader_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime alive_;
 };
 
 /// Translates an error reply. In every case, the command had no effect. [any]

@@ -14,7 +14,7 @@
 namespace sse::redis {
 
 /// The user, password and TLS files for connections to Redis servers and sentinels. The files are reread for each new
-/// connection. A default-constructed object has no credentials and no TLS. Owned by the plugin's Terms. [control]
+/// connection. A default-constructed object has no credentials and no TLS. Owned by the plugin's RedisConfig. [control]
 class Credentials {
  public:
   /// Code::InvalidArgument names the option.

@@ -53,8 +53,8 @@ bool lacksBytes(const StoredEvent& entry) { return entry.is_batch && entry.event
 
 }  // namespace
 
-Feed::Feed(Host& host, const Terms& terms, Callbacks callbacks)
-    : host_(host), terms_(terms), callbacks_(std::move(callbacks)), notices_(host, terms), count_(kFirstReadCount) {}
+Feed::Feed(Host& host, const RedisConfig& config, Callbacks callbacks)
+    : host_(host), config_(config), callbacks_(std::move(callbacks)), notices_(host, config), count_(kFirstReadCount) {}
 
 void Feed::enter(const Tag& log, std::uint64_t after) {
   log_ = log;
@@ -70,8 +70,8 @@ void Feed::follow(std::shared_ptr<Session> session, Layout layout, std::uint64_t
   pause_.cancel();
   const auto round = ++round_;
   if (!notices_.wanted()) return read();
-  session_->ask({"XREVRANGE", terms_.notices, "+", "-", "COUNT", "1"},
-                [this, round, alive = std::weak_ptr<bool>(alive_)](const Result<Reply>& newest) {
+  session_->ask({"XREVRANGE", config_.notices, "+", "-", "COUNT", "1"},
+                [this, round, alive = alive_.watch()](const Result<Reply>& newest) {
                   if (alive.expired() || round != round_) return;
                   notices_.use(session_, newest);
                   read();
@@ -80,14 +80,14 @@ void Feed::follow(std::shared_ptr<Session> session, Layout layout, std::uint64_t
 
 /// Returns a callback that does nothing after the next `follow`, and ends the session on an error.
 Connection::Done Feed::inThisRound(std::function<void(const Reply& reply)> then) {
-  return [this, round = round_, alive = std::weak_ptr<bool>(alive_), then = std::move(then)](const auto& reply) {
+  return [this, round = round_, alive = alive_.watch(), then = std::move(then)](const auto& reply) {
     if (alive.expired() || round != round_) return;
     reply ? then(*reply) : session_->fail(reply.error());
   };
 }
 
 std::string Feed::batchKey(std::uint64_t first) const {
-  return terms_.log.substr(0, terms_.log.rfind(':') + 1) + layout_.born + ":batch:" + std::to_string(first);
+  return config_.log.substr(0, config_.log.rfind(':') + 1) + layout_.born + ":batch:" + std::to_string(first);
 }
 
 /// The metadata is requested after the entries: it shows which log they belong to, and explains missing numbers. The
@@ -99,9 +99,9 @@ void Feed::read() {
   std::vector<std::string_view> words{"XREAD", "COUNT", count};
   if (current_) words.insert(words.end(), {"BLOCK", kWaitMs});
   if (notices_.isRead()) {
-    words.insert(words.end(), {"STREAMS", terms_.log, terms_.notices, from, notices_.last()});
+    words.insert(words.end(), {"STREAMS", config_.log, config_.notices, from, notices_.last()});
   } else {
-    words.insert(words.end(), {"STREAMS", terms_.log, from});
+    words.insert(words.end(), {"STREAMS", config_.log, from});
   }
   const auto keep_streams = [replies](const Result<Reply>& reply) { replies->streams = reply; };
   session_->ask(words, keep_streams, Connection::Leave::WithNext);
@@ -111,7 +111,7 @@ void Feed::read() {
     const auto keep_batch = [replies](const Result<Reply>& reply) { replies->next_batch = reply; };
     session_->ask(get, keep_batch, Connection::Leave::WithNext);
   }
-  session_->ask({"HMGET", terms_.head, "tag", "lost", "batched"},
+  session_->ask({"HMGET", config_.head, "tag", "lost", "batched"},
                 inThisRound([this, replies](const Reply& head) { onEntries(replies, *head); }));
 }
 
@@ -119,7 +119,7 @@ void Feed::onEntries(const Read& replies, const redisReply& head) {
   if (!replies->streams) return session_->fail(replies->streams.error());
   if (!namesEpoch(textAt(head, 0), log_) || textAt(head, 2) != layout_.batched) return callbacks_.changed();
   replies->lost = parseNumber<std::uint64_t>(textAt(head, 1)).value_or(0);
-  replies->entries = parseEntries(entriesOf(**replies->streams, terms_.log));
+  replies->entries = parseEntries(entriesOf(**replies->streams, config_.log));
   const auto& entries = replies->entries;
   if (entries.empty() || entries.front().firstNumber() <= std::max(reached_, replies->lost) + 1) {
     return readBatches(replies);
@@ -156,7 +156,7 @@ void Feed::readBatches(const Read& replies) {
 
 void Feed::finishRead(const Read& replies) {
   // Notices come first, so that a stream that starts in between receives a join twice rather than never.
-  if (const auto* const notices = entriesOf(**replies->streams, terms_.notices)) notices_.receive(*notices);
+  if (const auto* const notices = entriesOf(**replies->streams, config_.notices)) notices_.receive(*notices);
   const auto entries = replies->entries.size();
   const bool has_read_all = entries < count_;
   const auto [events, bytes] = deliver(replies);
@@ -171,7 +171,7 @@ void Feed::finishRead(const Read& replies) {
     return;
   }
   // The journal receives the events first, and publishers their responses.
-  host_.loop().post([this, round, alive = std::weak_ptr<bool>(alive_)] {
+  host_.loop().post([this, round, alive = alive_.watch()] {
     if (!alive.expired() && round == round_) read();
   });
 }

@@ -7,13 +7,14 @@
 #include <utility>
 #include <vector>
 
+#include "shared/lifetime.h"
 #include "sse/host.h"
 #include "sse/messages.h"
+#include "transport/redis/config.h"
 #include "transport/redis/event_texts.h"
 #include "transport/redis/layout.h"
 #include "transport/redis/notices.h"
 #include "transport/redis/session.h"
-#include "transport/redis/terms.h"
 
 namespace sse::redis {
 
@@ -30,7 +31,7 @@ class Feed {
     std::function<void()> changed;  ///< the log's epoch or layout has changed, and the feed waits for `follow`
   };
 
-  Feed(Host& host, const Terms& terms, Callbacks callbacks);
+  Feed(Host& host, const RedisConfig& config, Callbacks callbacks);
   Feed(const Feed&) = delete;
   Feed& operator=(const Feed&) = delete;
 
@@ -66,7 +67,7 @@ class Feed {
   std::pair<std::size_t, std::size_t> deliver(const Read& replies);
 
   Host& host_;
-  const Terms& terms_;
+  const RedisConfig& config_;
   const Callbacks callbacks_;
   Notices notices_;
   std::shared_ptr<Session> session_;
@@ -79,7 +80,7 @@ class Feed {
   std::size_t count_ = 0;    ///< entries to request
   std::uint64_t round_ = 0;  ///< incremented by `follow`, after which earlier replies are ignored
   Registration pause_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime alive_;
 };
 
 }  // namespace sse::redis

@@ -10,10 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "shared/lifetime.h"
 #include "sse/host.h"
+#include "transport/redis/config.h"
 #include "transport/redis/connection.h"
 #include "transport/redis/slot_locator.h"
-#include "transport/redis/terms.h"
 
 namespace sse::redis {
 
@@ -25,7 +26,7 @@ class Sentinels {
  public:
   using Done = std::function<void(const Result<Endpoint>& master)>;
 
-  Sentinels(Host& host, const Terms& terms) : host_(host), terms_(terms) {}
+  Sentinels(Host& host, const RedisConfig& config) : host_(host), config_(config) {}
   Sentinels(const Sentinels&) = delete;
   Sentinels& operator=(const Sentinels&) = delete;
 
@@ -45,11 +46,11 @@ class Sentinels {
   Done end();
 
   Host& host_;
-  const Terms& terms_;
+  const RedisConfig& config_;
   Endpoint known_;
   bool patient_ = false;
   Done done_;
-  std::shared_ptr<bool> round_;    ///< exists while the query runs
+  std::optional<Lifetime> round_;  ///< exists while the query runs
   std::set<std::string> waiting_;  ///< addresses and name lookups whose response is outstanding
   std::set<std::string> late_;     ///< those that did not respond in time to an earlier query
   std::vector<Endpoint> named_;
@@ -57,13 +58,13 @@ class Sentinels {
   std::map<std::string, std::vector<std::string>> addresses_;  ///< resolved addresses of each sentinel
   std::map<std::string, std::shared_ptr<Connection>> connections_;
   Registration timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime alive_;
 };
 
 namespace {
 
-constexpr Duration kEach{500};        ///< timeout for the remaining sentinels if one has responded
-constexpr Duration kPatience{5'000};  ///< timeout for the first response
+constexpr Duration kEach{500};       ///< timeout for the remaining sentinels if one has responded
+constexpr Duration kTimeout{5'000};  ///< timeout for the first response
 
 }  // namespace
 
@@ -72,15 +73,15 @@ void Sentinels::ask(const Endpoint& known, Done done) {
   known_ = known;
   patient_ = !known.host.empty();
   done_ = std::move(done);
-  round_ = std::make_shared<bool>(true);
+  round_.emplace();
   timer_ = host_.loop().after(kEach, [this] { stopWaiting(); });
-  for (const auto& sentinel : terms_.sentinels) waiting_.insert(sentinel.text());
-  for (const auto& sentinel : terms_.sentinels) {
+  for (const auto& sentinel : config_.sentinels) waiting_.insert(sentinel.text());
+  for (const auto& sentinel : config_.sentinels) {
     if (addresses_.contains(sentinel.text())) {
       ask(sentinel);
       continue;
     }
-    lookUpName(host_, terms_.names, sentinel.host, [this, sentinel, round = std::weak_ptr(round_)](const auto& found) {
+    lookUpName(host_, config_.names, sentinel.host, [this, sentinel, round = watchOf(round_)](const auto& found) {
       if (round.expired()) return;
       if (!found) return close(sentinel.text(), found.error());
       addresses_[sentinel.text()] = *found;
@@ -101,26 +102,26 @@ void Sentinels::question(const Endpoint& sentinel, const std::string& address, b
   const auto who = Endpoint{address, sentinel.port}.text();
   auto connection = connections_[who];
   if (!connection) {
-    const auto broken = [this, who, alive = std::weak_ptr(alive_)](const Error&) {
+    const auto broken = [this, who, alive = alive_.watch()](const Error&) {
       if (!alive.expired()) drop(who);
     };
-    connection = std::make_shared<Connection>(host_, sentinel, address, terms_.credentials->tls(), broken);
+    connection = std::make_shared<Connection>(host_, sentinel, address, config_.credentials->tls(), broken);
     connections_[who] = connection;
     connection->open();
   }
   if (log_in) {
-    const auto& user = terms_.credentials->user();
-    connection->send({"AUTH", user.empty() ? "default" : user, terms_.credentials->password()},
+    const auto& user = config_.credentials->user();
+    connection->send({"AUTH", user.empty() ? "default" : user, config_.credentials->password()},
                      [](const Result<Reply>&) {});
   }
-  const auto answered = [this, sentinel, address, who, log_in, round = std::weak_ptr(round_)](const auto& reply) {
+  const auto answered = [this, sentinel, address, who, log_in, round = watchOf(round_)](const auto& reply) {
     if (round.expired()) return;
     const bool asks_name = !reply && reply.error().code == Code::Unauthenticated;
-    if (asks_name && !log_in && terms_.credentials->hasPassword()) return question(sentinel, address, true);
+    if (asks_name && !log_in && config_.credentials->hasPassword()) return question(sentinel, address, true);
     if (!reply) addresses_.erase(sentinel.text());
     take(who, reply);
   };
-  connection->send({"SENTINEL", "GET-MASTER-ADDR-BY-NAME", terms_.master}, answered);
+  connection->send({"SENTINEL", "GET-MASTER-ADDR-BY-NAME", config_.master}, answered);
 }
 
 void Sentinels::take(const std::string& who, const Result<Reply>& reply) {
@@ -129,7 +130,7 @@ void Sentinels::take(const std::string& who, const Result<Reply>& reply) {
     return close(who, reply.error());
   }
   const auto place = itemsOf(**reply);
-  if (place.size() != 2) return close(who, {Code::NotFound, "redis.master: it knows no \"" + terms_.master + "\""});
+  if (place.size() != 2) return close(who, {Code::NotFound, "redis.master: it knows no \"" + config_.master + "\""});
   auto& master = named_.emplace_back(Endpoint{std::string(textOf(*place[0])), 0});
   const auto port = textOf(*place[1]);
   std::from_chars(port.data(), port.data() + port.size(), master.port);
@@ -145,7 +146,7 @@ void Sentinels::close(const std::string& who, const Error& problem) {
 }
 
 void Sentinels::stopWaiting() {
-  timer_ = host_.loop().after(kPatience - kEach, [this] {
+  timer_ = host_.loop().after(kTimeout - kEach, [this] {
     for (const auto& who : waiting_) drop(who);
     end()(Error{Code::Timeout, "no sentinel answers"});
   });
@@ -180,14 +181,14 @@ Sentinels::Done Sentinels::end() {
   return std::exchange(done_, nullptr);
 }
 
-MasterResolver::MasterResolver(Host& host, const Terms& terms)
-    : host_(host), terms_(terms), sentinels_(std::make_unique<Sentinels>(host, terms)) {}
+MasterResolver::MasterResolver(Host& host, const RedisConfig& config)
+    : host_(host), config_(config), sentinels_(std::make_unique<Sentinels>(host, config)) {}
 
 MasterResolver::~MasterResolver() = default;
 
 void MasterResolver::useCluster() {
   rest_.clear();
-  locator_ = std::make_unique<SlotLocator>(host_, terms_, place_.endpoint);
+  locator_ = std::make_unique<SlotLocator>(host_, config_, place_.endpoint);
 }
 
 void MasterResolver::find(Done done) {
@@ -195,7 +196,7 @@ void MasterResolver::find(Done done) {
   if (locator_) return locator_->find(std::move(done));
   done_ = std::move(done);
   if (!rest_.empty()) return offer();
-  if (terms_.sentinels.empty()) return resolve(terms_.servers[next_++ % terms_.servers.size()]);
+  if (config_.sentinels.empty()) return resolve(config_.servers[next_++ % config_.servers.size()]);
   sentinels_->ask({}, [this](const Result<Endpoint>& master) {
     if (!master) return std::exchange(done_, nullptr)(master.error());
     resolve(*master);
@@ -204,7 +205,7 @@ void MasterResolver::find(Done done) {
 
 void MasterResolver::resolve(const Endpoint& endpoint) {
   place_.endpoint = endpoint;
-  lookUpName(host_, terms_.names, endpoint.host, [this, alive = std::weak_ptr<bool>(alive_)](const auto& addresses) {
+  lookUpName(host_, config_.names, endpoint.host, [this, alive = alive_.watch()](const auto& addresses) {
     if (alive.expired()) return;
     if (!addresses) return std::exchange(done_, nullptr)(addresses.error());
     rest_ = *addresses;
@@ -237,11 +238,11 @@ void MasterResolver::settle() {
 
 bool MasterResolver::leave() {
   left_ = true;
-  return !locator_ && terms_.sentinels.empty() && (terms_.servers.size() > 1 || addresses_ > 1);
+  return !locator_ && config_.sentinels.empty() && (config_.servers.size() > 1 || addresses_ > 1);
 }
 
 void MasterResolver::check(std::function<void(const Endpoint& master)> moved) {
-  if (terms_.sentinels.empty()) return;
+  if (config_.sentinels.empty()) return;
   sentinels_->ask(place_.endpoint, [this, moved = std::move(moved)](const Result<Endpoint>& master) {
     if (master && *master != place_.endpoint) moved(*master);
   });

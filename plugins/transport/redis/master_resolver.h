@@ -6,8 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "shared/lifetime.h"
 #include "sse/host.h"
-#include "transport/redis/terms.h"
+#include "transport/redis/config.h"
 
 namespace sse::redis {
 
@@ -34,7 +35,7 @@ class MasterResolver {
  public:
   using Done = std::function<void(const Result<Place>& place)>;
 
-  MasterResolver(Host& host, const Terms& terms);
+  MasterResolver(Host& host, const RedisConfig& config);
   ~MasterResolver();
 
   /// Finds the next server, and calls `done` once, possibly before returning. Calls must not overlap. [control]
@@ -57,7 +58,7 @@ class MasterResolver {
   void offer();
 
   Host& host_;
-  const Terms& terms_;
+  const RedisConfig& config_;
   const std::unique_ptr<Sentinels> sentinels_;
   std::unique_ptr<SlotLocator> locator_;  ///< null unless the servers are in cluster mode
   std::size_t next_ = 0;
@@ -67,7 +68,7 @@ class MasterResolver {
   std::size_t addresses_ = 0;      ///< total number of addresses of that host name
   std::string known_;              ///< the last address that worked
   bool left_ = false;              ///< `known_` is tried last instead of first
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime alive_;
 };
 
 }  // namespace sse::redis

@@ -9,9 +9,9 @@ constexpr Duration kRenewalInterval{10'000};
 
 }  // namespace
 
-Notices::Notices(Host& host, const Terms& terms)
+Notices::Notices(Host& host, const RedisConfig& config)
     : host_(host),
-      terms_(terms),
+      config_(config),
       sending_(host.bus().subscribe<NoticeSent>([this](const NoticeSent& notice) { send("notice", notice.text); })),
       lookups_(host.bus().subscribe<LookupSent>([this](const LookupSent& lookup) { send("lookup", lookup.text); })) {}
 
@@ -20,10 +20,10 @@ void Notices::send(std::string_view field, const std::string& text) {
   const auto session = session_.lock();
   if (!session) return;
   const auto ignore = [](const Result<Reply>& /*reply*/) {};
-  session->write({"XADD", terms_.notices, "MAXLEN", "~", kMaxNotices, "*", field, text}, ignore);
+  session->write({"XADD", config_.notices, "MAXLEN", "~", kMaxNotices, "*", field, text}, ignore);
   if (host_.loop().now() < renewed_at_ + kRenewalInterval) return;
   renewed_at_ = host_.loop().now();
-  session->command({"EXPIRE", terms_.notices, kLifetimeSeconds}, ignore);
+  session->command({"EXPIRE", config_.notices, kLifetimeSeconds}, ignore);
 }
 
 void Notices::use(const std::shared_ptr<Session>& session, const Result<Reply>& newest) {

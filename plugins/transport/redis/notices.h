@@ -6,8 +6,8 @@
 
 #include "sse/host.h"
 #include "sse/messages.h"
+#include "transport/redis/config.h"
 #include "transport/redis/session.h"
-#include "transport/redis/terms.h"
 
 namespace sse::redis {
 
@@ -15,7 +15,7 @@ namespace sse::redis {
 /// log. Owned by Feed. [control]
 class Notices {
  public:
-  Notices(Host& host, const Terms& terms);
+  Notices(Host& host, const RedisConfig& config);
   Notices(const Notices&) = delete;
   Notices& operator=(const Notices&) = delete;
 
@@ -35,7 +35,7 @@ class Notices {
   void send(std::string_view field, const std::string& text);
 
   Host& host_;
-  const Terms& terms_;
+  const RedisConfig& config_;
   std::weak_ptr<Session> session_;
   std::string last_;
   Clock::time_point renewed_at_{};  ///< when the stream's expiry was last set

@@ -58,7 +58,7 @@ void Pages::start(Lane& lane, const Request& request) {
 
 void Pages::readBatches(Lane& lane, const Request& request) {
   const auto on_step = [this, &lane, received = request.received, log = log_,
-                        alive = std::weak_ptr(alive_)](BatchLog::Step step) {
+                        alive = alive_.watch()](BatchLog::Step step) {
     if (alive.expired()) return;
     ++lane.free_slots;
     if (!step.remainder) {
@@ -87,7 +87,7 @@ void Pages::readEntries(Lane& lane, const Request& request) {
   }
   words.emplace_back("");  // the list of events to all channels
   words.insert(words.end(), wanted.channels.begin(), wanted.channels.end());
-  const auto on_reply = [this, &lane, request, log = log_, alive = std::weak_ptr(alive_)](const Result<Reply>& reply) {
+  const auto on_reply = [this, &lane, request, log = log_, alive = alive_.watch()](const Result<Reply>& reply) {
     if (alive.expired()) return;
     ++lane.free_slots;
     if (auto rest = reply && log == log_ ? remainderOf(request, **reply) : std::nullopt) {

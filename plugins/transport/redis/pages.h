@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "shared/lifetime.h"
 #include "sse/host.h"
 #include "sse/messages.h"
 #include "transport/redis/batch_log.h"
@@ -53,7 +54,7 @@ class Pages {
   BatchLog* batches_ = nullptr;
   Lane full_{.free_slots = 2};
   Lane small_{.free_slots = 64};
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime alive_;
 };
 
 }  // namespace sse::redis

@@ -15,11 +15,11 @@
 #include "sse/messages.h"
 #include "transport/redis/appender.h"
 #include "transport/redis/batch_log.h"
+#include "transport/redis/config.h"
 #include "transport/redis/feed.h"
 #include "transport/redis/pages.h"
 #include "transport/redis/scripts.h"
 #include "transport/redis/session.h"
-#include "transport/redis/terms.h"
 #include "transport/redis/value_hash.h"
 
 namespace sse::redis {
@@ -77,9 +77,9 @@ Redis::~Redis() = default;
 
 Result<void> Redis::configure(Host& host, std::string_view settings_json) {
   host_ = &host;
-  auto terms = Terms::of(Settings(settings_json), host);
-  if (!terms) return terms.error();
-  terms_ = std::move(*terms);
+  auto config = RedisConfig::of(Settings(settings_json), host);
+  if (!config) return config.error();
+  config_ = std::move(*config);
   return {};
 }
 
@@ -91,23 +91,23 @@ Result<void> Redis::start() {
   gauges_.has_batches = &host_->metrics().gauge("sse_redis_batches", "1 if the event log stores batches.");
   gauges_.pending_deletions = &host_->metrics().gauge(
       "sse_redis_pending_deletions", "Deleted channels whose events are still to be erased from batches.");
-  resolver_ = std::make_unique<MasterResolver>(*host_, *terms_);
+  resolver_ = std::make_unique<MasterResolver>(*host_, *config_);
   const auto may_contain = [this](std::string_view name) { return !batches_ || batches_->index().mayContain(name); };
   appender_ = std::make_unique<Appender>(
-      *host_, *terms_,
+      *host_, *config_,
       Appender::Callbacks{.rejected = [this](const Error& error) { onRejected(error); }, .may_contain = may_contain});
   const auto index = [this](const PeerEvents& events, std::uint64_t upto) {
     if (batches_ && events.hole) batches_->index().trim(events.hole->number);
     if (batches_) batches_->index().add(events.batch.events, upto);
   };
-  feed_ = std::make_unique<Feed>(*host_, *terms_,
+  feed_ = std::make_unique<Feed>(*host_, *config_,
                                  Feed::Callbacks{.entry = [this](const auto& entry) { appender_->arrived(entry); },
                                                  .read = index,
                                                  .delivered = [this](auto upto) { appender_->delivered(upto); },
                                                  .current = [this] { onCurrent(); },
                                                  .changed = [this] { poll(); }});
   pages_ = std::make_unique<Pages>(*host_);
-  values_ = std::make_unique<ValueHash>(*host_, *terms_);
+  values_ = std::make_unique<ValueHash>(*host_, *config_);
   auto& bus = host_->bus();
   subscriptions_.push_back(
       bus.subscribe<EventsOffered>([this](const EventsOffered& message) { appender_->offer(message); }));
@@ -128,16 +128,16 @@ void Redis::stop() {
   feed_.reset();
   resolver_.reset();
   session_.reset();
-  terms_->credentials = std::make_unique<Credentials>();
+  config_->credentials = std::make_unique<Credentials>();
 }
 
 Result<void> Redis::reload(std::string_view settings_json) {
   const Settings settings(settings_json);
   // Turning TLS on or off needs a restart, and the other credentials may depend on it.
-  if (settings.boolean("redis.tls") != terms_->credentials->usesTls()) return {};
+  if (settings.boolean("redis.tls") != config_->credentials->usesTls()) return {};
   auto created = Credentials::create(settings, *host_);
   if (!created) return created.error();
-  terms_->credentials = std::move(*created);
+  config_->credentials = std::move(*created);
   warnings_.withdraw(kCredentialRejected, "redis");
   login_ = Login::Outdated;
   return {};
@@ -153,7 +153,7 @@ void Redis::connect() {
   resolver_->find([this](const Result<Place>& place) {
     if (!place) return fail(place.error());
     session_ = std::make_shared<Session>(
-        *host_, *terms_, *place,
+        *host_, *config_, *place,
         Session::Events{.ready = [this] { confirm(); }, .broken = [this](const Error& error) { fail(error); }});
     session_->open();
   });
@@ -218,16 +218,16 @@ void Redis::poll() {
   ++unanswered_polls_;
   ++polls_in_flight_;
   const bool returned = returned_epoch_ != Tag{};
-  const bool switches = terms_->batches && host_->loop().now() - std::max(connected_at_, rejected_at_) >= kSwitchDelay;
+  const bool switches = config_->batches && host_->loop().now() - std::max(connected_at_, rejected_at_) >= kSwitchDelay;
   // A log that replaces one without batches may still be in use by older nodes.
-  const bool starts_with_batches = terms_->batches && (feed_->log() == Tag{} || feed_->layout().hasBatches());
+  const bool starts_with_batches = config_->batches && (feed_->log() == Tag{} || feed_->layout().hasBatches());
   const std::string words[] = {std::to_string(kFormat),
                                std::string(text(returned ? returned_epoch_ : feed_->log())),
                                returned ? kUnreachedNumber : std::to_string(feed_->newest()),
                                session_->info().run,
                                newLogTag(),
-                               values_->lags() ? kUnlimitedAge : std::to_string(terms_->max_age.count()),
-                               std::to_string(terms_->max_bytes),
+                               values_->lags() ? kUnlimitedAge : std::to_string(config_->max_age.count()),
+                               std::to_string(config_->max_bytes),
                                kStartupEvents,
                                session_->info().was_replica ? "1" : "0",
                                problem_.empty() ? kSignIntervalMs : "0",
@@ -282,7 +282,7 @@ void Redis::report(const LogStatus& found) {
 
   // Right after an upgrade, the last older node may just have stopped.
   constexpr const char* kId = "redis-batch-waits";
-  const bool waits = terms_->batches && found.has_older_node && host_->loop().now() - connected_at_ > 2 * kSwitchDelay;
+  const bool waits = config_->batches && found.has_older_node && host_->loop().now() - connected_at_ > 2 * kSwitchDelay;
   if (std::exchange(waits_for_upgrade_, waits) == waits) return;
   if (!waits) return warnings_.withdraw(kId, "");
   const std::string text =
@@ -302,7 +302,7 @@ void Redis::follow(const LogStatus& found, bool is_new_log) {
   following_ = true;
   batches_.reset();
   if (found.layout.hasBatches()) {
-    batches_ = std::make_unique<BatchLog>(*host_, *terms_, session_, found.tag, found.layout, feed_->reached());
+    batches_ = std::make_unique<BatchLog>(*host_, *config_, session_, found.tag, found.layout, feed_->reached());
   }
   pages_->use(is_usable ? session_ : nullptr, found.tag, batches_.get());
   feed_->follow(session_, found.layout, found.last);

@@ -13,10 +13,10 @@
 #include "sse/messages.h"
 #include "sse/standing_warnings.h"
 #include "sse/transport.h"
+#include "transport/redis/config.h"
 #include "transport/redis/layout.h"
 #include "transport/redis/master_resolver.h"
 #include "transport/redis/session.h"
-#include "transport/redis/terms.h"
 
 namespace sse::redis {
 
@@ -44,8 +44,8 @@ class Redis final : public Transport {
             .restricted = true,
             .presence = true,
             .marks = true,
-            .max_age = terms_ ? terms_->max_age : Duration(),
-            .max_bytes = terms_ ? terms_->max_bytes : 0,
+            .max_age = config_ ? config_->max_age : Duration(),
+            .max_bytes = config_ ? config_->max_bytes : 0,
             .values = true};
   }
   /// The node is ready once it has read the newest events. A later outage must not remove it from its load balancer,
@@ -101,7 +101,7 @@ class Redis final : public Transport {
   void markHealthy();
 
   Host* host_ = nullptr;
-  std::optional<Terms> terms_;
+  std::optional<RedisConfig> config_;
   Gauges gauges_;
   std::vector<Registration> subscriptions_;
   StandingWarnings warnings_;

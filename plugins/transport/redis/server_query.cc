@@ -10,9 +10,9 @@ constexpr Duration kQueryTimeout{3'000};
 
 }  // namespace
 
-ServerQuery::ServerQuery(Host& host, const Terms& terms, Request request, Done done)
-    : host_(host), terms_(terms), request_(std::move(request)), done_(std::move(done)) {
-  lookUpName(host_, terms_.names, request_.endpoint.host, [this, alive = std::weak_ptr(alive_)](const auto& addresses) {
+ServerQuery::ServerQuery(Host& host, const RedisConfig& config, Request request, Done done)
+    : host_(host), config_(config), request_(std::move(request)), done_(std::move(done)) {
+  lookUpName(host_, config_.names, request_.endpoint.host, [this, alive = alive_.watch()](const auto& addresses) {
     if (alive.expired()) return;
     if (!addresses) return finish(addresses.error());
     for (const auto& address : *addresses) {
@@ -29,10 +29,10 @@ void ServerQuery::tryNextPlace() {
   const auto& place = response_.place;
   connection_ =
       std::make_unique<Connection>(host_, Endpoint{place.tls_name, place.endpoint.port}, place.address,
-                                   terms_.credentials->tls(), [this](const Error& error) { onBroken(error); });
+                                   config_.credentials->tls(), [this](const Error& error) { onBroken(error); });
   timer_ = host_.loop().after(kQueryTimeout, [this] { connection_->fail({Code::Timeout, "no response in time"}); });
   connection_->open();
-  logIn(*connection_, terms_, [this](const ServerInfo& info) {
+  logIn(*connection_, config_, [this](const ServerInfo& info) {
     response_.info = info;
     sendCommands();
   });
@@ -62,7 +62,7 @@ void ServerQuery::onBroken(const Error& error) {
 /// Deferred, because the connection or the constructor may be on the stack.
 void ServerQuery::finish(Result<Response> result) {
   timer_.cancel();
-  host_.loop().post([this, result = std::move(result), alive = std::weak_ptr(alive_)] {
+  host_.loop().post([this, result = std::move(result), alive = alive_.watch()] {
     if (alive.expired()) return;
     connection_.reset();
     std::exchange(done_, nullptr)(result);

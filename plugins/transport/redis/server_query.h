@@ -6,11 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "shared/lifetime.h"
 #include "sse/host.h"
+#include "transport/redis/config.h"
 #include "transport/redis/connection.h"
 #include "transport/redis/master_resolver.h"
 #include "transport/redis/session.h"
-#include "transport/redis/terms.h"
 
 namespace sse::redis {
 
@@ -32,7 +33,7 @@ class ServerQuery {
 
   /// Starts the query. `done` is called once, from the event loop, and may destroy this object. An error begins with
   /// the server's address.
-  ServerQuery(Host& host, const Terms& terms, Request request, Done done);
+  ServerQuery(Host& host, const RedisConfig& config, Request request, Done done);
   ServerQuery(const ServerQuery&) = delete;
   ServerQuery& operator=(const ServerQuery&) = delete;
 
@@ -43,7 +44,7 @@ class ServerQuery {
   void finish(Result<Response> result);
 
   Host& host_;
-  const Terms& terms_;
+  const RedisConfig& config_;
   const Request request_;
   Done done_;
   std::deque<Place> untried_;
@@ -51,7 +52,7 @@ class ServerQuery {
   Error error_;  ///< the first one
   std::unique_ptr<Connection> connection_;
   Registration timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime alive_;
 };
 
 }  // namespace sse::redis

@@ -73,8 +73,8 @@ void sendAuth(Connection& connection, Credentials& login, Connection::Done done)
 
 }  // namespace
 
-void logIn(Connection& connection, const Terms& terms, std::function<void(const ServerInfo& info)> done) {
-  sendAuth(connection, *terms.credentials, [&connection](const Result<Reply>& reply) {
+void logIn(Connection& connection, const RedisConfig& config, std::function<void(const ServerInfo& info)> done) {
+  sendAuth(connection, *config.credentials, [&connection](const Result<Reply>& reply) {
     if (!reply) connection.fail(reply.error());
   });
   connection.send({"INFO"}, [&connection, done = std::move(done)](const Result<Reply>& reply) {
@@ -85,7 +85,7 @@ void logIn(Connection& connection, const Terms& terms, std::function<void(const 
 
 namespace {
 
-constexpr Duration kToConnect{2'000};
+constexpr Duration kConnectTimeout{2'000};
 constexpr Duration kDrainTimeout{2'000};
 constexpr Duration kLease{5'000};
 constexpr Duration kLeaseRenewalInterval{1'000};
@@ -98,19 +98,19 @@ std::string leaseEndAfter(const redisReply& time) {
 
 }  // namespace
 
-Session::Session(Host& host, const Terms& terms, Place place, Events events)
-    : host_(host), terms_(terms), place_(std::move(place)), events_(std::move(events)) {
+Session::Session(Host& host, const RedisConfig& config, Place place, Events events)
+    : host_(host), config_(config), place_(std::move(place)), events_(std::move(events)) {
   const auto broken = [this](const Error& error) { fail(error); };
   const Endpoint certified{place_.tls_name.empty() ? place_.endpoint.host : place_.tls_name, place_.endpoint.port};
-  const auto tls = terms_.credentials->tls();
+  const auto tls = config_.credentials->tls();
   commands_ = std::make_unique<Connection>(host_, certified, place_.address, tls, broken);
   feed_ = std::make_unique<Connection>(host_, certified, place_.address, tls, broken);
 }
 
 void Session::open() {
-  timer_ = host_.loop().after(kToConnect, [this] { fail({Code::Timeout, "no response in time"}); });
+  timer_ = host_.loop().after(kConnectTimeout, [this] { fail({Code::Timeout, "no response in time"}); });
   commands_->open();
-  logIn(*commands_, terms_, [this](const ServerInfo& info) {
+  logIn(*commands_, config_, [this](const ServerInfo& info) {
     info_ = info;
     if (const auto fit = checkServer(); !fit) return commands_->fail(fit.error());
     for (std::size_t i = 0; i < kScripts; ++i) load(static_cast<Script>(i));
@@ -136,7 +136,7 @@ void Session::load(Script script) {
 /// Compares the run IDs, because a load balancer may route the second connection to a different server.
 void Session::openFeed() {
   feed_->open();
-  logIn(*feed_, terms_, [this](const ServerInfo& info) {
+  logIn(*feed_, config_, [this](const ServerInfo& info) {
     if (info.run != info_.run) return feed_->fail({Code::Unavailable, "two connections reached two servers"});
     isInCluster() ? renewLease() : becomeReady();
   });
@@ -171,12 +171,12 @@ void Session::expireLease() {
 }
 
 void Session::call(Script script, std::span<const std::string_view> words, Connection::Done done) {
-  std::vector<std::string_view> all{"EVALSHA", scripts_[static_cast<std::size_t>(script)], "2", terms_.log,
-                                    terms_.head};
+  std::vector<std::string_view> all{"EVALSHA", scripts_[static_cast<std::size_t>(script)], "2", config_.log,
+                                    config_.head};
   if (isInCluster()) {
     // Redis redirects a command during a migration only if a declared key is missing, and this one always is.
     all[2] = "3";
-    all.push_back(terms_.guard);
+    all.push_back(config_.guard);
   }
   all.insert(all.end(), words.begin(), words.end());
   if (isInCluster()) all.emplace_back(lease_end_.empty() ? kUnlimitedLease : lease_end_.c_str());
@@ -206,9 +206,9 @@ void Session::refresh(std::function<void()> done) {
 }
 
 void Session::reauthenticate(Connection::Done done) {
-  sendAuth(*commands_, *terms_.credentials, tracked([this, done = std::move(done)](const Result<Reply>& reply) {
+  sendAuth(*commands_, *config_.credentials, tracked([this, done = std::move(done)](const Result<Reply>& reply) {
     if (!reply) return done(reply);
-    sendAuth(*feed_, *terms_.credentials, done);
+    sendAuth(*feed_, *config_.credentials, done);
   }));
 }
 

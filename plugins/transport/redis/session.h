@@ -13,10 +13,10 @@
 
 #include "sse/host.h"
 #include "sse/result.h"
+#include "transport/redis/config.h"
 #include "transport/redis/connection.h"
 #include "transport/redis/master_resolver.h"
 #include "transport/redis/scripts.h"
-#include "transport/redis/terms.h"
 
 namespace sse::redis {
 
@@ -48,7 +48,7 @@ struct ServerInfo {
 };
 
 /// Authenticates and reads INFO. If either fails, it ends the connection instead of calling `done`. [control]
-void logIn(Connection& connection, const Terms& terms, std::function<void(const ServerInfo& info)> done);
+void logIn(Connection& connection, const RedisConfig& config, std::function<void(const ServerInfo& info)> done);
 
 /// This node's two connections to one server process: one for commands, and one for the feed, which blocks waiting for
 /// events. They open and close together, so the feed never reads anything newer than what commands see. Owned by the
@@ -67,7 +67,7 @@ class Session {
     std::function<void(const Error& error)> broken;  ///< called once; must not destroy the session synchronously
   };
 
-  Session(Host& host, const Terms& terms, Place place, Events events);
+  Session(Host& host, const RedisConfig& config, Place place, Events events);
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
@@ -126,7 +126,7 @@ class Session {
   void becomeReady();
 
   Host& host_;
-  const Terms& terms_;
+  const RedisConfig& config_;
   const Place place_;
   Events events_;
   ServerInfo info_;

@@ -42,19 +42,19 @@ bool hasAllWritesOf(const ServerInfo& master, const ServerQuery::Response& other
 
 }  // namespace
 
-SlotLocator::SlotLocator(Host& host, const Terms& terms, const Endpoint& seed)
+SlotLocator::SlotLocator(Host& host, const RedisConfig& config, const Endpoint& seed)
     : host_(host),
-      terms_(terms),
-      slot_(std::to_string(hashSlotOf(terms.log))),
+      config_(config),
+      slot_(std::to_string(hashSlotOf(config.log))),
       seed_host_(seed.host),
-      first_source_(static_cast<std::size_t>(std::ranges::find(terms.servers, seed) - terms.servers.begin())) {}
+      first_source_(static_cast<std::size_t>(std::ranges::find(config.servers, seed) - config.servers.begin())) {}
 
 void SlotLocator::find(MasterResolver::Done done) {
   clearSearch();
   done_ = std::move(done);
-  for (const auto& seed : terms_.servers) pending_.push_back({.endpoint = seed, .hostname = ""});
+  for (const auto& seed : config_.servers) pending_.push_back({.endpoint = seed, .hostname = ""});
   for (const auto& member : members_) {
-    if (std::ranges::count(terms_.servers, member.endpoint) == 0) pending_.push_back(member);
+    if (std::ranges::count(config_.servers, member.endpoint) == 0) pending_.push_back(member);
   }
   first_source_ %= pending_.size();
   std::rotate(pending_.begin(), pending_.begin() + static_cast<std::ptrdiff_t>(first_source_), pending_.end());
@@ -77,10 +77,10 @@ void SlotLocator::query(const ClusterMember& member, std::vector<std::vector<std
                         ServerQuery::Done done) {
   std::vector<std::string> names{member.endpoint.host};
   for (const auto& name : {member.hostname, seed_host_}) {
-    if (terms_.credentials->usesTls() && !name.empty() && std::ranges::count(names, name) == 0) names.push_back(name);
+    if (config_.credentials->usesTls() && !name.empty() && std::ranges::count(names, name) == 0) names.push_back(name);
   }
   ServerQuery::Request request{member.endpoint, std::move(names), std::move(commands)};
-  queries_.push_back(std::make_unique<ServerQuery>(host_, terms_, std::move(request), std::move(done)));
+  queries_.push_back(std::make_unique<ServerQuery>(host_, config_, std::move(request), std::move(done)));
 }
 
 void SlotLocator::readTopology() {
@@ -106,13 +106,13 @@ void SlotLocator::readTopology() {
 
 Result<void> SlotLocator::useTopology(const Response& response) {
   const auto& source = response.place.endpoint;
-  const bool is_seed = std::ranges::count(terms_.servers, source) > 0;
+  const bool is_seed = std::ranges::count(config_.servers, source) > 0;
   if (response.info.mode != "cluster") {
     is_cluster_ = !is_seed;
     return Error{Code::Unavailable, "the server is no longer in cluster mode"};
   }
   if (!response.replies[0]) return response.replies[0].error();
-  auto members = clusterMembersOf(**response.replies[0], source.host, terms_.credentials->usesTls());
+  auto members = clusterMembersOf(**response.replies[0], source.host, config_.credentials->usesTls());
   // A remembered address may have been assigned to another server since, which is common in Kubernetes.
   const auto is_known = [this](const ClusterMember& member) {
     return std::ranges::count(members_, member.id, &ClusterMember::id) > 0;
@@ -135,7 +135,7 @@ void SlotLocator::survey(const std::function<bool(const ClusterMember&)>& is_wan
 void SlotLocator::continueSurvey() {
   for (; !pending_.empty() && running_ < kMaxParallelQueries; pending_.pop_front()) {
     ++running_;
-    query(pending_.front(), {{"EXISTS", terms_.guard}, {"CLUSTER", "COUNTKEYSINSLOT", slot_}},
+    query(pending_.front(), {{"EXISTS", config_.guard}, {"CLUSTER", "COUNTKEYSINSLOT", slot_}},
           [this, member = pending_.front()](const Result<Response>& response) {
             --running_;
             reports_.push_back({member, response});

@@ -12,9 +12,9 @@
 
 #include "sse/host.h"
 #include "transport/redis/cluster_topology.h"
+#include "transport/redis/config.h"
 #include "transport/redis/master_resolver.h"
 #include "transport/redis/server_query.h"
-#include "transport/redis/terms.h"
 
 namespace sse::redis {
 
@@ -31,7 +31,7 @@ namespace sse::redis {
 class SlotLocator {
  public:
   /// `seed` is a configured server that is known to be in cluster mode.
-  SlotLocator(Host& host, const Terms& terms, const Endpoint& seed);
+  SlotLocator(Host& host, const RedisConfig& config, const Endpoint& seed);
   SlotLocator(const SlotLocator&) = delete;
   SlotLocator& operator=(const SlotLocator&) = delete;
 
@@ -73,7 +73,7 @@ class SlotLocator {
   void finish(const Result<Place>& result);
 
   Host& host_;
-  const Terms& terms_;
+  const RedisConfig& config_;
   const std::string slot_;
   std::string seed_host_;  ///< the configured name through which the cluster was last reached
   bool is_cluster_ = true;

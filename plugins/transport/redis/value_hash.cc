@@ -35,8 +35,8 @@ void readRows(const std::string& run, std::size_t count, const redisReply& reply
 
 }  // namespace
 
-ValueHash::ValueHash(Host& host, const Terms& terms)
-    : host_(host), terms_(terms), lags_(host.bus().wanted(CopyAnswered::kTopic)) {
+ValueHash::ValueHash(Host& host, const RedisConfig& config)
+    : host_(host), config_(config), lags_(host.bus().wanted(CopyAnswered::kTopic)) {
   auto& bus = host.bus();
   subscriptions_.push_back(bus.subscribe<CopyWanted>([this](const CopyWanted& wanted) { read(wanted); }));
   subscriptions_.push_back(bus.subscribe<CopyOffered>([this](const CopyOffered& offered) { save(offered); }));
@@ -72,14 +72,14 @@ void ValueHash::read(const CopyWanted& wanted) {
       answer.state = textOf(reply);
       answer.version = run + answer.state;
     };
-    return session_->command({"HGET", terms_.values, ""}, answerBy(wanted.ticket, read_state));
+    return session_->command({"HGET", config_.values, ""}, answerBy(wanted.ticket, read_state));
   }
   const auto from = wanted.rows_from->empty() ? run + "0 " + std::to_string(kFirstPageRows) : *wanted.rows_from;
   const auto space = from.rfind(' ');
   if (!from.starts_with(run) || space == std::string::npos) return refuse(wanted.ticket);
   const auto count = parseNumber<std::size_t>(from.substr(space + 1)).value_or(kFirstPageRows);
   session_->command(
-      {"HSCAN", terms_.values, from.substr(run.size(), space - run.size()), "COUNT", std::to_string(count)},
+      {"HSCAN", config_.values, from.substr(run.size(), space - run.size()), "COUNT", std::to_string(count)},
       answerBy(wanted.ticket, std::bind_front(readRows, run, count)));
 }
 
@@ -87,7 +87,7 @@ void ValueHash::save(const CopyOffered& offered) {
   if (!session_ || !offered.version.starts_with(session_->info().run)) return refuse(offered.ticket);
   const auto format = std::to_string(kFormat);
   const auto before = std::string_view(offered.version).substr(session_->info().run.size());
-  std::vector<std::string_view> words{format, text(log_), terms_.values, before};
+  std::vector<std::string_view> words{format, text(log_), config_.values, before};
   for (const auto& row : offered.rows) words.insert(words.end(), {row.channel, row.bytes});
   words.insert(words.end(), {"", offered.state});
   session_->call(Script::Save, words, answerBy(offered.ticket, [](const redisReply& reply, CopyAnswered& answer) {

@@ -16,7 +16,7 @@ namespace sse::redis {
 /// by the plugin; lives on the control thread.
 class ValueHash {
  public:
-  ValueHash(Host& host, const Terms& terms);
+  ValueHash(Host& host, const RedisConfig& config);
   ValueHash(const ValueHash&) = delete;
   ValueHash& operator=(const ValueHash&) = delete;
 
@@ -34,7 +34,7 @@ class ValueHash {
   void save(const CopyOffered& offered);
 
   Host& host_;
-  const Terms& terms_;
+  const RedisConfig& config_;
   std::shared_ptr<Session> session_;
   Tag log_{};
   bool lags_;

@@ -46,9 +46,9 @@ std::string Hub::refusalOf(const Hello& theirs, std::uint64_t version) const {
 }
 
 std::optional<Duration> Hub::olderBy(std::optional<std::uint64_t> age) const {
-  constexpr std::uint64_t kMost = std::uint64_t{1} << 48;
+  constexpr std::uint64_t kLimit = std::uint64_t{1} << 48;
   if (!age) return std::nullopt;
-  return Duration(static_cast<Duration::rep>(std::min(*age, kMost))) - this->age();
+  return Duration(static_cast<Duration::rep>(std::min(*age, kLimit))) - this->age();
 }
 
 void Hub::refused(const std::string& address, const std::string& reason) {

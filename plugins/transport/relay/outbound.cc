@@ -149,7 +149,7 @@ void Outbound::tell(const LookupSent& lookup) {
 
 void Outbound::tell(std::uint64_t ticket, const PresenceChange& change) {
   if (!feeding() || !link_.open() || !theirs_.released.presence) return;
-  presence_told_ = ticket;
+  presence_sent_ = ticket;
   bool whole = change.whole;
   auto here = std::span(change.here);
   auto gone = std::span(change.gone);

@@ -88,7 +88,7 @@ class Outbound final : private LinkOwner {
   [[nodiscard]] bool hasCaughtUp() { return !caught_up_ && (caught_up_ = !feed_->answering() && lag() == 0); }
   /// The ticket of the last presence update that the peer has acknowledged, or nothing if no update is outstanding.
   [[nodiscard]] std::optional<std::uint64_t> knownPresence() const {
-    return up() && presence_taken_ < presence_told_ ? std::optional(presence_taken_) : std::nullopt;
+    return up() && presence_taken_ < presence_sent_ ? std::optional(presence_taken_) : std::nullopt;
   }
 
  private:
@@ -125,7 +125,7 @@ class Outbound final : private LinkOwner {
   std::uint64_t acked_ = 0;           // number of events acknowledged
   std::uint64_t acked_position_ = 0;  // position of the last acknowledged event
   std::uint64_t checkpoint_at_ = 0;   // position of the last checkpoint that `tick` has sent
-  std::uint64_t presence_told_ = 0;   // ticket of the last presence update sent
+  std::uint64_t presence_sent_ = 0;   // ticket of the last presence update sent
   std::uint64_t presence_taken_ = 0;
 };
 

@@ -95,7 +95,7 @@ bool Progress::keptElsewhere(std::uint64_t position) const {
 
 /// Reports whether this node is cut off from all peers. A former reader counts as missing even after discovery has
 /// dropped it, because it may still be running on the other side of a network partition.
-void Progress::tellReach() {
+void Progress::reportReach() {
   if (!hub_.host.bus().wanted(ReachChanged::kTopic)) return;
   const auto may_live = [](const auto& entry) {
     const Member& member = *entry.second;
@@ -114,7 +114,7 @@ void Progress::tellReach() {
 }
 
 void Progress::tellAcknowledged() {
-  tellReach();
+  reportReach();
   if (!hub_.host.bus().wanted(PeersAcknowledged::kTopic)) return;
   auto least = hub_.host.journal().head();
   const bool for_absent = hub_.draining() && !keptElsewhere(least);
@@ -180,8 +180,8 @@ void Progress::tellFed() {
 /// Reports the lag periodically, and also as soon as a new link has caught up, because its first report counted the
 /// whole history as lag.
 void Progress::tellLag(Clock::time_point now) {
-  const bool due = now - lag_told_ >= kLagEvery;
-  if (due) lag_told_ = now;
+  const bool due = now - lag_reported_ >= kLagEvery;
+  if (due) lag_reported_ = now;
   std::uint64_t lag = 0;
   std::size_t queued = 0;
   for (const auto& link : links_.outbound) {

@@ -55,7 +55,7 @@ class Progress {
   void noteReading(const Tag& peer);
   [[nodiscard]] bool misses() const;
   [[nodiscard]] bool keptElsewhere(std::uint64_t position) const;
-  void tellReach();
+  void reportReach();
   void tellLag(Clock::time_point now);
 
   Hub& hub_;
@@ -70,7 +70,7 @@ class Progress {
   std::pair<std::uint64_t, std::uint64_t> fed_;
   std::uint64_t presence_sent_ = 0;  // ticket of the last presence update
   std::uint64_t presence_held_ = 0;
-  Clock::time_point lag_told_;
+  Clock::time_point lag_reported_;
 };
 
 }  // namespace sse::relay

@@ -11,8 +11,8 @@ namespace sse::relay {
 
 class Peers;
 
-/// The plugin: reads the settings, and runs Peers from `start` to `stop`. docs/cluster.md tells how nodes catch up with
-/// each other. Owned by the kernel; lives on the control thread.
+/// The plugin: reads the settings, and runs Peers from `start` to `stop`. docs/internals/cluster.md tells how nodes
+/// catch up with each other. Owned by the kernel; lives on the control thread.
 class Relay final : public Transport {
  public:
   Relay();

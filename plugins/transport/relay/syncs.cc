@@ -49,7 +49,7 @@ void Syncs::lookOnce() {
 
 void Syncs::caught(Scope scope, const std::vector<Identity>& reached) {
   for (const auto& id : reached) {
-    if (reached_.size() == kMostEpochs) reached_.erase(reached_.begin());
+    if (reached_.size() == kMaxEpochs) reached_.erase(reached_.begin());
     auto& number = reached_[id.origin];
     number = std::max(number, id.number);
     copied_ = copied_ || (scope == Scope::All && hub_.first_sync && id.number > 0);
@@ -107,7 +107,7 @@ Want Syncs::restOf(const Inbound& link) const {
   std::erase(want.except, link.peer().tag);
   want.except.push_back(hub_.host.node().tag);
   for (const auto& id : link.held()) {
-    if (isForgotten(link, id.origin) && want.except.size() < 2 * kMostEpochs) want.except.push_back(id.origin);
+    if (isForgotten(link, id.origin) && want.except.size() < 2 * kMaxEpochs) want.except.push_back(id.origin);
   }
   return want;
 }

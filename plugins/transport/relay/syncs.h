@@ -25,8 +25,8 @@ namespace sse::relay {
 class Syncs {
  public:
   static constexpr Duration kStalledAfter{1'000};
-  static constexpr std::size_t kMostEpochs = 1024;  ///< maximum number of epochs that a node remembers
-  static constexpr std::size_t kCrowded = 960;      ///< with this many epochs, the node may have forgotten some
+  static constexpr std::size_t kMaxEpochs = 1024;  ///< maximum number of epochs that a node remembers
+  static constexpr std::size_t kCrowded = 960;     ///< with this many epochs, the node may have forgotten some
 
   Syncs(Hub& hub, const Links& links) : hub_(hub), links_(links) {}
 

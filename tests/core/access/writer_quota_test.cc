@@ -26,7 +26,7 @@ TEST_CASE("a publisher gets half of the bytes, and a line may always shrink") {
   CHECK(ann->resize(50 << 20));
   CHECK(bob->resize(50 << 20));
   CHECK(!eve->resize(1 << 20));
-  CHECK(eve->resize(WriterQuota::kLeastShare));
+  CHECK(eve->resize(WriterQuota::kMinShare));
   ann.reset();
   CHECK(eve->resize(50 << 20));
   quota.set({.bytes = 10 << 20});

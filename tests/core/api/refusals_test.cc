@@ -62,12 +62,12 @@ TEST_CASE("what has been counted is told when the node stops") {
 
 TEST_CASE("reasons that strangers make up neither fill the log nor the memory") {
   World world;
-  for (std::size_t i = 0; i < 10 * Refusals::kMostReasons; ++i) world.add(std::string(i, 'r'), kStart);
-  CHECK(world.log.lines(kId).size() == Refusals::kMostReasons + 1);
+  for (std::size_t i = 0; i < 10 * Refusals::kMaxReasons; ++i) world.add(std::string(i, 'r'), kStart);
+  CHECK(world.log.lines(kId).size() == Refusals::kMaxReasons + 1);
   CHECK(world.log.lines(kId).back().text.find("other reasons") == 0);
   world.refusals.tell(world.log, kStart + 60s);
-  CHECK(world.field("count") == std::to_string(9 * Refusals::kMostReasons - 1));
-  CHECK(world.refusals.rows().size() == Refusals::kMostReasons + 1);
+  CHECK(world.field("count") == std::to_string(9 * Refusals::kMaxReasons - 1));
+  CHECK(world.refusals.rows().size() == Refusals::kMaxReasons + 1);
   const std::string endless(100'000, 'x');
   world.refusals.tell(world.log, kStart + 120s);
   world.add(endless, kStart + 121s, endless);

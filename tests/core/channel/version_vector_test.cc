@@ -45,19 +45,19 @@ TEST_CASE("an epoch without events is known once it is noted, and what comes the
 TEST_CASE("the epoch that was raised longest ago makes room") {
   VersionVector seen;
   CHECK(seen.raise({test::kPeer, 7}));
-  for (std::size_t i = 0; i < 3 * VersionVector::kMost; ++i) {
+  for (std::size_t i = 0; i < 3 * VersionVector::kLimit; ++i) {
     CHECK(seen.raise({epoch(i), 1}));
     if (i % 100 == 0) CHECK_FALSE(seen.raise({test::kPeer, 7}));
   }
-  CHECK(seen.list().size() == VersionVector::kMost);
+  CHECK(seen.list().size() == VersionVector::kLimit);
   CHECK(seen.knows(test::kPeer));
   CHECK_FALSE(seen.knows(epoch(0)));
-  CHECK(seen.list().back().origin == epoch(3 * VersionVector::kMost - 1));
+  CHECK(seen.list().back().origin == epoch(3 * VersionVector::kLimit - 1));
 }
 
 TEST_CASE("an epoch without events makes room before all others") {
   VersionVector seen;
-  for (std::size_t i = 0; i + 1 < VersionVector::kMost; ++i) seen.raise({epoch(i), 1});
+  for (std::size_t i = 0; i + 1 < VersionVector::kLimit; ++i) seen.raise({epoch(i), 1});
   seen.note(test::kPeer);
   seen.raise({test::kFar, 1});
   CHECK_FALSE(seen.knows(test::kPeer));
@@ -77,8 +77,8 @@ TEST_CASE("a client that is behind for a known epoch misses something") {
 
 TEST_CASE("a checkpoint stays bounded, however many restarts the cluster has seen") {
   Book book;
-  for (std::size_t i = 0; i < 2 * VersionVector::kMost; ++i) CHECK(book.fromPeer(epoch(i), 1, "a") == 0);
-  CHECK(book.journal.checkpoint().highest.size() == VersionVector::kMost + 1);
+  for (std::size_t i = 0; i < 2 * VersionVector::kLimit; ++i) CHECK(book.fromPeer(epoch(i), 1, "a") == 0);
+  CHECK(book.journal.checkpoint().highest.size() == VersionVector::kLimit + 1);
 }
 
 TEST_CASE("strangers are those of whom nothing was ever known, until there are too many to tell") {
@@ -87,7 +87,7 @@ TEST_CASE("strangers are those of whom nothing was ever known, until there are t
   book.journal.reach({{epoch(1), 0}});
   const std::vector<Identity> had{{test::kHere, 4}, {epoch(0), 2}, {epoch(1), 9}, {epoch(2), 1}, {epoch(3), 0}};
   CHECK(book.journal.history().strangers(had) == std::vector<Tag>{epoch(2)});
-  for (std::size_t i = 0; i < VersionVector::kMost; ++i) book.fromPeer(epoch(10 + i), 1, "a");
+  for (std::size_t i = 0; i < VersionVector::kLimit; ++i) book.fromPeer(epoch(10 + i), 1, "a");
   CHECK(book.journal.history().strangers(had).empty());
 }
 
@@ -108,6 +108,6 @@ TEST_CASE("what an origin lost that nobody can name any more is missed by nobody
   CHECK(book.journal.history().misses(a, {}));
   CHECK(book.journal.history().misses(a, {{epoch(1), 1}}));
   CHECK_FALSE(book.journal.history().misses(a, {{epoch(0), 1}}));
-  for (std::size_t i = 0; i < VersionVector::kMost; ++i) book.fromPeer(epoch(2 + i), 1, std::to_string(i));
+  for (std::size_t i = 0; i < VersionVector::kLimit; ++i) book.fromPeer(epoch(2 + i), 1, std::to_string(i));
   CHECK_FALSE(book.journal.history().misses(a, {}));
 }

@@ -20,7 +20,7 @@ TokenCommand reader() {
   return {.web = true, .name = "me", .publish = {}, .subscribe = {"news"}, .admin = {}, .expires = {}};
 }
 
-std::string wrongBy(const TokenCommand& command, const WebTokenTerms& terms) {
+std::string wrongBy(const TokenCommand& command, const WebTokenConfig& terms) {
   const auto token = makeWebToken(command, terms, kNow);
   return token ? "" : token.error().text;
 }

@@ -53,7 +53,7 @@ TEST_CASE("a node that does not answer is waited for half a second") {
   Questions world;
   world.ask();
   world.answer("a", 3);
-  world.loop.advance(PeerCounts::kPatience);
+  world.loop.advance(PeerCounts::kTimeout);
   REQUIRE(world.answers);
   CHECK(world.answers->size() == 1);
   world.answer("b", 4);
@@ -73,7 +73,7 @@ TEST_CASE("more questions than there is room for, and more channels, are cut off
   Questions world;
   world.ask(std::vector<std::string>(PeerCountsWanted::kMostChannels + 1, "a"));
   CHECK(world.asked->back().channels.size() == PeerCountsWanted::kMostChannels);
-  for (std::size_t i = 1; i < PeerCounts::kMost; ++i) world.ask();
+  for (std::size_t i = 1; i < PeerCounts::kLimit; ++i) world.ask();
   CHECK_FALSE(world.answers);
   world.ask();
   REQUIRE(world.answers);

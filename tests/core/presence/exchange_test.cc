@@ -95,7 +95,7 @@ TEST_CASE("a node alone is settled, also if nothing comes back") {
     node.cut = cut;
     transport.loop.advance(Duration(500));
     CHECK(node.settled == !cut);
-    transport.loop.advance(Exchange::kPatience);
+    transport.loop.advance(Exchange::kTimeout);
     CHECK(node.settled);
   }
 }
@@ -206,7 +206,7 @@ TEST_CASE("a stream begins when all nodes list its client") {
   });
   transport.loop.run();
   CHECK(!known);
-  transport.loop.advance(Presence::kPatience / 2);
+  transport.loop.advance(Presence::kTimeout / 2);
   CHECK(known);
 }
 

@@ -56,7 +56,7 @@ TEST_CASE("a request is repeated for five minutes, then its changes are counted 
   Hooked node;
   node.status = 500;
   node.comes("ann");
-  node.pass(Hook::kPatience - 1s);
+  node.pass(Hook::kTimeout - 1s);
   CHECK(node.dropped() == 0);
   CHECK(node.http->requests.size() < 40);
   node.pass(12s);
@@ -115,7 +115,7 @@ TEST_CASE("of too many changes that wait, the oldest are dropped and counted") {
   Hooked node;
   const Move comes{{"room", "ann", 1}, true};
   const Move goes{comes.client, false};
-  for (std::size_t i = 0; i < Hook::kMost / 2; ++i) {
+  for (std::size_t i = 0; i < Hook::kLimit / 2; ++i) {
     node.hook->moved(comes, node.loop.now());
     node.hook->moved(goes, node.loop.now());
   }

@@ -303,7 +303,7 @@ TEST_CASE("a stream begins when the peers list its client, or after a moment") {
   world.loop.run();
   CHECK(begun == 3);
   note();
-  world.after(Presence::kPatience * 2);
+  world.after(Presence::kTimeout * 2);
   CHECK(begun == 4);
 }
 
@@ -357,7 +357,7 @@ TEST_CASE("joins and leaves that could not be published are told again, if they 
   World world;
   world.presence.note({in("room/1", "ann")}, true, true);
   CHECK(world.take() == " +ann");
-  world.presence.tellAgain({{in("room/1", "ann"), true}, {in("room/1", "bob"), true}, {in("room/1", "cid"), false}});
+  world.presence.publishAgain({{in("room/1", "ann"), true}, {in("room/1", "bob"), true}, {in("room/1", "cid"), false}});
   CHECK(world.take().empty());
   CHECK(world.after(Presence::kReturn) == " +ann -cid");
   CHECK(world.after(Presence::kReturn).empty());
@@ -365,6 +365,6 @@ TEST_CASE("joins and leaves that could not be published are told again, if they 
 
 TEST_CASE("presence.channels has names and patterns") {
   World world;
-  CHECK(world.presence.isTold("room/1"));
-  CHECK(!world.presence.isTold("news"));
+  CHECK(world.presence.hasPresence("room/1"));
+  CHECK(!world.presence.hasPresence("news"));
 }

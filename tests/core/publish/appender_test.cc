@@ -140,7 +140,7 @@ TEST_CASE("a node without a peer asks for no reports") {
 
 TEST_CASE_FIXTURE(Gate, "an event that no peer confirms stays published, and its publisher is told so") {
   append(Source::Input);
-  loop.advance(publish::PeerWaits::kPatience - Duration(1));
+  loop.advance(publish::PeerWaits::kTimeout - Duration(1));
   CHECK(!outcome);
   loop.advance(Duration(1001));
   REQUIRE(outcome);

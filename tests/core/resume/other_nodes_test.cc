@@ -171,7 +171,7 @@ TEST_CASE("a client is answered when its time is over, and nothing is done meanw
 TEST_CASE("of too many clients that wait the last are answered at once") {
   World world;
   world.say(CheckpointReceived{{kPeer, 40, {{kPeer, 40}}}});
-  for (std::size_t i = 0; i < OtherNodes::kMostWaiting; ++i) world.ask(40);
+  for (std::size_t i = 0; i < OtherNodes::kMaxWaiting; ++i) world.ask(40);
   CHECK(world.answers == 0);
   world.ask(40);
   CHECK(world.answers == 1);

@@ -21,7 +21,8 @@ const Tag kEpochB = tagOf("b");
 const Tag kEpochC = tagOf("c");
 const Tag kLog = tagOf("l");
 
-/// The node b of docs/journal.md, as the planner sees it. Its journal has the events 1 to 9, and nothing is gone.
+/// The node b of docs/internals/journal.md, as the planner sees it. Its journal has the events 1 to 9, and nothing is
+/// gone.
 struct NodeB final : Channels, Checkpoints {
   std::vector<channel::Extent> logs{2};  ///< of the channels news and orders
   channel::Extent to_all;
@@ -156,7 +157,7 @@ struct Says {
 };
 
 struct Case {
-  const char* name;  ///< as in the table of docs/journal.md, which tests/repository compares
+  const char* name;  ///< as in the table of docs/internals/journal.md, which tests/repository compares
   Says client;
   std::function<void(NodeB&)> change;
   const char* expected;

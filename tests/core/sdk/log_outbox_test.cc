@@ -13,7 +13,7 @@ namespace {
 
 constexpr Clock::time_point kStart{std::chrono::hours(1)};
 constexpr Duration kResend{250};
-constexpr std::size_t kMostSent = 16;
+constexpr std::size_t kMaxSent = 16;
 const Tag kLog = conformance::tagOf("log");
 
 /// An outbox with offered events, whose tickets begin with 1.
@@ -32,7 +32,7 @@ struct Publishing {
     auto taken = outbox.outcomes();
     return taken ? taken->outcomes : Outcomes();
   }
-  LogOutbox outbox{{"nats", Duration(10'000), kMostSent, kResend}};
+  LogOutbox outbox{{"nats", Duration(10'000), kMaxSent, kResend}};
 };
 
 }  // namespace
@@ -148,11 +148,11 @@ TEST_CASE("nobody waits for longer than the timeout, and the answer says what is
 }
 
 TEST_CASE("at most so many events are without an answer") {
-  Publishing world(kMostSent + 1);
-  for (std::size_t i = 1; i <= kMostSent; ++i) REQUIRE(world.next() == i);
+  Publishing world(kMaxSent + 1);
+  for (std::size_t i = 1; i <= kMaxSent; ++i) REQUIRE(world.next() == i);
   CHECK(world.next() == 0);
   world.outbox.stored(1, {kLog, 1}, false);
-  CHECK(world.next() == kMostSent + 1);
+  CHECK(world.next() == kMaxSent + 1);
 }
 
 TEST_CASE("with another log, an event counts as stored if that log has it") {

@@ -111,7 +111,7 @@ TEST_CASE("gzip: the oldest packed events are let go") {
   const auto entry = make();
   const std::weak_ptr<const stream::Packed> oldest = packer.pack(entry, false, 1);
   CHECK(packer.pack(entry, false, 1) == oldest.lock());
-  for (std::size_t i = 0; i < stream::Packer::kMostKept >> 21; ++i) packer.pack(make(), false, 1);
+  for (std::size_t i = 0; i < stream::Packer::kMaxKept >> 21; ++i) packer.pack(make(), false, 1);
   CHECK(oldest.expired());
 }
 

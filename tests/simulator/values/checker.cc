@@ -17,7 +17,7 @@ std::string valueIn(const Table& table, const std::string& channel) {
 
 std::uint64_t headOf(const Node& node) { return node.journal.names().nameOf(node.journal.head()).number; }
 
-/// The parts of a state record that the checker needs. docs/formats.md describes the format.
+/// The parts of a state record that the checker needs. docs/internals/formats.md describes the format.
 struct StateRecord {
   explicit StateRecord(const std::string& text) {
     std::istringstream lines(text);

@@ -6,7 +6,7 @@ namespace sse::relay::released {
 namespace {
 
 constexpr std::uint64_t kYoungMs = 60'000;
-constexpr std::size_t kLeastFloor = 1 + 1;  // minimum encoded size: an empty channel name and a count
+constexpr std::size_t kMinFloor = 1 + 1;  // minimum encoded size: an empty channel name and a count
 
 // In a receiver's Hello, the age field holds these capability flags instead.
 constexpr std::uint64_t kReadsLabels = 1;
@@ -28,7 +28,7 @@ Events readEvents(wire::Reader& in) {
 
 Floors readFloors(wire::Reader& in) {
   Floors floors{in.identities(), in.identities(), {}};
-  for (auto count = in.count(kLeastFloor); count > 0 && in.good(); --count) {
+  for (auto count = in.count(kMinFloor); count > 0 && in.good(); --count) {
     auto channel = std::string(in.text(wire::kMaxName));
     floors.channels.emplace_back(std::move(channel), in.identities());
   }

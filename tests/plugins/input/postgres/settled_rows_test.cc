@@ -19,7 +19,7 @@ TEST_CASE("small pages of one server are deleted by one statement") {
 
 TEST_CASE("a node that is cut off keeps a million rows, and lets the oldest go beyond") {
   SettledRows rows;
-  for (int page = 0; rows.size() < SettledRows::kMostKept; ++page) rows.add({std::to_string(page), kPageRows});
+  for (int page = 0; rows.size() < SettledRows::kMaxKept; ++page) rows.add({std::to_string(page), kPageRows});
   CHECK(rows.due(false));
   CHECK(!rows.due(true));
   rows.add({"next", 1});

@@ -81,7 +81,7 @@ TEST_CASE("a fork needs the right to read its source, also when it is there alre
 TEST_CASE("the place of a fork is free when it is gone, and not while a fork of it lives") {
   Streams streams;
   streams.put("s");
-  for (std::size_t n = 0; n < durable::kMostForks; ++n) streams.put("f" + std::to_string(n), "s");
+  for (std::size_t n = 0; n < durable::kMaxForks; ++n) streams.put("f" + std::to_string(n), "s");
   streams.put("heir", "f7");
   streams.remove("f7");
   CHECK(streams.put("more", "s").status == 429);

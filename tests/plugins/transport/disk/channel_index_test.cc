@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-Terms withSpan(std::uint64_t span, unsigned hash_bits = 32) {
+DiskConfig withSpan(std::uint64_t span, unsigned hash_bits = 32) {
   return {"", Sync::Second, 1h, 1UL << 30, span, SIZE_MAX, hash_bits};
 }
 

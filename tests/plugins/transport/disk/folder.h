@@ -33,7 +33,7 @@ struct Folder {
     return openWith({"", Sync::Always, max_age, max_bytes});
   }
 
-  [[nodiscard]] std::shared_ptr<EventFile> openWith(Terms terms) const {
+  [[nodiscard]] std::shared_ptr<EventFile> openWith(DiskConfig terms) const {
     terms.path = path + "/events.db";
     auto file = EventFile::open(terms);
     REQUIRE_MESSAGE(file.ok(), (file.ok() ? "" : file.error().text));

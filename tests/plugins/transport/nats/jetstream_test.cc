@@ -10,7 +10,7 @@ using Json = nlohmann::json;
 
 namespace {
 
-const StreamTerms kTerms{"sse", Duration(86'400'000), 1 << 30};
+const StreamConfig kTerms{"sse", Duration(86'400'000), 1 << 30};
 
 Message answer(const Json& json) { return {"answer", "", json.dump()}; }
 

@@ -174,7 +174,7 @@ TEST_CASE("what a consumer did not send, or what did not arrive, is asked for") 
     REQUIRE(world.inboxes.size() == 1);
     CHECK(world.consumers.back()["filter_subject"] == "");
   }
-  SUBCASE("the consumer says nothing at all") { world.loop.advance(Turns::kPatience); }
+  SUBCASE("the consumer says nothing at all") { world.loop.advance(Turns::kTimeout); }
   for (int i = 0; i < 9 && !world.inboxes.empty(); ++i) world.send();
   REQUIRE(world.read.size() == 1);
   const auto numbers = numbersOf(world.read[0]);
@@ -187,9 +187,9 @@ TEST_CASE("two consumers at a time serve all clients, also where one is forgotte
   world.pages.begin(kLog);
   for (std::uint64_t ticket = 1; ticket <= 70; ++ticket) {
     world.pages.read({.ticket = ticket, .channels = {"a"}, .after = ticket, .until = 900}, 900);
-    CHECK(world.inboxes.size() <= Turns::kMost);
+    CHECK(world.inboxes.size() <= Turns::kLimit);
   }
-  world.loop.advance(Turns::kPatience);
+  world.loop.advance(Turns::kTimeout);
   for (int i = 0; i < 99 && !world.inboxes.empty(); ++i) world.send();
   // The kernel asks for 64 at a time.
   CHECK(world.read.size() == 64);

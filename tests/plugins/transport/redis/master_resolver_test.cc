@@ -21,7 +21,7 @@ struct Sought {
   RedisStub one{loop};
   RedisStub two{loop};
   RedisStub three{loop};
-  Terms terms;
+  RedisConfig terms;
   std::optional<MasterResolver> resolver;
 
   Sought() {

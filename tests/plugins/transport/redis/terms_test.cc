@@ -1,5 +1,3 @@
-#include "transport/redis/terms.h"
-
 #include <doctest/doctest.h>
 
 #include <nlohmann/json.hpp>
@@ -8,10 +6,11 @@
 #include "sse/config.h"
 #include "sse/conformance/fake_host.h"
 #include "sse/conformance/poll_loop.h"
+#include "transport/redis/config.h"
 
 using namespace sse;
 using sse::redis::Endpoint;
-using sse::redis::Terms;
+using sse::redis::RedisConfig;
 
 namespace {
 
@@ -19,7 +18,7 @@ namespace {
 std::string problemOf(const nlohmann::json& changed) {
   conformance::PollLoop loop;
   conformance::FakeHost host(loop, "n1", "aaaaaaaa");
-  const auto terms = Terms::of(Settings(test::settingsWith(changed)), host);
+  const auto terms = RedisConfig::of(Settings(test::settingsWith(changed)), host);
   return terms ? "" : terms.error().text;
 }
 

@@ -25,7 +25,7 @@ struct Endpoint {
 };
 
 /// The plugin's settings. Only `credentials` changes while the plugin runs. [control]
-struct Terms {
+struct RedisConfig {
   std::vector<Endpoint> servers;    ///< tried in turn
   std::vector<Endpoint> sentinels;  ///< queried for the master; if empty, `servers` is used
   std::string master;               ///< the master's name in the sentinels' configuration
@@ -45,7 +45,7 @@ struct Terms {
   std::uint64_t index_span = 0;  ///< event numbers per block of the index
 
   /// Reads and validates the settings. On failure, returns Code::InvalidArgument with the name of the option.
-  static Result<Terms> of(const Settings& settings, Host& host);
+  static Result<RedisConfig> of(const Settings& settings, Host& host);
 };
 
 }  // namespace sse::redis

@@ -1,9 +1,8 @@
-#include "transport/redis/terms.h"
-
 #include <utility>
 
 #include "sse/config.h"
 #include "sse/url.h"
+#include "transport/redis/config.h"
 
 namespace sse::redis {
 
@@ -43,35 +42,35 @@ Result<std::vector<Endpoint>> endpointsOf(const Settings& settings, const char* 
 
 }  // namespace
 
-Result<Terms> Terms::of(const Settings& settings, Host& host) {
-  Terms terms;
+Result<RedisConfig> RedisConfig::of(const Settings& settings, Host& host) {
+  RedisConfig config;
   auto servers = endpointsOf(settings, "redis.servers", kServerPort);
   if (!servers) return servers.error();
   auto sentinels = endpointsOf(settings, "redis.sentinels", kSentinelPort);
   if (!sentinels) return sentinels.error();
-  terms.servers = std::move(*servers);
-  terms.sentinels = std::move(*sentinels);
-  terms.master = settings.string("redis.master");
-  if (terms.servers.empty() && terms.sentinels.empty())
+  config.servers = std::move(*servers);
+  config.sentinels = std::move(*sentinels);
+  config.master = settings.string("redis.master");
+  if (config.servers.empty() && config.sentinels.empty())
     return invalid("redis.servers: expected at least one address, or redis.sentinels");
   const auto prefix = settings.string("redis.prefix");
   if (prefix.empty() || prefix.find_first_of("{}") != std::string::npos)
     return invalid("redis.prefix: expected a non-empty string without braces, got \"" + prefix + "\"");
-  terms.log = "{" + prefix + "}:log";
-  terms.head = "{" + prefix + "}:head";
-  terms.notices = "{" + prefix + "}:presence";
-  terms.values = "{" + prefix + "}:values";
-  terms.guard = "{" + prefix + "}:absent";
-  terms.timeout = settings.duration("redis.timeout");
-  terms.max_age = settings.duration("redis.max_age");
-  terms.max_bytes = settings.size("redis.max_bytes");
-  terms.packs = settings.boolean("redis.pack");
-  terms.batches = settings.boolean("redis.batch");
-  terms.index_span = static_cast<std::uint64_t>(settings.integer("redis.index_span"));
+  config.log = "{" + prefix + "}:log";
+  config.head = "{" + prefix + "}:head";
+  config.notices = "{" + prefix + "}:presence";
+  config.values = "{" + prefix + "}:values";
+  config.guard = "{" + prefix + "}:absent";
+  config.timeout = settings.duration("redis.timeout");
+  config.max_age = settings.duration("redis.max_age");
+  config.max_bytes = settings.size("redis.max_bytes");
+  config.packs = settings.boolean("redis.pack");
+  config.batches = settings.boolean("redis.batch");
+  config.index_span = static_cast<std::uint64_t>(settings.integer("redis.index_span"));
   auto created = Credentials::create(settings, host);
   if (!created) return created.error();
-  terms.credentials = std::move(*created);
-  return terms;
+  config.credentials = std::move(*created);
+  return config;
 }
 
 }  // namespace sse::redis
