@@ -102,6 +102,15 @@ class Follower {
     this.#messages = saved;
     return true;
   }
+  /**
+   * Removes the displayed part of a response that is about to be replayed.
+   * @param {Prompt} prompt
+   */
+  removePartialResponse(prompt) {
+    const messages = this.#messages;
+    const isDisplayed = messages.at(-1)?.role === "assistant" && messages.at(-2)?.id === prompt.id;
+    if (isDisplayed) this.#messages = messages.slice(0, -1);
+  }
   get #isClosed() {
     return this.#closed.signal.aborted;
   }

@@ -39,6 +39,8 @@ async function writeAnswer(client, channel, request, source, options = {}) {
   return (0, import_writer.writeResponse)(client, channel, request, source, (0, import_validation.checkAnswerOptions)(options));
 }
 class ClusterTransport {
+  /** Read by `useChat` after `reconnectToStream`. If true, it empties the last message before it reads the stream. */
+  resumeStreamIsReplay = true;
   #options;
   /** @type {Map<string, ChatSession>} */
   #sessions = /* @__PURE__ */ new Map();
@@ -117,7 +119,10 @@ class ClusterTransport {
    * @returns {Promise<Chunks | null>} The chunks of the response in progress, or `null` if there is none.
    */
   async reconnectToStream({ chatId, abortSignal }) {
-    return this.#sessionOf(chatId).resume(abortSignal);
+    const session = this.#sessionOf(chatId);
+    const stream = await session.resume(abortSignal);
+    this.resumeStreamIsReplay = !session.respondsToApproval;
+    return stream;
   }
   /**
    * @param {Sending} sending

@@ -7,7 +7,7 @@
  * @param {ChatRequest} request The parsed JSON body of the request.
  * @param {AnswerSource} source Calls the model. It is not called if another tab has already sent the same tool results.
  * @param {AnswerOptions} options The run's settings.
- * @returns {Promise<'done' | 'stopped'>} `stopped` if the user stopped the response or another response took its place.
+ * @returns {Promise<'done' | 'stopped'>} `stopped` if the response was stopped or replaced before it was complete.
  * @throws `Lost` if the stream contains an `error` chunk.
  * @throws `TypeError` if an argument is invalid.
  * @throws The source's own error, or any other error of `Client.write`.
@@ -35,6 +35,8 @@ export class ClusterTransport {
      * });
      */
     constructor(options: TransportOptions);
+    /** Read by `useChat` after `reconnectToStream`. If true, it empties the last message before it reads the stream. */
+    resumeStreamIsReplay: boolean;
     /**
      * Displays the responses that this page has not requested: after a reload, and from other tabs. Use it instead of
      * `resume: true`. Failures appear in `chat.error`.

@@ -70,6 +70,11 @@ class ChatSession {
   get isAboutToBegin() {
     return this.isReading && this.#reader?.isAnnounced;
   }
+  /** Whether the run completes approved tool calls, whose parts must therefore stay in the last message. */
+  get respondsToApproval() {
+    const { message, states } = this.#reader?.prompt ?? {};
+    return message ? hasNewApproval(message) : Boolean(states?.includes("approval-responded"));
+  }
   /** @param {string} run */
   knows(run) {
     return this.#seen.has(run) || this.isReading && run === this.run;
@@ -141,16 +146,27 @@ class ChatSession {
     return streamOf(this.#read(reader, prompt), reader);
   }
   /**
-   * The stream of a response that is in progress or has failed, or null.
+   * The stream of a response that is in progress or has failed, from its beginning. Returns null if there is none,
+   * or if the follower will display it.
    * @param {AbortSignal} [signal]
    */
   async resume(signal) {
     if (this.prepared) return this.#takePrepared(signal);
     const { run, ended = "lost" } = await this.channel.status();
-    if (!run || ended !== "lost") return null;
+    if (!run || ended !== "lost" || signal?.aborted) return null;
     const reader = new import_reader.ResponseReader(this.channel, run);
     this.switchTo(reader);
-    return this.streamFor(reader, signal);
+    const stream = this.streamFor(reader, signal);
+    const prompt = await reader.open().catch(() => void 0);
+    if (!prompt || !this.follower || reader.isClosed) return stream;
+    if ((prompt.message ?? prompt).role !== "assistant") {
+      this.follower.removePartialResponse(prompt);
+      return stream;
+    }
+    reader.close();
+    this.forget(run);
+    this.follower.check();
+    return null;
   }
   async stop() {
     await (0, import_abort.sleep)(0);
@@ -241,7 +257,7 @@ class ChatSession {
     return new import_errors.Stopped("the saved response is displayed");
   }
 }
-function hasNewApproval({ parts }) {
+function hasNewApproval({ parts = [] }) {
   return parts.some((part) => (0, import_protocol.stateOf)(part) === "approval-responded");
 }
 function errorForChat(error) {

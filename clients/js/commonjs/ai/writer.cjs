@@ -42,7 +42,7 @@ async function writeResponse(client, channel, { messages, run = (0, import_nodes
     await client.write(channel, lines, { ...writeOptions, format: "json", new: true, run });
     return "done";
   } catch (error) {
-    if (error instanceof import_errors.Stopped) return "stopped";
+    if (error instanceof import_errors.Stopped) return error.bytes === response.totalBytes ? "done" : "stopped";
     throw error;
   } finally {
     await announced;
@@ -75,6 +75,9 @@ async function* encodeResponse(response, callModel) {
   yield response.end();
 }
 class ResponseEncoder {
+  /** @type {number | undefined} The size of all lines. Set when the last one is encoded. */
+  totalBytes;
+  #bytes = 0;
   #run;
   #maxBytes;
   /** So many characters of JSON fit in a line, because each takes at most three bytes, even when escaped again. */
@@ -106,8 +109,7 @@ class ResponseEncoder {
     const whole = encoder.encode(`[${JSON.stringify(this.#run)},${this.#number},${json}]
 `);
     if (whole.length <= this.#maxBytes) {
-      this.#number += 1;
-      yield whole;
+      yield this.#count(whole);
       return;
     }
     const length = Math.min(kMaxFragmentLength, this.#safeLength);
@@ -116,12 +118,20 @@ class ResponseEncoder {
     }
   }
   end() {
-    return this.#line(null, { prompt: this.#summary });
+    const line = this.#line(null, { prompt: this.#summary });
+    this.totalBytes = this.#bytes;
+    return line;
   }
   /** @param {unknown[]} fields */
   #line(...fields) {
-    return encoder.encode(`${JSON.stringify([this.#run, this.#number++, ...fields])}
-`);
+    return this.#count(encoder.encode(`${JSON.stringify([this.#run, this.#number, ...fields])}
+`));
+  }
+  /** @param {Uint8Array} line */
+  #count(line) {
+    this.#number += 1;
+    this.#bytes += line.length;
+    return line;
   }
 }
 // Annotate the CommonJS export names for ESM import in node:

@@ -53,6 +53,8 @@ class Denied extends Refused {
 }
 class Stopped extends ClusterError {
   name = "Stopped";
+  /** How many bytes of the run a node had confirmed as stored when `write` threw this error. */
+  bytes = 0;
 }
 class Lost extends ClusterError {
   name = "Lost";

@@ -25,6 +25,8 @@ export class Denied extends Refused {
 }
 /** The run was stopped, or replaced by a new run. */
 export class Stopped extends ClusterError {
+    /** How many bytes of the run a node had confirmed as stored when `write` threw this error. */
+    bytes: number;
 }
 /** The run has ended as `lost`, for example because its writer was disconnected for too long. */
 export class Lost extends ClusterError {

@@ -141,6 +141,7 @@ class Upload {
       return reply.body;
     } catch (error) {
       this.#failures += 1;
+      if (error instanceof import_errors.Stopped) error.bytes = Math.max(this.#backlog.confirmed, reply?.body.bytes ?? 0);
       if ((0, import_failures.isTimeout)(error)) this.#onTimeout(body);
       return void await this.#retries.after(node, error, reply?.headers);
     }

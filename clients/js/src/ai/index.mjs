@@ -26,7 +26,7 @@ const kMethods = /** @type {const} */ (['follow', 'stop', 'claimTools', 'sendMes
  * @param {ChatRequest} request The parsed JSON body of the request.
  * @param {AnswerSource} source Calls the model. It is not called if another tab has already sent the same tool results.
  * @param {AnswerOptions} options The run's settings.
- * @returns {Promise<'done' | 'stopped'>} `stopped` if the user stopped the response or another response took its place.
+ * @returns {Promise<'done' | 'stopped'>} `stopped` if the response was stopped or replaced before it was complete.
  * @throws `Lost` if the stream contains an `error` chunk.
  * @throws `TypeError` if an argument is invalid.
  * @throws The source's own error, or any other error of `Client.write`.
@@ -45,6 +45,8 @@ export async function writeAnswer(client, channel, request, source, options = {}
 
 /** A transport for `useChat` that posts prompts to your backend and reads the responses from the cluster. */
 export class ClusterTransport {
+  /** Read by `useChat` after `reconnectToStream`. If true, it empties the last message before it reads the stream. */
+  resumeStreamIsReplay = true;
   #options;
   /** @type {Map<string, ChatSession>} */
   #sessions = new Map();
@@ -130,7 +132,10 @@ export class ClusterTransport {
    * @returns {Promise<Chunks | null>} The chunks of the response in progress, or `null` if there is none.
    */
   async reconnectToStream({ chatId, abortSignal }) {
-    return this.#sessionOf(chatId).resume(abortSignal);
+    const session = this.#sessionOf(chatId);
+    const stream = await session.resume(abortSignal);
+    this.resumeStreamIsReplay = !session.respondsToApproval;
+    return stream;
   }
 
   /**

@@ -64,6 +64,12 @@ export class ChatSession {
     return this.isReading && this.#reader?.isAnnounced;
   }
 
+  /** Whether the run completes approved tool calls, whose parts must therefore stay in the last message. */
+  get respondsToApproval() {
+    const { message, states } = this.#reader?.prompt ?? {};
+    return message ? hasNewApproval(message) : Boolean(states?.includes('approval-responded'));
+  }
+
   /** @param {string} run */
   knows(run) {
     return this.#seen.has(run) || (this.isReading && run === this.run);
@@ -142,16 +148,28 @@ export class ChatSession {
   }
 
   /**
-   * The stream of a response that is in progress or has failed, or null.
+   * The stream of a response that is in progress or has failed, from its beginning. Returns null if there is none,
+   * or if the follower will display it.
    * @param {AbortSignal} [signal]
    */
   async resume(signal) {
     if (this.prepared) return this.#takePrepared(signal);
     const { run, ended = 'lost' } = await this.channel.status();
-    if (!run || ended !== 'lost') return null;
+    if (!run || ended !== 'lost' || signal?.aborted) return null;
     const reader = new ResponseReader(this.channel, run);
     this.switchTo(reader);
-    return this.streamFor(reader, signal);
+    const stream = this.streamFor(reader, signal);
+    const prompt = await reader.open().catch(() => undefined); // the stream reports the error
+    if (!prompt || !this.follower || reader.isClosed) return stream;
+    if ((prompt.message ?? prompt).role !== 'assistant') {
+      this.follower.removePartialResponse(prompt);
+      return stream;
+    }
+    // The response extends an earlier message, which a resumed stream would empty.
+    reader.close();
+    this.forget(run);
+    this.follower.check();
+    return null;
   }
 
   async stop() {
@@ -252,7 +270,7 @@ export class ChatSession {
  * Only a person approves a tool call, and only in one tab, so that request need not wait for other tabs.
  * @param {UIMessage} message
  */
-function hasNewApproval({ parts }) {
+function hasNewApproval({ parts = [] }) {
   return parts.some((part) => stateOf(part) === 'approval-responded');
 }
 

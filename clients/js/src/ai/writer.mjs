@@ -36,7 +36,8 @@ export async function writeResponse(client, channel, { messages, run = randomId(
     await client.write(channel, lines, { ...writeOptions, format: 'json', new: true, run });
     return 'done';
   } catch (error) {
-    if (error instanceof Stopped) return 'stopped';
+    // A page can send its next prompt as soon as it has the last line, which may be before this run is closed.
+    if (error instanceof Stopped) return error.bytes === response.totalBytes ? 'done' : 'stopped';
     throw error;
   } finally {
     await announced;
@@ -85,6 +86,9 @@ async function* encodeResponse(response, callModel) {
 
 /** Encodes and numbers the lines of one run, and keeps each within the node's size limit. */
 class ResponseEncoder {
+  /** @type {number | undefined} The size of all lines. Set when the last one is encoded. */
+  totalBytes;
+  #bytes = 0;
   #run;
   #maxBytes;
   /** So many characters of JSON fit in a line, because each takes at most three bytes, even when escaped again. */
@@ -117,8 +121,7 @@ class ResponseEncoder {
     }
     const whole = encoder.encode(`[${JSON.stringify(this.#run)},${this.#number},${json}]\n`);
     if (whole.length <= this.#maxBytes) {
-      this.#number += 1;
-      yield whole;
+      yield this.#count(whole);
       return;
     }
     const length = Math.min(kMaxFragmentLength, this.#safeLength);
@@ -128,11 +131,20 @@ class ResponseEncoder {
   }
 
   end() {
-    return this.#line(null, { prompt: this.#summary });
+    const line = this.#line(null, { prompt: this.#summary });
+    this.totalBytes = this.#bytes;
+    return line;
   }
 
   /** @param {unknown[]} fields */
   #line(...fields) {
-    return encoder.encode(`${JSON.stringify([this.#run, this.#number++, ...fields])}\n`);
+    return this.#count(encoder.encode(`${JSON.stringify([this.#run, this.#number, ...fields])}\n`));
+  }
+
+  /** @param {Uint8Array} line */
+  #count(line) {
+    this.#number += 1;
+    this.#bytes += line.length;
+    return line;
   }
 }

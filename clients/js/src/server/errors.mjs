@@ -36,6 +36,8 @@ export class Denied extends Refused {
 /** The run was stopped, or replaced by a new run. */
 export class Stopped extends ClusterError {
   name = 'Stopped';
+  /** How many bytes of the run a node had confirmed as stored when `write` threw this error. */
+  bytes = 0;
 }
 
 /** The run has ended as `lost`, for example because its writer was disconnected for too long. */

@@ -157,6 +157,7 @@ export class Upload {
       return reply.body;
     } catch (error) {
       this.#failures += 1;
+      if (error instanceof Stopped) error.bytes = Math.max(this.#backlog.confirmed, reply?.body.bytes ?? 0);
       if (isTimeout(error)) this.#onTimeout(body);
       return void (await this.#retries.after(node, error, reply?.headers));
     }

@@ -29,11 +29,13 @@ class ResponseEncoder:
             raise ValueError(f"max_event_bytes: expected at least {MIN_EVENT_BYTES}, got {max_event_bytes!r}")
         body = _checked_body(request)
         self.run: str = body.get("run") or secrets.token_hex(10)
+        self.total_bytes: int | None = None  # the size of all lines, set when the last one is encoded
         self._messages: Sequence[Mapping[str, Any]] = body["messages"]
         self._summary = _summarize(self._messages)
         self._max_bytes = max_event_bytes
         self._to_json = to_json
         self._number = 0
+        self._bytes = 0
         self._open_text: str | None = None  # the ID of the part that collects plain strings
 
     @property
@@ -67,7 +69,9 @@ class ResponseEncoder:
 
     def end(self) -> Iterator[bytes]:
         yield from self._end_text()
-        yield self._line(None, {"prompt": self._summary})
+        line = self._line(None, {"prompt": self._summary})
+        self.total_bytes = self._bytes
+        yield line
 
     def _encode_text(self, text: str) -> Iterator[bytes]:
         if self._number == 1:
@@ -92,8 +96,7 @@ class ResponseEncoder:
             raise ValueError(f"source: expected at most {MAX_CHUNK_BYTES} bytes, got {found}; send a URL instead")
         whole = b"[%b,%d,%b]\n" % (self._to_json(self.run), self._number, json)
         if len(whole) <= self._max_bytes:
-            self._number += 1
-            yield whole
+            yield self._count(whole)
             return
         text = json.decode()
         length = min(MAX_FRAGMENT_LENGTH, (self._max_bytes - ENVELOPE_BYTES) // 4)  # UTF-8 needs up to four bytes
@@ -101,8 +104,12 @@ class ResponseEncoder:
             yield self._line(ERROR_FOR_OLD_PAGES, {"fragment": text[at : at + length], "more": at + length < len(text)})
 
     def _line(self, *fields: object) -> bytes:
+        return self._count(self._to_json([self.run, self._number, *fields]) + b"\n")
+
+    def _count(self, line: bytes) -> bytes:
         self._number += 1
-        return self._to_json([self.run, self._number - 1, *fields]) + b"\n"
+        self._bytes += len(line)
+        return line
 
 
 def _summarize(messages: Sequence[Mapping[str, Any]]) -> dict[str, Any]:

@@ -32,7 +32,13 @@ class Denied(Refused):
 
 
 class Stopped(ClusterError):
-    """The run was stopped, or replaced by a new run."""
+    """The run was stopped, or replaced by a new run.
+
+    Attributes:
+        bytes: How many bytes of the run a node had confirmed as stored when `write` raised this error.
+    """
+
+    bytes: int = 0
 
 
 class Lost(ClusterError):

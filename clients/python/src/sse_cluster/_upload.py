@@ -187,7 +187,9 @@ class Upload:
             self._old_node_error = Unavailable(UPGRADE_MESSAGE, error.status)
             raise self._old_node_error
         if error.code == "new-required" and self.is_open:
-            raise self._error_for_other_run(error)
+            error = self._error_for_other_run(error)
+        if isinstance(error, Stopped):
+            error.bytes = max(backlog.stored, problem.get("bytes", 0))
         if error.code != "offset-mismatch":
             raise error
         stored = problem.get("bytes")

@@ -43,7 +43,7 @@ def write_answer(
         **options: `ttl`, `writer_timeout`, `window`, `explain` and `retry_timeout`, as for `Client.write`.
 
     Returns:
-        "done", or "stopped" if the user stopped the response or another response took its place.
+        "done", or "stopped" if the response was stopped or replaced before it was complete.
 
     Raises:
         Lost: The source yielded an `error` or `abort` chunk. An exception in the source is raised unchanged.
@@ -67,8 +67,8 @@ def write_answer(
             return "stopped"
     try:
         client.write(channel, _encode(encoder, source), format="json", new=True, run=encoder.run, **options)
-    except Stopped:
-        return "stopped"
+    except Stopped as error:
+        return _outcome_of(error, encoder)
     return "done"
 
 
@@ -94,7 +94,7 @@ async def write_answer_async(
         **options: `ttl`, `writer_timeout`, `window`, `explain` and `retry_timeout`, as for `AsyncClient.write`.
 
     Returns:
-        "done", or "stopped" if the user stopped the response or another response took its place.
+        "done", or "stopped" if the response was stopped or replaced before it was complete.
 
     Raises:
         Lost: The source yielded an `error` or `abort` chunk. An exception in the source is raised unchanged.
@@ -110,14 +110,19 @@ async def write_answer_async(
             return "stopped"
         lines = _encode_async(encoder, source)
         await client.write(channel, lines, format="json", new=True, run=encoder.run, **options)
-    except Stopped:
-        return "stopped"
+    except Stopped as error:
+        return _outcome_of(error, encoder)
     except asyncio.CancelledError:
         announcing.cancel()
         raise
     finally:
         await asyncio.wait([announcing])
     return "done"
+
+
+def _outcome_of(error: Stopped, encoder: ResponseEncoder) -> Outcome:
+    """A page can send its next prompt as soon as it has the last line, which may be before the run is closed."""
+    return "done" if error.bytes == encoder.total_bytes else "stopped"
 
 
 async def _announce(client: AsyncClient, channel: str, encoder: ResponseEncoder) -> bool:
