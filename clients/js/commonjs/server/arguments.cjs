@@ -29,7 +29,11 @@ __export(stdin_exports, {
 module.exports = __toCommonJS(stdin_exports);
 const kRetry = "retryTimeout";
 const kSignatures = {
-  Client: [["nodes"], ["secret", "token", "identity", "claims", kRetry, "onRetry", "fetch"], ["patience"]],
+  Client: [
+    ["nodes"],
+    ["secret", "token", "identity", "claims", "waitForPeers", kRetry, "onRetry", "fetch"],
+    ["patience"]
+  ],
   token: [["user"], ["subscribe", "publish", "end", "admin", "expires", "claims"], ["expiresIn"]],
   publish: [["channel", "data"], ["event", "id", "text", "key", kRetry], []],
   publishMany: [["events"], ["key", kRetry], []],

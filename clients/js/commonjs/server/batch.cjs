@@ -100,7 +100,8 @@ async function send(changes, turn, lines, { key, keepsOrder = false }) {
     throw temporary;
   };
   try {
-    await changes.request(turn, "/publish", call, { check });
+    const query = `${new URLSearchParams(changes.query)}`;
+    await changes.request(turn, query ? `/publish?${query}` : "/publish", call, { check });
     return results;
   } catch (error) {
     if (!(error instanceof import_errors.ClusterError)) throw error;

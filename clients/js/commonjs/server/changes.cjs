@@ -34,8 +34,13 @@ class Changes {
   #nodes;
   #ordering;
   #clock = new import_clock.NodeClock();
-  /** @param {Nodes} nodes */
-  constructor(nodes) {
+  /**
+   * @param {Nodes} nodes
+   * @param {boolean} waitsForPeers
+   */
+  constructor(nodes, waitsForPeers) {
+    this.query = /** @type {Record<string, string>} */
+    waitsForPeers ? { wait: "brief" } : {};
     this.#nodes = nodes;
     this.#ordering = new import_ordering.Ordering(nodes.retryTimeoutMs);
   }

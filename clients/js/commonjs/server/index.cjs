@@ -52,14 +52,14 @@ class Client {
    */
   constructor(nodes, options) {
     this.#options = (0, import_arguments.checkOptions)("Client", options, arguments.length);
-    const { retryTimeout, patience, fetch, onRetry } = this.#options;
+    const { retryTimeout, patience, fetch, onRetry, waitForPeers } = this.#options;
     this.#nodes = new import_nodes.Nodes([nodes].flat().map(String), {
       token: () => this.#ownToken(),
       retryTimeoutMs: (0, import_arguments.millisecondsOf)("retryTimeout", retryTimeout ?? patience) ?? kDefaultRetryMs,
       fetch,
       onRetry: onRetry && ((retry) => void notify(onRetry, retry))
     });
-    this.#changes = new import_changes.Changes(this.#nodes);
+    this.#changes = new import_changes.Changes(this.#nodes, waitForPeers ?? true);
   }
   /** Vue does not wrap objects with their own tag in a reactive proxy, through which private fields are unreachable. */
   get [Symbol.toStringTag]() {

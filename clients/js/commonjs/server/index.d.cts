@@ -150,6 +150,12 @@ export interface ClientOptions {
      */
     claims?: object | undefined;
     /**
+     * With the relay transport, a publish or removal waits up to half a second for the
+     * other nodes to receive it, so that the next call cannot overtake it through another node. Set it to false to save
+     * that round trip. Default: true.
+     */
+    waitForPeers?: boolean | undefined;
+    /**
      * How many seconds a failed request is retried. Default: 30. Idempotency keys expire
      * after 120 seconds, so later retries can create duplicates.
      */

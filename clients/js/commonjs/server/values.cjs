@@ -39,7 +39,7 @@ async function readValues(nodes, channels, { match, retryMs }) {
 async function removeValue(changes, channel, { key, retryMs }) {
   const headers = { "idempotency-key": `${encodeURIComponent(key || (0, import_nodes.randomId)())}/remove` };
   const call = { method: "DELETE", headers };
-  const path = (0, import_nodes.publishPath)(channel);
+  const path = (0, import_nodes.publishPath)(channel, changes.query);
   const { status, body } = await changes.inOrder({
     channels: [channel],
     retryMs,

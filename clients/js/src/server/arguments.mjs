@@ -3,7 +3,11 @@
 const kRetry = 'retryTimeout';
 /** For each method, the arguments before its options, the documented options, and other names that it accepts. */
 const kSignatures = {
-  Client: [['nodes'], ['secret', 'token', 'identity', 'claims', kRetry, 'onRetry', 'fetch'], ['patience']],
+  Client: [
+    ['nodes'],
+    ['secret', 'token', 'identity', 'claims', 'waitForPeers', kRetry, 'onRetry', 'fetch'],
+    ['patience'],
+  ],
   token: [['user'], ['subscribe', 'publish', 'end', 'admin', 'expires', 'claims'], ['expiresIn']],
   publish: [['channel', 'data'], ['event', 'id', 'text', 'key', kRetry], []],
   publishMany: [['events'], ['key', kRetry], []],

@@ -22,8 +22,13 @@ export class Changes {
   #ordering;
   #clock = new NodeClock();
 
-  /** @param {Nodes} nodes */
-  constructor(nodes) {
+  /**
+   * @param {Nodes} nodes
+   * @param {boolean} waitsForPeers
+   */
+  constructor(nodes, waitsForPeers) {
+    /** The query parameters for every publish and removal. Nodes up to version 0.3.0 ignore `wait`. */
+    this.query = /** @type {Record<string, string>} */ (waitsForPeers ? { wait: 'brief' } : {});
     this.#nodes = nodes;
     this.#ordering = new Ordering(nodes.retryTimeoutMs);
   }

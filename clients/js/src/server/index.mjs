@@ -37,14 +37,14 @@ export class Client {
    */
   constructor(nodes, options) {
     this.#options = checkOptions('Client', options, arguments.length);
-    const { retryTimeout, patience, fetch, onRetry } = this.#options;
+    const { retryTimeout, patience, fetch, onRetry, waitForPeers } = this.#options;
     this.#nodes = new Nodes([nodes].flat().map(String), {
       token: () => this.#ownToken(),
       retryTimeoutMs: millisecondsOf('retryTimeout', retryTimeout ?? patience) ?? kDefaultRetryMs,
       fetch,
       onRetry: onRetry && ((retry) => void notify(onRetry, retry)),
     });
-    this.#changes = new Changes(this.#nodes);
+    this.#changes = new Changes(this.#nodes, waitForPeers ?? true);
   }
 
   /** Vue does not wrap objects with their own tag in a reactive proxy, through which private fields are unreachable. */
@@ -241,6 +241,9 @@ async function notify(onRetry, retry) {
  * @property {string} [identity] The user name in the client's own token. Per-user limits apply to this name.
  *   Default: `sse-cluster:backend`.
  * @property {object} [claims] Claims to add to every token, such as `aud` and `iss`.
+ * @property {boolean} [waitForPeers] With the relay transport, a publish or removal waits up to half a second for the
+ *   other nodes to receive it, so that the next call cannot overtake it through another node. Set it to false to save
+ *   that round trip. Default: true.
  * @property {number} [retryTimeout] How many seconds a failed request is retried. Default: 30. Idempotency keys expire
  *   after 120 seconds, so later retries can create duplicates.
  * @property {number} [patience] The former name of `retryTimeout`.

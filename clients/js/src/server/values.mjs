@@ -32,7 +32,7 @@ export async function readValues(nodes, channels, { match, retryMs }) {
 export async function removeValue(changes, channel, { key, retryMs }) {
   const headers = { 'idempotency-key': `${encodeURIComponent(key || randomId())}/remove` };
   const call = { method: 'DELETE', headers };
-  const path = publishPath(channel);
+  const path = publishPath(channel, changes.query);
   const { status, body } = await changes.inOrder({
     channels: [channel],
     retryMs,

@@ -303,7 +303,7 @@ class AsyncClient(BaseClient):
                 if other.is_closed():
                     self._sessions.pop(other, None)
             pool, slots = Pool(httpcore.AsyncHTTPConnection, self._tls), Slots()
-            changes = Changes(self._nodes, slots)
+            changes = Changes(self._nodes, slots, self._waits_for_peers)
             dispatcher = AsyncDispatcher(changes, self._retry_seconds, lambda steps: AsyncDriver(pool).run(steps))
             self._sessions[loop] = _Session(pool, Queries(self._nodes, slots), dispatcher)
         return self._sessions[loop]

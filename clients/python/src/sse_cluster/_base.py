@@ -25,6 +25,7 @@ class BaseClient:
         token: TokenOption = None,
         identity: str = "sse-cluster:backend",
         claims: Mapping[str, Any] | None = None,
+        wait_for_peers: bool = True,
         retry_timeout: Duration = 30,
         tls: ssl.SSLContext | None = None,
         json_encoder: EncoderOption = None,
@@ -40,6 +41,9 @@ class BaseClient:
                 called for every request, so it should cache its result. `AsyncClient` also accepts an async function.
             identity: The user name in the token that the client signs for itself. Per-user limits apply to this name.
             claims: Claims to add to every token, such as `aud` and `iss`.
+            wait_for_peers: With the relay transport, a publish or removal waits up to half a second for the other nodes
+                to receive it, so that the next call cannot overtake it through another node. Set it to False to save
+                that round trip.
             retry_timeout: How long to retry a failed request. Nodes remember idempotency keys for 120 seconds, so
                 longer retries can create duplicates.
             tls: A context with your own certificate authorities or client certificate.
@@ -63,6 +67,7 @@ class BaseClient:
         if isinstance(patience, str):  # version 0.2.0 accepted one, such as the value of an environment variable
             patience = float(patience)
         self._retry_seconds = to_seconds("retry_timeout", retry_timeout if patience is None else patience)
+        self._waits_for_peers = wait_for_peers
         self._json = JsonEncoder(json_encoder)
         self._initialize(token)
 

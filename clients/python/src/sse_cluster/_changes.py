@@ -22,7 +22,7 @@ class ChangeRequest:
 
     operation: str
     method: str
-    path: str
+    path: str  # without a query
     headers: Mapping[str, str]
     body: Callable[[], bytes] = bytes  # called for each attempt
     check: Callable[[Response], None] = lambda _: None  # may raise `Unavailable` to retry after a successful response
@@ -41,10 +41,11 @@ class Changes:
     its channels waits until that deadline has passed, so the attempt can never undo that call.
     """
 
-    def __init__(self, nodes: Nodes, slots: Slots) -> None:
+    def __init__(self, nodes: Nodes, slots: Slots, waits_for_peers: bool) -> None:
         self._nodes = nodes
         self._clock = nodes.clock
         self._slots = slots
+        self._query = "?wait=brief" if waits_for_peers else ""  # nodes up to version 0.3.0 ignore it
 
     def send(self, turn: Turn, change: ChangeRequest) -> Steps[Response]:
         """Retries the request until it succeeds, is rejected permanently, or the turn's retry timeout runs out."""
@@ -80,7 +81,7 @@ class Changes:
     def _attempt(self, turn: Turn, change: ChangeRequest, node: Address, retries: Retries) -> Steps[Response]:
         if turn.is_cancelled:
             raise TurnCancelled
-        request = yield from self._nodes.prepare(node, change.method, change.path, change.headers)
+        request = yield from self._nodes.prepare(node, change.method, change.path + self._query, change.headers)
         request.needs_new_connection = retries.needs_new_connection
         request.body = body = change.body()
         upload_seconds = self._nodes.upload_speed.seconds_for(len(body), change.timeouts)

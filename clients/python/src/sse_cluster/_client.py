@@ -323,5 +323,5 @@ class Client(BaseClient):
 
     def _create_session(self, pool: Pool[httpcore.HTTPConnection]) -> _Session:
         slots = Slots()
-        dispatcher = ThreadDispatcher(Changes(self._nodes, slots), self._retry_seconds)
+        dispatcher = ThreadDispatcher(Changes(self._nodes, slots, self._waits_for_peers), self._retry_seconds)
         return _Session(pool, Queries(self._nodes, slots), dispatcher)

@@ -67,7 +67,8 @@ def publish_path(channel: str, **query: str | None) -> str:
     if channel in ("", ".", ".."):
         raise ValueError(f'channel: a URL cannot name "{channel}"')
     given = {name: value for name, value in query.items() if value is not None}
-    return f"/publish/{quote(channel, safe='')}?{urlencode(given, errors='replace')}"
+    path = f"/publish/{quote(channel, safe='')}"
+    return f"{path}?{urlencode(given, errors='replace')}" if given else path
 
 
 def channel_query(channels: Sequence[str], match: bool) -> list[tuple[str, str]]:
