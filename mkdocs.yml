@@ -7,7 +7,9 @@ site_dir: build/site
 use_directory_urls: false
 hooks: [scripts/mkdocs/hooks.py, scripts/mkdocs/sdk_reference.py]
 watch: [README.md, core/web/openapi.json, clients/js/types, clients/python/src]
-not_in_nav: /decisions/
+not_in_nav: |
+  /internals/decisions/
+  /formats.md
 
 strict: true
 validation: { omitted_files: warn, absolute_links: warn, unrecognized_links: warn, anchors: warn }
@@ -54,7 +56,7 @@ markdown_extensions:
           class: mermaid
           format: !!python/name:pymdownx.superfences.fence_code_format
 
-# scripts/mkdocs/hooks.py generates http-reference.md, and refers to the section "Internals" by its title.
+# scripts/mkdocs/hooks.py generates http-reference.md, and refers to the last three sections by their titles.
 nav:
   - Getting started:
       - Overview: index.md
@@ -75,19 +77,21 @@ nav:
       - Kafka events: kafka.md
       - Current values: values.md
       - Presence: presence.md
+      - Backends without an SDK: other-backends.md
       - Mobile apps: phones.md
       - Testing your application: testing.md
       - mercure.md
       - durable-streams.md
   - Operations:
+      - Overview: operations.md
       - production-checklist.md
       - configuration.md
       - Security: security.md
-      - filters.md
+      - rotation.md
       - proxies.md
       - history.md
-      - operations.md
       - redis-cluster.md
+      - backups.md
       - Kubernetes: kubernetes.md
       - upgrade.md
       - watch.md
@@ -110,6 +114,7 @@ nav:
           - AI SDK transport: api-ai.md
       - clients.md
       - access.md
+      - filters.md
       - commands.md
       - Configuration options: options.md
       - config/README.md
@@ -134,18 +139,25 @@ nav:
       - limits.md
       - metrics.md
       - log-lines.md
-      - formats.md
+      - failures.md
       - performance.md
       - SECURITY.md
+  - Plugin development:
+      - plugins/guide.md
+      - plugins/inputs.md
+      - plugins/transports.md
+      - plugins/testing.md
+  - Releases:
       - CHANGELOG.md
+      - UPGRADING.md
   - Internals:
-      - architecture.md
-      - journal.md
-      - cluster.md
-      - plugin-guide.md
-      - plugin-inputs.md
-      - plugin-transports.md
-      - plugin-testing.md
+      - internals/architecture.md
+      - internals/journal.md
+      - internals/cluster.md
+      - internals/formats.md
+      - internals/limits.md
+      - internals/browser-client.md
+      - internals/server-sdks.md
       - CONTRIBUTING.md
-      - publishing.md
-      - Design decisions: source/docs/decisions.md
+      - internals/publishing.md
+      - Design decisions: source/docs/internals/decisions.md

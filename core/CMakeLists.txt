@@ -3,7 +3,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_
   add_compile_options($<$<CONFIG:Release>:-mstringop-strategy=libcall>)
 endif()
 
-# The table "Module dependencies" of docs/architecture.md, as link dependencies. tests/repository checks the includes.
+# The table "Module dependencies" of docs/internals/architecture.md, as link dependencies.
+# tests/repository checks the includes.
 foreach(room base match presence observe config client http channel resume net server bus stream cluster publish archive replica access web setup api kernel command)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cc)
   if(sources)

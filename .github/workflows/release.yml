@@ -1,4 +1,4 @@
-# A tag v<version> publishes that version, for x86-64 and arm64. docs/publishing.md says what goes where.
+# A tag v<version> publishes that version, for x86-64 and arm64. docs/internals/publishing.md says what goes where.
 name: release
 on:
   push:

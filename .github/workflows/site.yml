@@ -1,4 +1,4 @@
-# Publishes the manual of the default branch on GitHub Pages. docs/publishing.md has the setting that it needs.
+# Publishes the manual of the default branch on GitHub Pages. docs/internals/publishing.md has the required setting.
 name: site
 on:
   push:

@@ -20,7 +20,8 @@ packages_of() {
     lint) echo lint node ;;
     unit) echo nats redis postgres ;;
     repository | simulations) echo node ;;
-    clients | e2e | released-plugins | long | chaos) echo node e2e ;;
+    clients | e2e | released-plugins | chaos) echo node e2e ;;
+    long) echo node e2e java ;;
     releases) echo node e2e helm kubernetes ;;
     helm | image | kubernetes) echo node helm nats redis "$1" ;;
     checked) echo clang nats redis postgres ;;
@@ -122,6 +123,7 @@ suite_long() {
   node_suite test 1 2 tests/openapi/*.test.mjs tests/plugin_projects/*.test.mjs tests/released_plugins/long/*.test.mjs
   node_packages clients/test/runtimes && node_suite test 3 1 clients/test/runtimes/*.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{cluster/gossip,http/framing,streams/client_ids}.test.mjs
+  SSE_WHOLE=1 node_suite test 1 1 tests/e2e/runs/other_backends.test.mjs
   SSE_REDIS_BATCH=1 node_suite test 2 1 tests/e2e/{contract/*,storage/{redis,redis_failover,redis_limits}}.test.mjs
   run_file soak/relay scripts/soak --minutes 0.1 relay
   run_file soak/redis scripts/soak --minutes 0.1 redis
@@ -164,7 +166,7 @@ suite_kubernetes() {
 }
 
 # What scripts/release makes, in clean Debian roots where there can be some, and the executable with all plugins. Which
-# tests are left out with it, and why, is in docs/decisions/0010-packages.md.
+# tests are left out with it, and why, is in docs/internals/decisions/0010-packages.md.
 suite_packages() {
   build_node && node_packages && JOBS=$jobs scripts/release || return 1
   prepared packages SSE_PACKAGES_SKIP tests/packages/prepare build/dist || return 1

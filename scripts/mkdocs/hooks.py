@@ -29,7 +29,8 @@ MERMAID = Path(__file__).parent / "node_modules/@mermaid-js/tiny/dist/mermaid.ti
 OPENAPI = "core/web/openapi.json"
 HTTP_REFERENCE = "http-reference.md"  # generated from OPENAPI; links to that file lead here
 LONG_LISTS = {"metrics.md", "log-lines.md", HTTP_REFERENCE}  # they match nearly every search
-INTERNALS = "Internals"  # the section of mkdocs.yml that ranks last in search results
+UNSEARCHED = ("source/", "internals/", "formats.md")  # the last one only leads to a page that has moved
+RANKED_LAST = {"Plugin development", "Releases", "Internals"}  # sections of mkdocs.yml
 LANGUAGES = {"mjs": "js", "h": "cpp", "cc": "cpp"}
 
 
@@ -126,9 +127,9 @@ def as_tabs(group: str, page: Page) -> str:
 
 
 def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
-    if page.file.src_uri.startswith("source/"):
+    if page.file.src_uri.startswith(UNSEARCHED):
         page.meta["search"] = {"exclude": True}
-    elif not page.parent or list(page.ancestors)[-1].title == INTERNALS:
+    elif not page.parent or list(page.ancestors)[-1].title in RANKED_LAST:
         page.meta["search"] = {"boost": 0.2}
     elif "/" in page.file.src_uri or page.file.src_uri in LONG_LISTS:  # plugins and the chart have a folder
         page.meta["search"] = {"boost": 0.5}

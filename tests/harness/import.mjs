@@ -6,7 +6,7 @@ import { folder } from './disk.mjs';
 import { freePort } from './node.mjs';
 import { run } from './process.mjs';
 
-/** The text of an export file, as docs/formats.md describes it. */
+/** The text of an export file, as docs/internals/formats.md describes it. */
 export function exportText(records, valueGroups = [], more = {}) {
   const header = { type: 'header', format: 'sse-cluster-export', version: 1, value_groups: valueGroups, ...more };
   const lines = [header, ...records].map((record) => `${JSON.stringify(record)}\n`).join('');

@@ -1,4 +1,4 @@
-// The recipes of docs/operations.md on a real Kubernetes: scripts/test kubernetes, or
+// The recipes of docs/backups.md on a real Kubernetes: scripts/test kubernetes, or
 // tests/kubernetes/cluster node --test tests/kubernetes/backup.test.mjs.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';

@@ -190,6 +190,16 @@ test('pages that code, alerts and scripts name are there, with their anchors', (
   assert.deepEqual(problems, [], report(problems));
 });
 
+test('pages and anchors that released messages, alerts and packages name still exist', () => {
+  const links = read('tests/repository/released_links.txt').match(/^[^#\n].*/gm);
+  assert.ok(links.length > 50, `found ${links.length} links`);
+  const broken = links.filter((link) => {
+    const [page, anchor] = link.split('#');
+    return !exists(page) || (anchor && !anchorsOf(page).includes(anchor));
+  });
+  assert.deepEqual(broken, [], report(broken));
+});
+
 test('scripts and Dockerfile read the packages from one file', () => {
   const row = /^(#.*|[a-z0-9.-]+: [a-z0-9.+ -]+)$/;
   for (const line of read('scripts/packages').trim().split('\n')) assert.match(line, row);

@@ -1,4 +1,4 @@
-// What docs/plugin-guide.md quotes, and docs/architecture.md lists, is what the sources say.
+// What docs/plugins/guide.md quotes, and docs/internals/architecture.md lists, is what the sources say.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { exists, matching, product, read, report, stripped } from './sources.mjs';
@@ -13,7 +13,7 @@ function blocks(page) {
 }
 
 test('code of the plugin guide is quoted word by word from files that a test compiles', () => {
-  const pages = matching(/^docs\/plugin-[\w-]+\.md$/);
+  const pages = matching(/^docs\/plugins\/[\w-]+\.md$/);
   const all = pages.flatMap((page) => blocks(read(page)).map((block) => ({ page, ...block })));
   const quoted = new Set();
   const problems = [];
@@ -31,7 +31,7 @@ test('code of the plugin guide is quoted word by word from files that a test com
   }
   assert.deepEqual(problems, [], report(problems));
   for (const path of matching(/^plugins\/example[\w-]*\/(.*\.h|plugin\.cc|CMakeLists\.txt)$/)) {
-    assert.ok(quoted.has(path), `docs/plugin-guide.md quotes nothing of ${path}`);
+    assert.ok(quoted.has(path), `docs/plugins/guide.md quotes nothing of ${path}`);
   }
 });
 
@@ -44,7 +44,7 @@ function membersOf(header, name) {
 }
 
 test('the tables of the plugin guide have every field that authors use', () => {
-  const guide = read('docs/plugin-guide.md');
+  const guide = read('docs/plugins/guide.md');
   const known = { 'auth.h': ['AuthRequest', 'Decision'], 'rights.h': ['Rights'], 'option.h': ['Option', 'OptionType'] };
   known['filter.h'] = ['FilterEvent'];
   for (const [header, names] of Object.entries(known)) {
@@ -53,7 +53,7 @@ test('the tables of the plugin guide have every field that authors use', () => {
       assert.ok(members.length >= 3, `${name}: found ${members}`);
       const rows = guide.split('\n').filter((line) => line.startsWith('| `'));
       const missing = members.filter((member) => !rows.some((row) => new RegExp(`\`\\.?${member}\``).test(row)));
-      assert.deepEqual(missing, [], `${name} in docs/plugin-guide.md`);
+      assert.deepEqual(missing, [], `${name} in docs/plugins/guide.md`);
     }
   }
 });
@@ -73,9 +73,9 @@ function rowsAfter(page, heading) {
     );
 }
 
-test('the module dependencies in docs/architecture.md are what CMake links', () => {
+test('the module dependencies in docs/internals/architecture.md are what CMake links', () => {
   const listed = new Map();
-  for (const [rooms, others] of rowsAfter(read('docs/architecture.md'), '## Module dependencies')) {
+  for (const [rooms, others] of rowsAfter(read('docs/internals/architecture.md'), '## Module dependencies')) {
     for (const room of rooms.split(', ')) listed.set(room, others.split(', ').sort().join());
   }
   assert.ok(listed.size > 12, 'the table was found');
@@ -98,8 +98,8 @@ function classesWithMutex(path) {
   );
 }
 
-test('every class with a mutex is among the locks of docs/architecture.md', () => {
-  const rows = rowsAfter(read('docs/architecture.md'), '### Locks');
+test('every class with a mutex is among the locks of docs/internals/architecture.md', () => {
+  const rows = rowsAfter(read('docs/internals/architecture.md'), '### Locks');
   const listed = (path, name) =>
     rows.some(([folder, classes]) => path.startsWith(`${folder.slice(1, -1)}/`) && classes.includes(`\`${name}\``));
   const found = product
@@ -110,8 +110,8 @@ test('every class with a mutex is among the locks of docs/architecture.md', () =
   assert.deepEqual(problems, [], report(problems));
 });
 
-test('the cases of docs/journal.md are those that the test of the planner has', () => {
-  const documented = rowsAfter(read('docs/journal.md'), '## Where a stream starts').map(([name]) => name);
+test('the cases of docs/internals/journal.md are those that the test of the planner has', () => {
+  const documented = rowsAfter(read('docs/internals/journal.md'), '## Where a stream starts').map(([name]) => name);
   const source = read('tests/core/resume/planner_test.cc');
   const tested = [...source.matchAll(/^ {4}\{"([^"]+)",/gm)].map((found) => found[1]);
   assert.ok(tested.length > 10, `found ${tested.length} cases`);

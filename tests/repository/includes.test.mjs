@@ -1,4 +1,4 @@
-// The table "Module dependencies" of docs/architecture.md.
+// The table "Module dependencies" of docs/internals/architecture.md.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { lineOf, matching, product, read, report, stripped } from './sources.mjs';

@@ -74,10 +74,20 @@ test('the built site', async (t) => {
 
   await t.test('has every page of the manual, in its search and in llms.txt', () => {
     const searched = JSON.parse(built('search/search_index.json')).docs.map(({ location }) => location);
-    for (const path of [...matching(/^(docs\/[^/]+|plugins\/\w+\/\w+\/README)\.md$/), 'http-reference.md']) {
+    const pages = matching(/^(docs\/(plugins\/)?(?!formats)[^/]+|plugins\/\w+\/\w+\/README|UPGRADING)\.md$/, 60);
+    for (const path of [...pages, 'http-reference.md']) {
       const page = path.replace(/^docs\//, '');
       assert.ok(searched.includes(page.replace('README', 'index').replace(/md$/, 'html')), `the search has ${page}`);
       assert.ok(built('llms.txt').includes(`${page})`) && existsSync(join(site, page)), `llms.txt leads to ${page}`);
+    }
+  });
+
+  await t.test('has the internals, but leaves them out of its search', () => {
+    const searched = JSON.parse(built('search/search_index.json')).docs.map(({ location }) => location);
+    for (const path of matching(/^docs\/internals\/.*\.md$/, 20)) {
+      const page = path.replace(/^docs\/(.*)md$/, '$1html');
+      assert.ok(existsSync(join(site, page)), `the site has ${page}`);
+      assert.ok(!searched.includes(page), `the search leaves out ${page}`);
     }
   });
 
@@ -102,7 +112,8 @@ test('the built site', async (t) => {
       django: 'django.html',
       'next.js': 'nextjs.html',
       monitoring: 'watch.html',
-      backup: 'history.html',
+      backup: 'backups.html',
+      rotate: 'rotation.html',
       guarantees: 'guarantees.html',
       troubleshooting: 'troubleshooting.html',
       production: 'production-checklist.html',
@@ -173,7 +184,8 @@ test('the built site', async (t) => {
 
   await t.test('loads no script, style or image from another host', () => {
     const remote = /<(script|img|link(?! rel="canonical"))\b[^>]* (src|href)="(https?:)?\/\//;
-    for (const page of ['http-reference.html', 'architecture.html']) assert.doesNotMatch(built(page), remote, page);
+    for (const page of ['http-reference.html', 'internals/architecture.html'])
+      assert.doesNotMatch(built(page), remote, page);
   });
 });
 

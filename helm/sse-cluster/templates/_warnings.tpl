@@ -19,7 +19,8 @@
 
 WARNING: config.nats.pack has changed, but the stream "{{ $stream }}" was in use with pack: {{ $packed }}. Pods cannot become ready
 on a stream of the other format. Undo this change with `helm rollback {{ .Release.Name }}`, or also set a new
-config.nats.stream during planned downtime. The history stays in the old stream. See "Packs" in docs/formats.md.
+config.nats.stream during planned downtime. The history stays in the old stream. See "Packs" in
+docs/internals/formats.md.
 {{- end -}}
 {{- end -}}
 {{- end -}}

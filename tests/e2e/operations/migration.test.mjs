@@ -1,4 +1,4 @@
-// docs/operations.md, with its own commands: back up and restore a node, and move from disk to Redis and then to NATS.
+// docs/backups.md, with its own commands: back up and restore a node, and move from disk to Redis and then to NATS.
 import assert from 'node:assert/strict';
 import { copyFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Follows the procedures of docs/security.md for the credentials of clients, nodes and endpoints, under load.
+// Follows the procedures of docs/rotation.md for the credentials of clients, nodes and endpoints, under load.
 import assert from 'node:assert/strict';
 import { createHmac, randomBytes } from 'node:crypto';
 import { copyFileSync } from 'node:fs';

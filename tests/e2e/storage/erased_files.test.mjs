@@ -1,4 +1,4 @@
-// Searches the storage's files for the text of deleted channels, as "Erase a user's data" in docs/history.md describes.
+// Searches the storage's files for the text of deleted channels, as "Erase a user's data" in docs/backups.md describes.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { diskNode, folder, noSmallDisk, smallDisk, sql } from '../../harness/disk.mjs';

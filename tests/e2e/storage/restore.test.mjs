@@ -1,4 +1,4 @@
-// The restore procedure of docs/history.md gives the event log a new epoch, while stored marks still name the old one.
+// The restore procedure of docs/backups.md gives the event log a new epoch, while stored marks still name the old one.
 import assert from 'node:assert/strict';
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Follows the procedures of docs/security.md for the credentials of NATS, under load.
+// Follows the procedures of docs/rotation.md for the credentials of NATS, under load.
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { Authority } from '../../harness/certificates.mjs';

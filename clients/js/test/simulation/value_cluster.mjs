@@ -1,4 +1,5 @@
-// Three nodes that serve current values from one event log, as in docs/journal.md. Each node lags behind the log.
+// Three nodes that serve current values from one event log, as in docs/internals/journal.md.
+// Each node lags behind the log.
 import { fits } from './cluster.mjs';
 import { mayRead, userOf } from './users.mjs';
 
