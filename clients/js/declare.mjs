@@ -15,7 +15,7 @@ function tsc(...words) {
 }
 
 /**
- * Comments can declare only aliases. Applications add to interfaces, such as `ontick` to `Subscription`.
+ * JSDoc can declare only type aliases, but applications need interfaces to add members such as `Subscription.ontick`.
  * @param {string} text
  */
 function withInterfaces(text) {
@@ -35,5 +35,5 @@ for (const path of declarations) {
   console.error(`${path} is out of date; run: node clients/js/declare.mjs`);
   process.exitCode = 1;
 }
-// Those of the AI SDK need the types of further packages. The source was checked against them.
+// Skips the declarations in ai/, which import types from other packages. Their source was checked against those types.
 tsc('--noEmit', '--strict', '--module', 'nodenext', ...declarations.filter((path) => !path.includes('/ai/')));

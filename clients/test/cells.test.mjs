@@ -1,4 +1,4 @@
-// The recipe for several clusters in docs/sizing.md, as it stands there.
+// Runs the recipe for several clusters in docs/sizing.md, unchanged.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { readAll, shown } from '../../tests/harness/runs.mjs';

@@ -1,4 +1,4 @@
-// Does one call of the library for JavaScript, as scenes.mjs describes it, and prints what happens. Like job.py.
+// Makes the JavaScript SDK call that a scenario describes, and prints the outcome. job.py does the same for Python.
 import { Client } from '../js/src/server/index.mjs';
 
 const say = (what) => console.log(JSON.stringify(what));

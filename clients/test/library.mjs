@@ -1,4 +1,4 @@
-// Calls a library in a process of its own. A run's source stays here, and that process fetches piece after piece.
+// Calls a server SDK in a child process. A run's source stays in the test, and the child fetches each chunk via HTTP.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -13,13 +13,13 @@ import { pause, until } from '../../tests/harness/wait.mjs';
 export const here = import.meta.dirname;
 export const urlOf = ({ port }) => `http://127.0.0.1:${port}`;
 
-/** Starts Python with the library and the packages of the tests. */
+/** Starts Python with the SDK and the test dependencies. */
 export const python = (args, options) =>
   new Program(args, { program: pythonFor(here), env: { PYTHONPATH: join(here, '../python/src') }, ...options });
 
 process.env.SSE_BINARY = binary;
 
-/** A node as users' tests get it, which ends with the stage. Tests of faults need those of the stage. */
+/** Starts a node with the public `startNode` helper, until the test ends. To inject faults, use `stage.node`. */
 export async function testNode(stage, options) {
   const node = await startNode(options);
   stage.defer(node.stop);
@@ -35,7 +35,7 @@ export async function serve(stage, handler) {
   return server.address();
 }
 
-/** `start(file)` gives the Program that does the job in a file. */
+/** `start(file)` returns the Program that runs the job described in `file`. */
 export function libraryOf(stage, start) {
   return async (nodes, method, args, { settings = {}, source, ...options } = {}) => {
     const job = { nodes: nodes.map(urlOf), settings, method, args, options };
@@ -83,7 +83,7 @@ class Job {
   }
 }
 
-/** A source that counts until it `isOver`. `text` is all that it has given. */
+/** A source that counts until it `isOver`. `text` is everything that it has yielded. */
 export class Counting {
   text = '';
   count = 0;
@@ -99,7 +99,7 @@ export class Counting {
     return { value };
   }
 
-  /** Waits for so many further pieces. */
+  /** Waits for this many additional chunks. */
   more(count) {
     const wanted = this.count + count;
     return until('the source is read', () => this.count >= wanted, 20_000);

@@ -385,7 +385,7 @@ for (const [name, fault] of Object.entries(faults)) {
 /** All scenarios by title. tests/e2e/compat/released_clients.test.mjs runs some of them with released clients. */
 export const scenes = { ...publishing, ...resuming, ...uploading, ...ending, ...reading, ...keeping };
 
-/** Plays all scenes. `start` is as for `libraryOf`. */
+/** Defines a test for each scenario. `start` is as for `libraryOf`. */
 export function playScenes(name, start) {
   for (const [title, scene] of Object.entries(scenes)) {
     scenario(`${name}: ${title}`, (stage) => scene(stage, libraryOf(stage, start), name), { seconds: 60 });

@@ -1,4 +1,4 @@
-// The scenes of scenes.mjs that are about current values.
+// The scenarios of scenes.mjs that are about current values.
 import assert from 'node:assert/strict';
 import { call, publishAll } from '../../tests/harness/http.mjs';
 import { freePort } from '../../tests/harness/node.mjs';

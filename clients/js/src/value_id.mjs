@@ -1,4 +1,4 @@
-// The event IDs of a stream of values have the form `cursor.clean.head-epoch`: see docs/journal.md.
+// The event IDs of a stream of values have the form `cursor.clean.head-epoch`: see docs/internals/journal.md.
 
 /** @param {string} id */
 function parse(id) {

@@ -1,4 +1,4 @@
-// Subscriptions share a stream, but not their rights.
+// Subscriptions share a stream, but not their permissions.
 import assert from 'node:assert/strict';
 import { describe, mock } from 'node:test';
 import { call, ndjson, publish } from '../../../tests/harness/http.mjs';

@@ -2,8 +2,12 @@ import { once } from 'node:events';
 import http from 'node:http';
 
 /**
- * With a `status`, it answers by itself. `holds`: 'body' or 'all' of an answer, until its end. It ends an answer after
- * `cutsAt` bytes, or holds back what follows `stallsAt` bytes. It drops the header `hides`. `path` was asked last.
+ * Starts a round-robin proxy. If `holds` is 'body' or 'all', it buffers that part of each response until the end.
+ * The result has the `path` of the last request. Set these properties on it to inject faults:
+ * - `status`: responds with this status instead of forwarding the request.
+ * - `cutsAt`: ends each response after this many bytes.
+ * - `stallsAt`: buffers everything after this many bytes.
+ * - `hides`: removes this response header.
  */
 export async function proxyTo(stage, nodes, holds) {
   const proxy = { asked: 0 };

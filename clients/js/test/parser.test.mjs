@@ -1,9 +1,9 @@
-// The parser of streams, which the console uses, too.
+// The event stream parser, which the console also uses.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { EventParser } from '../src/parser.mjs';
 
-/** What a parser makes of `pieces`: {events, id, retry}. */
+/** Parses the chunks of a stream, and returns {events, id, retry}. */
 function parsed(pieces, options) {
   const parser = new EventParser(options);
   const events = [];

@@ -1,4 +1,4 @@
-// The module behind proxies that fail, fall silent or hold streams back, with real nodes.
+// The browser client behind proxies that fail, go silent or buffer streams, with real nodes.
 import assert from 'node:assert/strict';
 import { describe, mock } from 'node:test';
 import { publish, publishAll } from '../../../tests/harness/http.mjs';

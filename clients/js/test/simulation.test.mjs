@@ -9,7 +9,7 @@ import test from 'node:test';
 const SIMULATIONS = process.env.SSE_SIMULATIONS ?? process.env.SSE_COURSES ?? '3000';
 const sources = join(import.meta.dirname, '../src');
 
-/** In a process of its own: under the test runner, promises take several times as long. */
+/** Runs in a separate process, because promises are several times slower under the test runner. */
 function simulate(folder, words = ['1', SIMULATIONS]) {
   const program = join(import.meta.dirname, 'simulation/run.mjs');
   return spawnSync(process.execPath, [program, ...words, folder], { encoding: 'utf8' });
@@ -34,8 +34,8 @@ test('each subscription gets each event once and in order, or a gap, and none wi
   console.log(`note: the module for pages: ${stdout.trim()}`);
 });
 
-// Each row: the rule, its file, its code, what stands there without the rule, and what the checker then finds.
-// If that is rare, the row ends with the seed at which the search begins.
+// Each row has a rule, its file, its code, the replacement that disables it, and the expected finding.
+// If the finding is rare, the row ends with the seed at which the search begins.
 const rules = [
   ['own credentials come first', 'feed', 'this.#needsVerifying(post))', 'false)', /without the right/],
   ['a token counts until it expires', 'endpoint', 'expiryOf(token) - sentAt', 'Infinity', /without the right/],

@@ -1,4 +1,4 @@
-// The subscriptions of one page, by the package's own files, in node. browsers_page has several tabs.
+// The subscriptions of one page, using the npm package's sources in Node.js. browsers_page tests several tabs.
 import assert from 'node:assert/strict';
 import test, { describe } from 'node:test';
 import { call, publish, publishAll } from '../../../tests/harness/http.mjs';
@@ -14,7 +14,7 @@ import { reads, watch } from './watch.mjs';
 
 const quick = { stream: { retry: '100ms' } };
 
-/** A `load` that waits until the test answers it. */
+/** A `load` that waits until the test provides its result. */
 function loader() {
   const calls = [];
   const load = () => new Promise((resolve, reject) => calls.push({ resolve, reject }));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { until } from '../../../tests/harness/wait.mjs';
 import { subscribe } from '../src/index.mjs';
 
-/** A subscription that notes what comes. */
+/** A subscription that records what it receives. */
 export function watch(stage, { port }, channels, options) {
   const source = subscribe(channels, { node: `http://127.0.0.1:${port}`, ...options });
   stage.defer(() => source.close());

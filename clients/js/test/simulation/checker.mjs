@@ -1,12 +1,12 @@
 import { fits } from './cluster.mjs';
 import { mayRead, userOf } from './users.mjs';
 
-/** The node has accepted a token a moment before the module learns of it. */
+/** Allows for the delay between a node accepting a token and the client receiving the response. */
 const EXPIRY_GRACE_MS = 3000;
 
 /**
- * Watches one subscription, also across reloads of its page. It gets each event once and in order, or a gap, soon after
- * the faults end, and never an event without the right to it. After an `unknown-id` gap, events may come again.
+ * Checks one subscription, across page reloads. Soon after the faults end, it must have received each event once and in
+ * order, or a gap. It must never receive an event without permission. Duplicates are allowed after an `unknown-id` gap.
  */
 export class Checker {
   /** The credentials that the subscription has had on this load of the page. */
@@ -16,7 +16,7 @@ export class Checker {
   /** Events from before an `unknown-id` gap. */
   #gotEarlier = new Set();
   #lastGap = new Map();
-  /** It is owed the events from this one on, and all of the run. */
+  /** The subscription must receive all events from this index on, and the whole run. */
   #owedFrom = Infinity;
 
   constructor(simulation, wanted, hasState) {
@@ -48,13 +48,13 @@ export class Checker {
     this.users.push(userOf(token));
   }
 
-  /** The page has loaded a state with these events. Those that `mayComeAgain` it does not count as had. */
+  /** Records that the page has loaded a state with these events. With `mayComeAgain`, it may also receive them. */
   noteState(events, mayComeAgain) {
     this.#got = new Set(mayComeAgain ? [] : events);
     this.#owedFrom = mayComeAgain ? events.length : 0;
   }
 
-  /** Call it when all events have had their time. */
+  /** Call it when all events have had time to arrive. */
   checkEnd() {
     const { cluster, clock } = this.#simulation;
     const isClosed = this.subscription.readyState === 2;

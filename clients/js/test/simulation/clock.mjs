@@ -5,7 +5,7 @@ const ONE_LINE = { breakLength: Infinity, compact: true };
 /** Simulated time, and the seeded random numbers of one simulation. */
 export class Clock {
   now = 0;
-  /** Set by whoever has handed the module a promise: time stands until its continuations have run. */
+  /** Set this after giving the client a promise. Time does not advance until its continuations have run. */
   hasPromises = false;
   #tasks = [];
   #state;
@@ -15,7 +15,7 @@ export class Clock {
     this.log = isVerbose ? (...words) => console.log(formatWithOptions(ONE_LINE, this.now, ...words)) : () => {};
   }
 
-  /** A whole number below `limit`, by xorshift. */
+  /** Returns a random integer below `limit`, using xorshift. */
   below(limit) {
     this.#state ^= this.#state << 13;
     this.#state ^= this.#state >>> 17;
@@ -36,7 +36,7 @@ export class Clock {
     this.#tasks.splice(this.#tasks.findLastIndex((task) => task.at > at) + 1, 0, { at, call });
   }
 
-  /** A wire: calls that are sent on it take up to `mostMs`, and keep their order. */
+  /** Returns a simulated link, which delays each call by up to `mostMs` and preserves their order. */
   wire(mostMs) {
     let busyUntil = 0;
     return (call) => {

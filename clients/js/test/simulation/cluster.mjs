@@ -11,9 +11,9 @@ const textOf = (vector) =>
 export const fits = (wanted, name) => wanted === name || (wanted.endsWith('*') && name.startsWith(wanted.slice(0, -1)));
 
 export class Cluster {
-  /** All that was published. */
+  /** All published events. */
   events = [];
-  /** What a client with each id has. */
+  /** Maps each event ID to the events that a client with that ID has received. */
   vectors = new Map();
   epochs = 0;
   /** How often the log has lost its newest events. */
@@ -40,7 +40,7 @@ export class Cluster {
     }
   }
 
-  /** Its successor has a new epoch, and has copied the history. */
+  /** Replaces a node. The new one has a new epoch and a copy of the history. */
   kill(index) {
     for (const reader of this.nodes[index].readers) reader.answer.end();
     this.nodes[index] = new Node(this);
@@ -104,7 +104,7 @@ class Node {
   }
 }
 
-/** What a stream and a poll have in common: which events they send. */
+/** Selects the events to send, for both streams and polls. */
 class Reader {
   constructor(node, wanted, answer) {
     Object.assign(this, { node, wanted, answer, clock: node.cluster.clock });

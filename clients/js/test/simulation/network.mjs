@@ -1,13 +1,13 @@
-/** What stands between the browser and the nodes, with its faults. */
+/** Simulates the network and the proxy between the browser and the nodes, including their faults. */
 export class Network {
-  /** The answers that are under way. */
+  /** The responses in progress. */
   answers = new Set();
-  /** If set, a proxy answers with this status; with 0 nobody does. */
+  /** If set, the proxy responds with this status. With 0, requests fail without a response. */
   outage = undefined;
-  /** Polls do not count. */
+  /** The number of stream requests, which excludes polls. */
   requests = 0;
 
-  /** `holds`: what a proxy holds back of a stream until its end: 'nothing', 'body' or 'all'. */
+  /** `holds` is the part of a stream that the proxy buffers until its end: 'nothing', 'body' or 'all'. */
   constructor(clock, cluster, { holds, latencyMs }) {
     Object.assign(this, { clock, cluster, holds, latencyMs });
   }
@@ -18,7 +18,7 @@ export class Network {
     this.clock.after(this.clock.below(8000), () => (this.outage = undefined));
   }
 
-  /** `inPage` runs a call in the page, as soon as that runs. Returns a function that aborts the request. */
+  /** `inPage` runs a call in the page, as soon as the page is running. Returns a function that aborts the request. */
   request(url, method, token, receiver, inPage) {
     const wire = this.clock.wire(this.latencyMs);
     let isAborted = false;
@@ -52,7 +52,7 @@ export class Network {
         for (const call of [...held, () => onEnd?.(head)]) send(false, call);
         answer.die();
       },
-      /** Without a word to the browser. */
+      /** Drops the connection without notifying the browser. */
       die: () => {
         this.answers.delete(answer);
         answer.onClose?.();

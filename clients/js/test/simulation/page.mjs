@@ -1,4 +1,4 @@
-/** One load of a page in a tab. It is the module's platform, in place of src/browser.mjs. */
+/** One load of a page in a tab. It serves as the client's platform layer, replacing src/browser.mjs. */
 export class Page {
   groups = new Map();
   routes = new Map();
@@ -19,7 +19,7 @@ export class Page {
     this.pageName = this.uniqueName();
   }
 
-  // What befalls it.
+  // Lifecycle events and faults.
 
   hang() {
     this.state = 'hung';
@@ -131,7 +131,7 @@ export class Page {
     return { post, close };
   }
 
-  /** The first one in the line holds the lock. */
+  /** The first tab in the queue holds the lock. */
   #requestLock(name, steal, onOutcome) {
     const { clock, locks } = this.#browser;
     const line = locks.get(name) ?? [];

@@ -6,7 +6,7 @@ import { Page } from './page.mjs';
 import { tokenOf } from './users.mjs';
 
 const STEPS = 70;
-/** The deadline of a poll, the longest pause, and a takeover. */
+/** Enough time for a poll's timeout, the longest backoff, and a change of the leader tab. */
 const RECOVERY_MS = 80_000;
 const REST_MS = 10_000;
 const DELIVERY_MS = 2000;
@@ -23,7 +23,7 @@ const LISTS = [
   ['a', 'run'],
 ];
 
-/** What may happen in a step, and how often beside the others. */
+/** What may happen in a step, with its relative frequency. */
 const HAPPENINGS = [
   [20, (simulation) => simulation.publish()],
   [5, (simulation) => simulation.writeRun()],
@@ -49,7 +49,7 @@ export class Simulation {
   findings = [];
   deliveries = 0;
   pages = [];
-  /** Of each subscription: its checker, and how the page makes it. */
+  /** The checker of each subscription, and the settings with which the page creates it. */
   #views = [];
   #Subscription;
   #hasOwnIds;
@@ -76,7 +76,7 @@ export class Simulation {
     this.signIn('ann');
   }
 
-  /** Tabs that are frozen, hang or get no token stay so, as do dead streams. The others must not suffer from them. */
+  /** Frozen or hung tabs, missing tokens and dead streams are never repaired. The other tabs must work regardless. */
   async run() {
     const { clock } = this;
     for (let step = 0; step < STEPS; step += 1) {
@@ -107,7 +107,7 @@ export class Simulation {
     return this.pages.filter(({ state }) => states.includes(state));
   }
 
-  /** Publishers' own ids count in each channel by itself, so one id names several events. */
+  /** Publishers number their own IDs per channel, so events of different channels can have the same ID. */
   publish() {
     const { clock, cluster } = this;
     if (clock.oneIn(8)) return cluster.publish({ channels: ['a', 'user-ann'], restricted: clock.oneIn(2) });
@@ -139,7 +139,7 @@ export class Simulation {
     this.subscribe(this.pages.at(-1));
   }
 
-  /** Subscriptions of a page with the same channels would keep their positions in one place. */
+  /** Skips a second subscription of a page to the same channels, because both would save to one storage key. */
   subscribe(page) {
     const wanted = this.clock.pick(LISTS);
     if (this.#views.some(({ checker }) => checker.page === page && checker.wanted === wanted)) return;
