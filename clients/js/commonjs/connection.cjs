@@ -31,7 +31,7 @@ var import_value_id = require("./value_id.cjs");
 var import_vector = require("./vector.cjs");
 const RESPONSE_TIMEOUT_MS = 2e4;
 const DEFAULT_HEARTBEAT_MS = 25e3;
-const SHORTEST_HEARTBEAT_MS = 1e3;
+const MIN_HEARTBEAT_MS = 1e3;
 const SILENT_HEARTBEATS = 2.5;
 const FIRST_BYTE_MS = 1e3;
 const HEAD_START_MS = 2e3;
@@ -119,16 +119,19 @@ class Connection {
     this.#fallback.set(FIRST_BYTE_MS, () => this.#tryPolling());
   }
   #verify() {
-    const onHead = (head) => isStream(head) ? this.#open() : this.#refused(head, "");
+    const onHead = (head) => isStream(head) ? this.#open() : this.#onUnusableResponse(head, "");
     const url = this.#endpoint.streamUrl(this.#query.keys);
-    const receiver = { onHead, onEnd: () => this.#refused(void 0, "") };
+    const receiver = { onHead, onEnd: () => this.#onUnusableResponse(void 0, "") };
     this.#abortStream = this.#endpoint.request(url, { token: this.#token, method: "HEAD" }, receiver);
   }
   #verifyValues() {
     const onEnd = (head, error) => {
       if (head?.status === 200) return this.#open();
-      if (!head || !isFinal(head)) return this.#refused(head, "", error);
-      this.#poll(0, (next, body) => this.#parsePoll(next, body) ? this.#open() : this.#refused(next, body));
+      if (!head || !isFinal(head)) return this.#onUnusableResponse(head, "", error);
+      this.#poll(
+        0,
+        (next, body) => this.#parsePoll(next, body) ? this.#open() : this.#onUnusableResponse(next, body)
+      );
     };
     const url = this.#endpoint.pollUrl("values", this.#query.keys);
     this.#abortStream = this.#endpoint.request(url, { token: this.#token, method: "HEAD" }, { onEnd });
@@ -150,7 +153,7 @@ class Connection {
         if (isStream(head)) this.#readStream(parser, text, head);
       },
       // A stream may break right after one of its runs has ended. Only a 204 confirms that all runs have ended.
-      onEnd: (head, error) => parser.behindEnd ? this.#request(0) : this.#refused(head, refusal, error)
+      onEnd: (head, error) => parser.behindEnd ? this.#request(0) : this.#onUnusableResponse(head, refusal, error)
     });
   }
   /**
@@ -238,7 +241,7 @@ class Connection {
    */
   #readPoll(head, body) {
     const poll = this.#parsePoll(head, body);
-    if (!poll) return this.#refused(head, body);
+    if (!poll) return this.#onUnusableResponse(head, body);
     this.#hasReplacedToken = false;
     this.#open();
     if (this.#readsValues) return this.#readValuePoll(poll);
@@ -310,7 +313,7 @@ class Connection {
    * @param {string} body
    * @param {Error} [error]
    */
-  #refused(head, body, error) {
+  #onUnusableResponse(head, body, error) {
     if (!head) return this.#fail(new import_refusal.Refusal(0, withoutToken(error?.message ?? "no response", this.#token)));
     if (head.status === 401 && this.#mayReplaceToken()) return this.#replaceToken();
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
@@ -355,7 +358,7 @@ function isStream({ status, headers }) {
 }
 function heartbeatOf({ headers }) {
   const interval = headers.get("Heartbeat-Interval");
-  return interval === "0" ? Infinity : Math.max(Number(interval) || DEFAULT_HEARTBEAT_MS, SHORTEST_HEARTBEAT_MS);
+  return interval === "0" ? Infinity : Math.max(Number(interval) || DEFAULT_HEARTBEAT_MS, MIN_HEARTBEAT_MS);
 }
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {

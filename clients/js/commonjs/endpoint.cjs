@@ -20,16 +20,16 @@ var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: tru
 var stdin_exports = {};
 __export(stdin_exports, {
   Endpoint: () => Endpoint,
-  LONGEST_PAUSE_MS: () => LONGEST_PAUSE_MS,
-  SHORT_PAUSE_MS: () => SHORT_PAUSE_MS
+  MAX_BACKOFF_MS: () => MAX_BACKOFF_MS,
+  SHORT_BACKOFF_MS: () => SHORT_BACKOFF_MS
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_refusal = require("./refusal.cjs");
 var import_selection = require("./selection.cjs");
-const SHORT_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 3e4;
-const LONGEST_TRUST_MS = 3e5;
-const SHORTEST_TRUST_MS = 2e3;
+const SHORT_BACKOFF_MS = 100;
+const MAX_BACKOFF_MS = 3e4;
+const MAX_TRUST_MS = 3e5;
+const MIN_TRUST_MS = 2e3;
 class Endpoint {
   #names;
   /**
@@ -65,8 +65,8 @@ class Endpoint {
    * @param {number} status
    * @param {number} failures The number of earlier failures.
    */
-  pauseAfter(status, failures) {
-    return Math.min(this.route.retry * (status === 200 ? 1 : 2 ** failures) || SHORT_PAUSE_MS, LONGEST_PAUSE_MS);
+  backoffAfter(status, failures) {
+    return Math.min(this.route.retry * (status === 200 ? 1 : 2 ** failures) || SHORT_BACKOFF_MS, MAX_BACKOFF_MS);
   }
   /** Returns the subscription's token, or an empty string if it has none. */
   async token() {
@@ -105,7 +105,7 @@ class Endpoint {
    */
   acceptedUntil(token, sentAt) {
     const distance = Math.abs(expiryOf(token) - sentAt);
-    return sentAt + Math.min(LONGEST_TRUST_MS, Math.max(SHORTEST_TRUST_MS, distance));
+    return sentAt + Math.min(MAX_TRUST_MS, Math.max(MIN_TRUST_MS, distance));
   }
 }
 function parseNodeUrl(text, base) {
@@ -133,6 +133,6 @@ function expiryOf(token) {
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
   Endpoint,
-  LONGEST_PAUSE_MS,
-  SHORT_PAUSE_MS
+  MAX_BACKOFF_MS,
+  SHORT_BACKOFF_MS
 });

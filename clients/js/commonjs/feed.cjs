@@ -32,7 +32,7 @@ var import_states = require("./states.cjs");
 var import_timer = require("./timer.cjs");
 var import_vector = require("./vector.cjs");
 const OFFER_MS = 5e3;
-const LONGEST_BACKLOG = 1e4;
+const MAX_BACKLOG = 1e4;
 const REFUSALS_TO_LEAVE = 2;
 const PRESENCE_CHANGES = ["client-joined", "client-left"];
 class Feed {
@@ -127,7 +127,7 @@ class Feed {
     if (post.type === "offer" && isListed) this.#placeClient(post.id, post.vector);
     if (!this.wantsToShare) return;
     if (post.type === "failed" && keys.some((key) => post.suspects.includes(key))) return this.#onSharedFailure(post);
-    if (!isNext || "keys" in post && !isListed || this.#backlog?.length === LONGEST_BACKLOG) this.#loseTrack();
+    if (!isNext || "keys" in post && !isListed || this.#backlog?.length === MAX_BACKLOG) this.#loseTrack();
     this.#backlog?.push(post);
     if (isListed && this.#machine.is("waiting")) this.#tryToJoin(post);
     this.#readBacklog();
@@ -217,7 +217,7 @@ class Feed {
   #onSharedFailure(failure) {
     if (!(0, import_connection.blamesRequest)(failure.status) && failure.status !== 204) return this.#onTrouble(failure);
     if (failure.status !== 204) this.#setbacks.refusals += 1;
-    this.#rest(import_endpoint.SHORT_PAUSE_MS * 2 ** this.#setbacks.failures);
+    this.#rest(import_endpoint.SHORT_BACKOFF_MS * 2 ** this.#setbacks.failures);
   }
   // The feed's own requests.
   #verify() {
@@ -301,7 +301,7 @@ class Feed {
    */
   #lag() {
     if (this.#setbacks.lags > 0) this.#group.wishSoon({ reopen: true });
-    this.#timeoutAfter(import_endpoint.SHORT_PAUSE_MS * 2 ** this.#setbacks.lags);
+    this.#timeoutAfter(import_endpoint.SHORT_BACKOFF_MS * 2 ** this.#setbacks.lags);
     this.#setbacks.lags += 1;
   }
   /** @param {Report & { type: 'failed' | 'broken' }} failure */
@@ -335,7 +335,7 @@ class Feed {
   }
   /** @param {{ message: string, status: number, code?: string }} trouble */
   #onTrouble({ message, status, code }) {
-    this.#rest(this.endpoint.pauseAfter(status, this.#setbacks.failures));
+    this.#rest(this.endpoint.backoffAfter(status, this.#setbacks.failures));
     this.listener.onTrouble(message, code);
   }
   /** @param {number} ms */
@@ -346,7 +346,7 @@ class Feed {
   }
   /** @param {number} ms */
   #timeoutAfter(ms) {
-    this.#timer.set(Math.min(ms, import_endpoint.LONGEST_PAUSE_MS), () => this.#machine.send("timeout"));
+    this.#timer.set(Math.min(ms, import_endpoint.MAX_BACKOFF_MS), () => this.#machine.send("timeout"));
   }
 }
 function isPresenceList({ type, identity }) {

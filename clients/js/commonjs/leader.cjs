@@ -175,7 +175,7 @@ class Leader {
    */
   #renew({ endpoint }, event) {
     for (const feed of this.#feeds()) feed.listener.onEvent(event);
-    this.#renewal.answer(endpoint, event.data);
+    this.#renewal.onExpiring(endpoint, event.data);
   }
   #reply() {
     if (!this.#stream?.canOffer) return this.#post({ type: "alive", id: this.#id });

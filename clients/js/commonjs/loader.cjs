@@ -26,7 +26,7 @@ var import_connection = require("./connection.cjs");
 var import_position = require("./position.cjs");
 var import_timer = require("./timer.cjs");
 const FIRST_RELOAD_MS = 500;
-const LONGEST_RELOAD_MS = 3e4;
+const MAX_RELOAD_MS = 3e4;
 class Loader {
   #load;
   #listener;
@@ -106,7 +106,7 @@ class Loader {
   }
   #loadAgain() {
     const loads = this.#loadsSinceEvent;
-    const pause = loads === 0 ? 0 : Math.min(LONGEST_RELOAD_MS, FIRST_RELOAD_MS * 2 ** (loads - 1));
+    const pause = loads === 0 ? 0 : Math.min(MAX_RELOAD_MS, FIRST_RELOAD_MS * 2 ** (loads - 1));
     this.#loadsSinceEvent += 1;
     this.#step = "pausing";
     this.#held = [];

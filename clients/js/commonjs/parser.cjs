@@ -30,14 +30,14 @@ class EventParser {
   retry = null;
   /** True if nothing has arrived since the end of a run. */
   behindEnd = false;
-  #most;
+  #maxLength;
   #rest = "";
   #afterCr = false;
   /** @type {Partial<StreamEvent>} */
   #block = {};
   /** `most` is the maximum number of characters to keep of a line, and of an event's data. */
   constructor({ most = Infinity, lastId = "" } = {}) {
-    this.#most = most;
+    this.#maxLength = most;
     this.lastId = lastId;
   }
   /**
@@ -108,8 +108,8 @@ ${value}`);
   }
   /** @param {string} text */
   #shortened(text) {
-    if (text.length > this.#most) this.#block.cut = true;
-    return text.slice(0, this.#most);
+    if (text.length > this.#maxLength) this.#block.cut = true;
+    return text.slice(0, this.#maxLength);
   }
 }
 // Annotate the CommonJS export names for ESM import in node:

@@ -28,7 +28,7 @@ class Renewal {
    * @param {Endpoint} endpoint The stream's endpoint.
    * @param {string} data The event's data.
    */
-  answer(endpoint, data) {
+  onExpiring(endpoint, data) {
     const now = endpoint.platform.now();
     const halfOfRest = JSON.parse(data).expires_in * 1e3 / 2;
     if (typeof endpoint.options.token !== "function" || now < this.#renewedAt + halfOfRest) return;

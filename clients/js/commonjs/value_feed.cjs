@@ -117,7 +117,7 @@ class ValueFeed {
    */
   fail(refusal, isFinal) {
     this.#machine.send(isFinal ? "stop" : "failed");
-    const pause = isFinal ? Infinity : this.endpoint.pauseAfter(refusal.status, this.#failures);
+    const pause = isFinal ? Infinity : this.endpoint.backoffAfter(refusal.status, this.#failures);
     this.#failures += 1;
     this.#timer.set(pause, () => this.#machine.send("timeout"));
     this.#listener.onError(refusal, isFinal);

@@ -196,7 +196,7 @@ class ValueGroup {
     if (type === "removed") this.#onValue(attempt, JSON.parse(data).channel, null);
     if (type === "reset") this.#onReset(attempt);
     if (type === "current") this.#onCurrent(attempt);
-    if (type === "token-expiring") this.#renewal.answer(attempt.endpoint, data);
+    if (type === "token-expiring") this.#renewal.onExpiring(attempt.endpoint, data);
   }
   /**
    * @param {Attempt} attempt
@@ -274,7 +274,7 @@ class ValueGroup {
    */
   #retryLater(attempt, refusal) {
     attempt.phase = "failed";
-    this.#retry.set(attempt.endpoint.pauseAfter(refusal.status, this.#failures), () => {
+    this.#retry.set(attempt.endpoint.backoffAfter(refusal.status, this.#failures), () => {
       this.disconnect();
       this.#requestUpdate();
     });

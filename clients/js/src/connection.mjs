@@ -10,7 +10,7 @@ import { parseVector } from './vector.mjs';
 
 const RESPONSE_TIMEOUT_MS = 20_000;
 const DEFAULT_HEARTBEAT_MS = 25_000; // assumed if the node does not report its interval
-const SHORTEST_HEARTBEAT_MS = 1000; // nodes measure idle time in whole seconds
+const MIN_HEARTBEAT_MS = 1000; // nodes measure idle time in whole seconds
 const SILENT_HEARTBEATS = 2.5;
 const FIRST_BYTE_MS = 1000; // after this, a poll is tried in parallel with the stream
 const HEAD_START_MS = 2000; // how much longer the stream may take after that poll's response
@@ -143,9 +143,9 @@ export class Connection {
 
   #verify() {
     /** @param {Head} head */
-    const onHead = (head) => (isStream(head) ? this.#open() : this.#refused(head, ''));
+    const onHead = (head) => (isStream(head) ? this.#open() : this.#onUnusableResponse(head, ''));
     const url = this.#endpoint.streamUrl(this.#query.keys);
-    const receiver = { onHead, onEnd: () => this.#refused(undefined, '') };
+    const receiver = { onHead, onEnd: () => this.#onUnusableResponse(undefined, '') };
     this.#abortStream = this.#endpoint.request(url, { token: this.#token, method: 'HEAD' }, receiver);
   }
 
@@ -153,9 +153,11 @@ export class Connection {
     /** @type {Receiver['onEnd']} */
     const onEnd = (head, error) => {
       if (head?.status === 200) return this.#open();
-      if (!head || !isFinal(head)) return this.#refused(head, '', error);
+      if (!head || !isFinal(head)) return this.#onUnusableResponse(head, '', error);
       // The response to HEAD has no body, which would say why.
-      this.#poll(0, (next, body) => (this.#parsePoll(next, body) ? this.#open() : this.#refused(next, body)));
+      this.#poll(0, (next, body) =>
+        this.#parsePoll(next, body) ? this.#open() : this.#onUnusableResponse(next, body),
+      );
     };
     const url = this.#endpoint.pollUrl('values', this.#query.keys);
     this.#abortStream = this.#endpoint.request(url, { token: this.#token, method: 'HEAD' }, { onEnd });
@@ -180,7 +182,7 @@ export class Connection {
         if (isStream(head)) this.#readStream(parser, text, head);
       },
       // A stream may break right after one of its runs has ended. Only a 204 confirms that all runs have ended.
-      onEnd: (head, error) => (parser.behindEnd ? this.#request(0) : this.#refused(head, refusal, error)),
+      onEnd: (head, error) => (parser.behindEnd ? this.#request(0) : this.#onUnusableResponse(head, refusal, error)),
     });
   }
 
@@ -280,7 +282,7 @@ export class Connection {
    */
   #readPoll(head, body) {
     const poll = this.#parsePoll(head, body);
-    if (!poll) return this.#refused(head, body);
+    if (!poll) return this.#onUnusableResponse(head, body);
     this.#hasReplacedToken = false;
     this.#open();
     if (this.#readsValues) return this.#readValuePoll(poll);
@@ -361,7 +363,7 @@ export class Connection {
    * @param {string} body
    * @param {Error} [error]
    */
-  #refused(head, body, error) {
+  #onUnusableResponse(head, body, error) {
     if (!head) return this.#fail(new Refusal(0, withoutToken(error?.message ?? 'no response', this.#token)));
     if (head.status === 401 && this.#mayReplaceToken()) return this.#replaceToken();
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
@@ -431,5 +433,5 @@ function isStream({ status, headers }) {
 /** @param {Head} head */
 function heartbeatOf({ headers }) {
   const interval = headers.get('Heartbeat-Interval');
-  return interval === '0' ? Infinity : Math.max(Number(interval) || DEFAULT_HEARTBEAT_MS, SHORTEST_HEARTBEAT_MS);
+  return interval === '0' ? Infinity : Math.max(Number(interval) || DEFAULT_HEARTBEAT_MS, MIN_HEARTBEAT_MS);
 }

@@ -3,10 +3,10 @@ import { PRESENCE_KEY } from './selection.mjs';
 /** @import { Platform, Receiver } from './browser.mjs' */
 /** @import { Options } from './index.mjs' */
 
-export const SHORT_PAUSE_MS = 100;
-export const LONGEST_PAUSE_MS = 30_000;
-const LONGEST_TRUST_MS = 300_000;
-const SHORTEST_TRUST_MS = 2000;
+export const SHORT_BACKOFF_MS = 100;
+export const MAX_BACKOFF_MS = 30_000;
+const MAX_TRUST_MS = 300_000;
+const MIN_TRUST_MS = 2000;
 
 /**
  * What a page has learned about the network path to a node.
@@ -58,8 +58,8 @@ export class Endpoint {
    * @param {number} status
    * @param {number} failures The number of earlier failures.
    */
-  pauseAfter(status, failures) {
-    return Math.min(this.route.retry * (status === 200 ? 1 : 2 ** failures) || SHORT_PAUSE_MS, LONGEST_PAUSE_MS);
+  backoffAfter(status, failures) {
+    return Math.min(this.route.retry * (status === 200 ? 1 : 2 ** failures) || SHORT_BACKOFF_MS, MAX_BACKOFF_MS);
   }
 
   /** Returns the subscription's token, or an empty string if it has none. */
@@ -104,7 +104,7 @@ export class Endpoint {
    */
   acceptedUntil(token, sentAt) {
     const distance = Math.abs(expiryOf(token) - sentAt);
-    return sentAt + Math.min(LONGEST_TRUST_MS, Math.max(SHORTEST_TRUST_MS, distance));
+    return sentAt + Math.min(MAX_TRUST_MS, Math.max(MIN_TRUST_MS, distance));
   }
 }
 

@@ -1,5 +1,5 @@
 import { blamesRequest, Connection } from './connection.mjs';
-import { LONGEST_PAUSE_MS, SHORT_PAUSE_MS } from './endpoint.mjs';
+import { MAX_BACKOFF_MS, SHORT_BACKOFF_MS } from './endpoint.mjs';
 import { Group } from './group.mjs';
 import { hasLast } from './options.mjs';
 import { isNodeId, isUnknownId } from './position.mjs';
@@ -17,7 +17,7 @@ import { covers, raise } from './vector.mjs';
 /** @import { Vector } from './vector.mjs' */
 
 const OFFER_MS = 5000;
-const LONGEST_BACKLOG = 10_000;
+const MAX_BACKLOG = 10_000;
 const REFUSALS_TO_LEAVE = 2;
 const PRESENCE_CHANGES = ['client-joined', 'client-left'];
 
@@ -144,7 +144,7 @@ export class Feed {
     if (post.type === 'offer' && isListed) this.#placeClient(post.id, post.vector);
     if (!this.wantsToShare) return;
     if (post.type === 'failed' && keys.some((key) => post.suspects.includes(key))) return this.#onSharedFailure(post);
-    if (!isNext || ('keys' in post && !isListed) || this.#backlog?.length === LONGEST_BACKLOG) this.#loseTrack();
+    if (!isNext || ('keys' in post && !isListed) || this.#backlog?.length === MAX_BACKLOG) this.#loseTrack();
     this.#backlog?.push(post);
     if (isListed && this.#machine.is('waiting')) this.#tryToJoin(post);
     this.#readBacklog();
@@ -250,7 +250,7 @@ export class Feed {
     if (!blamesRequest(failure.status) && failure.status !== 204) return this.#onTrouble(failure);
     // The rejection may concern another feed. This feed retries with its own request, and reports only that result.
     if (failure.status !== 204) this.#setbacks.refusals += 1;
-    this.#rest(SHORT_PAUSE_MS * 2 ** this.#setbacks.failures);
+    this.#rest(SHORT_BACKOFF_MS * 2 ** this.#setbacks.failures);
   }
 
   // The feed's own requests.
@@ -344,7 +344,7 @@ export class Feed {
    */
   #lag() {
     if (this.#setbacks.lags > 0) this.#group.wishSoon({ reopen: true });
-    this.#timeoutAfter(SHORT_PAUSE_MS * 2 ** this.#setbacks.lags);
+    this.#timeoutAfter(SHORT_BACKOFF_MS * 2 ** this.#setbacks.lags);
     this.#setbacks.lags += 1;
   }
 
@@ -383,7 +383,7 @@ export class Feed {
 
   /** @param {{ message: string, status: number, code?: string }} trouble */
   #onTrouble({ message, status, code }) {
-    this.#rest(this.endpoint.pauseAfter(status, this.#setbacks.failures));
+    this.#rest(this.endpoint.backoffAfter(status, this.#setbacks.failures));
     this.listener.onTrouble(message, code);
   }
 
@@ -396,7 +396,7 @@ export class Feed {
 
   /** @param {number} ms */
   #timeoutAfter(ms) {
-    this.#timer.set(Math.min(ms, LONGEST_PAUSE_MS), () => this.#machine.send('timeout'));
+    this.#timer.set(Math.min(ms, MAX_BACKOFF_MS), () => this.#machine.send('timeout'));
   }
 }
 

@@ -208,7 +208,7 @@ export class Leader {
    */
   #renew({ endpoint }, event) {
     for (const feed of this.#feeds()) feed.listener.onEvent(event);
-    this.#renewal.answer(endpoint, event.data);
+    this.#renewal.onExpiring(endpoint, event.data);
   }
 
   #reply() {

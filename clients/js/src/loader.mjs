@@ -6,7 +6,7 @@ import { Timer } from './timer.mjs';
 /** @import { Position } from './position.mjs' */
 
 const FIRST_RELOAD_MS = 500;
-const LONGEST_RELOAD_MS = 30_000;
+const MAX_RELOAD_MS = 30_000;
 
 /**
  * @typedef {{ event?: FeedEvent, isLast: boolean }} Delivery
@@ -112,7 +112,7 @@ export class Loader {
 
   #loadAgain() {
     const loads = this.#loadsSinceEvent;
-    const pause = loads === 0 ? 0 : Math.min(LONGEST_RELOAD_MS, FIRST_RELOAD_MS * 2 ** (loads - 1));
+    const pause = loads === 0 ? 0 : Math.min(MAX_RELOAD_MS, FIRST_RELOAD_MS * 2 ** (loads - 1));
     this.#loadsSinceEvent += 1;
     this.#step = 'pausing';
     this.#held = [];

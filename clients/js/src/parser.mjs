@@ -23,7 +23,7 @@ export class EventParser {
   retry = null;
   /** True if nothing has arrived since the end of a run. */
   behindEnd = false;
-  #most;
+  #maxLength;
   #rest = '';
   #afterCr = false;
   /** @type {Partial<StreamEvent>} */
@@ -31,7 +31,7 @@ export class EventParser {
 
   /** `most` is the maximum number of characters to keep of a line, and of an event's data. */
   constructor({ most = Infinity, lastId = '' } = {}) {
-    this.#most = most;
+    this.#maxLength = most;
     this.lastId = lastId;
   }
 
@@ -106,7 +106,7 @@ export class EventParser {
 
   /** @param {string} text */
   #shortened(text) {
-    if (text.length > this.#most) this.#block.cut = true;
-    return text.slice(0, this.#most);
+    if (text.length > this.#maxLength) this.#block.cut = true;
+    return text.slice(0, this.#maxLength);
   }
 }

@@ -8,7 +8,7 @@ export class Renewal {
    * @param {Endpoint} endpoint The stream's endpoint.
    * @param {string} data The event's data.
    */
-  answer(endpoint, data) {
+  onExpiring(endpoint, data) {
     const now = endpoint.platform.now();
     // If a token's lifetime is shorter than the node's warning period, each renewal triggers another warning at once.
     const halfOfRest = (JSON.parse(data).expires_in * 1000) / 2;

@@ -10,19 +10,19 @@ import http from 'node:http';
  * - `hides`: removes this response header.
  */
 export async function proxyTo(stage, nodes, holds) {
-  const proxy = { asked: 0 };
+  const proxy = { requests: 0 };
   proxy.server = http.createServer(({ method, url: path, headers }, response) => {
-    proxy.asked += 1;
+    proxy.requests += 1;
     proxy.path = path;
     if (proxy.status) return response.writeHead(proxy.status).end('<h1>Away</h1>');
-    const { port } = nodes[proxy.asked % nodes.length];
-    const onward = http.request({ host: '127.0.0.1', port, method, path, headers, agent: false }, async (answer) => {
-      delete answer.headers[proxy.hides];
-      response.writeHead(answer.statusCode, answer.headers);
+    const { port } = nodes[proxy.requests % nodes.length];
+    const onward = http.request({ host: '127.0.0.1', port, method, path, headers, agent: false }, async (upstream) => {
+      delete upstream.headers[proxy.hides];
+      response.writeHead(upstream.statusCode, upstream.headers);
       if (holds !== 'all') response.flushHeaders();
-      if (holds) response.end(Buffer.concat(await answer.toArray().catch(() => [])));
-      else if (proxy.cutsAt || proxy.stallsAt) passStart(answer, response, proxy);
-      else answer.pipe(response);
+      if (holds) response.end(Buffer.concat(await upstream.toArray().catch(() => [])));
+      else if (proxy.cutsAt || proxy.stallsAt) passStart(upstream, response, proxy);
+      else upstream.pipe(response);
     });
     onward.on('error', () => response.destroy()).end();
     response.on('close', () => onward.destroy());
@@ -33,13 +33,13 @@ export async function proxyTo(stage, nodes, holds) {
   return proxy;
 }
 
-function passStart(answer, response, { cutsAt, stallsAt }) {
-  const most = cutsAt ?? stallsAt;
+function passStart(upstream, response, { cutsAt, stallsAt }) {
+  const limit = cutsAt ?? stallsAt;
   let body = Buffer.alloc(0);
-  answer.on('data', (piece) => {
-    if (body.length < most) response.write(piece.subarray(0, most - body.length));
-    body = Buffer.concat([body, piece]);
+  upstream.on('data', (chunk) => {
+    if (body.length < limit) response.write(chunk.subarray(0, limit - body.length));
+    body = Buffer.concat([body, chunk]);
     if (body.length >= cutsAt) response.end();
   });
-  answer.on('end', () => response.writableEnded || response.end(body.subarray(most)));
+  upstream.on('end', () => response.writableEnded || response.end(body.subarray(limit)));
 }

@@ -62,7 +62,7 @@ describe('behind a proxy', { concurrency: 4 }, () => {
         const writer = await Writer.begun(stage, nodes[0], 'run', ['--format', 'lines']);
         await writer.write('1\n');
         const [a, b, run] = ['a', { match: 'b/*' }, 'run'].map((each) => watch(stage, proxy, each));
-        await until('it tries a poll', () => proxy.asked > 1);
+        await until('it tries a poll', () => proxy.requests > 1);
         if (holds === 'all') await a.opened();
         await publishAll(nodes[0], '/publish/a', [1, 2, 3]);
         await publishAll(nodes[1], '/publish/b/1', [4, 5]);

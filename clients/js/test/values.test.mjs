@@ -128,8 +128,8 @@ describe('values', { concurrency: 3 }, () => {
     const proxy = Object.assign(await proxyTo(stage, [node]), { stallsAt: 4096 });
     const seen = watchValues(stage, proxy);
     await seen.becomes(many(300, 'a'));
-    const [begin, asked] = [Date.now(), proxy.asked];
-    await until('three more polls', () => proxy.asked >= asked + 3);
+    const [begin, requests] = [Date.now(), proxy.requests];
+    await until('three more polls', () => proxy.requests >= requests + 3);
     assert.ok(Date.now() - begin > 1900);
     assert.match(proxy.path, /^\/values\?.*last_event_id=/);
     proxy.cutsAt = 100;

@@ -324,10 +324,10 @@ function matches(pattern, name) {
   }
   return name.startsWith(first) && name.slice(end).endsWith(last);
 }
-var SHORT_PAUSE_MS = 100;
-var LONGEST_PAUSE_MS = 3e4;
-var LONGEST_TRUST_MS = 3e5;
-var SHORTEST_TRUST_MS = 2e3;
+var SHORT_BACKOFF_MS = 100;
+var MAX_BACKOFF_MS = 3e4;
+var MAX_TRUST_MS = 3e5;
+var MIN_TRUST_MS = 2e3;
 var Endpoint = class {
   #names;
   constructor(platform, names, options) {
@@ -347,8 +347,8 @@ var Endpoint = class {
   pollUrl(path, keys) {
     return new URL(`${path}?${keys.join("&")}`, this.node);
   }
-  pauseAfter(status, failures) {
-    return Math.min(this.route.retry * (status === 200 ? 1 : 2 ** failures) || SHORT_PAUSE_MS, LONGEST_PAUSE_MS);
+  backoffAfter(status, failures) {
+    return Math.min(this.route.retry * (status === 200 ? 1 : 2 ** failures) || SHORT_BACKOFF_MS, MAX_BACKOFF_MS);
   }
   async token() {
     const { token } = this.options;
@@ -369,7 +369,7 @@ var Endpoint = class {
   }
   acceptedUntil(token, sentAt) {
     const distance = Math.abs(expiryOf(token) - sentAt);
-    return sentAt + Math.min(LONGEST_TRUST_MS, Math.max(SHORTEST_TRUST_MS, distance));
+    return sentAt + Math.min(MAX_TRUST_MS, Math.max(MIN_TRUST_MS, distance));
   }
 };
 function parseNodeUrl(text, base) {
@@ -407,12 +407,12 @@ var EventParser = class {
   lastId;
   retry = null;
   behindEnd = false;
-  #most;
+  #maxLength;
   #rest = "";
   #afterCr = false;
   #block = {};
   constructor({ most = Infinity, lastId = "" } = {}) {
-    this.#most = most;
+    this.#maxLength = most;
     this.lastId = lastId;
   }
   feed(chunk, onEvent, onNote = () => {
@@ -466,8 +466,8 @@ ${value}`);
     onEvent({ id, type: type || "message", data, cut, ...comments });
   }
   #shortened(text) {
-    if (text.length > this.#most) this.#block.cut = true;
-    return text.slice(0, this.#most);
+    if (text.length > this.#maxLength) this.#block.cut = true;
+    return text.slice(0, this.#maxLength);
   }
 };
 function parse(id) {
@@ -488,7 +488,7 @@ function newerValueId(earlier, later) {
 }
 var RESPONSE_TIMEOUT_MS = 2e4;
 var DEFAULT_HEARTBEAT_MS = 25e3;
-var SHORTEST_HEARTBEAT_MS = 1e3;
+var MIN_HEARTBEAT_MS = 1e3;
 var SILENT_HEARTBEATS = 2.5;
 var FIRST_BYTE_MS = 1e3;
 var HEAD_START_MS = 2e3;
@@ -566,16 +566,16 @@ var Connection = class {
     this.#fallback.set(FIRST_BYTE_MS, () => this.#tryPolling());
   }
   #verify() {
-    const onHead = (head) => isStream(head) ? this.#open() : this.#refused(head, "");
+    const onHead = (head) => isStream(head) ? this.#open() : this.#onUnusableResponse(head, "");
     const url = this.#endpoint.streamUrl(this.#query.keys);
-    const receiver = { onHead, onEnd: () => this.#refused(void 0, "") };
+    const receiver = { onHead, onEnd: () => this.#onUnusableResponse(void 0, "") };
     this.#abortStream = this.#endpoint.request(url, { token: this.#token, method: "HEAD" }, receiver);
   }
   #verifyValues() {
     const onEnd = (head, error) => {
       if (head?.status === 200) return this.#open();
-      if (!head || !isFinal(head)) return this.#refused(head, "", error);
-      this.#poll(0, (next, body) => this.#parsePoll(next, body) ? this.#open() : this.#refused(next, body));
+      if (!head || !isFinal(head)) return this.#onUnusableResponse(head, "", error);
+      this.#poll(0, (next, body) => this.#parsePoll(next, body) ? this.#open() : this.#onUnusableResponse(next, body));
     };
     const url = this.#endpoint.pollUrl("values", this.#query.keys);
     this.#abortStream = this.#endpoint.request(url, { token: this.#token, method: "HEAD" }, { onEnd });
@@ -593,7 +593,7 @@ var Connection = class {
     }, onText: (text, head) => {
       if (!this.#isOpen) refusal += text;
       if (isStream(head)) this.#readStream(parser, text, head);
-    }, onEnd: (head, error) => parser.behindEnd ? this.#request(0) : this.#refused(head, refusal, error) });
+    }, onEnd: (head, error) => parser.behindEnd ? this.#request(0) : this.#onUnusableResponse(head, refusal, error) });
   }
   #readStream(parser, text, head) {
     this.#stopPolling();
@@ -654,7 +654,7 @@ var Connection = class {
   }
   #readPoll(head, body) {
     const poll = this.#parsePoll(head, body);
-    if (!poll) return this.#refused(head, body);
+    if (!poll) return this.#onUnusableResponse(head, body);
     this.#hasReplacedToken = false;
     this.#open();
     if (this.#readsValues) return this.#readValuePoll(poll);
@@ -705,7 +705,7 @@ var Connection = class {
   #report(news) {
     if (!this.#isClosed) this.#listener({ ...news, id: this.#id });
   }
-  #refused(head, body, error) {
+  #onUnusableResponse(head, body, error) {
     if (!head) return this.#fail(new Refusal(0, withoutToken(error?.message ?? "no response", this.#token)));
     if (head.status === 401 && this.#mayReplaceToken()) return this.#replaceToken();
     if (this.#readsValues && head.status === 404 && isFinal(head)) return this.#failAsTooOld();
@@ -748,7 +748,7 @@ function isStream({ status, headers }) {
 }
 function heartbeatOf({ headers }) {
   const interval = headers.get("Heartbeat-Interval");
-  return interval === "0" ? Infinity : Math.max(Number(interval) || DEFAULT_HEARTBEAT_MS, SHORTEST_HEARTBEAT_MS);
+  return interval === "0" ? Infinity : Math.max(Number(interval) || DEFAULT_HEARTBEAT_MS, MIN_HEARTBEAT_MS);
 }
 var Position = class _Position {
   seen = {};
@@ -807,7 +807,7 @@ function isNodeId(id) {
 }
 var Renewal = class {
   #renewedAt = -Infinity;
-  answer(endpoint, data) {
+  onExpiring(endpoint, data) {
     const now = endpoint.platform.now();
     const halfOfRest = JSON.parse(data).expires_in * 1e3 / 2;
     if (typeof endpoint.options.token !== "function" || now < this.#renewedAt + halfOfRest) return;
@@ -922,7 +922,7 @@ var Leader = class {
   }
   #renew({ endpoint }, event) {
     for (const feed of this.#feeds()) feed.listener.onEvent(event);
-    this.#renewal.answer(endpoint, event.data);
+    this.#renewal.onExpiring(endpoint, event.data);
   }
   #reply() {
     if (!this.#stream?.canOffer) return this.#post({ type: "alive", id: this.#id });
@@ -1077,7 +1077,7 @@ var Group = class _Group {
   }
 };
 var OFFER_MS = 5e3;
-var LONGEST_BACKLOG = 1e4;
+var MAX_BACKLOG = 1e4;
 var REFUSALS_TO_LEAVE = 2;
 var PRESENCE_CHANGES = ["client-joined", "client-left"];
 var Feed = class {
@@ -1144,7 +1144,7 @@ var Feed = class {
     if (post.type === "offer" && isListed) this.#placeClient(post.id, post.vector);
     if (!this.wantsToShare) return;
     if (post.type === "failed" && keys.some((key) => post.suspects.includes(key))) return this.#onSharedFailure(post);
-    if (!isNext || "keys" in post && !isListed || this.#backlog?.length === LONGEST_BACKLOG) this.#loseTrack();
+    if (!isNext || "keys" in post && !isListed || this.#backlog?.length === MAX_BACKLOG) this.#loseTrack();
     this.#backlog?.push(post);
     if (isListed && this.#machine.is("waiting")) this.#tryToJoin(post);
     this.#readBacklog();
@@ -1213,7 +1213,7 @@ var Feed = class {
   #onSharedFailure(failure) {
     if (!blamesRequest(failure.status) && failure.status !== 204) return this.#onTrouble(failure);
     if (failure.status !== 204) this.#setbacks.refusals += 1;
-    this.#rest(SHORT_PAUSE_MS * 2 ** this.#setbacks.failures);
+    this.#rest(SHORT_BACKOFF_MS * 2 ** this.#setbacks.failures);
   }
   #verify() {
     this.#connect({ id: "", purpose: "verify" }, ({ type }) => {
@@ -1276,7 +1276,7 @@ var Feed = class {
   }
   #lag() {
     if (this.#setbacks.lags > 0) this.#group.wishSoon({ reopen: true });
-    this.#timeoutAfter(SHORT_PAUSE_MS * 2 ** this.#setbacks.lags);
+    this.#timeoutAfter(SHORT_BACKOFF_MS * 2 ** this.#setbacks.lags);
     this.#setbacks.lags += 1;
   }
   #onOwnFailure(failure) {
@@ -1305,7 +1305,7 @@ var Feed = class {
     this.listener.onFinish(end);
   }
   #onTrouble({ message, status, code }) {
-    this.#rest(this.endpoint.pauseAfter(status, this.#setbacks.failures));
+    this.#rest(this.endpoint.backoffAfter(status, this.#setbacks.failures));
     this.listener.onTrouble(message, code);
   }
   #rest(ms) {
@@ -1314,7 +1314,7 @@ var Feed = class {
     this.#timeoutAfter(ms);
   }
   #timeoutAfter(ms) {
-    this.#timer.set(Math.min(ms, LONGEST_PAUSE_MS), () => this.#machine.send("timeout"));
+    this.#timer.set(Math.min(ms, MAX_BACKOFF_MS), () => this.#machine.send("timeout"));
   }
 };
 function isPresenceList({ type, identity }) {
@@ -1327,7 +1327,7 @@ function groupNamesOf(endpoint, keys) {
   return scopes.map((scope) => JSON.stringify(["sse-cluster", 2, withCredentials, user, scope]));
 }
 var FIRST_RELOAD_MS = 500;
-var LONGEST_RELOAD_MS = 3e4;
+var MAX_RELOAD_MS = 3e4;
 var Loader = class {
   #load;
   #listener;
@@ -1390,7 +1390,7 @@ var Loader = class {
   }
   #loadAgain() {
     const loads = this.#loadsSinceEvent;
-    const pause = loads === 0 ? 0 : Math.min(LONGEST_RELOAD_MS, FIRST_RELOAD_MS * 2 ** (loads - 1));
+    const pause = loads === 0 ? 0 : Math.min(MAX_RELOAD_MS, FIRST_RELOAD_MS * 2 ** (loads - 1));
     this.#loadsSinceEvent += 1;
     this.#step = "pausing";
     this.#held = [];
@@ -1608,7 +1608,7 @@ var ValueGroup = class {
     if (type === "removed") this.#onValue(attempt, JSON.parse(data).channel, null);
     if (type === "reset") this.#onReset(attempt);
     if (type === "current") this.#onCurrent(attempt);
-    if (type === "token-expiring") this.#renewal.answer(attempt.endpoint, data);
+    if (type === "token-expiring") this.#renewal.onExpiring(attempt.endpoint, data);
   }
   #readPoll(attempt, poll) {
     if (poll.reset) this.#onReset(attempt);
@@ -1659,7 +1659,7 @@ var ValueGroup = class {
   }
   #retryLater(attempt, refusal) {
     attempt.phase = "failed";
-    this.#retry.set(attempt.endpoint.pauseAfter(refusal.status, this.#failures), () => {
+    this.#retry.set(attempt.endpoint.backoffAfter(refusal.status, this.#failures), () => {
       this.disconnect();
       this.#requestUpdate();
     });
@@ -1828,7 +1828,7 @@ var ValueFeed = class {
   }
   fail(refusal, isFinal2) {
     this.#machine.send(isFinal2 ? "stop" : "failed");
-    const pause = isFinal2 ? Infinity : this.endpoint.pauseAfter(refusal.status, this.#failures);
+    const pause = isFinal2 ? Infinity : this.endpoint.backoffAfter(refusal.status, this.#failures);
     this.#failures += 1;
     this.#timer.set(pause, () => this.#machine.send("timeout"));
     this.#listener.onError(refusal, isFinal2);

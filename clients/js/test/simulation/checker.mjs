@@ -66,9 +66,9 @@ export class Checker {
       const names = event.channels.filter((name) => !event.restricted || name.startsWith('user-'));
       const by = this.wanted.filter((each) => names.some((name) => fits(each, name)));
       const isOwed = by.length > 0 && (index >= this.#owedFrom || (names[0] === 'run' && !this.hasState));
-      const isTold = by.some((each) => this.#lastGap.get(each) > index);
+      const hasGap = by.some((each) => this.#lastGap.get(each) > index);
       const hasIt = this.#got.has(event) || this.#gotEarlier.has(event);
-      if (isOwed && !event.isLost && !isTold && !hasIt) this.#fail(`starved: it lacks ${index}, without a gap`);
+      if (isOwed && !event.isLost && !hasGap && !hasIt) this.#fail(`starved: it lacks ${index}, without a gap`);
     }
   }
 
@@ -79,11 +79,11 @@ export class Checker {
   #checkEvent(event, channel) {
     this.#simulation.clock.log(this.page.pageName, this.wanted.join(), 'gets', event.data);
     this.#simulation.deliveries += 1;
-    const hasRight = (user) =>
+    const hasPermission = (user) =>
       this.#allows(user, event.at - EXPIRY_GRACE_MS) &&
       (!event.restricted || event.channels.includes(`user-${user.name}`));
     const isBefore = (other) => other.epoch === event.epoch && other.number > event.number;
-    if (!this.users.some(hasRight)) this.#fail(`${event.data} without the right`);
+    if (!this.users.some(hasPermission)) this.#fail(`${event.data} without the right`);
     if (!this.wanted.some((each) => fits(each, channel))) this.#fail(`${event.data} of another channel`);
     if (this.#got.has(event)) this.#fail(`${event.data} twice`);
     const ofChannel = [...this.#got].filter((other) => other.channels.includes(channel));

@@ -36,11 +36,11 @@ export class Clock {
     this.#tasks.splice(this.#tasks.findLastIndex((task) => task.at > at) + 1, 0, { at, call });
   }
 
-  /** Returns a simulated link, which delays each call by up to `mostMs` and preserves their order. */
-  wire(mostMs) {
+  /** Returns a simulated link, which delays each call by up to `maxDelayMs` and preserves their order. */
+  wire(maxDelayMs) {
     let busyUntil = 0;
     return (call) => {
-      busyUntil = Math.max(busyUntil, this.now + 1 + this.below(mostMs));
+      busyUntil = Math.max(busyUntil, this.now + 1 + this.below(maxDelayMs));
       this.after(busyUntil - this.now, call);
     };
   }
