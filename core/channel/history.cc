@@ -190,6 +190,24 @@ std::optional<Identity> History::findKey(std::string_view key, std::int64_t now_
   return parts_.intake.findKey(key, now_us);
 }
 
+bool History::isForOpenRun(const Entry& entry) const {
+  bool is_open = false;
+  const auto visit = [&](std::string_view channel) {
+    if (is_open || !parts_.open_runs.mayContain(channel)) return;
+    const base::Lock lock(parts_.mutex);
+    const StoredLog* log = parts_.store.find(channel);
+    is_open = log != nullptr && log->run() != nullptr && log->run()->growing();
+  };
+  visit(entry.channel());
+  forEachName(entry.moreChannels(), visit);
+  return is_open;
+}
+
+bool History::precedesOpenRun(const Submission& duplicate, std::int64_t now_us) const {
+  const base::Lock lock(parts_.mutex);
+  return parts_.intake.precedesOpenRun(duplicate, now_us);
+}
+
 bool History::hasHad(const Identity& event) const {
   const base::Lock lock(parts_.mutex);
   const auto highest =

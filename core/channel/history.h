@@ -52,6 +52,10 @@ class History {
   [[nodiscard]] std::size_t eventsPerStep() const;
   /// See Intake::findKey.
   [[nodiscard]] std::optional<Identity> findKey(std::string_view key, std::int64_t now_us) const;
+  /// Returns true if one of the entry's channels has an open run. It rarely takes the lock if none has.
+  [[nodiscard]] bool isForOpenRun(const Entry& entry) const;
+  /// Returns true if the original of a duplicate was published before the run that is now open in one of its channels.
+  [[nodiscard]] bool precedesOpenRun(const Submission& duplicate, std::int64_t now_us) const;
   /// Returns true if this node has ever received the event, or knows that it is lost.
   [[nodiscard]] bool hasHad(const Identity& event) const;
   /// True if the event log has skipped this number, so that no client may resume from it. See SkippedRanges.

@@ -31,15 +31,16 @@ std::optional<IdempotencyIndex::Known> IdempotencyIndex::find(std::string_view k
   const bool same_content = contentOf(record->key()) == contentOf(key);
   const bool lasts = same_content && key.starts_with(kInputKey);
   if (record->until <= now_us && !lasts) return std::nullopt;
-  return Known{record->identity, same_content};
+  return Known{record->identity, same_content, record->position};
 }
 
-void IdempotencyIndex::remember(std::string_view key, const Identity& identity, std::int64_t now_us) {
+void IdempotencyIndex::remember(std::string_view key, const Identity& identity, std::int64_t now_us,
+                                std::uint64_t position) {
   const bool of_input = key.starts_with(kInputKey);
   auto& order = of_input ? of_inputs_ : of_publishers_;
   expire(order, of_input ? kLastingInputKeys : 0, now_us);
   if (2 * (of_inputs_.size() + of_publishers_.size()) >= slots_.size()) grow();
-  Record record{identity, now_us + kLifeUs, base::hashName(keyScopeOf(key)), {}, 0};
+  Record record{identity, position, now_us + kLifeUs, base::hashName(keyScopeOf(key)), {}, 0};
   record.size = static_cast<std::uint8_t>(key.copy(record.bytes.data(), kSize));
   order.push_back(record);
   slots_[slotOf(key, record.hash)] = {record.hash, &order.back()};

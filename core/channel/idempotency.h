@@ -32,16 +32,19 @@ class IdempotencyIndex {
   struct Known {
     Identity identity;
     bool same_content = false;
+    std::uint64_t position = 0;
   };
   /// What became of an earlier publish with the same key.
   [[nodiscard]] std::optional<Known> find(std::string_view key, std::int64_t now_us) const;
-  void remember(std::string_view key, const Identity& identity, std::int64_t now_us);
+  /// `position` is the event's position in this node's journal.
+  void remember(std::string_view key, const Identity& identity, std::int64_t now_us, std::uint64_t position = 0);
   /// Loads what `find` needs for this key into the CPU's cache.
   void prefetch(std::string_view key) const;
 
  private:
   struct Record {
     Identity identity;
+    std::uint64_t position;
     std::int64_t until;
     std::uint64_t hash;  ///< of the key's first kScope bytes
     std::array<char, kSize> bytes;

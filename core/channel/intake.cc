@@ -74,7 +74,7 @@ void Intake::publish(Submission& submission, std::int64_t now_us) {
   own_head_ = store_.head();  // can differ from `next` if a gap was inserted before a mark
   submission.outcome = Submission::Outcome::Appended;
   submission.identity = {own_, own_head_};
-  if (!key.empty()) idempotency_.remember(key, submission.identity, now_us);
+  if (!key.empty()) idempotency_.remember(key, submission.identity, now_us, own_head_);
   if (keeps_values) values_.add(submission.entry, now_us);
 }
 
@@ -105,7 +105,8 @@ void Intake::reviewOne(Submission& submission) {
   if (!repeats && marks.isBehindEnd(entry, position)) return refuseAsEnded(submission);
   const StoredLog* log = stored ? store_.find(entry.channel()) : nullptr;
   const LocalRunState* run_state = log != nullptr ? log->growth.get() : nullptr;
-  if (run_state != nullptr && !key.empty()) idempotency_.remember(key, submission.identity, retention_.latest());
+  if (run_state != nullptr && !key.empty())
+    idempotency_.remember(key, submission.identity, retention_.latest(), position);
   if (!stored || entry.step() == Step::None) return;
   const bool has_arrived = position <= store_.head();
   if (has_arrived && marks.hasAccepted(position)) return;
@@ -140,7 +141,7 @@ bool Intake::addEvent(const EntryRef& entry, Arrival arrival) {
   if (admit(entry, arrival) == Admitted::NoRoom) {
     dropUnkept(*entry, arrival.now_us);
   } else if (!key.empty() && !arrival.hidden && !hasSpentKey(*entry)) {
-    idempotency_.remember(key, arrival.identity, arrival.now_us);
+    idempotency_.remember(key, arrival.identity, arrival.now_us, store_.head());
   }
   if (values_.isOn()) values_.add(entry, arrival.now_us);
   return true;
@@ -149,6 +150,27 @@ bool Intake::addEvent(const EntryRef& entry, Arrival arrival) {
 std::optional<Identity> Intake::findKey(std::string_view key, std::int64_t now_us) const {
   const auto known = idempotency_.find(key, now_us);
   return known && known->same_content ? std::optional(known->identity) : std::nullopt;
+}
+
+bool Intake::precedesOpenRun(const Submission& duplicate, std::int64_t now_us) const {
+  const Entry& entry = *duplicate.entry;
+  auto position = names_.positionOf(duplicate.identity);
+  if (!position) {
+    const auto known = idempotency_.find(keyOf(entry), now_us);
+    if (!known) return false;
+    position = known->position;
+  }
+  bool precedes = false;
+  const auto visit = [&](std::string_view channel) {
+    const StoredLog* log = store_.find(channel);
+    const Run* run = log != nullptr ? log->run() : nullptr;
+    if (run == nullptr || !run->growing() || run->edited) return;
+    // Without the Begin, only the previous run is known to precede this one.
+    precedes = precedes || *position < (run->whole ? run->start : run->dropped);
+  };
+  visit(entry.channel());
+  forEachName(entry.moreChannels(), visit);
+  return precedes;
 }
 
 /// Drops an entry because there is no room for one of its channels. Adds a gap if streams may still expect the entry,

@@ -41,6 +41,8 @@ class Intake {
   void review(std::span<Submission> submissions);
   /// Returns the ID of an earlier event with this idempotency key and the same content, if it is still remembered.
   [[nodiscard]] std::optional<Identity> findKey(std::string_view key, std::int64_t now_us) const;
+  /// See History::precedesOpenRun.
+  [[nodiscard]] bool precedesOpenRun(const Submission& duplicate, std::int64_t now_us) const;
   /// Adds a peer's event. Returns false if it is a duplicate.
   bool addForeign(const EntryRef& entry, std::int64_t now_us);
   /// Records a lost range from a peer, unless it is already known or later events have arrived. `quiet` means that

@@ -21,6 +21,7 @@ struct Parts {
         names(tag),
         store(names),
         retention(tag, store, limits),
+        open_runs(retention.open_runs),
         values(wakes),
         value_intake(value_groups, names, retention.limits(), values),
         intake(tag, names, store, retention, wakes, value_intake) {}
@@ -39,6 +40,7 @@ struct Parts {
   mutable base::Mutex mutex;  ///< held while references are linked or copied, never across I/O
   Store store SSE_GUARDED_BY(mutex);
   Retention retention SSE_GUARDED_BY(mutex);
+  const OpenRunFilter& open_runs;  ///< read without the lock
   WakeList wakes SSE_GUARDED_BY(mutex);
   ValueTable values SSE_GUARDED_BY(mutex);
   ValueIntake value_intake SSE_GUARDED_BY(mutex);

@@ -380,6 +380,7 @@ void Retention::updateRunState(StoredLog& log) {
   runs.growing += growing ? 1 : 0;
   runs.growing -= std::exchange(run_state.counts_as_growing, growing) ? 1 : 0;
   const bool written = growing && !run->edited;
+  if (written != run_state.counts_as_written) open_runs.update(log.name(), written);
   runs.written += written ? 1 : 0;
   runs.written -= std::exchange(run_state.counts_as_written, written) ? 1 : 0;
   run_state.turn->store(growing ? run->writer : 0, std::memory_order_relaxed);

@@ -12,6 +12,7 @@
 #include "channel/patterns/view_fill.h"
 #include "channel/policies.h"
 #include "channel/reading.h"
+#include "channel/runs/open_run_filter.h"
 #include "channel/store.h"
 #include "channel/stored_log.h"
 #include "channel/version_vector.h"
@@ -137,6 +138,7 @@ class Retention {
   /// In this order, the broadcast log also represents `lost_anywhere`.
   LossOrder loss_order;
   RunCounts runs;
+  OpenRunFilter open_runs;  ///< the runs in RunCounts::written
   /// End entries for runs whose writers have timed out. `sweep` adds one every second until the run has ended.
   std::vector<EntryRef> overdue;
   /// Writer timeouts start no earlier than this time.

@@ -48,6 +48,8 @@ void Run::begin(std::uint64_t number, const Stamped& first, bool is_begin) {
   if (begun()) {
     next.body = body;
     next.earlier = std::move(earlier);
+    next.body.of_earlier_run = true;
+    for (Body& each : next.earlier) each.of_earlier_run = true;
     next.dropped = last;
     next.dropped_id = last_id;
     next.dropped_ending = ending;

@@ -19,6 +19,7 @@ struct Body {
   std::uint64_t events = 0;
   bool complete = false;
   Identity last_id = {};  ///< ID of the last mark that began, extended or completed the body
+  bool of_earlier_run = false;
 };
 
 /// A mark's entry, together with its journal position and event ID.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "channel/frame.h"
 #include "channel/history.h"
 #include "sse/channel_pattern.h"
 #include "sse/channel_protocol.h"
@@ -76,6 +77,15 @@ bool isLostEnd(const Entry& entry) {
   const Mark mark = parseMark(entry.idempotency());
   const auto* end = std::get_if<WriterMark>(&mark);
   return end != nullptr && end->ending == Ending::Lost;
+}
+
+/// Returns the digest of a body up to offset `to`, which lies inside `chunk`. `before` is the digest up to the start of
+/// the chunk. Returns nullopt unless the chunk's data is a byte-for-byte copy of that part of the body.
+std::optional<std::uint64_t> digestInside(const Entry& chunk, std::uint64_t before, std::uint64_t to) {
+  const auto mark = std::get<WriterMark>(parseMark(chunk.idempotency()));
+  const auto data = dataOf(chunk.body());
+  if (digestOn(before, data) != mark.digest) return std::nullopt;
+  return digestOn(before, std::string_view(data).substr(0, to - mark.from));
 }
 
 bool hasLostRun(const StoredLog& log) { return log.extra().loss.of_run_at != INT64_MIN; }
@@ -181,15 +191,19 @@ std::optional<std::uint64_t> Runs::digestAt(std::string_view channel, std::uint6
   const base::Lock lock(parts_.mutex);
   const StoredLog* log = parts_.store.find(channel);
   if (log == nullptr || log->run() == nullptr) return std::nullopt;
+  const Entry* containing = nullptr;
   for (std::uint32_t i = log->size(); i > 0 && log->size() - i < kMaxSearched; --i) {
     const Entry& entry = *log->at(i - 1);
     if (entry.step() != Step::Piece || entry.hidden()) continue;
     const Mark mark = parseMark(entry.idempotency());
     const auto* piece = std::get_if<WriterMark>(&mark);
-    if (piece == nullptr || piece->key != log->run()->body.key || piece->to < to) break;
+    if (piece == nullptr || piece->key != log->run()->body.key) break;
     if (piece->to == to) return piece->digest;
+    if (containing != nullptr) return digestInside(*containing, piece->digest, to);
+    if (piece->to < to) break;
+    if (piece->from < to) containing = &entry;
   }
-  return std::nullopt;
+  return containing != nullptr ? digestInside(*containing, kEmptyDigest, to) : std::nullopt;
 }
 
 std::vector<EntryRef> Runs::takeOverdue() {

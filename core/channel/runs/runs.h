@@ -95,7 +95,7 @@ class Runs {
   [[nodiscard]] std::optional<std::string> value(std::string_view channel, std::string_view name,
                                                  const ChannelState& seen) const;
   /// Returns the digest of the newest body of `channel` up to byte offset `to`. Returns nullopt if no chunk among the
-  /// channel's recent entries ends at that offset.
+  /// channel's recent entries ends at that offset or, for plain text, contains it.
   [[nodiscard]] std::optional<std::uint64_t> digestAt(std::string_view channel, std::uint64_t to) const;
   /// Returns and clears the `lost` Ends that Journal::sweep has created for writers that timed out. The caller is
   /// responsible for appending them.
