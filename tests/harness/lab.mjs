@@ -35,7 +35,9 @@ const engines = {
     servers: 0,
     async start(lab, hosts) {
       const peers = hosts.map(({ address }) => `${address}:8080`);
-      return { hosts: { peers }, publish: { wait: 'peers' }, history: { max_events: 50_000, max_bytes: '64MiB' } };
+      const gossip = { discovery: undefined, gossip: { hosts: hosts.map(({ address }) => address) } };
+      const discovery = lab.scene.gossip ? gossip : { hosts: { peers } };
+      return { ...discovery, publish: { wait: 'peers' }, history: { max_events: 50_000, max_bytes: '64MiB' } };
     },
   },
   nats: {

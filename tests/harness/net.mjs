@@ -125,9 +125,14 @@ async function spoil(stage, hosts, { loss, delay, seed }) {
  */
 export async function farHostsWithNodes(stage, count, configOf, bad) {
   const nodes = hostsWithNodes(stage, count, configOf);
-  await spoil(stage, nodes.map((node) => node.on), bad);
-  for (const node of nodes) node.address = `${backstage}.${node.on.number}`;
+  await degradeLinks(stage, nodes.map((node) => node.on), nodes, bad);
   return nodes;
+}
+
+/** Moves `hosts` to a bad network, and changes the `address` of `nodes` to one that the test reaches directly. */
+export async function degradeLinks(stage, hosts, nodes, bad) {
+  await spoil(stage, hosts, bad);
+  for (const node of nodes) node.address = `${backstage}.${node.on.number}`;
 }
 
 /** Another address of the test itself on that network: where a phone was before it changed networks. */

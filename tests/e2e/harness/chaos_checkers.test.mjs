@@ -2,22 +2,31 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { features } from '../../harness/chaos/features/index.mjs';
-import { planOf, transports } from '../../harness/chaos/schedule.mjs';
+import { checkCoverage, orderCoverage } from '../../harness/chaos/order_coverage.mjs';
+import { defaultsPlanOf, planOf, transports } from '../../harness/chaos/schedule.mjs';
 
-const calm = { transport: 'redis', evicts: false, faults: [], losses: [], exits: [] };
+const calm = { transport: 'redis', evicts: false, faults: [], losses: [], exits: [], failedWaits: [] };
 const relay = { transport: 'relay' };
-const restartedRelay = { ...relay, exits: [{ node: 'n1', at: 15 }] };
-const released = { released: { node: 'n1' } };
+const defaults = { ...relay, defaults: true };
+const released = { released: { node: 'n1', isOld: true } };
+const latestRelease = { released: { node: 'n1' } };
+const failedWait = (from, until, minRequestMs) => ({ ...relay, failedWaits: [{ from, until, minRequestMs }] });
 const loss = (from, until, silent = false) => ({ losses: [{ from, until, silent }] });
 const fault = (kind, from, until) => ({ faults: [{ kind, node: 'n1', from, until }] });
+const restartedRelay = { ...relay, ...fault('stop', 5, 30), exits: [{ node: 'n1', at: 15 }] };
+const crashedRelay = { ...restartedRelay, ...fault('kill', 5, 30) };
 const failed = { acknowledged: false };
 const acknowledged = (began, more) => ({ began, ended: began + 1, acknowledged: true, ...more });
 
-/** The events a, b and c are published at 10, 20 and 30 ms, and z after the recovery. "gap@25" arrives at 25 ms. */
+/**
+ * The events a, b and c are published at 10, 20 and 30 ms, and z after the recovery. "gap@25" arrives at 25 ms, and "b2"
+ * is b from another node.
+ */
 function channels(received) {
   const writes = [...'abcz'].map((data, i) => acknowledged(10 * (i + 1), { channel: 'news', data }));
   writes[3].afterRecovery = true;
-  const parse = (word) => (word.startsWith('gap@') ? { gap: '{}', at: Number(word.slice(4)) } : { data: word, at: 50 });
+  const parse = (word) =>
+    word.startsWith('gap@') ? { gap: '{}', at: Number(word.slice(4)) } : { data: word[0], source: word[1], at: 50 };
   return { writes, readers: [{ name: 'reader', received: received.split(' ').map(parse) }] };
 }
 
@@ -45,7 +54,15 @@ const runWithGaps = (...texts) => {
   const gapOffsets = texts.slice(1).map((_, i) => texts.slice(0, i + 1).join('').length);
   return run({ text: texts.join(''), gaps: gapOffsets.length, gapOffsets });
 };
-const readLater = (text, gaps) => run({ text: whole }, { laterReader: { text, gaps, outcome: 'done' } });
+const readLater = (text, gaps) =>
+  run({ text: whole }, { kind: 'complete', laterReaders: { n1: { text, gaps, outcome: 'done' } } });
+const posted = (text, outcome = 'done') => run({ text, outcome }, { kind: 'posted' });
+const deletedRun = (writer, text) =>
+  run(
+    { text: '0,', outcome: 'stopped' },
+    { kind: 'deleted', deletion: acknowledged(15), writer, laterReaders: { n1: { text } } },
+  );
+const endlessAfterGap = run({ text: '0,', gaps: 1, gapOffsets: [2], outcome: undefined });
 const unstopped = (status) =>
   run({ text: '0,', outcome: undefined }, { writer: { began: 10 }, stop: { status, node: 'n1', began: 10 } });
 
@@ -64,6 +81,13 @@ const deletion = (events, more) => ({
   deleted: [acknowledged(10, { number: 1 })],
   readings: [{ node: 'n1', by: 'a pattern', events, gaps: 0, complete: true, ...more }],
 });
+
+const acrossNodes = (events) => ({
+  ...deletion(events),
+  deleted: [acknowledged(10, { number: 1, changesNodes: true, isReused: true })],
+});
+
+const polled = (status, ...received) => ({ reads: [acknowledged(10, { node: 'n1', status, received })] });
 
 const durable = (content, followed = content, status = 200) => ({
   appends: [acknowledged(10, { data: '0' }), acknowledged(20, { data: '1' })],
@@ -94,7 +118,19 @@ const table = {
     ['a failover destroyed it, without a gap', channels('a c z'), loss(18, 22), 'lost without a gap'],
     ['a gap has no cause', channels('a gap@25 c z'), {}, 'needless gap'],
     ['an event arrives twice', channels('a b b c z'), {}, 'order'],
-    ['the relay delivers it twice', channels('a b b c z'), relay],
+    ['the relay delivers it twice', channels('a b b c z'), restartedRelay, 'order'],
+    ['another relay node repeats it', channels('a b a2 b2 c2 z2'), defaults],
+    ['that node repeats it twice', channels('a b b2 b2 c2 z2'), defaults, 'order'],
+    ['a retry repeats it after a crash', channels('a b b c z'), crashedRelay],
+    ['the relay swaps events', channels('a c b z'), restartedRelay, 'order'],
+    ['it swaps them across a change of node', channels('a c b2 z2'), defaults, 'order'],
+    ['it swaps them after a crash', channels('a c b z'), crashedRelay],
+    ['it swaps them in a mixed cluster', channels('a c b z'), { ...relay, ...latestRelease }],
+    ['the wait has timed out', channels('a c b z'), failedWait(18, 22)],
+    ['an earlier wait has timed out', channels('a c b z'), failedWait(8, 12), 'order'],
+    ['the request was too quick for an uncounted timeout', channels('a c b z'), failedWait(18, 22, 500), 'order'],
+    ['a timeout does not excuse a loss', channels('a c z'), failedWait(18, 22), 'lost without a gap'],
+    ['a gap appears with default settings', channels('a gap@25 c z'), defaults, 'needless gap'],
     ['the relay loses an event', channels('a c z'), relay, 'lost without a gap'],
     ['the relay reports the loss after a later event', channels('a c gap@35 z'), relay],
     ['an unknown event arrives', channels('a b c x z'), {}, 'never published'],
@@ -140,8 +176,23 @@ const table = {
     ['it receives a gap for that chunk', readLater('0,2,', 1), loss(5, 15)],
     ['a complete run ends as lost', run({ text: whole, outcome: 'lost' }), {}, 'wrong outcome'],
     ['the end never arrives', run({ text: whole, outcome: undefined }), {}, 'no end'],
-    ['it does not follow a gap', run({ text: '0,', gaps: 1, outcome: undefined }), relay, 'no end'],
-    ['a restarted relay node sent the gap', run({ text: '0,', gaps: 1, outcome: undefined }), restartedRelay],
+    ['it does not follow a gap', endlessAfterGap, relay, 'no end'],
+    ['a restarted relay node sent the gap', endlessAfterGap, restartedRelay, 'no end'],
+    ['it did so in a mixed cluster', endlessAfterGap, { ...restartedRelay, ...latestRelease }],
+    ['a crashed relay node sent the gap', endlessAfterGap, crashedRelay],
+    ['a chunk repeats after a graceful restart', run({ text: `0,${whole}` }), restartedRelay, 'damaged'],
+    ['the relay skips a chunk after a gap', runWithGaps('0,', '5,7,'), restartedRelay, 'damaged near a gap'],
+    ['it does so after a crash', runWithGaps('0,', '5,7,'), crashedRelay],
+    ['a log does so next to the latest release', runWithGaps('0,', '5,7,'), latestRelease, 'damaged near a gap'],
+    ['the relay stores a damaged run', readLater('0,2,', 0), relay, 'stored damaged'],
+    ['the end overtakes a POST', posted('0,'), restartedRelay, 'damaged'],
+    ['its wait has timed out', posted('0,'), failedWait(5, 15)],
+    ['a gap appears with default settings', readLater(whole, 1), defaults, 'needless gap'],
+    ['the outcome is unknown with default settings', posted(whole, 'unknown'), defaults, 'not done'],
+    ['a write fails with default settings', failedWrite, { ...restartedRelay, ...defaults }, 'write failed'],
+    ['a deleted run is gone', deletedRun({ ended: 20 }, ''), {}],
+    ['its writer continues', deletedRun({}, ''), fault('kill', 5, 30), 'deletion ignored'],
+    ['its text returns', deletedRun({ ended: 20 }, '0,'), fault('kill', 5, 30), 'deleted text delivered'],
     ['every write of an SDK fails', failedWrites, {}, 'cannot write'],
     ['they fail during a fault', failedWrites, fault('kill', 5, 30)],
     ['a pending stop has no effect', unstopped(202), fault('fullStorage', 5, 3000), 'stop ignored'],
@@ -154,6 +205,7 @@ const table = {
     ['a node lists a user who has left', presence(['ann', 'bob'], ['ann', 'bob']), {}, 'wrong list'],
     ['a page lacks a user', presence(['ann'], []), {}, 'page differs'],
     ['it is on the released node', presence(['ann'], []), released],
+    ['the latest release has no such bug', presence(['ann'], []), latestRelease, 'page differs'],
   ],
   deletion: [
     ['only the kept event arrives', deletion(['kept 1']), {}],
@@ -161,7 +213,19 @@ const table = {
     ['the released node delivers it', deletion(['several 1', 'kept 1']), released],
     ['it delivers one of a single channel', deletion(['single 1', 'kept 1']), released, 'deleted event delivered'],
     ['the kept event is gone', deletion([]), {}, 'too much deleted'],
+    ['a deletion overtakes a publish', acrossNodes(['single 1', 'kept 1', 'new 1']), relay, 'deleted event delivered'],
+    ['a publish overtakes a deletion', acrossNodes(['kept 1']), restartedRelay, 'too much deleted'],
+    ['the wait has timed out', acrossNodes(['kept 1']), failedWait(5, 15)],
+    ['one node needs no wait', deletion([]), failedWait(5, 15), 'too much deleted'],
     ['the reader stalls', deletion([], { complete: false }), {}, 'unreadable'],
+  ],
+  'history reads': [
+    ['the page is complete', polled(200, ...'cdef'), {}],
+    ['it is empty during an outage', polled(200), fault('killStorage', 5, 30), 'wrong events'],
+    ['the node reports the outage', polled(503), fault('killStorage', 5, 30)],
+    ['there is no outage', polled(503), {}, 'failed'],
+    ['a gap reports a loss', polled(200, 'gap'), loss(5, 8)],
+    ['a gap has no cause', polled(200, 'gap'), {}, 'wrong events'],
   ],
   'durable streams': [
     ['the content is right', durable('0,1,'), {}],
@@ -195,9 +259,15 @@ const table = {
     ['the oldest is missing', exported(['b', 'c']), {}, 'hole'],
     ['retention has evicted it', exported(['b', 'c']), { evicts: true }],
     ['it has a deleted event', exported(['a', 'b', 'c', 'several 1']), {}, 'deleted event exported'],
-    ['it fails during a fault', failedExport(), {}],
+    ['it fails during a fault', failedExport(), fault('kill', 40, 60)],
+    ['it fails because the log is full', failedExport(), { evicts: true }, 'failed without a fault'],
     ['it fails afterwards', failedExport({ afterRecovery: true }), {}, 'failed after the recovery'],
-    ['the node sends a bad line', failedExport({ errors: 'the download is invalid' }), {}, 'invalid'],
+    [
+      'the node sends a bad line',
+      failedExport({ errors: 'the download is invalid' }),
+      fault('kill', 40, 60),
+      'invalid',
+    ],
   ],
   latency: [
     ['the probe arrives', { probes: [{ node: 'n1', delayMs: 0 }] }, {}],
@@ -225,9 +295,20 @@ for (const feature of features) {
   });
 }
 
+test('a run does not pass if most of its operations are excused', () => {
+  const writes = Array.from({ length: 20 }, (_, i) => acknowledged(10 * i));
+  const coverageWith = (timeline) =>
+    orderCoverage(features, { histories: { channels: { writes } }, timeline: { ...calm, ...timeline } });
+  assert.deepEqual(coverageWith(failedWait(0, 45)), { channels: { total: 20, checked: 15, duringFaults: 0 } });
+  assert.equal(checkCoverage(coverageWith(failedWait(0, 45))).length, 0);
+  assert.equal(checkCoverage(coverageWith(failedWait(0, 105))).length, 1);
+  assert.equal(checkCoverage({ runs: { total: 0, checked: 0 } }).length, 1);
+});
+
 test('a seed always has the same faults, and other seeds have others', () => {
   for (const transport of transports) {
     assert.deepEqual(planOf(transport, 7), planOf(transport, 7));
+    assert.deepEqual(defaultsPlanOf(transport, 7), defaultsPlanOf(transport, 7));
     assert.notDeepEqual(planOf(transport, 7).groups, planOf(transport, 8).groups);
   }
 });

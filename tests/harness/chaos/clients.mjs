@@ -11,8 +11,9 @@ import { request } from './world.mjs';
 /** Shorter than the longest faults, so that some calls fail and leave their outcome unknown. */
 const retrySeconds = 15;
 
-/** The URLs of all nodes, starting with the node `first`. */
-const urlsFrom = (world, first) => world.nodes.map((_, i) => world.node(first + i).url);
+/** The URL of the load balancer, or those of all nodes, starting with the node `first`. */
+const urlsFrom = (world, first) =>
+  world.balancer ? [world.balancer.url] : world.nodes.map((_, i) => world.node(first + i).url);
 
 /** The JavaScript server SDK. `PythonSdk` has the same methods. */
 export class JavaScriptSdk {
@@ -41,7 +42,7 @@ export class JavaScriptSdk {
     return this.client.write(channel, chunks(), { run, writerTimeout });
   }
 
-  /** Calls `onEvent({ event, data, ended })` until the subscription ends. */
+  /** Calls `onEvent({ id, event, data, ended })` until the subscription ends. */
   async subscribe(channel, { match, lastEventId }, onEvent) {
     for await (const event of this.client.subscribe(channel, { match, lastEventId })) onEvent(event);
   }
@@ -80,7 +81,8 @@ export class PythonSdk {
   name = 'python';
 
   constructor(world, first) {
-    this.call = (message, onEvent) => world.python.call({ first: first % world.nodes.length, ...message }, onEvent);
+    this.call = (message, onEvent) =>
+      world.python.call({ first: first % urlsFrom(world, 0).length, ...message }, onEvent);
   }
 
   publish(channel, text) {
@@ -119,7 +121,7 @@ export class HttpPublisher {
   async send(method, path, body) {
     const headers = { 'content-type': 'text/plain', 'idempotency-key': crypto.randomUUID() };
     for (let attempt = 1; ; attempt += 1) {
-      const response = await request(this.world.node(this.index), method, path, { body, headers });
+      const response = await request(this.world.endpoint(this.index), method, path, { body, headers });
       if (response.status === 200 || response.status === 204) return response;
       if (attempt === 4) throw new Error(`${response.status} ${response.body}`);
       this.index += 1;
@@ -128,8 +130,18 @@ export class HttpPublisher {
   }
 }
 
+/** An `HttpPublisher` that waits briefly for the relay's peers, as the SDKs do. */
+export class BriefHttpPublisher extends HttpPublisher {
+  publish(channel, text) {
+    return this.send('POST', `/publish/${channel}?wait=brief`, text);
+  }
+}
+
 /** Reads a stream as an `EventSource` does: it reconnects with its last ID, to the node that `chooseNode` returns. */
 export class HttpStream {
+  /** How often a connection has reached another node than the previous one. */
+  nodeChanges = 0;
+  #upstream;
   #request;
   #closed = false;
 
@@ -158,6 +170,9 @@ export class HttpStream {
     current.on('timeout', () => current.destroy()).on('error', () => {});
     current.on('close', () => pause(400).then(() => this.#connect()));
     current.on('response', (response) => {
+      const upstream = response.headers['x-upstream']?.split(', ').at(-1) ?? node;
+      if (this.#upstream && upstream !== this.#upstream) this.nodeChanges += 1;
+      this.#upstream = upstream;
       let rest = '';
       response.on('error', () => {});
       response.setEncoding('utf8').on('data', (text) => {

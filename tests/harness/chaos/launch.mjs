@@ -1,12 +1,13 @@
 // Starts a chaos run in a process of its own, and collects its result.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { missing as noProxy } from '../fronts.mjs';
 import { root } from '../process.mjs';
 import { pythonFor } from '../python.mjs';
-import { selectedReleases } from '../released.mjs';
+import { release } from './schedule.mjs';
 
 /**
  * Private networks, mounts and process IDs let runs use the same addresses and keep their files in memory. Nothing of a
@@ -15,9 +16,6 @@ import { selectedReleases } from '../released.mjs';
 const namespaces = ['--pdeathsig', 'KILL', 'unshare', '--net', '--pid', '--mount-proc', '--kill-child'];
 const setup = 'mount -t tmpfs tmpfs /run && mkdir /run/tmp && ip link set lo up && TMPDIR=/run/tmp exec "$@"';
 const isolated = (...command) => [...namespaces, 'sh', '-c', setup, 'sh', ...command];
-
-/** The latest release or, with SSE_RELEASES=all, the first one with current values. */
-const release = selectedReleases.find((one) => one.supports('values'));
 
 let nats = process.env.SSE_NATS_SERVER ? { program: process.env.SSE_NATS_SERVER } : undefined;
 
@@ -34,6 +32,8 @@ function findNats() {
 export function cannotRun(plan) {
   const { status, stderr, error } = spawnSync('setpriv', isolated('ip', 'netns', 'add', 'probe'), { encoding: 'utf8' });
   if (status !== 0) return `network namespaces are not permitted here: ${error?.message ?? stderr.trim()}`;
+  if (plan.linkDelayMs && !existsSync('/dev/net/tun')) return 'there is no /dev/net/tun here';
+  if (plan.defaults && noProxy) return noProxy;
   return plan.transport === 'nats' && (findNats().missing ?? false);
 }
 
@@ -42,8 +42,8 @@ let python;
 /**
  * @param {import('./schedule.mjs').Plan} plan
  * @param {number} deadlineMs How long the cluster and its clients may take to converge after the recovery.
- * @returns {Promise<{ findings: object[], folder: string, seconds?: number, cpuSeconds?: number }>} `folder` has the
- *   logs and the history if there are findings.
+ * @returns {Promise<{ findings: object[], folder: string, seconds?: number, cpuSeconds?: number, coverage?: object }>}
+ *   `folder` has the logs and the history if there are findings.
  */
 export async function launch(plan, deadlineMs = 60_000) {
   // Both may need downloads, which are impossible inside the namespaces.

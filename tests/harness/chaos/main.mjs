@@ -3,13 +3,15 @@ import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { cannotRun, launch, summarize } from './launch.mjs';
+import { describeCoverage } from './order_coverage.mjs';
 import { scenarios } from './scenarios.mjs';
-import { describe, planOf, transports } from './schedule.mjs';
+import { defaultsPlanOf, describe, planOf, transports } from './schedule.mjs';
 
 const usage = `usage: scripts/chaos [OPTION...] [NAME...]
 
 Runs fresh seeds, or replays each NAME: a seed as it was printed, such as redis:123, or a fixed scenario.
 
+  --defaults        use default settings, a load balancer and only graceful restarts, one cluster at a time
   --seeds N         fresh seeds per transport (default: 5)
   --released N      how many of those have a node of an earlier release; run scripts/tools/find-release first (default: 0)
   --transport NAME  only this transport; can be repeated
@@ -25,7 +27,7 @@ function exitWith(message) {
 
 function parseCommandLine() {
   const defaults = { seeds: 5, released: 0, jobs: 5 * availableParallelism(), deadline: 60 };
-  const options = { transport: { type: 'string', multiple: true, default: transports } };
+  const options = { transport: { type: 'string', multiple: true, default: transports }, defaults: { type: 'boolean' } };
   for (const name of Object.keys(defaults)) options[name] = { type: 'string', default: String(defaults[name]) };
   try {
     const { values, positionals } = parseArgs({ options, allowPositionals: true });
@@ -35,6 +37,7 @@ function parseCommandLine() {
     }
     const unknown = values.transport.find((name) => !transports.includes(name));
     if (unknown) throw new Error(`--transport: expected one of ${transports.join(', ')}, got "${unknown}"`);
+    if (values.defaults && values.released > 0) throw new Error('--defaults uses only new nodes; omit --released');
     return { ...values, names: positionals };
   } catch (error) {
     return exitWith(`${error.message}\n\n${usage}`);
@@ -42,13 +45,19 @@ function parseCommandLine() {
 }
 
 function planNamed(name) {
-  const [, transport, seed, released] = name.match(/^([\w-]+):(\d+)(:released)?$/) ?? [];
-  if (transports.includes(transport)) return planOf(transport, Number(seed), Boolean(released));
+  const [, transport, seed, variant] = name.match(/^([\w-]+):(\d+)(?::(released|defaults))?$/) ?? [];
+  if (transports.includes(transport)) {
+    if (variant === 'defaults') return defaultsPlanOf(transport, Number(seed));
+    return planOf(transport, Number(seed), variant === 'released');
+  }
   return scenarios.find((row) => row.name === name) ?? exitWith(`no seed or scenario is named "${name}"\n\n${usage}`);
 }
 
-function freshPlans({ seeds, released, transport }) {
-  const round = (_, i) => transport.map((name) => planOf(name, randomInt(1e8), i < released));
+function freshPlans({ seeds, released, transport, defaults }) {
+  const round = (_, i) =>
+    transport.map((name) =>
+      defaults ? defaultsPlanOf(name, randomInt(1e8)) : planOf(name, randomInt(1e8), i < released),
+    );
   return Array.from({ length: seeds }, round).flat();
 }
 
@@ -60,11 +69,10 @@ for (const plan of plans) {
   if (obstacle) exitWith(obstacle);
 }
 
-const queue = [...plans];
 const failed = [];
 let cpuSeconds = 0;
 
-async function work() {
+async function work(queue) {
   while (queue.length > 0) {
     const plan = queue.shift();
     const result = await launch(plan, 1000 * options.deadline);
@@ -72,13 +80,17 @@ async function work() {
     cpuSeconds += result.cpuSeconds ?? 0;
     const times = `${Math.round(result.seconds ?? 0)} s, ${result.cpuSeconds ?? 0} s CPU`;
     console.log(`${verdict} ${plan.name} (${times}): ${describe(plan)}`);
+    if (result.coverage) console.log(`    ${describeCoverage(result.coverage)}`);
     if (result.findings.length === 0) continue;
     failed.push(plan.name);
     console.log(summarize(result));
   }
 }
 
-await Promise.all(Array.from({ length: options.jobs }, work));
+const concurrent = plans.filter((plan) => !plan.defaults);
+await Promise.all(Array.from({ length: options.jobs }, () => work(concurrent)));
+// The load of other clusters would hide the link delay, and make brief waits time out.
+await work(plans.filter((plan) => plan.defaults));
 const times = `${Math.round(process.uptime())} s, ${(cpuSeconds / plans.length).toFixed(1)} s CPU per run`;
 console.log(`${plans.length - failed.length} of ${plans.length} runs passed (${times})`);
 if (failed.length > 0) console.log(`To replay the failures: scripts/chaos ${failed.join(' ')}`);

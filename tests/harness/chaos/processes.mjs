@@ -1,6 +1,7 @@
 // Starts and ends the processes of a chaos run, and keeps the timeline of what that may have lost.
 import { call } from '../http.mjs';
 import { stretched, within } from '../wait.mjs';
+import { recordUnsampledWaits, sampleBriefWaits } from './brief_waits.mjs';
 import { HttpPublisher } from './clients.mjs';
 import { eventually, now } from './world.mjs';
 
@@ -20,11 +21,13 @@ export function markIsolated(node) {
 
 /** Sends SIGKILL or SIGTERM to a node, and waits until it has exited. */
 export async function terminate(world, node, signal) {
+  if (signal === 'SIGTERM') await sampleBriefWaits(world, node);
   const signaledAt = now();
   node.program.signal(signal);
   await within(`${node.name} exits after ${signal}`, node.program.exited, 60_000);
+  recordUnsampledWaits(world, node);
   world.timeline.exits.push({ node: node.name, at: now() });
-  if (world.transport !== 'relay') return;
+  if (world.transport !== 'relay' || world.plan.defaults) return;
   // Without waiting for peers, a node also acknowledges what it is only about to send.
   const unsentMs = world.plan.waitsForPeers === false ? stretched(500) : 0;
   const since = node.isolatedSince ?? (unsentMs > 0 && signal === 'SIGKILL' ? signaledAt : undefined);
@@ -54,7 +57,7 @@ export async function recover(world) {
     // The released node has this gauge only with some transports.
     const isLogUp = async () => !/^sse_log_up(\{.*\})? 0$/m.test((await call(node, 'GET', '/metrics')).body);
     await eventually(`${node.name} reports sse_log_up`, isLogUp);
-    const publisher = new HttpPublisher({ node: () => node }, i);
+    const publisher = new HttpPublisher({ endpoint: () => node }, i);
     await eventually(`${node.name} accepts a publish`, () => publisher.publish('recovered', 'yes'));
   }
   for (const node of world.nodes) node.isolatedSince = undefined;

@@ -5,21 +5,23 @@ import { join } from 'node:path';
 import { useProbe } from '../probe_filter.mjs';
 import { Stage } from '../stage.mjs';
 import { pause, stretched } from '../wait.mjs';
+import { sampleBriefWaits, watchBriefWaits } from './brief_waits.mjs';
 import { PythonProcess } from './clients.mjs';
 import { nodeFaults } from './faults.mjs';
 import { filters } from './features/filters.mjs';
 import { features as allFeatures } from './features/index.mjs';
+import { checkCoverage, orderCoverage } from './order_coverage.mjs';
 import { recover } from './processes.mjs';
 import { redisClusterFaults } from './redis_cluster_faults.mjs';
 import { storageFaults } from './storage_faults.mjs';
-import { World, now } from './world.mjs';
+import { World, eventually, now } from './world.mjs';
 
 const { plan, folder, python, releaseOptions, deadlineMs } = JSON.parse(process.argv[2]);
-// A released node has no filters, and would accept the events that the others reject.
+// A released node has no filters, and would accept the events that the others reject. By default, no node has any.
 const features = allFeatures
   .filter(({ transports }) => transports?.includes(plan.transport) ?? true)
   .filter(({ appliesTo }) => appliesTo?.(plan) ?? true)
-  .filter((feature) => feature !== filters || !plan.released);
+  .filter((feature) => feature !== filters || !(plan.released || plan.defaults));
 const world = new World(features.includes(filters) ? useProbe(new Stage()) : new Stage(), plan);
 
 function inject({ kind, node: index, ms }) {
@@ -52,6 +54,8 @@ async function converge() {
   }
 }
 
+const missingCoverage = () => (plan.defaults ? checkCoverage(orderCoverage(features, world)) : []);
+
 async function run() {
   await world.start(
     features.map(({ config }) => config ?? {}),
@@ -59,6 +63,7 @@ async function run() {
   );
   world.python = new PythonProcess(world, python);
   await recover(world);
+  watchBriefWaits(world);
   for (const feature of features) world.histories[feature.name] = await feature.start(world);
   for (const group of plan.groups) {
     await pause(3000);
@@ -66,8 +71,12 @@ async function run() {
     await recover(world);
   }
   await pause(1500);
+  // A slow machine needs longer to complete enough operations.
+  await eventually('enough operations are checked', () => missingCoverage().length === 0).catch(() => {});
+  const coverageFindings = missingCoverage();
   await world.stopWorkload();
-  return converge();
+  await Promise.all(world.nodes.map((node) => sampleBriefWaits(world, node)));
+  return [...coverageFindings, ...(await converge())];
 }
 
 function crashes() {
@@ -97,7 +106,12 @@ function cpuSeconds() {
 function finish(violations) {
   const findings = [...crashes(), ...violations];
   if (findings.length > 0) saveEvidence(findings);
-  const result = { findings, cpuSeconds: cpuSeconds(), seconds: now() / 1000 };
+  const result = {
+    findings,
+    coverage: orderCoverage(features, world),
+    cpuSeconds: cpuSeconds(),
+    seconds: now() / 1000,
+  };
   process.stdout.write(JSON.stringify(result), () => process.exit());
 }
 

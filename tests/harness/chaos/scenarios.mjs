@@ -1,5 +1,5 @@
 // The fixed scenarios that CI runs, longest first. Each aims at one class of bug, with the same workload and checks.
-import { smallHistory } from './schedule.mjs';
+import { defaultsProfile, smallHistory } from './schedule.mjs';
 
 /** @type {Record<string, Omit<import('./schedule.mjs').Plan, 'name'> & { title: string }>} */
 const table = {
@@ -185,6 +185,14 @@ const table = {
         { kind: 'kill', node: 0, ms: 300 },
       ],
     ],
+  },
+  'default-settings': {
+    ...defaultsProfile,
+    title: 'awaited requests take effect in order behind a load balancer, also while a node restarts',
+    transport: 'relay',
+    gossip: true,
+    linkDelayMs: 8,
+    groups: [[{ kind: 'stop', node: 0, ms: 300 }]],
   },
   'mixed-versions': {
     title: 'a cluster with a released node survives a kill and a rolling restart',

@@ -1,5 +1,6 @@
-// Turns a seed into a plan: two pairs of faults, with durations on both sides of the product's timeouts.
+// Turns a seed into a plan: which cluster to start, and which faults to inject.
 import { pick, randomOf } from '../chaos.mjs';
+import { firstWithValues, selectedReleases } from '../released.mjs';
 
 /**
  * @typedef {object} Fault
@@ -20,11 +21,18 @@ import { pick, randomOf } from '../chaos.mjs';
  * @property {boolean} [kafka] Whether the nodes also read a Kafka topic.
  * @property {boolean} [released] Whether the last node runs an earlier release.
  * @property {boolean} [waitsForPeers] False selects the relay's default, `publish.wait: journal`.
+ * @property {boolean} [defaults] Whether the nodes have default settings, and clients use a load balancer.
+ * @property {number} [linkDelayMs] The one-way delay between nodes, and between nodes and storage.
+ * @property {boolean} [gossip] Whether relay nodes discover each other with gossip instead of a list of hosts.
  * @property {object} [config] Added to the configuration of the nodes.
  * @property {boolean} [evicts] Whether `config` lets events be evicted during the run.
  */
 
 export const transports = ['relay', 'disk', 'redis', 'nats', 'redis-cluster', 'redis-batch'];
+
+/** The release in mixed clusters: the latest one or, with SSE_RELEASES=all, 0.2.0. */
+export const release = selectedReleases.find((one) => one.supports('values'));
+export const isReleaseOld = firstWithValues(release);
 
 /** The timeouts are 2, 3, 5, 10, 15 and 20 seconds. Short faults are more frequent, to keep runs short. */
 const durations = [300, 1500, 1500, 2500, 2500, 4000, 4000, 6000, 6000, 8000, 11_000, 13_000, 17_000, 23_000];
@@ -44,8 +52,8 @@ const kindsByTransport = {
 
 /** These need a healthy cluster to begin with, so they come first in their pair, and the other fault follows them. */
 const procedures = ['rollingUpgrade', 'restore', 'loseTail', 'powerFailure', 'failover', 'returningMaster'];
-/** These would only show known bugs of the released node: it stalls after a restore, and copies values per reader. */
-const notWithRelease = ['restore', 'stuckReaders'];
+/** These would only show known bugs of 0.2.0: it stalls after a restore, and copies values per reader. */
+const notWithRelease = isReleaseOld ? ['restore', 'stuckReaders'] : [];
 
 /** So little history that readers and peers often need events that a node no longer has in memory. */
 export const smallHistory = { history: { max_events: 2 }, limits: { channels: 100, connections: 1000 } };
@@ -66,7 +74,10 @@ function randomPair(random, kinds, nodes) {
   return [first, overlaps ? { ...second, delayMs: Math.round(random() * first.ms) } : second];
 }
 
-/** @returns {Plan} */
+/**
+ * Two pairs of faults, with durations on both sides of the product's timeouts.
+ * @returns {Plan}
+ */
 export function planOf(transport, seed, released = false) {
   const random = randomOf(seed + transports.indexOf(transport) * 0x1000_0000);
   const kinds = kindsByTransport[transport].filter((kind) => !released || !notWithRelease.includes(kind));
@@ -78,23 +89,60 @@ export function planOf(transport, seed, released = false) {
   const name = `${transport}:${seed}${released ? ':released' : ''}`;
   const plan = { name, transport, seed, released, groups, waitsForPeers, kafka, ...history };
   if (transport === 'redis-batch') {
-    // Earlier releases cannot read batches, so such a cluster is upgraded first.
-    const switches = released || random() < 0.3;
+    // 0.2.0 cannot read batches, so such a cluster is upgraded first.
+    const switches = (released && isReleaseOld) || random() < 0.3;
     if (switches) groups.splice(released ? 0 : 1, 0, [{ kind: 'switchToBatches' }]);
     return { ...plan, transport: 'redis', batches: !switches };
   }
   if (transport !== 'redis-cluster') return plan;
-  // Earlier releases do not support cluster mode.
-  return { ...plan, transport: 'redis', redisCluster: true, released: false, batches: seed % 2 === 1 };
+  // 0.2.0 does not support cluster mode.
+  return {
+    ...plan,
+    transport: 'redis',
+    redisCluster: true,
+    released: released && !isReleaseOld,
+    batches: seed % 2 === 1,
+  };
+}
+
+/** What all plans of the default-settings profile have in common. Half of their runs are written with `POST`. */
+export const defaultsProfile = {
+  defaults: true,
+  runKinds: ['complete', 'stopped', 'stoppedEarly', 'abandoned', 'deleted'].flatMap((kind) => [kind, 'posted']),
+  runIntervalMs: 400,
+};
+
+/**
+ * Ordinary operation: default settings, a round-robin proxy, a short link delay, and only graceful restarts.
+ * @returns {Plan}
+ */
+export function defaultsPlanOf(transport, seed) {
+  const random = randomOf(seed + transports.indexOf(transport) * 0x1000_0000);
+  const restart = {
+    kind: 'stop',
+    node: transport === 'disk' ? 0 : pick(random, [0, 1, 2]),
+    ms: pick(random, [300, 1500]),
+  };
+  const groups = [[restart], [{ kind: 'rollingUpgrade' }]];
+  if (random() < 0.5) groups.reverse();
+  const variants = {
+    relay: { gossip: seed % 2 === 1 },
+    'redis-cluster': { transport: 'redis', redisCluster: true },
+    'redis-batch': { transport: 'redis', config: { redis: { batch: true } } },
+  };
+  const name = `${transport}:${seed}:defaults`;
+  const linkDelayMs = pick(random, [2, 3, 5, 8]);
+  return { ...defaultsProfile, name, transport, seed, groups, linkDelayMs, ...variants[transport] };
 }
 
 /** For example "pause n1 6s, at 2s kill n2 1.5s | restore 4s, then stop n3 0.3s". */
-export function describe({ groups, config, waitsForPeers, batches }) {
+export function describe({ groups, config, waitsForPeers, batches, gossip, linkDelayMs }) {
   const describeFault = ({ kind, node, ms, delayMs }, i) => {
     const start = delayMs === undefined ? i > 0 && 'then' : `at ${delayMs / 1000}s`;
     return [start, kind, node !== undefined && `n${node + 1}`, ms && `${ms / 1000}s`].filter(Boolean).join(' ');
   };
   const faults = groups.map((group) => group.map(describeFault).join(', ')).join(' | ');
   const notes = [config === smallHistory && '(small history)', waitsForPeers === false && '(no wait for peers)'];
-  return [faults, ...notes, batches && '(batches)'].filter(Boolean).join(' ');
+  notes.push(batches && '(batches)', gossip && '(gossip)', linkDelayMs && `(${linkDelayMs} ms links)`);
+  return [faults, ...notes].filter(Boolean).join(' ');
 }

@@ -34,7 +34,7 @@ async def perform(client: AsyncClient, call: dict[str, Any]) -> None:
     elif method == "subscribe":
         events = client.subscribe(channel, match=call.get("match", False), last_event_id=call.get("lastEventId"))
         async for event in events:
-            report(call, event={"event": event.event, "data": event.data, "ended": event.ended})
+            report(call, event={"id": event.id, "event": event.event, "data": event.data, "ended": event.ended})
 
 
 async def respond(client: AsyncClient, call: dict[str, Any]) -> None:

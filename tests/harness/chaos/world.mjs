@@ -2,8 +2,11 @@
 import { randomOf } from '../chaos.mjs';
 import { call } from '../http.mjs';
 import { Lab } from '../lab.mjs';
+import { degradeLinks } from '../net.mjs';
 import { merge } from '../node.mjs';
 import { pause, stretched } from '../wait.mjs';
+import { startBalancer } from './balancer.mjs';
+import { isReleaseOld } from './schedule.mjs';
 
 /** The clock of all histories, in milliseconds since this process started. */
 export const now = () => Math.round(performance.now());
@@ -12,12 +15,16 @@ export const now = () => Math.round(performance.now());
  * What happened to the cluster. Checkers use it to decide which documented exceptions apply (see excuses.mjs).
  * @typedef {object} Timeline
  * @property {string} transport
+ * @property {boolean} [defaults] Whether this is the default-settings profile, in which nothing may be lost.
  * @property {boolean} evicts Whether retention is so short that events are evicted during the run.
  * @property {{ kind: string, node?: string, from: number, until?: number }[]} faults `until` includes the recovery.
  * @property {{ from: number, until: number, silent: boolean }[]} losses Periods whose acknowledged writes a fault has
- *   destroyed. `silent` means that docs/guarantees.md lists the fault under "Loss without a gap".
+ *   destroyed. `silent` means that no running node knows of the loss.
  * @property {{ node: string, at: number }[]} exits When nodes were killed or stopped.
- * @property {{ node: string, until?: number }} [released] The node that runs an earlier release, until its upgrade.
+ * @property {{ node: string, from: number, until: number, minRequestMs?: number }[]} failedWaits Periods in which brief
+ *   waits timed out or were skipped (see brief_waits.mjs).
+ * @property {{ node: string, until?: number, isOld?: boolean }} [released] The node that runs an earlier release, until
+ *   its upgrade. `isOld` means 0.2.0.
  */
 
 /** Shorter timers, so that short faults reach them. */
@@ -30,6 +37,16 @@ const transportConfig = {
   disk: {},
   redis: { redis: { timeout: '3s' } },
   nats: { nats: { timeout: '3s', max_bytes: '24MiB' } },
+};
+
+/** Removes the settings that `Lab` and `Node` add for other tests. */
+const defaultSettings = {
+  drain: undefined,
+  history: undefined,
+  limits: undefined,
+  publish: undefined,
+  stream: undefined,
+  http: { address: '0.0.0.0', port: 8080, threads: undefined },
 };
 
 /** Drops the program and environment of a released node. Any other node needs its environment to find the filter. */
@@ -87,29 +104,44 @@ export class World {
   constructor(stage, plan) {
     Object.assign(this, { stage, plan, transport: plan.transport, random: randomOf(plan.seed ?? 1) });
     /** @type {Timeline} */
-    this.timeline = { transport: plan.transport, evicts: Boolean(plan.evicts), faults: [], losses: [], exits: [] };
+    this.timeline = {
+      transport: plan.transport,
+      defaults: plan.defaults,
+      evicts: Boolean(plan.evicts),
+      faults: [],
+      losses: [],
+      exits: [],
+      failedWaits: [],
+    };
   }
 
   /** Starts the storage servers and the nodes. `releaseOptions` are those of the node that runs an earlier release. */
   async start(featureConfigs, releaseOptions) {
     const { transport, plan } = this;
-    const config = [timers, transportConfig[transport], ...featureConfigs, plan.config ?? {}].reduce(merge);
+    const tuning = plan.defaults ? [defaultSettings] : [timers, transportConfig[transport]];
+    const config = [...tuning, ...featureConfigs, plan.config ?? {}].reduce(merge);
     config.channels = featureConfigs.flatMap(({ channels = [] }) => channels);
     if (plan.waitsForPeers === false) config.publish = { wait: 'journal' };
     const storage = transport === 'redis' ? { servers: 2, standby: true } : { disk: '64m' };
+    if (plan.defaults) delete storage.disk;
     if (plan.redisCluster) Object.assign(storage, { servers: 1, redisCluster: true });
-    this.lab = new Lab(this.stage, { engine: transport, nodes: plan.nodes, config, ...storage });
+    this.lab = new Lab(this.stage, { engine: transport, nodes: plan.nodes, gossip: plan.gossip, config, ...storage });
     await this.lab.prepare();
     this.nodes = this.lab.nodes;
+    if (plan.linkDelayMs) {
+      const hosts = this.lab.places.map(({ on }) => on);
+      await degradeLinks(this.stage, hosts, this.nodes, { delay: plan.linkDelayMs, loss: 0, seed: 1 });
+    }
     for (const node of this.nodes) {
       Object.assign(node, { name: node.config.node.name, port: 8080, url: `http://${node.address}:8080` });
     }
-    if (plan.batches) this.nodes.forEach(enableBatches);
-    if (transport === 'disk' && !plan.released) this.nodes.forEach(useSmallDiskSpans);
+    if (plan.defaults) this.balancer = await startBalancer(this.stage, this.nodes);
+    else if (plan.batches) this.nodes.forEach(enableBatches);
+    if (transport === 'disk' && !plan.released && !plan.defaults) this.nodes.forEach(useSmallDiskSpans);
     if (plan.released) {
       const node = this.nodes.at(-1);
       node.options = { ...node.options, ...releaseOptions };
-      this.timeline.released = { node: node.name };
+      this.timeline.released = { node: node.name, isOld: isReleaseOld };
     }
     for (const node of this.nodes) node.spawn();
   }
@@ -126,6 +158,11 @@ export class World {
   /** The node `index`, counting around the cluster. */
   node(index) {
     return this.nodes[index % this.nodes.length];
+  }
+
+  /** Where a client sends its requests: the load balancer if there is one, or else the node `index`. */
+  endpoint(index) {
+    return this.balancer ?? this.node(index);
   }
 
   /** Starts `job(number)` about every `ms` while the workload runs, unless `limit` earlier ones are unfinished. */

@@ -1,12 +1,17 @@
 // Plain channels and patterns: each reader receives every acknowledged event or a gap, and new events reach everyone.
 import { subscribe } from '../../../../clients/js/src/index.mjs';
 import { checkDelivery } from '../../delivery_checker.mjs';
-import { HttpPublisher, HttpStream, JavaScriptSdk, PythonSdk } from '../clients.mjs';
-import { mayBeLost, mayBeLostSilently } from '../excuses.mjs';
+import { BriefHttpPublisher, HttpPublisher, HttpStream, JavaScriptSdk, PythonSdk } from '../clients.mjs';
+import { duringRelayFailure, mayBeLost, mayBeLostSilently, mayBeReordered } from '../excuses.mjs';
 import { eventually, now, recorded } from '../world.mjs';
 
 /** Each publisher has a channel of its own, and one request at a time. */
-const publishers = { 'news/javascript': JavaScriptSdk, 'news/python': PythonSdk, 'news/http': HttpPublisher };
+const publishers = {
+  'news/javascript': JavaScriptSdk,
+  'news/python': PythonSdk,
+  'news/http': HttpPublisher,
+  'news/brief': BriefHttpPublisher,
+};
 const names = Object.keys(publishers);
 const pattern = 'news/*';
 
@@ -16,11 +21,21 @@ function publish(history, publisher, channel, more) {
   return recorded(write, () => publisher.publish(channel, write.data));
 }
 
+/** On the relay, the second event follows immediately on another node, so that it can overtake the first. */
+async function publishBurst(world, history, channel, number) {
+  const count = world.transport === 'relay' || world.plan.defaults ? 2 : 1;
+  for (let i = 0; i < count; i += 1) await publish(history, new publishers[channel](world, (number >> 2) + i), channel);
+}
+
 /** Adds a reader to the history, and returns the function that records its events. */
 function addReader(history, name) {
   const received = [];
   history.readers.push({ name, received });
-  return ({ event, data }) => received.push(event === 'gap' ? { gap: data, at: now() } : { data, at: now() });
+  return ({ id, event, data }, nodeChanges = 0) => {
+    // On the relay, an ID ends with the epoch of the process that has delivered the event.
+    const source = `${id?.split('-').at(-1)}/${nodeChanges}`;
+    received.push(event === 'gap' ? { gap: data, at: now() } : { data, id, source, at: now() });
+  };
 }
 
 async function startReaders(world, history) {
@@ -28,7 +43,7 @@ async function startReaders(world, history) {
     Object.entries({ names, pattern: { match: pattern } }).map(([by, selection]) => {
       const record = addReader(history, `the page on ${node.name} (by ${by})`);
       const page = subscribe(selection, { node: node.url });
-      page.onmessage = page.ongap = ({ type, data }) => record({ event: type, data });
+      page.onmessage = page.ongap = ({ lastEventId, type, data }) => record({ id: lastEventId, event: type, data });
       return page;
     }),
   );
@@ -42,7 +57,8 @@ async function startReaders(world, history) {
   }
   const path = `/subscribe?${names.map((name) => `channel=${name}`).join('&')}`;
   const record = addReader(history, 'the HTTP reader');
-  const stream = new HttpStream(path, () => world.pick(world.nodes), record, lastEventId);
+  const chooseNode = () => world.balancer ?? world.pick(world.nodes);
+  const stream = new HttpStream(path, chooseNode, (event) => record(event, stream.nodeChanges), lastEventId);
   world.every(2000, async () => stream.reconnect());
 }
 
@@ -55,7 +71,7 @@ const violations = {
   unpublished: 'never published',
 };
 
-/** With an event log, the events of a channel arrive once and in order between two gaps. The relay has no such order. */
+/** With an event log, the events of a channel arrive once and in order between two gaps. */
 function* checkEvents({ name, received }, writes, timeline) {
   const hasLog = timeline.transport !== 'relay';
   const published = writes.map((write) => ({
@@ -77,9 +93,44 @@ function* checkEvents({ name, received }, writes, timeline) {
   }
 }
 
-/** With an event log, only eviction or a fault that destroys writes may cause a gap. */
-function* checkGapCauses({ name, received }, { transport, evicts, losses }) {
-  if (transport === 'relay' || evicts) return;
+/** On the relay, a plain HTTP publish does not wait for peers, so the next one can overtake it. */
+const isOrdered = (write, { transport }) =>
+  write.acknowledged && !write.afterRecovery && (transport !== 'relay' || write.channel !== 'news/http');
+
+/** Removes the events that a reader has received again after a change of relay node. */
+function withoutRedeliveries(received) {
+  const previousIndex = new Map();
+  let lastChange = 0;
+  return received.filter(({ gap, data, source }, index) => {
+    if (source !== received[index - 1]?.source) lastChange = index;
+    const isRedelivery = !gap && previousIndex.get(data) < lastChange;
+    previousIndex.set(data, index);
+    return !isRedelivery;
+  });
+}
+
+/** A healthy relay delivers each event once, and in order if its publish has waited for peers. */
+function* checkRelayOrder({ name, received }, writes, timeline) {
+  if (timeline.transport !== 'relay' || timeline.released) return;
+  const published = writes.map((write) => ({
+    ...write,
+    key: write.data,
+    sequence: isOrdered(write, timeline) && !mayBeReordered(timeline, write) ? write.channel : undefined,
+  }));
+  const entries = withoutRedeliveries(received).map(({ data, ...entry }) => ({ key: data, ...entry }));
+  const findings = checkDelivery(published, entries, {
+    // A retry can reach a node that has not received the first attempt.
+    mayRepeat: (write) => duringRelayFailure(timeline, write),
+    startsReplay: ({ gap }) => Boolean(gap),
+  });
+  for (const { kind, detail } of findings) {
+    if (violations[kind] === 'order') yield ['order', `${name}: ${kind}: ${detail}`];
+  }
+}
+
+/** With an event log or only graceful restarts, a gap needs eviction or a fault that destroys writes. */
+function* checkGapCauses({ name, received }, { transport, defaults, evicts, losses }) {
+  if ((transport === 'relay' && !defaults) || evicts) return;
   for (const { gap, at } of received) {
     if (gap && !losses.some(({ from }) => from <= at)) yield ['needless gap', `${name} received ${gap}`];
   }
@@ -91,15 +142,15 @@ export const channels = {
   async start(world) {
     const history = { writes: [], readers: [] };
     await startReaders(world, history);
-    for (const [channel, Publisher] of Object.entries(publishers)) {
-      world.every(500, (number) => publish(history, new Publisher(world, number >> 2), channel), 1);
-    }
+    for (const channel of names) world.every(600, (number) => publishBurst(world, history, channel, number), 1);
     return history;
   },
 
   async observe(world, history) {
     await publish(history, new JavaScriptSdk(world, history.writes.length), names[0], { afterRecovery: true });
   },
+
+  orderedOperations: ({ writes }, timeline) => writes.filter((write) => isOrdered(write, timeline)),
 
   *check({ writes, readers }, timeline) {
     for (const reader of readers) {
@@ -109,6 +160,7 @@ export const channels = {
         yield ['no new events', `${name} has received no event that was published after the recovery`];
       }
       yield* checkEvents(reader, writes, timeline);
+      yield* checkRelayOrder(reader, writes, timeline);
       yield* checkGapCauses(reader, timeline);
     }
   },

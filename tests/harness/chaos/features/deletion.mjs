@@ -1,12 +1,12 @@
 // Channel deletion: no kind of subscription delivers a deleted event, and an event stays while one channel has it.
-import { ndjson } from '../../http.mjs';
+import { ndjson, text } from '../../http.mjs';
 import { HttpPublisher, HttpStream } from '../clients.mjs';
-import { isReleased, mayBeLost } from '../excuses.mjs';
+import { isOldRelease, mayBeLost, mayBeReordered } from '../excuses.mjs';
 import { eventually, now, request } from '../world.mjs';
 
 /**
- * Publishes to the channels `a`, `b` and `kept` of a new account, and deletes the first two. All requests go to one
- * node and are not retried, because the relay orders only the requests of one node.
+ * Publishes to the channels `a`, `b` and `kept` of a new account, deletes the first two, and publishes to `b` again.
+ * Requests are not retried. Some accounts use only one node, because the relay keeps that order even during failures.
  */
 async function publishAndDelete(world, history, number) {
   const [a, b, kept] = ['a', 'b', 'kept'].map((name) => `account/${number}/${name}`);
@@ -15,16 +15,23 @@ async function publishAndDelete(world, history, number) {
     { channels: [a, b], text: `several ${number}` },
     { channels: [a, kept], text: `kept ${number}` },
   ];
-  const account = { number, channels: [a, b, kept], began: now() };
-  const node = world.node(number);
+  const changesNodes = Boolean(world.balancer) || (number % 2 === 1 && !world.timeline.released);
+  const account = { number, channels: [a, b, kept], changesNodes, began: now() };
+  let index = number;
+  const send = (...args) => request(world.endpoint(changesNodes ? index++ : index), ...args);
   const body = lines.map((line) => JSON.stringify(line)).join('\n');
-  const published = await request(node, 'POST', '/publish', { body, headers: ndjson });
+  const published = await send('POST', `/publish${changesNodes ? '?wait=brief' : ''}`, { body, headers: ndjson });
   if (published.status !== 200 || !published.json().results.every(({ id }) => id)) return;
   for (const channel of [a, b]) {
-    if ((await request(node, 'DELETE', `/channel/${encodeURIComponent(channel)}`)).status !== 204) return;
+    if ((await send('DELETE', `/channel/${encodeURIComponent(channel)}`)).status !== 204) return;
   }
-  history.deleted.push({ ...account, ended: now() });
+  const { status } = await send('POST', `/publish/${b}`, { body: `new ${number}`, headers: text });
+  history.deleted.push({ ...account, isReused: status === 200, ended: now() });
 }
+
+/** Whether the requests of `account` must have taken effect in order. */
+export const isDue = (timeline, account) =>
+  !mayBeLost(timeline, account) && !(account.changesNodes && mayBeReordered(timeline, account));
 
 /** Reads everything that the node has, up to the event `marker`. */
 async function readAll(node, query, marker) {
@@ -43,7 +50,7 @@ export const deletion = {
 
   async start(world) {
     const history = { deleted: [], readings: [] };
-    world.every(2000, (number) => publishAndDelete(world, history, number));
+    world.every(world.plan.defaults ? 700 : 1500, (number) => publishAndDelete(world, history, number));
     return history;
   },
 
@@ -63,19 +70,26 @@ export const deletion = {
     history.readings = await Promise.all(world.nodes.flatMap(read));
   },
 
+  orderedOperations: ({ deleted }) => deleted.filter(({ changesNodes }) => changesNodes),
+
   *check({ deleted, readings }, timeline) {
-    const due = deleted.filter((account) => !mayBeLost(timeline, account));
+    const due = deleted.filter((account) => isDue(timeline, account));
     for (const { node, by, events, gaps, complete } of readings) {
       const reader = `a reader on ${node} (by ${by})`;
       if (!complete) yield ['unreadable', `${reader} did not receive the newest event`];
-      // The released node delivers a deleted event of several channels to pattern readers of NATS and Redis.
-      const isKnownBug = isReleased(timeline, node) && by !== 'names' && ['nats', 'redis'].includes(timeline.transport);
+      // A 0.2.0 node delivers a deleted event of several channels to pattern readers of NATS and Redis.
+      const isKnownBug =
+        isOldRelease(timeline, node) && by !== 'names' && ['nats', 'redis'].includes(timeline.transport);
       const forbidden = due.flatMap(({ number }) => [`single ${number}`, ...(isKnownBug ? [] : [`several ${number}`])]);
       const delivered = forbidden.find((data) => events.includes(data));
       if (delivered) yield ['deleted event delivered', `${reader} received "${delivered}"`];
-      const missing = due.find(({ number }) => !events.includes(`kept ${number}`));
-      if (missing && complete && gaps === 0 && by === 'a pattern' && !timeline.evicts) {
-        yield ['too much deleted', `${reader} did not receive "kept ${missing.number}"`];
+      const required = due.flatMap(({ number, isReused }) => [
+        `kept ${number}`,
+        ...(isReused ? [`new ${number}`] : []),
+      ]);
+      const missing = required.find((data) => !events.includes(data));
+      if (missing && complete && (gaps === 0 || timeline.defaults) && by === 'a pattern' && !timeline.evicts) {
+        yield ['too much deleted', `${reader} did not receive "${missing}"`];
       }
     }
   },

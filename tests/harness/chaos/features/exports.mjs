@@ -1,14 +1,16 @@
-// Exports: one that succeeds has no hole without a gap record, and no deleted text. During a fault it may fail.
+// Exports: one that succeeds has no hole without a gap record, and no deleted text. Only a fault may make it fail.
 import { Program } from '../../process.mjs';
 import { within } from '../../wait.mjs';
-import { duringFault, isReleased, mayBeLost } from '../excuses.mjs';
+import { duringFault, isOldRelease, mayBeLost } from '../excuses.mjs';
 import { now } from '../world.mjs';
+import { isDue } from './deletion.mjs';
 /** @import { Timeline, World } from '../world.mjs' */
 
 /**
  * @typedef {object} Export
  * @property {string} node
  * @property {number} began
+ * @property {number} ended
  * @property {boolean} afterRecovery
  * @property {number | null} code The exit status, or null if the test stopped waiting.
  * @property {string} errors
@@ -24,7 +26,7 @@ const relevantLine = /^\{"type":"(?:gap"|event","channels":\["(?:news|account)\/
 
 /** @type {(world: World, history: History, number: number) => Promise<void>} */
 async function exportOnce(world, history, number) {
-  const nodes = world.nodes.filter(({ name }) => !isReleased(world.timeline, name, now()));
+  const nodes = world.nodes.filter(({ name }) => !isOldRelease(world.timeline, name, now()));
   if (nodes.length === 0) return;
   const node = nodes[number % nodes.length];
   const attempt = { node: node.name, began: now(), afterRecovery: !world.running };
@@ -34,7 +36,7 @@ async function exportOnce(world, history, number) {
   if (program.findings) throw new Error(program.findings);
   const lines = code === 0 ? (program.stdout.match(relevantLine) ?? []) : [];
   const records = lines.map((line) => JSON.parse(line).data ?? 'gap');
-  history.exports.push({ ...attempt, code, errors: program.stderr, records });
+  history.exports.push({ ...attempt, ended: now(), code, errors: program.stderr, records });
 }
 
 /**
@@ -46,7 +48,7 @@ function firstHole({ began, records }, writes, timeline) {
   /** @type {Map<string, { write: Write, index: number }>} */
   const previous = new Map();
   const isRelay = timeline.transport === 'relay';
-  const mayLackOldest = timeline.evicts || isRelay;
+  const mayLackOldest = timeline.evicts || (isRelay && !timeline.defaults);
   return writes.find((write) => {
     if (!write.acknowledged || write.ended >= began || mayBeLost(timeline, write)) return false;
     const index = indexes.get(write.data);
@@ -54,7 +56,8 @@ function firstHole({ began, records }, writes, timeline) {
     const earlier = previous.get(write.channel);
     if (index !== undefined || (mayLackOldest && !earlier)) return false;
     // A relay node evicts in the order of arrival, and a fault can delay an earlier write until after this one.
-    if (isRelay && duringFault(timeline, earlier.write) && duringFault(timeline, write)) return false;
+    if (isRelay && !timeline.defaults && duringFault(timeline, earlier.write) && duringFault(timeline, write))
+      return false;
     return !records.includes('gap', earlier?.index);
   });
 }
@@ -84,11 +87,12 @@ export const exportFiles = {
       const name = `the export from ${file.node} at ${file.began}`;
       if (file.errors.includes('the download is invalid')) yield ['invalid', `${name}: ${file.errors}`];
       if (file.afterRecovery && file.code !== 0) yield ['failed after the recovery', `${name}: ${file.errors}`];
+      else if (file.code && !duringFault(timeline, file)) yield ['failed without a fault', `${name}: ${file.errors}`];
       // During a fault, a relay node may lack what other nodes have acknowledged.
       if (file.code !== 0 || (timeline.transport === 'relay' && !file.afterRecovery)) continue;
       const hole = firstHole(file, writes, timeline);
       if (hole) yield ['hole', `${name} lacks "${hole.data}", and has no gap record for it`];
-      const due = deleted.filter((account) => account.ended < file.began && !mayBeLost(timeline, account));
+      const due = deleted.filter((account) => account.ended < file.began && isDue(timeline, account));
       const forbidden = due.flatMap(({ number }) => [`single ${number}`, `several ${number}`]);
       const found = forbidden.find((data) => file.records.includes(data));
       if (found) yield ['deleted event exported', `${name} has "${found}"`];

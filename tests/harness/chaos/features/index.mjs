@@ -5,6 +5,7 @@ import { deletion } from './deletion.mjs';
 import { durableStreams } from './durable_streams.mjs';
 import { exportFiles } from './exports.mjs';
 import { filters } from './filters.mjs';
+import { historyReads } from './history_reads.mjs';
 import { kafka } from './kafka.mjs';
 import { latency } from './latency.mjs';
 import { memory } from './memory.mjs';
@@ -25,6 +26,8 @@ import { values } from './values.mjs';
  *   clients to the history. It is called after the recovery, until all checks pass or the deadline is reached.
  * @property {(history: object, timeline: Timeline) => Iterable<[kind: string, detail: string]>} check Yields each
  *   violation in the history. It has no side effects; tests/e2e/harness/chaos_checkers.test.mjs shows that it can fail.
+ * @property {(history: object, timeline: Timeline) => import('../excuses.mjs').Operation[]} [orderedOperations] The
+ *   acknowledged operations whose order `check` verifies unless an excuse applies (see order_coverage.mjs).
  */
 
 /**
@@ -38,6 +41,7 @@ export const features = [
   runs,
   presence,
   deletion,
+  historyReads,
   durableStreams,
   filters,
   kafka,

@@ -2,7 +2,7 @@
 import { subscribe } from '../../../../clients/js/src/index.mjs';
 import { pause } from '../../wait.mjs';
 import { HttpStream } from '../clients.mjs';
-import { isReleased } from '../excuses.mjs';
+import { isOldRelease } from '../excuses.mjs';
 import { request } from '../world.mjs';
 
 /** Keeps the set of clients as docs/presence.md shows. */
@@ -67,8 +67,8 @@ export const presence = {
       const ofNode = describeDifference(listed, connected);
       if (ofNode) yield ['wrong list', `${name} ${ofNode}`];
       const ofPage = describeDifference(shown, listed);
-      // The released node does not correct a page that has missed a join or a leave.
-      if (ofPage && !isReleased(timeline, name)) yield ['page differs', `the page on ${name} ${ofPage}`];
+      // A 0.2.0 node does not correct a page that has missed a join or a leave.
+      if (ofPage && !isOldRelease(timeline, name)) yield ['page differs', `the page on ${name} ${ofPage}`];
     }
   },
 };

@@ -3,7 +3,7 @@ import { values as pageValues } from '../../../../clients/js/src/index.mjs';
 import { applied } from '../../values.mjs';
 import { pause } from '../../wait.mjs';
 import { HttpPublisher, HttpStream, JavaScriptSdk, PythonSdk } from '../clients.mjs';
-import { duringFault, isReleased, mayBeLost } from '../excuses.mjs';
+import { duringFault, isOldRelease, mayBeLost, mayBeReordered } from '../excuses.mjs';
 import { now, recorded, request } from '../world.mjs';
 
 const query = 'match=value/*';
@@ -26,10 +26,12 @@ async function changeChannel(world, history, idle, number) {
     await change(history, publisher, channel, world.random() < 0.25 ? null : `value ${history.writes.length}`);
     await pause(200);
   }
-  // Without waiting for peers, the deletion of a channel can overtake a change that was sent to another node.
-  if (world.random() > 0.1 || world.plan.waitsForPeers === false) return idle.push(channel);
+  // The deletion of a channel can overtake a change that has not waited for the relay's peers.
+  const waitsBriefly = world.transport === 'relay' && (world.plan.defaults || world.plan.waitsForPeers === false);
+  const isOrdered = !waitsBriefly || (channel === `value/${number}` && publisher.name !== 'http');
+  if (world.random() > 0.1 || !isOrdered) return idle.push(channel);
   const remove = () => new HttpPublisher(world, number).send('DELETE', `/channel/${encodeURIComponent(channel)}`);
-  return change(history, { name: 'http', remove }, channel, null, { deletesChannel: true });
+  return change(history, { name: 'http', remove }, channel, null, { deletesChannel: true, waitsBriefly });
 }
 
 async function snapshotOf(node) {
@@ -62,9 +64,9 @@ function startHttpReader(world, history) {
 function mayArriveLate(write, timeline, isChannelDeleted) {
   // Without an SDK there is no deadline, and a node cannot know how long the network has held the request.
   const wasHeldByNetwork = (fault) => fault.kind === 'disconnect' && write.by === 'http';
-  // The released node ignores the deadline, and executes the requests that waited while it was paused.
+  // A 0.2.0 node ignores the deadline, and executes the requests that waited while it was paused.
   const waitedAtRelease = (fault) =>
-    ['pause', 'disconnect'].includes(fault.kind) && isReleased(timeline, fault.node, fault.from);
+    ['pause', 'disconnect'].includes(fault.kind) && isOldRelease(timeline, fault.node, fault.from);
   // A write that has failed may already be on its way to the storage, where no node can cancel it.
   const delaysStorage = (fault) => ['pauseStorage', 'partition', 'disconnect'].includes(fault.kind);
   if (timeline.transport !== 'relay' && !write.acknowledged && duringFault(timeline, write, delaysStorage)) return true;
@@ -72,14 +74,16 @@ function mayArriveLate(write, timeline, isChannelDeleted) {
   if (timeline.transport === 'relay' || !write.acknowledged) {
     return duringFault(timeline, write, (fault) => wasHeldByNetwork(fault) || waitedAtRelease(fault));
   }
-  // With Redis, the released node ignores the key of an event that has been deleted.
+  // With Redis, a 0.2.0 node ignores the key of an event that has been deleted.
   return timeline.transport === 'redis' && isChannelDeleted && duringFault(timeline, write, waitedAtRelease);
 }
 
 /** The values that a channel may end with. `writes` did not overlap each other, and are in order. */
 function allowedValues(writes, timeline) {
   const last = writes.findLastIndex((write) => write.acknowledged && !mayBeLost(timeline, write));
-  const mayWin = (write, i) => i >= last || mayArriveLate(write, timeline, writes.at(-1).deletesChannel);
+  const mayFollowDeletion = (write) => writes.at(-1).waitsBriefly && mayBeReordered(timeline, write);
+  const mayWin = (write, i) =>
+    i >= last || mayFollowDeletion(write) || mayArriveLate(write, timeline, writes.at(-1).deletesChannel);
   const allowed = writes.filter(mayWin).map(({ data }) => data);
   return last < 0 ? [null, ...allowed] : allowed;
 }
@@ -99,13 +103,13 @@ function* checkNodes({ writes, nodes }, timeline) {
 }
 
 function* checkReaders({ nodes, comparisons }, timeline) {
-  // The released node resumes a reader from a position that the storage has lost, without a reset.
-  const trustsLostPosition = (node, at) => isReleased(timeline, node, at) && timeline.losses.some((l) => l.silent);
+  // A 0.2.0 node resumes a reader from a position that the storage has lost, without a reset.
+  const trustsLostPosition = (node, at) => isOldRelease(timeline, node, at) && timeline.losses.some((l) => l.silent);
   for (const { name, values, page } of nodes) {
     const [difference] = values ? differences(page, values) : [];
     if (difference && !trustsLostPosition(name)) yield ['page differs', `on the page of ${name}, ${difference}`];
   }
-  // The HTTP reader may have visited the released node, and takes the wrong map to the others.
+  // The HTTP reader may have visited a 0.2.0 node, and takes the wrong map to the others.
   for (const { node, at, differences: found } of comparisons) {
     if (found.length === 0 || trustsLostPosition(timeline.released?.node, at)) continue;
     yield ['wrong at current', `for the HTTP reader on ${node} at ${at} ms, ${found[0]}`];
