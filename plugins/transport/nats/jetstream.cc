@@ -44,11 +44,12 @@ enum : int {
 /// Temporary storage errors of a server that is restarting or taking a snapshot.
 constexpr std::string_view kPassing[] = {"store is closed", "snapshot in progress"};
 
-Error errorOf(const Json& error) {
+/// `no_stream` is the code to report if the server does not have the stream.
+Error errorOf(const Json& error, Code no_stream = Code::NotFound) {
   const auto text = error.value("description", std::string("an error without a description"));
   switch (error.value("err_code", 0)) {
-    case kNoMessage:
-    case kNoStream: return {Code::NotFound, text};
+    case kNoMessage: return {Code::NotFound, text};
+    case kNoStream: return {no_stream, text};
     case kHeadersTooLarge:
     case kTooLarge: return {Code::TooLarge, text};
     case kWrongLastId:
@@ -66,18 +67,19 @@ Error errorOf(const Json& error) {
 }
 
 /// Returns the JSON of a response, or the error that the response reports.
-Result<Json> read(const Message& answer) {
+Result<Json> read(const Message& answer, Code no_stream = Code::NotFound) {
   if (answer.status() == "503") return Error{Code::Unavailable, "no server responds for JetStream or for the stream"};
   auto json = Json::parse(answer.data(), nullptr, false);
   if (!json.is_object()) return Error{Code::Unavailable, "expected a JSON response from JetStream, got something else"};
-  if (const auto error = json.find("error"); error != json.end() && error->is_object()) return errorOf(*error);
+  if (const auto error = json.find("error"); error != json.end() && error->is_object())
+    return errorOf(*error, no_stream);
   return json;
 }
 
 /// Applies `what` to the JSON of a response. Exceptions caused by missing or malformed fields are returned as errors.
 template <typename Read>
-auto reading(const Message& answer, Read what) -> Result<decltype(what(Json()))> {
-  auto json = read(answer);
+auto reading(const Message& answer, Read what, Code no_stream = Code::NotFound) -> Result<decltype(what(Json()))> {
+  auto json = read(answer, no_stream);
   if (!json) return json.error();
   try {
     return what(*json);
@@ -326,12 +328,14 @@ std::string newestOf(const std::string& subject) { return Json{{"last_by_subj", 
 std::string messageAt(std::uint64_t number) { return Json{{"seq", number}}.dump(); }
 
 Result<Found> readFound(const Message& answer) {
-  return reading(answer, [](const Json& json) {
+  const auto parse = [](const Json& json) {
     const auto& found = json.at("message");
     Message message(found.at("subject").get<std::string>(), "", base64::decode(found.value("data", std::string())));
     setHeaders(message, base64::decode(found.value("hdrs", std::string())));
     return Found{found.at("seq").get<std::uint64_t>(), std::move(message)};
-  });
+  };
+  // A server that has not loaded the stream cannot know whether the message exists.
+  return reading(answer, parse, Code::Unavailable);
 }
 
 }  // namespace sse::nats

@@ -351,6 +351,10 @@ void Nats::recognise(std::uint64_t ticket, std::uint64_t number) {
     if (first && !hasContent(first->message, outbox_->idempotency(ticket))) {
       outbox_->refused(ticket, {Code::Conflict, "the idempotency key was already used for a different event"},
                        host_->loop().now());
+    } else if (!first && first.error().code != Code::NotFound) {
+      // The original event may differ, so the publish is retried until it can be compared.
+      outbox_->refused(ticket, {Code::Unavailable, first.error().text}, host_->loop().now());
+      checkStream();
     } else {
       outbox_->stored(ticket, idOf(number), true);
     }

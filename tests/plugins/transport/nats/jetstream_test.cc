@@ -121,6 +121,8 @@ TEST_CASE("a stream that the plugin would make otherwise is told with what was e
 
 TEST_CASE("an error of JetStream says whether another try may help") {
   CHECK(readStream(answer(failure(10059))).error().code == Code::NotFound);
+  CHECK(readFound(answer(failure(10037))).error().code == Code::NotFound);
+  CHECK(readFound(answer(failure(10059))).error().code == Code::Unavailable);
   CHECK(readOutcome(answer(failure(10074))).error().code == Code::Unsupported);
   CHECK(readAcknowledgement(answer(failure(10054))).problem.code == Code::TooLarge);
   CHECK(readAcknowledgement(answer(failure(10008))).problem.code == Code::Unavailable);
