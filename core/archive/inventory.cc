@@ -11,10 +11,13 @@ void Inventory::add(const Record& record) {
     case Record::Type::Value: ++counts_.values; return;
     case Record::Type::Deletion: channels_[record.channels.front()] = {.cancelled_upto = number_}; return;
     case Record::Type::RunEnd: return endRun(channels_[record.channels.front()], record);
-    case Record::Type::RunChunk:
+    case Record::Type::RunChunk: {
       ++counts_.events;
-      channels_[record.channels.front()].is_open = true;
+      auto& channel = channels_[record.channels.front()];
+      channel.is_open = true;
+      channel.last_chunk = number_;
       return;
+    }
     case Record::Type::RunStart: {
       auto& channel = channels_[record.channels.front()];
       // The end of the previous run was lost.
@@ -62,6 +65,12 @@ std::vector<std::string> Inventory::openRuns() const {
   }
   std::ranges::sort(names);
   return names;
+}
+
+bool Inventory::mayHaveEndedInGap(const std::string& channel) const {
+  const auto found = channels_.find(channel);
+  if (found == channels_.end() || !found->second.is_open) return false;
+  return std::max(found->second.start, found->second.last_chunk) < last_gap_;
 }
 
 bool Inventory::isCancelled(std::uint64_t number, const std::string& channel) const {

@@ -36,6 +36,9 @@ class Inventory {
   [[nodiscard]] const Counts& counts() const { return counts_; }
   /// Returns the channels whose run has not ended, sorted by name.
   [[nodiscard]] std::vector<std::string> openRuns() const;
+  /// Returns true if a gap in all channels follows the newest record of the channel's open run, so that the run may
+  /// have ended there.
+  [[nodiscard]] bool mayHaveEndedInGap(const std::string& channel) const;
   /// Returns true if the history record with this number is cancelled for `channel`. Requires all records to be added.
   [[nodiscard]] bool isCancelled(std::uint64_t number, const std::string& channel) const;
   /// Returns true if the channel's history ends with a run that is imported. Requires all records to be added.
@@ -47,7 +50,8 @@ class Inventory {
     bool is_open = false;
     std::uint64_t start = 0;  ///< number of the open run's start; 0 if that is missing, or a gap has followed it
     std::uint32_t ttl_ms = 0;
-    std::uint64_t end = 0;  ///< number of the newest run's end, if that run is complete and has not expired
+    std::uint64_t end = 0;         ///< number of the newest run's end, if that run is complete and has not expired
+    std::uint64_t last_chunk = 0;  ///< number of the open run's newest chunk
   };
 
   void addEvent(const Record& event);

@@ -4,6 +4,7 @@
 #include <Poco/Net/HTTPResponse.h>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <ostream>
 #include <string>
 
@@ -27,6 +28,7 @@ class AdminClient {
     unsigned percent = 0;
     std::uint64_t durable_streams = 0;
     bool values_incomplete = false;
+    std::optional<unsigned> evicted_percent = {};
   };
 
   /// The routes are appended to the path of `node`. Retries are reported on `errors`. A request fails as soon as

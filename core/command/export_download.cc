@@ -17,6 +17,12 @@ std::string firstNames(const std::vector<std::string>& names) {
   return names.size() > kMaxShown ? text + ", ..." : text;
 }
 
+std::string describeEviction(unsigned percent) {
+  const std::string evicted =
+      percent > 0 ? "about " + std::to_string(percent) + "% of the history" : "a part of the newer events";
+  return "retention evicted " + evicted + " before the export could read it; gap records in the file mark where";
+}
+
 }  // namespace
 
 ExportDownload::ExportDownload(Options options, std::ostream& errors)
@@ -36,6 +42,7 @@ Result<void> ExportDownload::run(client::AdminClient& node) {
 Result<void> ExportDownload::addPage(const client::AdminClient::Page& page) {
   durable_streams_ = page.durable_streams;
   values_incomplete_ = page.values_incomplete;
+  evicted_percent_ = page.evicted_percent;
   if (values_incomplete_ && !options_.accept_incomplete_values) {
     return Error{Code::Conflict,
                  "the node's /status warns that current values may be stale or missing; publish them again if "
@@ -53,10 +60,19 @@ Result<void> ExportDownload::addPage(const client::AdminClient::Page& page) {
   return file_.write(std::string_view(page.text).substr(0, page.text.size() - decoder_.trailer().size()));
 }
 
+ExportDownload::UnfinishedRuns ExportDownload::unfinishedRuns() const {
+  UnfinishedRuns runs;
+  for (auto& name : inventory_.openRuns()) {
+    auto& list = evicted_percent_.value_or(0) > 0 && inventory_.mayHaveEndedInGap(name) ? runs.cut_off : runs.open;
+    list.push_back(std::move(name));
+  }
+  return runs;
+}
+
 Result<void> ExportDownload::checkOmissions() const {
   std::string found;
   std::string flags;
-  if (const auto open = inventory_.openRuns(); !open.empty() && !options_.skip_open_runs) {
+  if (const auto open = unfinishedRuns().open; !open.empty() && !options_.skip_open_runs) {
     found = client::counted(open.size(), "open run") + " (" + firstNames(open) + ")";
     flags = " --skip-open-runs";
   }
@@ -75,10 +91,13 @@ std::string ExportDownload::totals() const {
 }
 
 void ExportDownload::printSummary() const {
-  const auto note = [this](std::uint64_t count, const char* noun, const char* reason) {
+  const auto note = [this](std::uint64_t count, const char* noun, const std::string& reason) {
     if (count > 0) errors_ << "export: skipped " << client::counted(count, noun) << reason << '\n';
   };
-  note(inventory_.openRuns().size(), "open run", "");
+  if (evicted_percent_) errors_ << "export: " << describeEviction(*evicted_percent_) << '\n';
+  const auto runs = unfinishedRuns();
+  note(runs.open.size(), "open run", "");
+  note(runs.cut_off.size(), "run", " whose end may have been evicted (" + firstNames(runs.cut_off) + ")");
   note(durable_streams_, "Durable Stream", "");
   note(inventory_.counts().incomplete_runs, "finished run", " of which storage has evicted or lost a part");
   note(inventory_.counts().expired_runs, "finished run", " whose ttl has passed");

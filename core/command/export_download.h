@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <ostream>
 #include <string>
+#include <vector>
 
 #include "archive/file_format.h"
 #include "archive/inventory.h"
@@ -31,6 +33,13 @@ class ExportDownload {
   Result<void> run(client::AdminClient& node);
 
  private:
+  /// The channels whose run has no end in the file.
+  struct UnfinishedRuns {
+    std::vector<std::string> open;
+    std::vector<std::string> cut_off;  ///< the end may have been evicted during the export
+  };
+
+  [[nodiscard]] UnfinishedRuns unfinishedRuns() const;
   Result<void> addPage(const client::AdminClient::Page& page);
   [[nodiscard]] Result<void> checkOmissions() const;
   [[nodiscard]] std::string totals() const;
@@ -45,6 +54,7 @@ class ExportDownload {
   std::uint64_t bytes_ = 0;
   std::uint64_t durable_streams_ = 0;
   bool values_incomplete_ = false;
+  std::optional<unsigned> evicted_percent_;
 };
 
 }  // namespace sse::command

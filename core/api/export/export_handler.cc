@@ -66,10 +66,12 @@ void ExportHandler::respond(const Request& request, const Result<Scans::Page>& p
   }
   const auto percent = std::to_string(page->status.percent);
   const auto streams = std::to_string(page->status.durable_streams);
+  const auto evicted = std::to_string(page->status.evicted_percent.value_or(0));
   std::vector<http::Header> headers(std::begin(kPrivateLines), std::end(kPrivateLines));
   headers.push_back({"Export-Progress", percent});
   if (!page->cursor.empty()) headers.push_back({"Export-Cursor", page->cursor});
   if (page->status.durable_streams > 0) headers.push_back({"Export-Durable-Streams", streams});
+  if (page->status.evicted_percent) headers.push_back({"Export-Evicted", evicted});
   if (page->values_incomplete) headers.push_back({"Export-Values-Incomplete", "true"});
   request.connection.respond(200, "application/x-ndjson", page->text, headers);
 }

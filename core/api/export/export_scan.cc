@@ -23,6 +23,10 @@ Scan::Status ExportScan::status() const {
   Status status{.finished = phase_ == Phase::Finished, .percent = phase_ == Phase::Start ? 0U : 100U};
   if (phase_ == Phase::History) status.percent = snapshot_ ? snapshot_->percent() : log_->percent();
   status.durable_streams = snapshot_ ? snapshot_->durableStreams() : streams_.size();
+  if (evicted_) {
+    const auto total = history_end_ - first_written_ + 1;
+    status.evicted_percent = static_cast<unsigned>((100 * *evicted_ + total - 1) / total);
+  }
   return status;
 }
 
@@ -62,6 +66,7 @@ void ExportScan::start(std::string& out) {
   if (const auto* values = journal_.values()) header.value_groups = values->groups().names();
   out += archive::lineOf(header);
   log_.emplace(journal_);
+  history_end_ = log_->need().until;
   if (!journal_.names().followsLog()) snapshot_.emplace(journal_);
   phase_ = Phase::History;
 }
@@ -71,23 +76,29 @@ void ExportScan::writeSnapshot(std::string& out) {
 }
 
 Result<void> ExportScan::writeLogPage(const LogPage& page, std::string& out) {
+  const auto after = log_->need().after;
   const bool is_overtaken = log_->isOvertaken(page);
   if (auto passed = log_->pass(page); !passed) return passed;
-  if (is_overtaken && has_history_) {
-    return Error{Code::Conflict,
-                 "log: retention evicted events before the export reached them, so the history would have a hole; "
-                 "export again, to a faster destination or with a higher size or age limit for the transport"};
-  }
+  if (is_overtaken) skipEvicted(after, page.lost, out);
   for (const auto& entry : page.entries) {
     if (phase_ == Phase::Deletions) {
       if (entry->kind() == EventKind::DeleteChannel) writeDeletion(*entry, out);
     } else if (archive::isEdit(*entry)) {
       countStream(*entry);
-    } else if (runs_.accepts(entry)) {
+    } else if (entry->position() > page.lost && runs_->accepts(entry)) {
       writeEntry(*entry, out);
     }
   }
   return {};
+}
+
+/// The gap is also needed after the history has been read, because an evicted deletion may have cut a channel short.
+void ExportScan::skipEvicted(std::uint64_t after, std::uint64_t upto, std::string& out) {
+  // Any run may have begun or ended among the evicted events.
+  runs_.emplace(journal_.runs());
+  if (first_written_ == 0) return;
+  evicted_ = evicted_.value_or(0) + (phase_ == Phase::History ? upto - after : 0);
+  if (!std::exchange(ends_with_gap_, true)) out += archive::lineOf(archive::Record{.type = archive::Record::Type::Gap});
 }
 
 void ExportScan::writeEntry(const channel::Entry& entry, std::string& out) {
@@ -95,7 +106,8 @@ void ExportScan::writeEntry(const channel::Entry& entry, std::string& out) {
   const auto record = archive::recordOf(entry);
   if (!record) return;
   out += archive::lineOf(*record);
-  has_history_ = true;
+  if (first_written_ == 0) first_written_ = entry.position();
+  ends_with_gap_ = false;
 }
 
 void ExportScan::writeDeletion(const channel::Entry& entry, std::string& out) {

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "channel/older_events.h"
@@ -32,6 +33,9 @@ class Scan {
     bool finished = false;
     unsigned percent = 0;             ///< of the history
     std::size_t durable_streams = 0;  ///< how many have been left out; final once the scan has finished
+    /// Set if retention has evicted unread events: their share of the history, rounded up. It is 0 if all of them were
+    /// published after the scan started.
+    std::optional<unsigned> evicted_percent = {};
   };
 
   virtual ~Scan() = default;

@@ -154,7 +154,7 @@ onEachStorage(
 );
 
 withLogs(
-  'a full log can be exported, unless retention overtakes the export',
+  'a full log can be exported, with a gap where retention overtakes the export',
   async (stage, start, _storage, transport) => {
     const node = await start({}, transport.retain('5MiB'));
     await publishLarge(node, ['first'], 600);
@@ -165,9 +165,13 @@ withLogs(
     const download = await pausedExport(stage, node);
     await publishLarge(node, ['second'], 700);
     const { code, stdout, stderr } = await download.finish();
-    assert.equal(code, 1);
-    assert.match(stderr, /retention evicted events before the export reached them/);
-    assert.doesNotMatch(stdout, /"trailer"/);
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /retention evicted about \d+% of the history/);
+    const records = recordsOf(stdout);
+    assert.deepEqual(records.pop(), { type: 'gap', channels: [] });
+    const read = eventsIn(records, 'first');
+    assert.ok(records.length < kept.length, `${records.length} records`);
+    assert.deepEqual(read, numbers(Number(read[0]), Number(read[0]) + records.length - 1));
     assert.equal(await node.metric('sse_api_exports'), 0);
   },
   {},

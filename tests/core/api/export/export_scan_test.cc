@@ -1,5 +1,6 @@
 #include "api/export/export_scan.h"
 
+#include <algorithm>
 #include <doctest/doctest.h>
 #include <future>
 #include <optional>
@@ -41,7 +42,10 @@ struct ExportedLog {
   Result<void> step() {
     api::Scan::LogPage page;
     if (const auto need = scan.need(); need.kind == api::Scan::Need::Kind::Page) {
-      page = {{entries.at(need.after - (entries.front()->position() - 1))}, need.after + 1, lost, fails};
+      page = {{entries.at(need.after - (entries.front()->position() - 1))},
+              need.after + 1,
+              std::min(lost, need.after + 1),
+              fails};
     }
     return scan.advance(page, text);
   }
@@ -114,15 +118,36 @@ TEST_CASE("an export continues where it was after the log was unavailable") {
   CHECK(log.finish() == ExportedRecords{"1", "2"});
 }
 
-TEST_CASE("an export fails if the log evicts an event that it has not read, or is replaced") {
+TEST_CASE("an export has one gap where the log has evicted events that it had not read") {
   ExportedLog log;
-  for (const char* data : {"1", "2", "3"}) log.addEvent(data);
+  for (const char* data : {"1", "2", "3", "4", "5"}) log.addEvent(data);
   REQUIRE(log.step());
   REQUIRE(log.step());
   log.lost = log.entries[0]->position();
   REQUIRE(log.step());
-  SUBCASE("evicted") { log.lost = log.entries[2]->position(); }
-  SUBCASE("replaced") { log.book.journal.follow(tagNamed("other"), 0, log.book.now); }
+  CHECK_FALSE(log.scan.status().evicted_percent.has_value());
+  log.lost = log.entries[3]->position();
+  CHECK(log.finish() == ExportedRecords{"1", "2", "gap", "5"});
+  CHECK(log.scan.status().evicted_percent == 40U);
+}
+
+TEST_CASE("an export ends with a gap if the log may have evicted a deletion") {
+  ExportedLog log;
+  log.addEvent("1");
+  REQUIRE(log.step());
+  REQUIRE(log.step());
+  log.addEvent("2");
+  log.lost = log.entries[1]->position();
+  CHECK(log.finish() == ExportedRecords{"1", "gap"});
+  CHECK(log.scan.status().evicted_percent == 0U);
+}
+
+TEST_CASE("an export fails if the log is replaced") {
+  ExportedLog log;
+  for (const char* data : {"1", "2"}) log.addEvent(data);
+  REQUIRE(log.step());
+  REQUIRE(log.step());
+  log.book.journal.follow(tagNamed("other"), 0, log.book.now);
   CHECK(log.step().error().code == Code::Conflict);
 }
 
