@@ -22,7 +22,7 @@ OrderedLog::OrderedLog(Parts parts)
       pages_(parts_.journal.names(), parts_.bus, parts_.control, parts_.metrics),
       catch_ups_(parts_.journal, pages_, parts_.bus, parts_.control),
       run_recovery_(parts_.journal, pages_, parts_.bus, parts_.control),
-      run_evictions_(parts_.journal, parts_.bus, parts_.control, parts_.log, parts_.metrics),
+      run_evictions_(parts_.journal, pages_, parts_.bus, parts_.control, parts_.log, parts_.metrics),
       resumes_ahead_(parts_.journal, pages_, parts_.bus, parts_.control, parts_.metrics),
       on_changed_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { onLogChanged(message); })) {
   if (parts_.journal.values() == nullptr) return;

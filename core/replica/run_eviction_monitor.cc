@@ -1,47 +1,75 @@
 #include "replica/run_eviction_monitor.h"
 
+#include <algorithm>
+#include <variant>
+
 #include "channel/runs/mark.h"
 
 namespace sse::replica {
+namespace {
 
-RunEvictionMonitor::RunEvictionMonitor(channel::Journal& journal, Bus& bus, const Loop& control, Logger& log,
+constexpr Duration kEvictionCheckInterval{2'000};
+
+}  // namespace
+
+RunEvictionMonitor::RunEvictionMonitor(channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control, Logger& log,
                                        Metrics& metrics)
     : journal_(journal),
+      pages_(pages),
       bus_(bus),
       control_(control),
       log_(log),
-      cut_runs_(metrics.counter("sse_log_runs_cut_total", "Open runs whose beginning the event log has evicted.")) {
-  subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { onEvents(message); }));
-  subscriptions_.push_back(
-      bus.subscribe<LogEventsEvicted>([this](const LogEventsEvicted& message) { onEvicted(message); }));
-}
+      cut_runs_(metrics.counter("sse_log_runs_cut_total", "Open runs whose beginning the event log has evicted.")),
+      on_events_(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { onEvents(message); })) {}
 
 void RunEvictionMonitor::onEvents(const PeerEvents& message) {
-  if (!has_reports_) return;
   for (const auto& event : message.batch.events) {
     const auto step = channel::stepOf(event.idempotency);
     if (step == channel::Step::End || event.kind == EventKind::DeleteChannel) {
       if (const auto run = beginnings_.find(event.channel); run != beginnings_.end()) beginnings_.erase(run);
     } else if (step == channel::Step::Begin) {
-      beginnings_.insert_or_assign(std::string(event.channel), event.id);
+      // A Durable Stream begins with an EditMark, and normally outlives its oldest events.
+      const bool is_run = std::holds_alternative<channel::WriterMark>(channel::parseMark(event.idempotency));
+      const auto position = journal_.names().positionOf(event.id);
+      if (is_run && position) beginnings_.insert_or_assign(std::string(event.channel), *position);
     }
   }
+  if (!is_checking_) scheduleCheck();
 }
 
-void RunEvictionMonitor::onEvicted(const LogEventsEvicted& message) {
-  has_reports_ = true;
+void RunEvictionMonitor::scheduleCheck() {
+  is_checking_ = !beginnings_.empty();
+  if (is_checking_) timer_ = control_.after(kEvictionCheckInterval, [this] { check(); });
+}
+
+/// Queries only the oldest beginning at first, because the cost of a read can grow with its range.
+void RunEvictionMonitor::check() {
+  const auto is_in_replaced_log = [base = journal_.names().base()](const auto& each) { return each.second <= base; };
+  std::erase_if(beginnings_, is_in_replaced_log);
+  if (beginnings_.empty()) return scheduleCheck();
+  const auto oldest = std::ranges::min_element(beginnings_, {}, [](const auto& each) { return each.second; })->second;
+  pages_.begins(oldest - 1, oldest, [this, oldest](std::uint64_t evicted) {
+    if (evicted < oldest) return scheduleCheck();
+    pages_.begins(oldest - 1, journal_.head(), [this](std::uint64_t upto) { onEvicted(upto); });
+  });
+}
+
+void RunEvictionMonitor::onEvicted(std::uint64_t upto) {
   std::string example;
   std::erase_if(beginnings_, [&](const auto& each) {
     const auto& [name, beginning] = each;
-    if (beginning.origin != message.upto.origin) return true;
-    if (beginning.number > message.upto.number) return false;
-    if (const auto run = journal_.runs().state(name).run; run.growing() && run.start_id == beginning) {
+    if (beginning > upto) return false;
+    if (const auto run = journal_.runs().state(name).run; run.growing() && run.start == beginning) {
       cut_runs_.add();
       example = name;
     }
     return true;
   });
-  if (example.empty()) return;
+  if (!example.empty()) warn(example);
+  scheduleCheck();
+}
+
+void RunEvictionMonitor::warn(const std::string& channel) {
   constexpr const char* kId = "log-cuts-runs";
   const std::string text =
       "the event log has evicted the beginning of an open run, so a client that reloads may receive a gap; raise the "
@@ -49,7 +77,7 @@ void RunEvictionMonitor::onEvicted(const LogEventsEvicted& message) {
   bus_.publish(Warned{kId, text, ""});
   if (control_.now() < next_log_line_) return;
   next_log_line_ = control_.now() + std::chrono::minutes(1);
-  log_.write(Level::Warning, kId, text, {{"channel", example}});
+  log_.write(Level::Warning, kId, text, {{"channel", channel}});
 }
 
 }  // namespace sse::replica

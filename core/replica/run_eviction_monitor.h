@@ -4,12 +4,11 @@
 #include <functional>
 #include <map>
 #include <string>
-#include <vector>
 
 #include "channel/journal.h"
+#include "replica/log_pages.h"
 #include "sse/bus.h"
 #include "sse/log.h"
-#include "sse/log_status.h"
 #include "sse/loop.h"
 #include "sse/messages.h"
 #include "sse/metrics.h"
@@ -17,24 +16,31 @@
 namespace sse::replica {
 
 /// Warns when the event log evicts the beginning of a run that is still open, because a client that reloads then
-/// receives a gap. It remembers the open runs whose beginning this node has read. Owned by OrderedLog. [control]
+/// receives a gap. It remembers the open runs whose beginning this node has read, and polls the log while there are
+/// any. Owned by OrderedLog. [control]
 class RunEvictionMonitor {
  public:
-  RunEvictionMonitor(channel::Journal& journal, Bus& bus, const Loop& control, Logger& log, Metrics& metrics);
+  RunEvictionMonitor(channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control, Logger& log,
+                     Metrics& metrics);
 
  private:
   void onEvents(const PeerEvents& message);
-  void onEvicted(const LogEventsEvicted& message);
+  void scheduleCheck();
+  void check();
+  void onEvicted(std::uint64_t upto);
+  void warn(const std::string& channel);
 
   channel::Journal& journal_;
+  LogPages& pages_;
   Bus& bus_;
-  const Loop& control_;
+  Loop& control_;
   Logger& log_;
   Counter& cut_runs_;
-  std::map<std::string, Identity, std::less<>> beginnings_;  ///< of open runs, by channel
-  bool has_reports_ = false;  ///< the transport reports evictions; otherwise nothing would bound `beginnings_`
+  std::map<std::string, std::uint64_t, std::less<>> beginnings_;  ///< the positions where open runs begin, by channel
+  bool is_checking_ = false;                                      ///< a check is scheduled or in flight
   Clock::time_point next_log_line_{};
-  std::vector<Registration> subscriptions_;
+  Registration timer_;
+  const Registration on_events_;
 };
 
 }  // namespace sse::replica

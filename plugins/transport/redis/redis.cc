@@ -278,7 +278,6 @@ void Redis::report(const LogStatus& found) {
   gauges_.oldest_age->set(std::chrono::duration_cast<std::chrono::seconds>(found.oldest_age).count());
   gauges_.has_batches->set(found.layout.hasBatches() ? 1 : 0);
   gauges_.pending_deletions->set(found.pending_deletions);
-  host_->bus().publish(LogEventsEvicted{{found.tag, found.lost}});
 
   // Right after an upgrade, the last older node may just have stopped.
   constexpr const char* kId = "redis-batch-waits";
