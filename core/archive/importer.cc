@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -163,7 +164,9 @@ Result<Importer::Report> Importer::write() {
   };
   if (outcome) outcome = waitUntilClear(unsaved);
   if (!outcome) return outcome.error();
-  report_.has_evicted = hasEvicted();
+  const auto has_evicted = hasEvicted();
+  if (!has_evicted) return has_evicted.error();
+  report_.has_evicted = *has_evicted;
   outcome = send(importCompletion());
   if (outcome) outcome = awaitBatch();
   if (!outcome) return outcome.error();
@@ -226,12 +229,18 @@ Result<void> Importer::send(channel::EntryRef last) {
 
 Result<void> Importer::awaitBatch() { return in_flight_.valid() ? in_flight_.get() : Result<void>(); }
 
-bool Importer::hasEvicted() const {
-  if (target_.guarantees.log) {
-    return runOn<std::uint64_t>(target_.appender.loop(), target_.find_evicted).get() > first_position_;
+Result<bool> Importer::hasEvicted() const {
+  if (!target_.guarantees.log) {
+    const auto lost = journal().listing().totals().lost;
+    return lost.by_channel + lost.by_age + lost.by_budget + lost.by_growth + lost.channels > 0;
   }
-  const auto lost = journal().listing().totals().lost;
-  return lost.by_channel + lost.by_age + lost.by_budget + lost.by_growth + lost.channels > 0;
+  const auto query = [this](const auto& done) { target_.appender.shared().log->keepsAfter(first_position_, done); };
+  for (const auto deadline = Clock::now() + kTargetTimeout; Clock::now() < deadline;) {
+    if (const auto keeps = runOn<std::optional<bool>>(target_.appender.loop(), query).get()) return !*keeps;
+    if (auto reported = settings_.progress(records_); !reported) return reported.error();
+    std::this_thread::sleep_for(kPollInterval);
+  }
+  return Error{Code::Unavailable, "timed out: the event log cannot be read"};
 }
 
 }  // namespace sse::archive

@@ -16,14 +16,12 @@
 
 namespace sse::archive {
 
-/// What an import needs from a node that has started but does not serve yet. The functions run on the control thread.
+/// What an import needs from a node that has started but does not serve yet. The function runs on the control thread.
 struct ImportTarget {
   publish::Appender& appender;  ///< the control thread's
   Guarantees guarantees;
   /// Returns what the node is still waiting for before it knows the cluster's content, or an empty string.
   std::function<std::string()> waiting_for;
-  /// Calls `done` with the position up to which the event log has evicted its events. Unused without an event log.
-  std::function<void(std::function<void(std::uint64_t position)> done)> find_evicted;
 };
 
 /// Writes a verified export file into an empty cluster. It runs on the main thread, where it blocks, and converts the
@@ -65,7 +63,7 @@ class Importer {
   /// Waits for the previous batch, then starts appending `batch_` and `last`.
   Result<void> send(channel::EntryRef last);
   Result<void> awaitBatch();
-  [[nodiscard]] bool hasEvicted() const;
+  [[nodiscard]] Result<bool> hasEvicted() const;
   [[nodiscard]] channel::Journal& journal() const { return target_.appender.shared().journal; }
 
   const ImportTarget target_;

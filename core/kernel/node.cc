@@ -340,13 +340,9 @@ archive::ImportTarget Node::importTarget() {
     const auto readiness = parts_.plugins.readiness();
     return readiness.ready ? "the node has not finished starting" : readiness.reason;
   };
-  const auto find_evicted = [this](std::function<void(std::uint64_t)> done) {
-    const auto& journal = replica_.journal();
-    replica_.log()->pages().begins(journal.names().base(), journal.head(), std::move(done));
-  };
   Guarantees guarantees;
   control_.run([&] { guarantees = parts_.plugins.guarantees(); });
-  return {replica_.appender(), guarantees, waiting_for, find_evicted};
+  return {replica_.appender(), guarantees, waiting_for};
 }
 
 void Node::finishImport() {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,17 +27,17 @@ class EventLog {
   virtual void append(std::vector<Append> appends) = 0;
 
   /// Finds the position just before the last `count` events of `channels`, including broadcasts. If the log cannot be
-  /// queried, reports the position at which the journal starts. Calls `done` once, on any thread. [any]
+  /// queried, reports nullopt. Calls `done` once, on any thread. [any]
   virtual void beforeLast(std::vector<std::string> channels, std::size_t count,
-                          std::function<void(std::uint64_t position)> done) = 0;
+                          std::function<void(std::optional<std::uint64_t> position)> done) = 0;
 
   /// Checks whether the log has events at or after `position`, which the journal has not reached yet. Also reports true
   /// if the log cannot be queried now. Calls `done` once, on any thread. [any]
   virtual void reaches(std::uint64_t position, std::function<void(bool reaches)> done) = 0;
 
   /// Checks whether the log still has every event after `position`, which is before the journal's newest one. Reports
-  /// false if the log cannot be queried now. Calls `done` once, on any thread. [any]
-  virtual void keepsAfter(std::uint64_t position, std::function<void(bool keeps)> done) = 0;
+  /// nullopt if the log cannot be queried now. Calls `done` once, on any thread. [any]
+  virtual void keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done) = 0;
 
   /// Rebuilds the journal's state of `channels` from the log, because their runs may have begun before this node
   /// started reading. Calls `done` once, on any thread, with false if the log is currently unreadable. [any]

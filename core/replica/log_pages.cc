@@ -81,10 +81,10 @@ bool LogPages::hasDeletedEvents(const OlderEventsRead& page) const {
 }
 
 void LogPages::beforeLast(std::vector<std::string> channels, std::size_t count, std::uint64_t head,
-                          std::function<void(std::uint64_t position)> done) {
+                          std::function<void(std::optional<std::uint64_t> position)> done) {
   const auto base = names_.base();
-  auto first = [start = names_.start(), done = std::move(done)](const Page& page) {
-    done(page.failed ? start : page.upto);
+  auto first = [done = std::move(done)](const Page& page) {
+    done(page.failed ? std::nullopt : std::optional(page.upto));
   };
   add({{std::move(channels), base, head}, {std::move(first)}, count});
 }
@@ -108,8 +108,10 @@ void LogPages::begins(std::uint64_t known, std::uint64_t head, std::function<voi
   add({.wanted = {{kEmptyChannel}, known, head}, .done = {std::move(report)}, .counted = false});
 }
 
-void LogPages::keepsAfter(std::uint64_t position, std::function<void(bool keeps)> done) {
-  auto report = [position, done = std::move(done)](const Page& page) { done(!page.failed && page.lost <= position); };
+void LogPages::keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done) {
+  auto report = [position, done = std::move(done)](const Page& page) {
+    done(page.failed ? std::nullopt : std::optional(page.lost <= position));
+  };
   add({.wanted = {{kEmptyChannel}, position, position + 1}, .done = {std::move(report)}, .timeout = kCatchUpTimeout});
 }
 

@@ -60,7 +60,7 @@ class LogPages {
   }
   /// Implements EventLog::beforeLast. `head` is the journal's newest position. [any]
   void beforeLast(std::vector<std::string> channels, std::size_t count, std::uint64_t head,
-                  std::function<void(std::uint64_t position)> done);
+                  std::function<void(std::optional<std::uint64_t> position)> done);
   /// Reports the position of the log's newest event, or a position up to `head` if the log has nothing after `head`.
   /// Reports nullopt if the log cannot be queried now. The cost does not depend on how far the journal lags, because
   /// the events in between are not read. [any]
@@ -71,7 +71,7 @@ class LogPages {
   /// Implements EventLog::reaches. [any]
   void reaches(std::uint64_t position, std::function<void(bool reaches)> done);
   /// Implements EventLog::keepsAfter. [any]
-  void keepsAfter(std::uint64_t position, std::function<void(bool keeps)> done);
+  void keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done);
 
  private:
   using Done = std::function<void(const Page&)>;

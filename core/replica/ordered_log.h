@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -47,13 +48,13 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
 
   void append(std::vector<Append> appends) override { appends_.append(std::move(appends)); }
   void beforeLast(std::vector<std::string> channels, std::size_t count,
-                  std::function<void(std::uint64_t position)> done) override {
+                  std::function<void(std::optional<std::uint64_t> position)> done) override {
     pages_.beforeLast(std::move(channels), count, parts_.journal.head(), std::move(done));
   }
   void reaches(std::uint64_t position, std::function<void(bool reaches)> done) override {
     resumes_ahead_.check(position, std::move(done));
   }
-  void keepsAfter(std::uint64_t position, std::function<void(bool keeps)> done) override {
+  void keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done) override {
     pages_.keepsAfter(position, std::move(done));
   }
   void recover(std::vector<std::string> channels, std::function<void(bool known)> done) override;

@@ -23,11 +23,11 @@ class ReadingPoll final : public Poll {
       : Poll(parts, reading.wait), selector_(reading.stretches), snapshot_(snapshot), then_(std::move(then)) {}
 
  private:
-  std::optional<std::string> render(std::span<const channel::EntryRef> entries, bool current) override {
+  std::optional<std::string> collect(std::span<const channel::EntryRef> entries, bool current) override {
     find(selector_, snapshot_, entries, current);
     return "";
   }
-  bool isOver(std::uint64_t /*cursor*/, bool current) override {
+  bool isComplete(std::uint64_t /*cursor*/, bool current) override {
     return selector_.isOver() || hasEnough(selector_.bytes, current);
   }
   void answer(const Request& request) override { then_(request, selector_.found); }

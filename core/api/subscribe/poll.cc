@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "api/admin/page_maker.h"
+#include "api/client_kind.h"
+#include "api/error_responder.h"
 #include "api/json_text.h"
 #include "base/joined.h"
 #include "channel/frame.h"
@@ -58,7 +60,7 @@ class EventsPoll final : public Poll {
       : Poll(parts, wait), ignored_(std::move(ignored)), identities_(identities) {}
 
  private:
-  std::optional<std::string> render(std::span<const channel::EntryRef> entries, bool /*current*/) override {
+  std::optional<std::string> collect(std::span<const channel::EntryRef> entries, bool /*current*/) override {
     if (!entries.empty()) newest_ = entries.back();
     return std::nullopt;
   }
@@ -99,7 +101,7 @@ class EventsPoll final : public Poll {
   /// Also chooses the ID to resume from. That is normally the stream's position, which is newer than the last event's
   /// ID. There are three exceptions. Only the ID of an End gets an immediate 204 from every node. The ID of a chunk
   /// gives the client's exact position in the run. A client that is ahead of this node keeps its own ID.
-  bool isOver(std::uint64_t cursor, bool current) override {
+  bool isComplete(std::uint64_t cursor, bool current) override {
     const bool at_piece = newest_ && newest_->step() == channel::Step::Piece && stream::shownId(*newest_) == last_id_;
     const bool knows_more = isAhead() && bytes_ == 0;
     if (current && !at_end_ && !at_piece && !knows_more) last_id_ = streamer().positionText(cursor);
@@ -139,17 +141,47 @@ std::size_t Poll::send(std::span<const net::Piece> pieces, const net::Keeper& /*
   return size;
 }
 
-void Poll::endWithClient(const Request& request, const stream::Session& session) const {
-  if (wait_ == Duration()) return;
-  const auto end = [&streamer = parts_.streamer, slot = session.slot(), generation = session.generation()] {
+std::optional<std::string> Poll::render(std::span<const channel::EntryRef> entries, bool current) {
+  awaits_page_ = !current && entries.empty();
+  return collect(entries, current);
+}
+
+bool Poll::isOver(std::uint64_t cursor, bool current) {
+  if (!first_cursor_) first_cursor_ = cursor;
+  has_advanced_ = cursor > *first_cursor_;
+  if (isComplete(cursor, current)) {
+    awaits_page_ = false;
+    return true;
+  }
+  if (isDue()) parts_.loop.post(end_stream_);
+  return false;
+}
+
+void Poll::endWithClient(const Request& request, const stream::Session& session) {
+  end_stream_ = [&streamer = parts_.streamer, slot = session.slot(), generation = session.generation()] {
     streamer.closeAt(slot, generation, 0);
   };
-  parts_.waiting.whenHungUp(request, [&loop = parts_.loop, end] { loop.post(end); });
+  timeout_timer_ = parts_.loop.after(timeout(), [this] {
+    has_timed_out_ = true;
+    if (isDue()) end_stream_();
+  });
+  if (wait_ == Duration()) return;
+  parts_.waiting.whenHungUp(request, [&loop = parts_.loop, end = end_stream_] { loop.post(end); });
+}
+
+/// A protocol may begin an event stream with a poll, and an EventSource does not reconnect after an error status.
+void Poll::reject(const Request& request) const {
+  const std::string reason = "log: storage is unavailable, so older events cannot be read; retry later";
+  if (!acceptsStream(request.head)) return request.connection.retryLater(503, reason, retryAfter());
+  const auto retry_ms = stream::jittered(parts_.streamer.settings().retry_ms);
+  request.connection.refuseStream(": " + reason + "\nretry: " + std::to_string(retry_ms) + "\n", false);
 }
 
 /// The response is deferred, because it may open another stream and the streamer is still in the middle of a call.
 void Poll::leave() {
-  const auto respond = [self = shared_from_this()](const Request& request) { self->answer(request); };
+  const auto respond = [self = shared_from_this(), has_failed = awaits_page_ && !isDue()](const Request& request) {
+    has_failed ? self->reject(request) : self->answer(request);
+  };
   const auto delay = std::chrono::ceil<Duration>(repeats_wait_until_ - parts_.loop.now());
   if (hasOnlyRepeats() && delay > Duration()) return parts_.waiting.goOnAfter(parts_.loop, delay, ticket_, respond);
   parts_.loop.post([&waiting = parts_.waiting, ticket = ticket_, respond] { waiting.goOn(ticket, respond); });

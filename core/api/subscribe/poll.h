@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -16,6 +18,8 @@ namespace sse::api {
 
 /// A stream that the node consumes internally to build a single response. This lets a polling request resume, wait and
 /// read the event log as any stream does. Owned by its session, and used on the session's loop.
+///
+/// If the stream ends because the event log cannot be read, the request is rejected temporarily.
 class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_from_this<Poll> {
  public:
   /// Dependencies, which must outlive this object.
@@ -34,11 +38,15 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
     if (!start.placed.empty()) repeats_wait_until_ = parts_.loop.now() + kRepeatDelay;
   }
 
-  /// Makes a poll that waits for events end when its client disconnects. Call it after the stream has opened. [loop]
-  void endWithClient(const Request& request, const stream::Session& session) const;
+  /// Makes the poll end after its waiting time, or when a client that waits for events disconnects. Call it after the
+  /// stream has opened. [loop]
+  void endWithClient(const Request& request, const stream::Session& session);
 
-  /// Returns the stream's maximum lifetime. A request that does not wait for events may still wait for the event log.
-  [[nodiscard]] Duration life() const { return wait_ == Duration() ? Duration(20'000) : wait_; }
+  /// Returns the stream's maximum lifetime.
+  [[nodiscard]] Duration life() const { return timeout() + kFirstPageGrace; }
+
+  std::optional<std::string> render(std::span<const channel::EntryRef> entries, bool current) final;
+  bool isOver(std::uint64_t cursor, bool current) final;
 
   void attach(net::Pollable* /*session*/) override {}
   std::size_t send(std::span<const net::Piece> pieces, const net::Keeper& keeper) override;
@@ -54,9 +62,13 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   static constexpr Duration kRepeatDelay{500};
 
  protected:
+  /// Implements Tap::render.
+  virtual std::optional<std::string> collect(std::span<const channel::EntryRef> entries, bool current) = 0;
+  /// Returns true if the response is ready to be sent. The arguments are those of Tap::isOver.
+  virtual bool isComplete(std::uint64_t cursor, bool current) = 0;
   /// Receives the stream's output, in order.
   virtual void take(std::string_view /*bytes*/) {}
-  /// Sends the response. Called once when the stream ends, unless the client has disconnected.
+  /// Sends the response. Called once when the stream ends, unless storage has failed or the client has disconnected.
   virtual void answer(const Request& request) = 0;
   /// Whether the response has nothing but events that the client may already have; see kRepeatDelay.
   [[nodiscard]] virtual bool hasOnlyRepeats() const { return false; }
@@ -69,11 +81,27 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   [[nodiscard]] bool isAhead() const { return ahead_; }
 
  private:
+  /// How long a poll may exceed its timeout to receive its first page from the event log. Otherwise, a poll with a
+  /// short `wait` would never make progress.
+  static constexpr Duration kFirstPageGrace{5'000};
+
+  /// A request that does not wait for events may still wait for the event log.
+  [[nodiscard]] Duration timeout() const { return wait_ == Duration() ? Duration(20'000) : wait_; }
+  /// Returns true if the time is up, and the response would either be current or let the client continue further on.
+  [[nodiscard]] bool isDue() const { return has_timed_out_ && (!awaits_page_ || has_advanced_); }
+  void reject(const Request& request) const;
+
   const Parts parts_;
   const Duration wait_;
   WaitingRequests::Ticket ticket_ = 0;
   bool ahead_ = false;
   Clock::time_point repeats_wait_until_;
+  std::optional<std::uint64_t> first_cursor_;
+  bool has_advanced_ = false;  ///< the stream has moved past `first_cursor_`
+  bool awaits_page_ = false;   ///< the stream is behind, and its last round had no entries
+  bool has_timed_out_ = false;
+  std::function<void()> end_stream_;  ///< closes the stream, whose last lines report its position
+  Registration timeout_timer_;
 };
 
 /// Creates the Poll for `GET /events`, which responds with the stream's events and gaps and the ID to resume from.

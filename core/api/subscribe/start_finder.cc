@@ -1,6 +1,7 @@
 #include "api/subscribe/start_finder.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/clock.h"
@@ -53,7 +54,8 @@ void StartFinder::ask(const Question& question, const std::vector<std::string>& 
     });
   }
   if (asked.keeps_after) {
-    auto on_answer = [go_on, resume_request = std::move(resume_request)](bool keeps) mutable {
+    auto on_answer = [go_on, resume_request = std::move(resume_request)](std::optional<bool> keeps) mutable {
+      if (!keeps) resume_request.failure = publish::kLogAway;
       resume_request.log_keeps = keeps;
       go_on(std::move(resume_request));
     };
@@ -65,11 +67,12 @@ void StartFinder::ask(const Question& question, const std::vector<std::string>& 
       go_on(std::move(resume_request));
     });
   }
-  log_->beforeLast(channels, asked.last,
-                   [go_on, resume_request = std::move(resume_request)](std::uint64_t position) mutable {
-                     resume_request.log_says = position;
-                     go_on(std::move(resume_request));
-                   });
+  auto on_counted = [go_on, resume_request = std::move(resume_request)](std::optional<std::uint64_t> position) mutable {
+    if (!position) resume_request.failure = publish::kLogAway;
+    resume_request.log_says = position;
+    go_on(std::move(resume_request));
+  };
+  log_->beforeLast(channels, asked.last, std::move(on_counted));
 }
 
 stream::Start StartFinder::startOf(resume::Start plan, const stream::Joined& joined) const {

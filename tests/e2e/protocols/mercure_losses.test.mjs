@@ -1,7 +1,8 @@
 // Mercure has no `gap` event. A response header tells a client that resumes whether it has missed updates.
 import assert from 'node:assert/strict';
 import { startCluster } from '../../harness/cluster.mjs';
-import { hubConfig, legacyToken, listen, post } from '../../harness/mercure.mjs';
+import { call, stream } from '../../harness/http.mjs';
+import { hub, hubConfig, legacyToken, listen, post } from '../../harness/mercure.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { selectTransports, transports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
@@ -57,7 +58,7 @@ for (const transport of selectTransports({ persistent: true })) {
   );
 }
 
-scenario('the header is `earliest` if the event log is needed and cannot be read', async (stage) => {
+scenario('the client must reconnect if the event log is needed and cannot be read', async (stage) => {
   const {
     nodes: [node],
     server,
@@ -65,6 +66,8 @@ scenario('the header is `earliest` if the event log is needed and cannot be read
   const ids = await publishUpdates(node, 0, 5);
   await server.kill();
   const headerAfter = async (id) => (await listen(stage, node, ['a'], { lastEventId: id })).headers;
-  assert.equal((await headerAfter(ids[0]))['mercure-last-event-id'], 'earliest');
+  const rejected = await call(node, 'GET', `${hub}?topic=a`, { headers: { ...stream, 'last-event-id': ids[0] } });
+  assert.deepEqual([rejected.status, rejected.headers['mercure-last-event-id']], [200, undefined]);
+  assert.match(rejected.body, /^: log: storage is unavailable.*\nretry: \d+\n$/);
   assert.equal((await headerAfter(ids[4]))['mercure-last-event-id'], ids[4]);
 });
