@@ -1,11 +1,11 @@
 // Each library installs outside the checkout, and runs the example of docs/backends.md there.
 import assert from 'node:assert/strict';
 import { readAll, shown } from '../../tests/harness/runs.mjs';
-import { root } from '../../tests/harness/process.mjs';
+import { Program, root } from '../../tests/harness/process.mjs';
 import { scenario } from '../../tests/harness/stage.mjs';
 import { Desk, codeOf } from '../../tests/harness/streams_page.mjs';
 import { secret } from '../../tests/harness/tenants.mjs';
-import { within } from '../../tests/harness/wait.mjs';
+import { until, within } from '../../tests/harness/wait.mjs';
 import { testNode } from './library.mjs';
 
 const code = codeOf('docs/backends.md');
@@ -44,3 +44,13 @@ for (const [name, script] of Object.entries(ways)) {
     { seconds: 150 },
   );
 }
+
+scenario("the examples in the npm package's README publish and receive an event", async (stage) => {
+  const node = await testNode(stage);
+  const example = codeOf('clients/js/README.md');
+  const source = example('new Client', node) + example('import { subscribe }', node);
+  const program = new Program(['--input-type=module', '-e', source], { program: process.execPath, cwd: root });
+  stage.defer(() => program.signal('SIGKILL'));
+  await until('its output', () => program.stdout || program.ended);
+  assert.equal(program.stdout, 'paid\n', program.output);
+});

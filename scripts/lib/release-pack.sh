@@ -104,7 +104,8 @@ pack_for_npm() {
 pack_libraries() {
   (cd clients/python && hatchling build --target wheel --directory "$packed")
   mkdir "$work/library"
-  cp -r --parents package.json README.md LICENSE clients/js/{README.md,commonjs,src,types} "$work/library/"
+  cp -r --parents package.json LICENSE clients/js/{commonjs,src,types} "$work/library/"
+  cp clients/js/README.md "$work/library/"
   npm_pack "$work/library"
   # The chart's archive has the name that npm gives.
   mv "$packed/sse-cluster-$version.tgz" "$packed/sse-cluster-npm-$version.tgz"

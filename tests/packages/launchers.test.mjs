@@ -83,6 +83,7 @@ scenario(
     assert.match(await succeeds('node --test a.test.mjs'), /pass 1/);
     assert.match(await succeeds('node_modules/.bin/sse-cluster version'), /^sse-cluster \d/);
     await succeeds(`node -e "import('sse-cluster/server')"`);
+    assert.match(await succeeds('cat node_modules/sse-cluster/README.md'), /^# sse-cluster for JavaScript/);
 
     const programs = join(cwd, 'node_modules/sse-cluster-server/programs');
     renameSync(join(programs, `linux-${machine()}`), join(programs, 'linux-other'));
