@@ -45,10 +45,6 @@ const Line kAppends{{"durable", "many_cpu_us_per_publish"}, "CPU per append, 64 
 
 const std::vector<Table> kTables{
     {"headline", kBrokers, {kFanOut, kPublishes, kIdle, kLatency}},
-    {"headline-durable", {{Durable, "sse-cluster"}, {Electric, "Electric's server"}}, {kAppends}},
-    {"log-headline",
-     {{Ours, "sse-cluster"}, {Electric, "Electric's server"}},
-     {{{"log-durable", "per_s"}, "Appends synced to disk, 64 streams (appends/s)"}}},
     {"brokers",
      {kBrokers[0], {Hub, "sse-cluster as a Mercure hub"}, kBrokers[1], kBrokers[2], kBrokers[3]},
      {kFanOut,

@@ -7,7 +7,7 @@ import { freePort } from '../../tests/harness/node.mjs';
 import { Program, root } from '../../tests/harness/process.mjs';
 import { pythonFor } from '../../tests/harness/python.mjs';
 import { scenario } from '../../tests/harness/stage.mjs';
-import { code } from '../../tests/harness/streams_page.mjs';
+import { codeOf } from '../../tests/harness/streams_page.mjs';
 import { until } from '../../tests/harness/wait.mjs';
 import { Site, message, start, toolCall } from './chat_site.mjs';
 import { here, testNode } from './library.mjs';
@@ -18,7 +18,7 @@ async function startBackend(stage) {
   const node = await testNode(stage);
   const site = new Site(stage, node);
   const DOCUMENTED = join(folder(stage), 'app.py');
-  writeFileSync(DOCUMENTED, code('import write_answer_async', node));
+  writeFileSync(DOCUMENTED, codeOf('docs/api-ai.md')('import write_answer_async', node));
   const port = await freePort();
   const env = { DOCUMENTED, SSE_NODE: site.node, PYTHONPATH: `${here}:${join(here, '../python/src')}` };
   const backend = new Program(['-m', 'uvicorn', 'chat_backend:app', '--port', `${port}`], { program, env });

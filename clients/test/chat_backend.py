@@ -1,4 +1,4 @@
-"""The FastAPI backend of docs/streams.md, which ai_python.test.mjs passes as a file, with more routes for the tests."""
+"""The FastAPI backend of docs/api-ai.md, which ai_python.test.mjs passes as a file, with more routes for the tests."""
 
 import asyncio
 import os

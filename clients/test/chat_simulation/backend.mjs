@@ -1,4 +1,4 @@
-// A backend that saves messages as docs/streams.md recommends, with a job queue and a mock model.
+// A backend that saves messages as docs/api-ai.md recommends, with a job queue and a mock model.
 const decoder = new TextDecoder();
 
 export class Backend {

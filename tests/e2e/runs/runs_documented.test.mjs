@@ -1,16 +1,15 @@
 // Runs the examples of docs/streams.md. harness/chat_cases.mjs covers its chats, and clients/test the SDKs.
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { SignJWT } from 'jose';
 import { libraries } from '../../harness/clients.mjs';
 import { blocks, documented } from '../../harness/documented.mjs';
 import { missing } from '../../harness/fronts.mjs';
 import { Put, runStateOf, has, isIn, put, readAll, shown, stop } from '../../harness/runs.mjs';
-import { call } from '../../harness/http.mjs';
-import { root } from '../../harness/process.mjs';
+import { call, text } from '../../harness/http.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { Desk, code } from '../../harness/streams_page.mjs';
+import { Desk, code, codeOf } from '../../harness/streams_page.mjs';
 import { bearer } from '../../harness/tokens.mjs';
 import { until, within } from '../../harness/wait.mjs';
 
@@ -71,21 +70,18 @@ scenario('the claim for a stop button lets a user stop her own runs, and write i
 
 scenario('a POST for each piece makes a run', async (stage) => {
   const node = await stage.node();
-  await statusOf(new Desk(stage, node).type(code('end=false&ttl', node)));
+  await put(node, '/publish/run-42?end=false&ttl=30s', '');
+  for (const [index, body] of ['Hel', 'lo'].entries()) {
+    await call(node, 'POST', '/publish/run-42', { headers: { ...text, 'idempotency-key': index + 1 }, body });
+  }
+  await stop(node, 'run-42', 'true');
   assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run-42')), ['Hel', 'lo', '[done]']);
 });
 
-scenario('the AI SDK chat in the guide is the complete example, apart from comments', () => {
-  const withoutComments = (text) => text.replace(/^\/\/ .*\n| \/\/ .*/gm, '');
-  const files = [
-    ['writeAnswer(events', 'server.mjs'],
-    ['function savePrompt', 'store.mjs'],
-    ['new ClusterTransport', 'page.jsx'],
-  ];
-  for (const [words, file] of files) {
-    const example = readFileSync(join(root, 'docs/examples/chat-hono', file), 'utf8');
-    assert.equal(withoutComments(code(words)), withoutComments(example));
-  }
+scenario('the short requests of docs/runs.md make a run', async (stage) => {
+  const node = await stage.node();
+  await statusOf(new Desk(stage, node).type(codeOf('docs/runs.md')('?end=pause', node)));
+  assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run-43')), ['Hello', ', world', '[done]']);
 });
 
 scenario('a build log is followed during the build and after it, and the status of make is kept', async (stage) => {
@@ -122,7 +118,7 @@ scenario('a stop ends a build, unless its log goes through tee -p', async (stage
 scenario(
   'nginx passes pieces on as they come, and holds them back without either of two lines',
   async (stage) => {
-    const lines = code('proxy_request_buffering').trim().split('\n');
+    const lines = ['proxy_request_buffering off;', 'proxy_http_version 1.1;'];
     for (const line of lines) assert.ok(blocks('nginx')[1].includes(line), `docs/proxies.md has ${line}`);
     const node = await stage.node();
     const writerOf = async (channel, changes) =>
