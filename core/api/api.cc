@@ -48,6 +48,8 @@ void Api::attach(server::HttpServer& server) {
   publisher_.attach(server);
   waiting_.attach(server);
   grows_.attach(server);
+  streamer_.returnSocketsTo(
+      [&server](net::Connected socket, std::string unsent) { server.reclaim(std::move(socket), std::move(unsent)); });
   // The server's timer wakes the loop every 100 ms, so an idle loop does not look paused.
   loop_.detectPauses([&log = *node_.log](Duration pause) {
     log.write(Level::Warning, "loop-paused",

@@ -389,15 +389,19 @@ void Connection::answered() {
   if (!closed_) server_.resumeSoon(*this);
 }
 
-Upstream Connection::beginStream(std::string_view type) {
+Upstream Connection::beginStream(std::string_view type, AfterStream after) {
   Upstream up;
   up.chunked = framing_.minor == 1;
   up.head = takeUnsent();
   up.head.reserve(up.head.size() + kMostOpening);
   appendAll(up.head, "HTTP/1.1 200 OK\r\nContent-Type: "sv, type, streamHead(), "Date: "sv, server_.date(), "\r\n"sv,
             headers_);
-  // The connection ends with the stream: a proxy that kept it would lose the next request on it.
-  up.head += up.chunked ? "Connection: close\r\nTransfer-Encoding: chunked\r\n\r\n" : "Connection: close\r\n\r\n";
+  // A stream discards pipelined requests, and HttpServer::reclaim serves only the public port.
+  const bool is_reusable = up.chunked && framing_.keep_alive && behind_.empty() && !origin_.admin;
+  up.keep_alive = after == AfterStream::KeepAlive && is_reusable;
+  // Without this header, a proxy would send its next request on a connection that is being closed.
+  if (!up.keep_alive) up.head += "Connection: close\r\n";
+  up.head += up.chunked ? "Transfer-Encoding: chunked\r\n\r\n" : "\r\n";
   up.socket = detach();
   return up;
 }

@@ -41,7 +41,7 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   void answered() override;
   void readBody(BodyReader& reader) override;
   void pauseBody() override;
-  Upstream beginStream(std::string_view type) override;
+  Upstream beginStream(std::string_view type, AfterStream after) override;
   void refuseStream(std::string_view lines, bool breaks_off) override;
   Connection* wholeConnection() override { return this; }
   /// Gives the socket away together with what came behind the request. The connection is gone at the turn's end. [loop]

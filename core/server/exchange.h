@@ -50,8 +50,17 @@ inline constexpr const char* kLatePiece = "request body: timed out waiting for t
 struct Upstream {
   net::Connected socket;
   net::Outlet* outlet = nullptr;
-  bool chunked = false;  ///< else blocks as they are
-  std::string head;      ///< to be sent before anything else
+  bool chunked = false;     ///< else blocks as they are
+  std::string head;         ///< to be sent before anything else
+  bool keep_alive = false;  ///< after a clean end, the socket must be passed to HttpServer::reclaim
+};
+
+/// What happens to an HTTP/1.1 connection after its stream has ended cleanly.
+enum class AfterStream : std::uint8_t {
+  Close,
+  /// It serves further requests, if its client allows that. The response then has no `Connection: close`, with which
+  /// Node.js's `fetch` would accept a truncated body as complete.
+  KeepAlive,
 };
 
 /// Header lines, each with CRLF, as values; views into `lines`. [any]
@@ -117,7 +126,7 @@ class Exchange {
   [[nodiscard]] const std::string& headers() const { return headers_; }
 
   /// Answers with the head of a stream of events and gives the way for what follows; the exchange is over. [loop]
-  virtual Upstream beginStream(std::string_view type) = 0;
+  virtual Upstream beginStream(std::string_view type, AfterStream after = AfterStream::Close) = 0;
   /// Answers with a stream of events that is over behind `lines`, which say why. `breaks_off`: the client sees an error
   /// in place of its end. [loop]
   virtual void refuseStream(std::string_view lines, bool breaks_off) = 0;

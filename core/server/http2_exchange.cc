@@ -44,7 +44,7 @@ void Http2Exchange::respondId(std::string_view id) {
   respond(200, "application/json", body);
 }
 
-Upstream Http2Exchange::beginStream(std::string_view type) {
+Upstream Http2Exchange::beginStream(std::string_view type, AfterStream /*after*/) {
   Upstream up;
   up.outlet = this;
   std::vector<http::Header> lines{{"content-type", type}, {"date", connection_.server_.http_.date()}};
@@ -63,7 +63,7 @@ void Http2Exchange::refuseStream(std::string_view lines, bool breaks_off) {
   if (!breaks_off || framing_.head_only) return respond(200, kStreamType, lines, kStreamLines);
   if (closed_ || answering() || streaming_) return;
   connection_.server_.handler_.onRefused(*this, 200, kStreamType, lines);
-  beginStream(kStreamType);
+  beginStream(kStreamType, AfterStream::Close);
   static constexpr net::Keeper kNoKeeper{};  // bytes without an owner are copied
   const net::Piece piece{lines};
   send({&piece, 1}, kNoKeeper);

@@ -26,7 +26,7 @@ class Http2Exchange final : public Exchange, public net::Outlet, public http::Ht
   void respond(int status, std::string_view content_type, std::string_view body,
                std::span<const http::Header> extra = {}) override;
   void respondId(std::string_view id) override;
-  Upstream beginStream(std::string_view type) override;
+  Upstream beginStream(std::string_view type, AfterStream after) override;
   void refuseStream(std::string_view lines, bool breaks_off) override;
   ConnectionId hold() override;
   void answered() override { held_ = false; }

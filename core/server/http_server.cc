@@ -152,19 +152,37 @@ void HttpServer::adopt(int fd, const net::Address& address, Listener& listener) 
   if (verdict == Verdict::AddressFull) return;
   if (verdict == Verdict::Admitted) listener.told = false;
   const bool overload = verdict != Verdict::Admitted;
-  const auto index = static_cast<std::size_t>(fd);
-  if (index >= connections_.size()) connections_.resize(std::max(index + 1, connections_.size() * 2));
   net::Connected socket{std::move(owned), std::move(ticket)};
   if (tls_ && !listener.admin) socket.tls = std::make_unique<net::TlsSession>(tls_, fd);
   const auto first = socket.tls ? Connection::Waiting::Handshake : Connection::Waiting::Head;
-  auto connection = std::make_unique<Connection>(*this, std::move(socket), Origin{address, overload, listener.admin});
+  if (add(std::move(socket), {address, overload, listener.admin}, first) != nullptr) metrics_.accepted.add();
+}
+
+void HttpServer::reclaim(net::Connected socket, std::string unsent) {
+  // Streams do not store the client's address. The call fails if the client has reset the connection.
+  sockaddr_storage address{};
+  socklen_t size = sizeof address;
+  if (::getpeername(socket.fd.get(), reinterpret_cast<sockaddr*>(&address), &size) != 0) return;
+  Connection* connection = add(std::move(socket), {.address = net::addressOf(address)}, Connection::Waiting::Request);
+  if (connection == nullptr) return;
+  connection->handshaking_ = false;
+  connection->first_ = false;
+  connection->out_ = std::move(unsent);
+  connection->flush();
+}
+
+Connection* HttpServer::add(net::Connected socket, const Origin& origin, Connection::Waiting waiting) {
+  const int fd = socket.fd.get();
+  const auto index = static_cast<std::size_t>(fd);
+  if (index >= connections_.size()) connections_.resize(std::max(index + 1, connections_.size() * 2));
+  auto connection = std::make_unique<Connection>(*this, std::move(socket), origin);
   connection->generation_ = ++generation_;
-  if (!loop_.add(fd, kEvents, connection.get())) return;
+  if (!loop_.add(fd, kEvents, connection.get())) return nullptr;
   ++open_;
-  metrics_.accepted.add();
   metrics_.connections.add(1);
-  enlist(*connection, first);
+  enlist(*connection, waiting);
   connections_[index] = std::move(connection);
+  return connections_[index].get();
 }
 
 void HttpServer::tlsFailed(const Connection& connection, const std::string& why) {

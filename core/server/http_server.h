@@ -43,6 +43,10 @@ class HttpServer {
   void drain(std::function<void()> done);
   static constexpr Duration kDrainLimit{2'000};
 
+  /// Takes back the socket of a stream with Upstream::keep_alive, sends the stream's remaining bytes, and waits for the
+  /// next request. The socket must not be registered with the loop. [loop]
+  void reclaim(net::Connected socket, std::string unsent);
+
   /// The connection, if it is still there. [loop]
   [[nodiscard]] Exchange* find(const ConnectionId& id);
   /// A held connection is handled once more: it may be held again. [loop]
@@ -82,6 +86,8 @@ class HttpServer {
   void toHttp2(Connection& connection, std::string_view received);
   bool accept(Listener& listener);
   void adopt(int fd, const net::Address& address, Listener& listener);
+  /// Registers a connection. Returns null, and closes the socket, if the loop cannot watch it.
+  Connection* add(net::Connected socket, const Origin& origin, Connection::Waiting waiting);
   void pause(Listener& listener, const std::string& why, bool room_comes);
   void tlsFailed(const Connection& connection, const std::string& why);
   void remove(Connection& connection);

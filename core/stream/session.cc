@@ -155,6 +155,10 @@ void Session::sayGoodbye(std::string bytes, bool breaks_off) {
     return;
   }
   if (framing_ == Framing::Chunked && !breaks_off) bytes += "0\r\n\r\n";
+  // If any input was discarded, the start of the next request is unknown.
+  if (extra_ && extra_->keep_alive && !breaks_off && ignored_ == 0) {
+    return owner_.returnSocket(std::move(socket_), std::move(bytes));
+  }
   [[maybe_unused]] const auto sent = socket_.send(bytes);
   socket_.sayGoodbye();
 }

@@ -24,6 +24,9 @@ struct StreamOptions {
   bool datastar = false;
   bool growing = false;     ///< `?growing=true`
   bool sdk_ending = false;  ///< `?ending=sdk`: see run_endings.h. Never with gzip
+  /// The connection serves further requests after a clean end. Set only with `growing` or `sdk_ending`, whose sessions
+  /// retain their options.
+  bool keep_alive = false;
 
   /// Returns true if naming comments precede each event; see naming.h.
   [[nodiscard]] bool hasNaming() const { return named != nullptr || identities; }

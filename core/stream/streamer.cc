@@ -114,6 +114,9 @@ std::string idAt(std::uint64_t position, const Session& session, const Streamer&
 
 constexpr Duration kTick{250};
 constexpr Duration kDrainTick{20};
+/// A drain lasts this much longer than the last stream whose connection stays open. The server then closes all idle
+/// connections, and must not do so just as a client reacts to the end of its stream with another request.
+constexpr Duration kReuseGrace{250};
 constexpr std::size_t kPumpsPerTurn = 256;
 constexpr std::size_t kManyChannels = 16;
 constexpr std::int64_t kLongestWaitMs = 60'000;  ///< for an event that a client has, and this node does not
@@ -327,6 +330,12 @@ void Streamer::close(Session& session, CloseReason reason) {
   end(session, reason);
 }
 
+void Streamer::returnSocket(net::Connected socket, std::string unsent) {
+  loop_.remove(socket.fd.get());
+  socket_returned_at_ = loop_.now();
+  socket_sink_(std::move(socket), std::move(unsent));
+}
+
 void Streamer::end(Session& session, CloseReason reason) {
   session.close();
   (reason == CloseReason::Client    ? metrics_.closed_by_client
@@ -351,7 +360,7 @@ void Streamer::end(Session& session, CloseReason reason) {
   --live_;
   if (session.outlet() != nullptr) {
     session.outlet()->leave();
-  } else {
+  } else if (session.fd() >= 0) {
     loop_.remove(session.fd());
   }
   loop_.bury(std::shared_ptr<Session>(&session));
@@ -486,7 +495,7 @@ void Streamer::drainTick() {
     closeAt(static_cast<std::uint32_t>(slot - 1), slots_[slot - 1]->generation(),
             jittered(settings_.drain_retry_ms, 0.5));
   }
-  if (live_ == 0) {
+  if (live_ == 0 && loop_.now() >= socket_returned_at_ + kReuseGrace) {
     if (drain_.done) std::exchange(drain_.done, nullptr)();
     return;
   }

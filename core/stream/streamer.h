@@ -9,6 +9,7 @@
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 #include "channel/journal.h"
@@ -139,6 +140,10 @@ class Streamer {
   [[nodiscard]] std::string positionText(std::uint64_t position) const;
   /// Where streams read what has left the journal. Before the first stream. [loop]
   void useOlderEvents(channel::OlderEvents& older) { older_ = &older; }
+  /// Receives the socket and the final bytes of a stream with StreamOptions::keep_alive that ends cleanly.
+  using SocketSink = std::function<void(net::Connected socket, std::string unsent)>;
+  /// Must be called before the first such stream is opened. [loop]
+  void returnSocketsTo(SocketSink sink) { socket_sink_ = std::move(sink); }
   void setSettings(const StreamSettings& settings) { settings_ = settings; }
   [[nodiscard]] const StreamSettings& settings() const { return settings_; }
 
@@ -187,6 +192,7 @@ class Streamer {
   void drainTick();
   /// Tells a stream to come back after about `retry_ms`, and from where.
   void farewell(Session& session, std::int64_t retry_ms);
+  void returnSocket(net::Connected socket, std::string unsent);
   void end(Session& session, CloseReason reason);
   [[nodiscard]] std::uint64_t reached(const Session& session) const;
   [[nodiscard]] std::int64_t nowUs() const;
@@ -219,6 +225,8 @@ class Streamer {
   std::size_t tick_at_ = 0;
   Registration ticker_;
   Drain drain_;
+  SocketSink socket_sink_;
+  Clock::time_point socket_returned_at_;
 };
 
 }  // namespace sse::stream

@@ -281,8 +281,11 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   const auto kind = wanted.protocol ? stream::ClientKind::EventsOnly
                     : poll          ? stream::ClientKind::KeepsId
                                     : clientKind(request.head);
+  const bool reads_run = !tap && (wanted.options.sdk_ending || wanted.options.growing);
+  const auto after = reads_run ? server::AfterStream::KeepAlive : server::AfterStream::Close;
   auto upstream = poll ? server::Upstream{{}, poll.get(), false, {}}
-                       : connection.beginStream(type.empty() ? server::kStreamType : type);
+                       : connection.beginStream(type.empty() ? server::kStreamType : type, after);
+  wanted.options.keep_alive = upstream.keep_alive;
   auto opening = openingOf(decision, std::move(upstream), parts_.loop.now());
   opening.kind = kind;
   opening.gzip = gzip;
