@@ -1,5 +1,6 @@
-# The measuring programs: the floor (a barest server), the load generator that drives it, Nchan and sse-cluster, and the
-# one that lets two versions of sse-cluster take turns. Each row has settings of its own.
+# The benchmark programs: `floor` is a minimal server, `load` generates load for it, Nchan and sse-cluster, and
+# `compare` measures two versions of sse-cluster alternately. Unity builds are off because each row defines its own
+# settings.
 set(CMAKE_UNITY_BUILD OFF)
 
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/rows/*.cc)

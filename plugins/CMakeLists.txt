@@ -1,4 +1,4 @@
-# One folder per plugin, by kind and name. plugins/example is built by a test, against the installed SDK.
+# Each plugin is in a folder KIND/NAME. plugins/example is not built here: a test builds it against the installed SDK.
 file(GLOB plugins CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   ${CMAKE_CURRENT_SOURCE_DIR}/*/*/CMakeLists.txt)
 foreach(plugin ${plugins})

@@ -1,5 +1,5 @@
-// node scripts/compare.mjs OLD NEW [--row NAME ...] [--quick]: lets the nodes of two builds take turns with the hot
-// paths, and says of each path whether the new node is slower.
+// node scripts/compare.mjs OLD NEW [--row NAME ...] [--quick]: benchmarks the hot paths of two builds alternately, and
+// reports for each path whether the new build is slower.
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { estimate, pairs, verdict, worst } from './lib/verdict.mjs';

@@ -2,7 +2,7 @@ sse_room(web ROOMS server http cluster base LIBRARIES nlohmann_json::nlohmann_js
 
 set(SSE_SITE_URL "$ENV{SSE_SITE_URL}" CACHE STRING "Where the manual is published; the start page links to it")
 
-# Pages and scripts are made when one of their files has changed, and are a part of the module.
+# The web pages and scripts are embedded in a generated source file, which is regenerated when one of them changes.
 file(GLOB parts CONFIGURE_DEPENDS colors.css openapi.json console/page.html console/page.css generated/* start/*)
 set(made ${CMAKE_CURRENT_BINARY_DIR}/made_documents.cc)
 set(maker ${CMAKE_SOURCE_DIR}/cmake/Documents.cmake)

@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(sse-auth-basic VERSION 1.0.0 LANGUAGES CXX)
 
-# The SDK of an installed node. Where none is installed, that of the git repository.
+# Use the SDK of an installed node. If there is none, fetch the SDK from the Git repository.
 set(SSE_CLUSTER_REPOSITORY "" CACHE STRING "git URL of sse-cluster")
 find_package(SseCluster QUIET)
 if(NOT SseCluster_FOUND)

@@ -26,7 +26,7 @@ constexpr std::array kOptions = {
                 .reload = true},
 };
 
-/// A browser that gets this challenge asks its user for name and password.
+/// Creates a decision with a challenge that makes a browser prompt for a user name and password.
 sse::Decision decision(Verdict verdict, const char* reason = "") {
   sse::Decision made;
   made.verdict = verdict;
@@ -35,14 +35,14 @@ sse::Decision decision(Verdict verdict, const char* reason = "") {
   return made;
 }
 
-/// What a worker needs of a request, which ends when `check` returns.
+/// A copy of the request fields that a worker needs. The request itself is valid only until `check` returns.
 struct Question {
   std::string authorization;
   sse::Action action;
   std::vector<std::string> channels;
 };
 
-/// Whether the user may do it. [worker]
+/// Verifies the password, and then the user's permission for the requested action. [worker]
 sse::Decision decide(const Users& users, const Question& question) {
   const auto login = parseLogin(question.authorization);
   const User* const user = login ? find(users, *login) : nullptr;
@@ -115,7 +115,7 @@ class BasicAuth final : public sse::Auth {
   }
 
   sse::Host* host_ = nullptr;
-  mutable std::mutex mutex_;  ///< of `users_`, which many threads read and `reload` replaces
+  mutable std::mutex mutex_;  ///< guards `users_`, which many threads read and `reload` replaces
   SharedUsers users_;
 };
 

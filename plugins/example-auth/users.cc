@@ -61,7 +61,7 @@ std::optional<Login> parseLogin(std::string_view authorization) {
 
 const User* find(const Users& users, const Login& login) {
   const auto found = users.find(login.name);
-  // An unknown name takes as long as a known one, or the time would tell which names there are.
+  // Hash the password for an unknown name too. Otherwise the response time would reveal which names exist.
   const auto& hash = (found == users.end() ? users.begin() : found)->second.hash;
   const auto memory = std::make_unique<crypt_data>();
   const char* const hashed = crypt_r(login.password.c_str(), hash.c_str(), memory.get());

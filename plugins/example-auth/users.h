@@ -12,19 +12,19 @@
 namespace basic {
 
 struct User {
-  std::string hash;  ///< of the password, by crypt(5): `$6$salt$…`
+  std::string hash;  ///< the password hash in crypt(5) format: `$6$salt$…`
   sse::Rights rights;
-  std::uint64_t credential = 0;  ///< another one whenever anything changes that the file says of this user
+  std::uint64_t credential = 0;  ///< changes whenever this user's entry in the file changes
 };
 
-/// By their names.
+/// Maps each user name to its user.
 using Users = std::map<std::string, User, std::less<>>;
 
-/// The users that a file's text names: `{"alice": {"password": "$6$…", "subscribe": ["*"]}}`. The error's text says
-/// where it is wrong. [any]
+/// Parses the contents of a user file: `{"alice": {"password": "$6$…", "subscribe": ["*"]}}`. On failure, the error
+/// message names the invalid entry. [any]
 sse::Result<Users> parseUsers(const std::string& text);
 
-/// The same of the file at `path`, which the error's text names. Blocks. [control]
+/// Reads and parses the user file at `path`, using blocking I/O. Error messages include the path. [control]
 sse::Result<Users> readUsers(const std::string& path);
 
 struct Login {
@@ -32,7 +32,7 @@ struct Login {
   std::string password;
 };
 
-/// What stands in the header `Authorization: Basic …` (RFC 7617); none where it cannot be read. [any]
+/// Parses the value of an `Authorization: Basic …` header (RFC 7617). Returns nullopt if it is malformed. [any]
 std::optional<Login> parseLogin(std::string_view authorization);
 
 /// The user with this name and password, or nullptr. Takes some milliseconds, so that passwords cannot be guessed

@@ -5,7 +5,7 @@
 #include "sse/conformance/fake_channels.h"
 #include "sse/sdk.h"
 
-extern "C" const sse::PluginDescriptor sse_plugin;  // NOLINT(readability-identifier-naming): as the SDK names it
+extern "C" const sse::PluginDescriptor sse_plugin;  // NOLINT(readability-identifier-naming): the SDK sets this name
 
 namespace {
 

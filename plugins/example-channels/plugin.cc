@@ -15,12 +15,12 @@ constexpr std::array<sse::Option, 0> kOptions = {};
 
 sse::Reply refused(int status, std::string text) { return {status, "text/plain", std::move(text) + "\n"}; }
 
-/// A version is an event. Its number means something in one log only.
+/// Each version is an event. Event numbers are unique only within one log, so the ETag also identifies the log.
 std::string etagOf(std::uint64_t number, const sse::Tag& log) {
   return '"' + std::to_string(number) + '-' + std::string(log.begin(), log.end()) + '"';
 }
 
-/// `seen`: the version that the writer replaces; empty: it expects that there is none.
+/// Stores a new version. `seen` is the ETag of the version to replace, or empty if the writer expects none to exist.
 sse::Next write(const std::string& channel, const std::string& seen, const std::string& text) {
   auto decide = [seen, text](const sse::Tail& tail) -> sse::Next {
     if (tail.taken || tail.ended) return refused(409, "document: its channel is used for something else");
@@ -36,7 +36,7 @@ sse::Next write(const std::string& channel, const std::string& seen, const std::
   return sse::Change{channel, {sse::Action::Publish}, decide};
 }
 
-/// `seen`: the version that the reader has. If that is the newest, it gets the next one that comes within `wait`.
+/// Returns the newest version. If its ETag is `seen`, which the reader already has, waits up to `wait` for the next.
 sse::Next read(const std::string& channel, const std::string& seen, sse::Duration wait) {
   auto decide = [channel, seen, wait](const sse::Tail& tail) -> sse::Next {
     if (tail.last == 0) return refused(404, "document: not found");
@@ -55,8 +55,8 @@ sse::Next read(const std::string& channel, const std::string& seen, sse::Duratio
 
 }  // namespace
 
-/// Texts at `/docs/NAME`, of which no writer overwrites a version that it has not seen. Each is the channel
-/// `docs/NAME`.
+/// Serves a text document at each path `/docs/NAME`, and stores it in the channel `docs/NAME`. A writer cannot
+/// overwrite a version that it has not seen.
 class Documents final : public sse::ChannelProtocol {
  public:
   sse::Result<void> configure(sse::Host& /*host*/, std::string_view /*settings_json*/) override { return {}; }

@@ -7,7 +7,7 @@
 #include "sse/conformance/fake_loop.h"
 #include "sse/sdk.h"
 
-extern "C" const sse::PluginDescriptor sse_plugin;  // NOLINT(readability-identifier-naming): as the SDK names it
+extern "C" const sse::PluginDescriptor sse_plugin;  // NOLINT(readability-identifier-naming): the SDK sets this name
 
 namespace {
 

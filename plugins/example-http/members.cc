@@ -17,7 +17,7 @@ sse::Result<std::vector<sse::Member>> membersOf(const sse::HttpAnswer& answer) {
       const auto& service = row.at("Service");
       sse::Member member;
       member.address = service.at("Address").get<std::string>();
-      // A service without an address of its own is at that of its machine.
+      // A service that has no address of its own uses its host's address.
       if (member.address.empty()) member.address = row.at("Node").at("Address").get<std::string>();
       member.http_port = service.at("Port").get<std::uint16_t>();
       members.push_back(std::move(member));

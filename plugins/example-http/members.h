@@ -8,8 +8,8 @@
 
 namespace consul {
 
-/// The nodes that Consul's health endpoint names: `[{"Node": {"Address": …}, "Service": {"Address": …, "Port": …}}]`.
-/// The error's text says what is wrong with the answer. [any]
+/// Parses a response of Consul's health endpoint: `[{"Node": {"Address": …}, "Service": {"Address": …, "Port": …}}]`.
+/// Returns the listed nodes, or an error that describes what is wrong with the response. [any]
 sse::Result<std::vector<sse::Member>> membersOf(const sse::HttpAnswer& answer);
 
 }  // namespace consul

@@ -37,7 +37,7 @@ constexpr std::array kOptions = {
                 .min = 100},
 };
 
-/// The plugin. Everything here is on the control thread.
+/// Polls Consul for the members of the cluster. Runs on the control thread.
 class ConsulDiscovery final : public sse::Discovery {
  public:
   sse::Result<void> configure(sse::Host& host, std::string_view settings_json) override {
@@ -92,7 +92,7 @@ class ConsulDiscovery final : public sse::Discovery {
     host_->bus().publish(sse::MembershipChanged{"consul", *known_});
   }
 
-  /// One line for each change of what is wrong. The members from before stay; where there are none, the node waits.
+  /// Logs `problem` unless it repeats the last one. The previous member list stays in use; without one, the node waits.
   void complain(const std::string& problem) {
     if (!known_ && problem_.empty()) host_->bus().publish(sse::MembershipChanged{"consul", {}, true});
     if (std::exchange(problem_, problem) == problem) return;
@@ -109,12 +109,12 @@ class ConsulDiscovery final : public sse::Discovery {
 
   sse::Host* host_ = nullptr;
   sse::HttpRequest request_;
-  std::string place_;  ///< the URL without its query, for people
+  std::string place_;  ///< the URL without its query, for log and status messages
   sse::Duration interval_{};
   std::unique_ptr<sse::HttpClient> http_;
   sse::Registration timer_;
-  std::optional<Members> known_;  ///< as Consul named them last
-  std::string problem_;           ///< of the last question; empty: none
+  std::optional<Members> known_;  ///< the members in the last valid response
+  std::string problem_;           ///< why the last request failed; empty if it succeeded
 };
 
 }  // namespace

@@ -6,5 +6,5 @@ sse_cluster_add_plugin(protocol hooks plugin.cc)
 sse_cluster_install_plugin(protocol-hooks)
 
 enable_testing()
-add_dependencies(protocol-hooks SseCluster::plugin-check) # which the test below runs
+add_dependencies(protocol-hooks SseCluster::plugin-check) # the test below runs this tool
 add_test(NAME conformance COMMAND SseCluster::plugin-check $<TARGET_FILE:protocol-hooks>)

@@ -22,7 +22,7 @@ sse::Reply refused(int status, std::string text) { return {status, "text/plain",
 
 }  // namespace
 
-/// Publishes what other services post to `/hooks/CHANNEL`, whatever it is, and lets clients read it there.
+/// Publishes the body of each POST to `/hooks/CHANNEL` unchanged. A GET of the same path subscribes to the channel.
 class Hooks final : public sse::Protocol {
  public:
   sse::Result<void> configure(sse::Host& /*host*/, std::string_view settings_json) override {

@@ -1,4 +1,4 @@
-// The row of the dashboard about credentials and who checks them; dashboard_panels.mjs says how it is written.
+// The dashboard row for credentials and auth plugins. dashboard_panels.mjs describes the format.
 import { by, node, quantile, total } from './dashboard_expressions.mjs';
 
 export const access = {

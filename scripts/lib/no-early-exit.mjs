@@ -1,4 +1,5 @@
-// Loaded before each file of tests. Node's runner lets a file pass that exits with 0, whatever it has not run yet.
+// Preloaded into each test file to make process.exit() a failure. Node's test runner passes a file that exits with
+// status 0, even if some of its tests have not run.
 if (process.env.NODE_TEST_CONTEXT) {
   const exit = process.exit;
   process.exit = (code) => exit(code || process.exitCode || 1);

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# The image and its chart. Sourced by scripts/release. What pushes an image leaves its digest in $work/digest.
+# Builds and pushes the container image, and packages the Helm chart. Sourced by scripts/release. The functions that
+# push an image write its digest to $work/digest.
 
 : "${image?}" "${revision?}" "${version:?}" "${out:?}" "${work:?}"
 

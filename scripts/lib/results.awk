@@ -1,8 +1,8 @@
-# Turns what a program with tests has printed into rows of scripts/lib/results.sh. It knows node's TAP, doctest and
-# sse-plugin-check, also behind ctest's numbers. A program that counts nothing is one test.
-#   file     its name for people
-#   status   its exit status; 77: it cannot run here, and its last line says why
-#   allowed  a file of patterns, or nothing: a test that is skipped for any other reason has failed
+# Converts a test program's output to the rows that scripts/lib/results.sh describes. It parses Node's TAP, doctest and
+# sse-plugin-check, with or without ctest's line prefix. A program that prints no totals counts as one test. Variables:
+#   file     the program's display name
+#   status   its exit status; 77 means that it cannot run here, and its last line gives the reason
+#   allowed  an optional file of patterns; a skipped test whose reason matches none of them counts as failed
 
 function row(kind, count, text) { printf "%s\t%s\t%d\t%s\n", kind, file, count, text }
 
@@ -60,7 +60,7 @@ function name_failure(test) {
   }
 }
 
-# node counts these as passed, or not at all.
+# Node reports no failure for a file without tests, or for a failed test with a directive such as TODO.
 /^ok [0-9]+ - .*\.mjs$/ { row("failed", 1, "it has no test, or ended before them") }
 /^ *not ok .* # [A-Z]+/ { failed++ }
 

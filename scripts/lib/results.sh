@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# What became of tests, for scripts/test. The file $results has rows of four fields with tabs between them:
+# Records test results for scripts/test. Each row of the file $results has four tab-separated fields:
 #   skipped  e2e/http/tls  1  no weak cipher is offered: no sslscan here
-# They say what became of the tests, of which file, how many, and for people which and why.
+# The fields are the outcome, the test file, the number of tests, and a description with test names or reasons.
 
 export runner=$$
 
-# A failure that is not written would not count.
+# Aborts the test run if a result cannot be written, because an unrecorded failure would go unnoticed.
 end_unwritten() {
   echo "test: cannot write ${results:?}; is the disk full?" >&3
   kill -TERM "$runner"
@@ -25,8 +25,8 @@ has_failed() { grep -q '^failed' "$@"; }
 # list_results failed|skipped RESULTS...
 list_results() { awk -F '\t' -v kind="$1" '$1 == kind { print kind " in " $2 ": " $4 }' "${@:2}"; }
 
-# run_file NAME COMMAND...: runs a program with tests, adds its results, and shows one line about them. Its output goes
-# to the log in one piece, as others run beside it.
+# run_file NAME COMMAND...: runs a test program, records its results, and prints a one-line summary. Its output is
+# written to the log all at once, because other programs run concurrently.
 run_file() {
   local name=$1 begin=$SECONDS printed status rows
   printed=$("${@:2}" 2>&1 3>&-)
@@ -41,17 +41,17 @@ run_file() {
   ! has_failed - <<<"$rows"
 }
 
-# step COMMAND...: what tests depend on, such as a build. Its failure counts, whatever the suite does next.
+# step COMMAND...: runs a prerequisite of tests, such as a build. A failure is recorded even if the suite continues.
 step() {
   "$@" && return
   add_result failed "${suite:?}" 1 "a step failed: $*"
   return 1
 }
 
-# each_line CONCURRENCY COMMAND...: runs COMMAND, which calls run_file, with each line of the input, in their order.
+# each_line CONCURRENCY COMMAND...: starts COMMAND for each input line, in order. COMMAND must call run_file.
 each_line() {
   xargs --no-run-if-empty -P "$1" -n 1 bash -c '"$@"' bash "${@:2}"
-  # 123: a file has failed, and has said so itself.
+  # xargs returns 123 if a test file failed, which run_file has already recorded.
   case $? in 0 | 123) ;; *) step false "some files did not run" ;; esac
 }
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# How the suites of scripts/lib/suites.sh build, select their test files, and run them concurrently.
+# Functions that the suites in scripts/lib/suites.sh use to build, select test files, and run them concurrently.
 
 : "${jobs:?}" "${logs:?}" "${ci_only?}"
 
@@ -19,7 +19,7 @@ for_this_level() {
   fi
 }
 
-# configure PRESET: the tests of a plugin that is left out are skipped.
+# configure PRESET: configures the build, and records a skip for each plugin that CMake leaves out.
 configure() {
   local plugin reason
   cmake --preset "$1" | tee "$logs/configure.log" || return 1
@@ -46,7 +46,7 @@ compile() {
 # build PRESET [TARGET...]
 build() { step configure "$1" && step compile "$@"; }
 
-# The node, its plugins and the programs of the end-to-end tests.
+# Builds the node, its plugins, and the programs that the end-to-end tests need.
 build_node() { build "${1:-test}" node; }
 
 # Unpacks or compiles the earlier releases that tests start. Call it after build_node, so that ccache can help.
@@ -64,10 +64,11 @@ ctest_suite() {
   { grep -E "$longest" <<<"$names"; grep -vE "$longest" <<<"$names"; } | each_line "$2" ctest_entry "$1"
 }
 
-# unit_of PRESET: many wait for more than they compute. The examples are built by the tests that use them.
+# unit_of PRESET: builds and runs the unit tests, several per core because many of them mostly wait. The example plugins
+# are left to the tests that use them.
 unit_of() { build "$1" unit && ctest_suite "$1" $((4 * jobs)) -E '^example_|_(simulation|timing)$'; }
 
-# node_packages [FOLDER]: also puts Node into PATH.
+# node_packages [FOLDER]: installs the folder's npm packages unless they are up to date, and adds Node.js to PATH.
 node_packages() {
   local folder=${1:-tests}
   local stamp=$folder/node_modules/.lock-hash hash
@@ -77,8 +78,8 @@ node_packages() {
   (cd "$folder" && npm ci --no-audit --no-fund) && echo "$hash" >"$stamp"
 }
 
-# node_file FILE [COMMAND...]: a file that does not end in time has failed. COMMAND gives it its surroundings.
-# The limit only catches a hang, as each case has its own deadline. The longest files take 400 s beside nine others.
+# node_file FILE [COMMAND...]: runs a Node.js test file, with COMMAND as a wrapper if given. The timeout only catches a
+# hang, because each test has its own deadline. The longest files take 400 s when nine others run concurrently.
 node_file() {
   local name=${1#tests/}
   NODE_COMPILE_CACHE=$PWD/build/node-cache run_file "${name%.test.mjs}" "${@:2}" \
@@ -87,7 +88,8 @@ node_file() {
 }
 export -f node_file
 
-# node_suite BUILD CONCURRENCY PATIENCE FILE...: begins with them in this order, which node alone would not keep.
+# node_suite BUILD CONCURRENCY PATIENCE FILE...: starts the files in the given order, which `node --test` would not
+# keep. PATIENCE is a multiplier for timeouts.
 node_suite() {
   local build=$1 concurrency=$2 patience=$3
   shift 3
@@ -95,7 +97,7 @@ node_suite() {
     each_line "$concurrency" node_file
 }
 
-# e2e_files [AREA[/FILE]]: the longest come first, so that the suite does not end with one of them running alone.
+# e2e_files [AREA[/FILE]]: prints the test files, slowest first, so that no slow file is left running alone at the end.
 e2e_files() {
   local files longest
   files=$(find tests/e2e -name '*.test.mjs' | grep -E "^tests/e2e/${1:-[^/]+}(/|\.test\.mjs$)" | sort | for_this_level)
@@ -116,7 +118,8 @@ e2e_file() {
 }
 export -f e2e_file
 
-# pool_of FILE: a browser or a chaos scenario uses as much CPU time as many other tests together.
+# pool_of FILE: prints the file's pool. Browser and chaos tests have their own pools, because each uses as much CPU time
+# as many other tests together.
 pool_of() {
   if [[ $1 == */cluster/chaos.test.mjs ]]; then
     echo chaos
@@ -154,7 +157,7 @@ e2e_pools() {
   run_pool chaos 1 "${files[@]}"
 }
 
-# e2e_of BUILD CONCURRENCY PATIENCE [PATTERN [AREA[/FILE]]]: the files that match PATTERN are skipped.
+# e2e_of BUILD CONCURRENCY PATIENCE [PATTERN [AREA[/FILE]]]: runs end-to-end tests, skipping files that match PATTERN.
 e2e_of() {
   local without=${4:-^$} file files=()
   for file in $(e2e_files "${5:-}"); do

@@ -1,13 +1,13 @@
-// Tells from pairs of measurements whether a version is slower than another one.
+// Decides from paired measurements whether one version is slower than another.
 
-/** How many pairs a verdict takes. */
+/** The number of measurement pairs that a verdict requires. */
 export const pairs = 9;
 
 const tolerance = 0.02;
 
 /**
- * The median of the ratios of nine pairs, and the interval from the second smallest to the second largest. It holds the
- * true ratio in 96 % of all cases, whatever the noise is like, and one wild pair does not move it far.
+ * Returns the median of nine ratios, and the interval from the second smallest to the second largest. This is a 96%
+ * confidence interval for any noise distribution, and a single outlier has little effect on it.
  * @param {number[]} ratios
  */
 export function estimate(ratios) {
@@ -17,8 +17,8 @@ export function estimate(ratios) {
 }
 
 /**
- * `slower` and `faster`: by more than 2 %. `same`: within 2 %. `cannot tell`: the interval has room for more than one
- * of them.
+ * Returns `slower` or `faster` for a difference of more than 2%, and `same` for one within 2%. Returns `cannot tell` if
+ * the interval allows more than one of these.
  * @param {{ low: number, high: number }} interval
  */
 export function verdict({ low, high }) {
@@ -28,7 +28,7 @@ export function verdict({ low, high }) {
 }
 
 /**
- * One word for several: the one that is most to worry about.
+ * Returns the least favorable of the verdicts.
  * @param {string[]} verdicts
  */
 export function worst(verdicts) {

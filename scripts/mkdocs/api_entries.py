@@ -28,7 +28,7 @@ class Entry(TypedDict):
     description: str
     signature: NotRequired[str]
     base: NotRequired[str]
-    definition: NotRequired[str]  # of a type alias
+    definition: NotRequired[str]  # only for a type alias
     parameters: NotRequired[list[Field]]
     properties: NotRequired[list[Field]]
     returns: NotRequired[Result | None]

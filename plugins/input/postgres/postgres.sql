@@ -1,5 +1,6 @@
--- What sse-cluster needs in a database of PostgreSQL 13 or newer. It goes into the first schema of the search_path.
--- Run it again to upgrade: that changes no data, takes no right away, and holds up neither nodes nor applications.
+-- Creates the tables and functions for sse-cluster in the first schema of the search_path. Requires PostgreSQL 13 or
+-- newer. Run it again to upgrade: that changes no data, revokes no privileges, and blocks neither nodes nor
+-- applications.
 --
 --   SELECT sse_publish('orders/42', row_to_json(o), 'changed') FROM orders o WHERE id = 42;
 DO $install$
@@ -14,10 +15,10 @@ BEGIN
   IF home IS NULL THEN
     RAISE 'postgres.sql: expected a schema in the search_path; name one with SET search_path';
   END IF;
-  -- The functions keep this path. "$user" would mean another schema for each caller.
+  -- The functions capture this search_path. "$user" would resolve to a different schema for each caller.
   PERFORM set_config('search_path', home::regnamespace || ', pg_temp', true);
 
-  -- Events that wait to be published. The node deletes a row when it is done with it.
+  -- Events waiting to be published. The node deletes each row after processing it.
   CREATE TABLE IF NOT EXISTS sse_events (
     id      bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     xid     xid8 NOT NULL DEFAULT pg_current_xact_id(),
@@ -41,19 +42,19 @@ BEGIN
     reason  text NOT NULL
   );
 
-  -- Which node reads. Only nodes change this one row.
+  -- Records which node reads the events. The table has a single row, which only nodes update.
   CREATE TABLE IF NOT EXISTS sse_offset (
     one     boolean PRIMARY KEY DEFAULT true CHECK (one),
-    past    pg_snapshot NOT NULL DEFAULT '1:1:',        -- older nodes say here what is published:
-    upto    pg_snapshot NOT NULL DEFAULT '1:1:',        -- all that past shows, and what upto shows
+    past    pg_snapshot NOT NULL DEFAULT '1:1:',        -- older nodes record their progress here: they have published
+    upto    pg_snapshot NOT NULL DEFAULT '1:1:',        -- all rows visible in past, and the rows visible in upto
     last    bigint NOT NULL DEFAULT 0,                  -- up to this id
-    node    text,                                       -- has the lease
-    until   timestamptz,                                -- when that ends
+    node    text,                                       -- the node that holds the lease
+    until   timestamptz,                                -- when the lease expires
     asleep  boolean NOT NULL DEFAULT false,             -- the node wants to be notified
     written xid8 NOT NULL DEFAULT pg_current_xact_id()  -- differs from the row's xmin if a dump was restored
   );
 
-  -- A copy of sse_offset.asleep. A table keeps each version of its row while a snapshot is open, a sequence only one.
+  -- A copy of sse_offset.asleep. Unlike a table, a sequence accumulates no old row versions while a snapshot is open.
   CREATE SEQUENCE IF NOT EXISTS sse_asleep MINVALUE 0 MAXVALUE 1 START 1;
 
   CREATE OR REPLACE FUNCTION sse_copy_asleep() RETURNS trigger
@@ -67,8 +68,8 @@ BEGIN
   END IF;
   INSERT INTO sse_offset DEFAULT VALUES ON CONFLICT DO NOTHING;
 
-  -- A transaction that notifies takes one lock of the whole server while it commits, and cannot be prepared.
-  -- Everybody may call this: all that it does is to make a node look at the table.
+  -- Notifies the node only if it is asleep, because a transaction that notifies holds a server-wide lock while it
+  -- commits. Such a transaction also cannot be prepared. Any role may call this: it only makes a node read the table.
   CREATE OR REPLACE FUNCTION sse_wake() RETURNS void
   LANGUAGE plpgsql SECURITY DEFINER SET search_path FROM CURRENT AS $$
   BEGIN
@@ -91,16 +92,16 @@ BEGIN
   CREATE OR REPLACE FUNCTION sse_publish(channel text, data jsonb, event text DEFAULT NULL) RETURNS void
   LANGUAGE sql SET search_path FROM CURRENT AS 'SELECT sse_publish($1, $2::text, $3)';
 
-  -- Removes the current value of a channel in a group with "latest". It needs the rights that sse_publish needs.
+  -- Removes the current value of a channel in a group with "latest". Requires the same privileges as sse_publish.
   CREATE OR REPLACE FUNCTION sse_remove(channel text) RETURNS void
   LANGUAGE sql SET search_path FROM CURRENT AS $$
     SELECT sse_publish($1, '{"channel":' || to_json($1)::text || '}', 'sse-cluster-removed')
   $$;
 
   IF adds_remove THEN
-    -- Default privileges may keep new functions from roles that publish already.
+    -- Default privileges could otherwise deny the new function to roles that already publish.
     GRANT EXECUTE ON FUNCTION sse_remove(text) TO PUBLIC;
-    -- The owner of the other functions can still run this file after an administrator has.
+    -- Use the owner of the other functions, so that this role can still run this file after an administrator has.
     role_name = (SELECT proowner::regrole::text FROM pg_proc WHERE oid = 'sse_publish(text, text, text)'::regprocedure);
     BEGIN
       EXECUTE 'ALTER FUNCTION sse_remove(text) OWNER TO ' || role_name;
@@ -109,7 +110,7 @@ BEGIN
     END;
   END IF;
 
-  -- What is new here belongs to its owner alone, whatever the default privileges say.
+  -- Make new tables and sequences, and the trigger function, private to their owner despite any default privileges.
   FOR inherited IN
     SELECT DISTINCT 'TABLE ' || oid::regclass AS object, grantee FROM pg_class, aclexplode(relacl)
     WHERE relnamespace = home AND oid <> ALL (tables_before) AND starts_with(relname, 'sse_') AND grantee <> relowner
@@ -122,7 +123,7 @@ BEGIN
   END LOOP;
 
   IF 'sse_asleep'::regclass <> ALL (tables_before) THEN
-    -- pg_dump reads every sequence. Who could make a backup before an upgrade can do so afterwards.
+    -- pg_dump reads every sequence, so roles that could make a backup before the upgrade need access to the new one.
     FOR role_name IN
       SELECT CASE WHEN grantee = 0 THEN 'PUBLIC' ELSE grantee::regrole::text END
       FROM pg_class, aclexplode(coalesce(relacl, acldefault('s', relowner)))
@@ -131,7 +132,7 @@ BEGIN
       EXECUTE 'GRANT SELECT ON sse_asleep TO ' || role_name;
     END LOOP;
 
-    -- The helpers run with the rights of the tables' owner, not with those of an administrator who upgrades.
+    -- The helper functions must run as the tables' owner, not as an administrator who performs the upgrade.
     role_name = (SELECT relowner::regrole::text FROM pg_class WHERE oid = 'sse_offset'::regclass);
     BEGIN
       EXECUTE 'ALTER SEQUENCE sse_asleep OWNER TO ' || role_name;

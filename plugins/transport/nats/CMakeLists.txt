@@ -1,4 +1,4 @@
-# The CMake files of Debian's libnats-dev ask for an archive that it does not have.
+# find_package is not used, because the CMake files of Debian's libnats-dev require a static library that it lacks.
 sse_find_library(NATS nats nats/nats.h)
 sse_plugin_needs(NATS_FOUND nats.c)
 sse_plugin(transport nats LIBRARIES ${NATS_LIBRARY} OpenSSL::SSL Poco::Net sse_plugin_shared_credentials_code)

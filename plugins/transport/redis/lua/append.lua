@@ -1,6 +1,7 @@
---- Stores events. Arguments: format, tag, greatest size of the log; then for each event the number of its texts, name
---- and content of its Idempotency-Key, and its texts: names and values in turn. Returns a number for each event:
---- its own, that of the first event with the same key as a negative one, or 0 if that event has another content.
+--- Stores events. Arguments: format, epoch, maximum size of the log; then for each event the count of its strings, the
+--- name and content of its idempotency key, and the strings, which are alternating field names and values. Returns one
+--- number per event: its event number if it was stored, the negated number of the original if it is a duplicate, or 0
+--- if its key was already used for different content.
 --- If Redis is out of memory and only some of the events are stored, each other event has the error text instead.
 ---
 --#include lib/lease.lua
@@ -52,7 +53,7 @@ while at < #ARGV do
     if ARGV[at + 3] == 'delete' then retireList(ARGV[at + 4], last + 1) end
     if ARGV[at + 3] == 'pack' and state.format == '1' then
       state.format = '2'
-      -- Running nodes of older versions compare the tag behind each read, so they stop before this pack.
+      -- Running nodes of older versions check the tag after each read, so they stop before this pack.
       redis.call('HSET', head, 'format', state.format, 'tag', tag .. '+packs')
     end
     add(time, ARGV, at + 3, at + 2 + count)

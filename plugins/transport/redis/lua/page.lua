@@ -19,7 +19,7 @@ read('lost')
 local limit, missing = limitAtFailover(after, upto)
 local lost = missing and limit or nil
 upto = limit
--- The read script continues from there.
+-- Events after the boundary are in batches, which the read script handles.
 if boundary then upto = math.min(upto, math.max(boundary, after)) end
 
 local function listedRecords()

@@ -1,6 +1,7 @@
 #!lua flags=allow-oom
---- Stores current values, unless another node was faster. Arguments: format, tag, key of the hash, the state that is
---- expected there; then names and rows in turn, of which an empty one is deleted. Returns 1, or else 0.
+--- Stores current values, unless another node has saved first. Arguments: format, epoch, key of the hash, the state
+--- that the hash must have, and pairs of a name and a row. An empty row deletes its name. Returns 1 if the values were
+--- stored, or 0 if the state differs.
 ---
 --- Publishes stop at maxmemory, but values that were accepted before must still be saved, hence `allow-oom`. Otherwise
 --- the log could evict them, and nothing would expire by age while they wait.

@@ -16,10 +16,10 @@ if state.format and tonumber(state.format) > format then return redis.error_repl
 local boundary = state.batched and tonumber(string.match(state.batched, '^%d+')) or nil
 local keyLifetime = 120000
 
--- Keys beside log and head. What an earlier log may have left has other names.
+-- Returns the name of an auxiliary key. It includes the log's first epoch, so keys left by an earlier log never match.
 local function keyOf(kind, name) return string.sub(log, 1, -4) .. state.born .. ':' .. kind .. ':' .. name end
 
--- As a command takes a number: Redis would write it as a fraction first, which costs more than the command.
+-- Formats an integer as a command argument. Redis would format it as a float, which costs more than the command.
 local function digits(number) return string.format('%d', number) end
 
 local function batchKey(first) return keyOf('batch', digits(first)) end
@@ -29,13 +29,13 @@ local function now()
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 
--- Number and time of an event.
+-- Splits a stream ID into the event's number and time.
 local function parts(id)
   local dash = string.find(id, '-', 1, true)
   return tonumber(string.sub(id, 1, dash - 1)), tonumber(string.sub(id, dash + 1))
 end
 
--- Memory, about: of a channel's list, and of an event with its texts and its place in that list.
+-- Memory estimates in bytes: `listSize` for a channel's list, and `sizeOf` for an event and its entry in that list.
 local listSize = 180
 local function sizeOf(texts, from, to)
   local size = 20
@@ -43,10 +43,10 @@ local function sizeOf(texts, from, to)
   return size
 end
 
--- The same for a batch or a block of this length, with its key and its stream entry or index entry.
+-- Estimates the memory of a batch or a block of this length, including its key and its stream entry or index entry.
 local function memoryOf(length) return 160 + length + math.floor(length / 8) end
 
--- How many numbers a record takes. A pack or a batch has the number of its last event.
+-- `countOf` returns how many event numbers a record covers. A pack or a batch has the number of its last event.
 local mostPieces = 256
 local function countOf(texts, from)
   return (texts[from] == 'pack' or texts[from] == 'batch') and tonumber(texts[from + 3]) or 1
@@ -60,7 +60,7 @@ local function oldestNumber()
   return firstNumber(event), select(2, parts(event[1]))
 end
 
--- The newest number that was dropped. If the oldest event is not the one that was left, somebody else has trimmed.
+-- Returns the newest evicted number. If the log starts later than `head` records, it was trimmed externally.
 local function lostNumber()
   read('lost', 'oldest')
   local lost, left, oldest = tonumber(state.lost or 0), tonumber(state.oldest or 0), oldestNumber()
@@ -79,7 +79,7 @@ local function limitAtFailover(after, upto)
   return upto, false
 end
 
--- Calls `each` for every channel of an event: `also` follows at once, and has those besides the first.
+-- Calls `each` for every channel of an event. If there are several, the second field, `also`, lists all but the first.
 local function channelsOf(texts, from, each)
   each(texts[from + 1])
   if texts[from + 2] ~= 'also' then return end
@@ -129,7 +129,7 @@ local function remainingChannels(record, number)
   return names
 end
 
--- Stores an event, whose texts are `texts[from]` to `texts[to]`.
+-- Stores an event whose field names and values are `texts[from]` to `texts[to]`.
 local function add(time, texts, from, to)
   last = last + countOf(texts, from)
   redis.call('XADD', log, string.format('%d-%d', last, time), unpack(texts, from, to))

@@ -71,7 +71,7 @@ local function dropOrphans(oldest)
   return true
 end
 
--- Removes what only evicted events have needed, in a log with batches.
+-- Removes the index blocks, deletion records and orphaned batches of evicted events, in a log with batches.
 local function cleanUp(lost, oldest)
   local before, most = bytes, 256
   local blocks = redis.call('ZRANGEBYSCORE', keyOf('blocks', ''), '-inf', digits(lost), 'LIMIT', 0, most)
@@ -83,7 +83,7 @@ local function cleanUp(lost, oldest)
   return more or #blocks == most
 end
 
--- Removes the numbers up to `upto` from the channels' lists. `counts` has the most that each list can have of them.
+-- Removes the numbers up to `upto` from the channels' lists. `counts` has the maximum count to remove for each channel.
 local function trimLists(counts, upto)
   for channel, count in pairs(counts) do
     local list, gone = keyOf('c', channel), 0
