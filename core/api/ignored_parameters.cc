@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kMaxNames = 8;
 constexpr std::size_t kLongestName = 32;
 
-constexpr std::string_view kOfPublishes[] = {"access_token", "subscribers", "end"};
+constexpr std::string_view kOfPublishes[] = {"access_token", "subscribers"};
 constexpr std::string_view kOfEnds[] = {"access_token", "subscribers", "end", "run", "detail"};
 constexpr std::string_view kOfWriters[] = {"access_token", "new", "end", "writer_timeout", "ttl"};
 constexpr std::string_view kOfStreams[] = {
@@ -40,14 +40,34 @@ std::vector<std::string> ignoredIn(std::string_view query, std::span<const std::
   return ignored;
 }
 
+bool hasParameter(std::string_view query, std::string_view name, std::string_view value) {
+  bool found = false;
+  forEachParam(
+      query, [&](std::string_view each, std::string_view given) { found = found || (each == name && given == value); });
+  return found;
+}
+
+std::vector<std::string> ignoredInWrite(std::string_view query, std::span<const std::string_view> known) {
+  auto ignored = ignoredIn(query, known);
+  if (wantsBriefWait(query)) std::erase(ignored, "wait");
+  return ignored;
+}
+
 }  // namespace
 
-std::vector<std::string> ignoredByPublish(std::string_view query) { return ignoredIn(query, kOfPublishes); }
+bool wantsBriefWait(std::string_view query) { return hasParameter(query, "wait", "brief"); }
 
-std::vector<std::string> ignoredByEnd(std::string_view query) { return ignoredIn(query, kOfEnds); }
+std::vector<std::string> ignoredByPublish(std::string_view query) {
+  if (query == "wait=brief") return {};  // the server SDKs send this query with every publish
+  auto ignored = ignoredInWrite(query, kOfPublishes);
+  if (hasParameter(query, "end", "false")) std::erase(ignored, "end");
+  return ignored;
+}
+
+std::vector<std::string> ignoredByEnd(std::string_view query) { return ignoredInWrite(query, kOfEnds); }
 
 std::vector<std::string> ignoredByWriter(std::string_view query) {
-  auto ignored = ignoredIn(query, kOfWriters);
+  auto ignored = ignoredInWrite(query, kOfWriters);
   if (runNameIn(query)) std::erase(ignored, "run");
   return ignored;
 }

@@ -7,6 +7,9 @@
 /// Finds the query parameters that the node ignores, so that the response can report them. All functions: [any]
 namespace sse::api {
 
+/// Returns true if the query has `wait=brief`. Publish requests ignore any other value of `wait`.
+[[nodiscard]] bool wantsBriefWait(std::string_view query);
+
 /// For a publish request. For example, returns `event` for `?event=order&subscribers=true`.
 [[nodiscard]] std::vector<std::string> ignoredByPublish(std::string_view query);
 [[nodiscard]] std::vector<std::string> ignoredByEnd(std::string_view query);

@@ -1,6 +1,8 @@
 #include "publish/appender.h"
 
+#include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 namespace sse::publish {
@@ -16,6 +18,18 @@ bool hasPublishersEvent(const channel::Entry& entry) {
   const auto mark = channel::parseMark(entry.idempotency());
   const auto* edit = std::get_if<channel::EditMark>(&mark);
   return edit != nullptr && edit->has_event;
+}
+
+/// Returns true for a duplicate of the kind of event that becomes a chunk if its channel has an open run.
+bool isDuplicateChunk(const channel::Submission& submission) {
+  if (submission.outcome != Outcome::Repeated) return false;
+  const auto& entry = *submission.entry;
+  return entry.step() == channel::Step::None && !entry.channel().empty() && entry.client().empty();
+}
+
+void rejectDuplicate(channel::Submission& duplicate, Code code, const char* why) {
+  duplicate.outcome = Outcome::Refused;
+  duplicate.problem = std::make_shared<const Error>(Error{code, why});
 }
 
 }  // namespace
@@ -62,6 +76,7 @@ void Appender::append(Submissions submissions, Source source, Done done) {
 
 void Appender::appendNow(std::span<channel::Submission> submissions, Source source) {
   if (admit(submissions, source)) shared_.journal.append(submissions, base::microseconds(loop_.now()));
+  if (source == Source::Post) rejectKeysOfEarlierRuns(submissions);
   count(submissions, source);
   if (appended_) appended_();
 }
@@ -70,10 +85,7 @@ void Appender::appendToLog(Submissions submissions, Source source, Done done) {
   if (admit(submissions, source)) shared_.journal.review(submissions);
   auto on_stored = [this, source, done = std::move(done)](Submissions stored) mutable {
     loop_.post([this, source, done = std::move(done), outcomes = std::move(stored)]() mutable {
-      shared_.journal.review(outcomes);
-      findExpiredRetries(outcomes);
-      count(outcomes, source);
-      answerFromLog(outcomes, source, std::move(done));
+      onStored(std::move(outcomes), source, std::move(done));
     });
   };
   queued_.push_back({std::move(submissions), std::move(on_stored)});
@@ -82,6 +94,51 @@ void Appender::appendToLog(Submissions submissions, Source source, Done done) {
 
 void Appender::flush() {
   if (!queued_.empty()) shared_.log->append(std::exchange(queued_, {}));
+}
+
+void Appender::onStored(Submissions outcomes, Source source, Done done) {
+  shared_.journal.review(outcomes);
+  const auto complete = [this, source](Submissions& all, Done report) {
+    findExpiredRetries(all);
+    if (source == Source::Post) rejectKeysOfEarlierRuns(all);
+    count(all, source);
+    answerFromLog(all, source, std::move(report));
+  };
+  if (source != Source::Post || std::ranges::none_of(outcomes, isDuplicateChunk))
+    return complete(outcomes, std::move(done));
+  loadRunsSince(outcomes, [complete, outcomes, done = std::move(done)](bool known) mutable {
+    for (auto& each : outcomes) {
+      if (!known && isDuplicateChunk(each)) rejectDuplicate(each, Code::Unavailable, kLogAway);
+    }
+    complete(outcomes, std::move(done));
+  });
+}
+
+/// Recovery can be slow, and is unnecessary if this node has processed all of the channel's marks since the original.
+void Appender::loadRunsSince(const Submissions& outcomes, std::function<void(bool known)> done) {
+  catchUp([this, outcomes, done = std::move(done)](bool current) {
+    auto& journal = shared_.journal;
+    std::set<std::string> unknown;
+    for (const auto& each : outcomes) {
+      if (!isDuplicateChunk(each)) continue;
+      const bool was_read = journal.names().positionOf(each.identity).value_or(0) > journal.names().start();
+      const auto visit = [&](std::string_view name) {
+        if (was_read ? journal.runs().isSkipped(name) : journal.runs().state(name).unknown) unknown.emplace(name);
+      };
+      visit(each.entry->channel());
+      forEachName(each.entry->moreChannels(), visit);
+    }
+    if (!current || unknown.empty()) return done(current);
+    shared_.log->recover({unknown.begin(), unknown.end()}, onThisThread(done));
+  });
+}
+
+void Appender::rejectKeysOfEarlierRuns(std::span<channel::Submission> outcomes) const {
+  for (auto& each : outcomes) {
+    if (isDuplicateChunk(each) && shared_.journal.history().precedesOpenRun(each, base::microseconds(loop_.now()))) {
+      rejectDuplicate(each, Code::Conflict, kKeyOfEarlierRun);
+    }
+  }
 }
 
 /// The event log never sees an expired event, so it cannot recognize a retry. The journal knows the keys too.
@@ -150,6 +207,22 @@ void Appender::confirm(const Identity& event, Source source, PeerWaits::Done don
   if (waitsForPeers(source)) return waits_.add(event, std::move(done));
   if (isImmediate(source)) return done({});
   loop_.post([done = std::move(done)] { done({}); });
+}
+
+void Appender::waitBriefly(const Identity& event, std::function<void()> done) {
+  if (!hasPeers()) return done();
+  const bool is_confirmed = brief_waits_.isConfirmed(event);
+  if (is_confirmed || shared_.peers.isLagging()) {
+    (is_confirmed ? shared_.counters.brief_confirmed : shared_.counters.brief_skipped).add();
+    return done();
+  }
+  brief_waits_.add(event, [this, event, done = std::move(done)](const Result<void>& /*confirmed*/) {
+    const bool timed_out = !brief_waits_.isConfirmed(event);
+    (timed_out ? shared_.counters.brief_timeout : shared_.counters.brief_confirmed).add();
+    // Peers report on other nodes' events only periodically, so a timeout for one of those does not indicate lag.
+    if (timed_out && event.origin == shared_.journal.tag()) shared_.peers.noteOverdue(event.number);
+    done();
+  });
 }
 
 void Appender::count(std::span<const channel::Submission> outcomes, Source source) const {

@@ -26,6 +26,7 @@ using Submissions = std::vector<channel::Submission>;
 ///   2. The events go into the journal, or into the transport's event log if there is one. An event log stores whatever
 ///      it receives, so the journal checks before and after whether the channel has ended and the marks are accepted.
 ///      An event whose channel::Expiry has passed is rejected, unless it is a retry of one that the journal has.
+///      A `POST` is rejected if its key belongs to an event from before the channel's open run.
 ///   3. The metrics are updated.
 ///   4. Without an event log, completion may be delayed until all connected peers have the events.
 ///
@@ -37,7 +38,11 @@ class Appender {
  public:
   /// `appended` is called after each direct append to the journal. Construct the Appender before the threads start.
   Appender(Shared& shared, Loop& loop, std::function<void()> appended = {})
-      : shared_(shared), loop_(loop), appended_(std::move(appended)), waits_(shared, loop) {}
+      : shared_(shared),
+        loop_(loop),
+        appended_(std::move(appended)),
+        waits_(shared, loop, PeerWaits::kTimeout),
+        brief_waits_(shared, loop, PeerWaits::kBriefTimeout) {}
 
   /// Returns Code::Unavailable if the node rejects events from `source` because it is starting, leaving, or waiting for
   /// an import. `append` makes the same check; this function lets a caller fail before doing any work.
@@ -58,14 +63,18 @@ class Appender {
 
   using Done = std::function<void(std::size_t index, const channel::Submission& outcome)>;
   /// Appends the submissions in order and calls `done` once for each: before returning if `isImmediate(source)`, and
-  /// later otherwise. The calls are also in order, except for submissions that wait for peers and for a `POST` to a
-  /// channel that has ended.
+  /// later otherwise. The calls are also in order, except for submissions that wait for peers and for a `POST` that
+  /// is a duplicate or whose channel has ended.
   void append(Submissions submissions, Source source, Done done);
   /// Synchronous form of `append`, which stores the outcomes in `submissions`. Requires `isImmediate(source)`.
   void appendNow(std::span<channel::Submission> submissions, Source source);
   /// Waits for peers to confirm an event that was appended earlier, if `source` requires that. Calls `done` once:
   /// before returning if `isImmediate(source)`, and later otherwise. See PeerWaits::add for the errors.
   void confirm(const Identity& event, Source source, PeerWaits::Done done);
+  /// Gives peers up to PeerWaits::kBriefTimeout to receive `event`, so that the client's next request cannot overtake
+  /// it on another node. It never fails. After a timeout, no thread waits until peers have caught up, so that a hung
+  /// peer causes one delay. Calls `done` once, and before returning if there is nothing to wait for.
+  void waitBriefly(const Identity& event, std::function<void()> done);
 
   /// Rebuilds a channel's state from the event log, which must exist. Use it when channel::ChannelState::unknown is
   /// set. Calls `done` once, asynchronously, with false if the log is currently unreadable.
@@ -90,6 +99,11 @@ class Appender {
   /// the transport stores them together. This function sends them. Queries call it first, so that they overtake none.
   void flush();
   void findExpiredRetries(Submissions& outcomes) const;
+  /// Rejects each duplicate whose original precedes the open run, because that run would silently lack the event.
+  void rejectKeysOfEarlierRuns(std::span<channel::Submission> outcomes) const;
+  /// Calls `done` when the journal knows every run that has begun since the originals of the duplicates in `outcomes`.
+  void loadRunsSince(const Submissions& outcomes, std::function<void(bool known)> done);
+  void onStored(Submissions outcomes, Source source, Done done);
   void answerFromLog(const Submissions& outcomes, Source source, Done done);
   void awaitPeers(Submissions submissions, Done done);
   void count(std::span<const channel::Submission> outcomes, Source source) const;
@@ -99,6 +113,7 @@ class Appender {
   Loop& loop_;
   const std::function<void()> appended_;
   PeerWaits waits_;
+  PeerWaits brief_waits_;
   std::vector<EventLog::Append> queued_;  ///< until `flush`
 };
 
@@ -116,6 +131,11 @@ inline constexpr const char* kEvictedRepeatedly =
 /// Error message for a request when channel::Headroom does not allow a new run.
 inline constexpr const char* kNoHeadroom =
     "channel: cannot start a new run, because grow.state_budget is reached; retry later";
+
+/// Error message for a chunk whose key was used before the channel's open run began.
+inline constexpr const char* kKeyOfEarlierRun =
+    "Idempotency-Key: already used before the channel's current run began, so nothing was added to this run; use keys "
+    "that are unique across runs";
 
 /// Returns the error that explains why a submission was not accepted. [any]
 [[nodiscard]] Error refusalOf(const channel::Submission& submission);

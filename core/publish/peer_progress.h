@@ -32,6 +32,10 @@ class PeerProgress {
   /// Returns true if all connected peers have `event`, which originated on another node. Before the first report,
   /// returns false if the transport promises reports, and true otherwise, because none may ever arrive. [any]
   [[nodiscard]] bool holds(const Identity& event) const;
+  /// Records that a brief wait for this node's event `number` has timed out. [any]
+  void noteOverdue(std::uint64_t number) { overdue_.store(number); }
+  /// Returns true while a peer lacks the event that was last passed to `noteOverdue`. [any]
+  [[nodiscard]] bool isLagging() const { return acknowledged_.load() < overdue_.load(); }
 
  private:
   void subscribe(Bus& bus);
@@ -39,6 +43,7 @@ class PeerProgress {
 
   std::atomic<bool> reported_{false};
   std::atomic<std::uint64_t> acknowledged_{0};
+  std::atomic<std::uint64_t> overdue_{0};
   mutable std::mutex mutex_;
   std::optional<std::vector<Identity>> held_;  ///< see PeersHold::highest; guarded by `mutex_`
   std::vector<std::function<void()>> watchers_;

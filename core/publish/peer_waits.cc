@@ -1,12 +1,13 @@
 #include "publish/peer_waits.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 #include <vector>
 
 namespace sse::publish {
 namespace {
 
-constexpr Duration kPollInterval{1000};
 constexpr const char* kLate = "publish.wait: the event was published, but some peers have not confirmed it yet";
 constexpr const char* kUnread =
     "publish.wait: the event was published, but a peer was so far behind that its subscribers may receive a gap "
@@ -14,7 +15,7 @@ constexpr const char* kUnread =
 
 }  // namespace
 
-PeerWaits::PeerWaits(Shared& shared, Loop& loop) : shared_(shared), loop_(loop) {
+PeerWaits::PeerWaits(Shared& shared, Loop& loop, Duration timeout) : shared_(shared), loop_(loop), timeout_(timeout) {
   shared.peers.watch([this] {
     if (waiting_.load()) settleSoon();
   });
@@ -23,7 +24,7 @@ PeerWaits::PeerWaits(Shared& shared, Loop& loop) : shared_(shared), loop_(loop) 
 void PeerWaits::add(const Identity& event, Done done) {
   const bool is_newest =
       event.origin == shared_.journal.tag() && (in_order_.empty() || in_order_.back().event.number <= event.number);
-  (is_newest ? in_order_ : repeats_).push_back({event, loop_.now() + kTimeout, std::move(done)});
+  (is_newest ? in_order_ : repeats_).push_back({event, loop_.now() + timeout_, std::move(done)});
   waiting_.store(true);
   if (!timer_.active() || isConfirmed(event)) settleSoon();
 }
@@ -35,6 +36,16 @@ void PeerWaits::settleSoon() {
 bool PeerWaits::isConfirmed(const Identity& event) const {
   if (event.origin != shared_.journal.tag()) return shared_.peers.holds(event);
   return event.number <= shared_.peers.acknowledged().load();
+}
+
+void PeerWaits::startTimer() {
+  auto next = Clock::time_point::max();
+  if (!in_order_.empty()) next = in_order_.front().until;
+  if (!repeats_.empty()) next = std::min(next, repeats_.front().until);
+  timer_ = loop_.after(std::chrono::ceil<Duration>(next - loop_.now()), [this] {
+    timer_.cancel();
+    settleSoon();
+  });
 }
 
 void PeerWaits::settle() {
@@ -57,10 +68,7 @@ void PeerWaits::settle() {
   if (!waiting_.load()) {
     timer_.cancel();
   } else if (!timer_.active()) {
-    timer_ = loop_.after(kPollInterval, [this] {
-      timer_.cancel();
-      settleSoon();
-    });
+    startTimer();
   }
   if (over.empty()) return;
   const auto dropped = shared_.journal.listing().totals().lost;

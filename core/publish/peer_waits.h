@@ -15,15 +15,18 @@ namespace sse::publish {
 class PeerWaits {
  public:
   static constexpr Duration kTimeout{10'000};
+  static constexpr Duration kBriefTimeout{500};
   using Done = std::function<void(const Result<void>& confirmed)>;
 
   /// Construct it before the threads start.
-  PeerWaits(Shared& shared, Loop& loop);
+  PeerWaits(Shared& shared, Loop& loop, Duration timeout);
 
   /// Waits until all connected peers have `event`, then calls `done` once, in a later iteration of the loop. Reports
-  /// Code::Unavailable if a peer has not confirmed the event within kTimeout, or lagged so far that it may have a gap
-  /// in its place. The event remains published in both cases.
+  /// Code::Unavailable if a peer has not confirmed the event within the timeout, or lagged so far that it may have a
+  /// gap in its place. The event remains published in both cases.
   void add(const Identity& event, Done done);
+  /// Returns true if all connected peers have `event`.
+  [[nodiscard]] bool isConfirmed(const Identity& event) const;
 
  private:
   struct Wait {
@@ -34,10 +37,11 @@ class PeerWaits {
 
   void settleSoon();
   void settle();
-  [[nodiscard]] bool isConfirmed(const Identity& event) const;
+  void startTimer();
 
   const Shared& shared_;
   Loop& loop_;
+  const Duration timeout_;
   std::deque<Wait> in_order_;  ///< new events of this node, in ascending order of number
   std::deque<Wait> repeats_;   ///< older events, and events of other nodes
   std::atomic<bool> waiting_{false};

@@ -34,8 +34,15 @@ struct Counters {
   Counter& writers_waited =
       metrics.counter("sse_log_writer_waits_total",
                       "times that the writer of a run was paused because too many publishes were waiting to be stored");
+  Counter& brief_confirmed = briefWaits("confirmed");
+  Counter& brief_timeout = briefWaits("timeout");
+  Counter& brief_skipped = briefWaits("skipped");
 
  protected:
+  Counter& briefWaits(const char* result) {
+    return metrics.counter("sse_publish_brief_waits_total", "brief waits for peers to receive an event, by result",
+                           {{"result", result}});
+  }
   Counter& expired(const char* reason) {
     return metrics.counter("sse_api_expired_total", "changes rejected because they may have been abandoned",
                            {{"reason", reason}});

@@ -20,8 +20,8 @@ enum class Source : std::uint8_t {
   Post,       ///< a `POST`, including one to a protocol plugin or with `?end=`
   Deletion,   ///< a `DELETE` of a channel or a client
   Writer,     ///< every mark of a `PUT` except the one that completes its body
-  BodyEnd,    ///< the last mark of a `PUT` that ends its run
-  BodyClose,  ///< the last mark of a `PUT` with `end=false`
+  BodyEnd,    ///< the last mark of a `PUT` that ends its run, or whose body is empty
+  BodyClose,  ///< the last mark of a `PUT` with `end=false` and a body
   Edit,       ///< an Edit by a protocol plugin
   Input,      ///< an event from an input plugin
   Presence,   ///< a client joined or left a channel
@@ -32,7 +32,7 @@ enum class Source : std::uint8_t {
 /// How the Appender treats the events of one Source.
 struct Policy {
   /// Whether completion waits until all connected peers have the event. Ignored with an event log, where an append
-  /// completes when the log has stored the event.
+  /// completes when the log has stored the event. See also Appender::waitBriefly.
   enum class Wait : std::uint8_t {
     Never,
     ByOption,   ///< only with `publish.wait: peers`

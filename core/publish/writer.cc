@@ -21,6 +21,15 @@ constexpr std::size_t kKeptBuffer = 4 << 10;
 constexpr const char* kNoRoomForLine =
     "body: not enough buffer memory for another long line or block (limits.unfinished_lines); resume with the same "
     "Idempotency-Key";
+constexpr const char* kOtherBody =
+    "Idempotency-Key: already used for a different body in this channel; to continue that body, set Upload-Offset to "
+    "the value of bytes in the last response, and to send another body, use a new key";
+constexpr const char* kSkippedBytes =
+    "bytes before the stored offset were skipped as a retry; to append, set Upload-Offset to the value of bytes in the "
+    "last response";
+constexpr const char* kUnfinishedRest =
+    "the body ends with an unfinished line, block or character, which was not stored; send it again with its ending, "
+    "such as the newline of an NDJSON line";
 
 Error tryAgain(const char* why) { return {Code::Unavailable, why}; }
 Error takenNoMore(std::string why) { return {Code::AlreadyExists, std::move(why)}; }
@@ -82,7 +91,7 @@ void Writer::appendMark(const channel::WriterMark& mark, Source source,
 
 Source Writer::lastSource() const {
   if (config_.pauses()) return Source::Writer;
-  return config_.ends() ? Source::BodyEnd : Source::BodyClose;
+  return config_.ends() || at_ == 0 ? Source::BodyEnd : Source::BodyClose;
 }
 
 // Opening the run.
@@ -136,7 +145,7 @@ bool Writer::mayLackMarks(const channel::ChannelState& found) const {
   if (!appender_.hasPeers()) return false;
   // A `POST` into a run can arrive from one peer before the run's Begin arrives from another.
   if (!found.run.begun() && found.plain) return true;
-  // A pause is acknowledged without waiting for peers, so the client's next request can overtake its marks.
+  // A pause waits only briefly for peers, so the client's next request can overtake its marks.
   return config_.from > stored_.bytes;
 }
 
@@ -163,17 +172,17 @@ std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState
     return Rejection{takenNoMore("channel: it has ended; to start a new run, add ?new=true"), Conflict::NewRequired};
   }
   if (config_.from > 0 && run.deleted) return Rejection{whyClosed(run)};
-  if (config_.from > stored_.bytes) {
-    return Rejection{takenNoMore("Upload-Offset: expected at most " + std::to_string(stored_.bytes)),
-                     Conflict::OffsetMismatch};
-  }
+  const bool adds_to_run = run.growing() && config_.at_body_end == AtBodyEnd::KeepRunOpen && !config_.renews;
+  if (adds_to_run && body != nullptr && body->of_earlier_run) return Rejection{{Code::Conflict, kKeyOfEarlierRun}};
+  if (config_.from > stored_.bytes) return Rejection{offsetError(body != nullptr), Conflict::OffsetMismatch};
   if (at_ > stored_.bytes) {
     return Rejection{
         tryAgain("channel: it changed while the body was being compared with the stored data; resend the body")};
   }
   if (!run.begun() && found.plain) {
-    return Rejection{takenNoMore(
-        "channel: it contains ordinary events, and a run would end it for its subscribers; use another channel name")};
+    return Rejection{
+        takenNoMore("channel: it contains ordinary events, and a run would end it for its subscribers; use another "
+                    "channel name, or delete the channel first")};
   }
   if (body != nullptr || !run.growing() || config_.renews || run.state == channel::Run::Writer::None) {
     return std::nullopt;
@@ -181,6 +190,14 @@ std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState
   return Rejection{takenNoMore("channel: it has another writer; send that writer's Idempotency-Key to resume its run, "
                                "or add ?new=true to start a new run"),
                    Conflict::NewRequired};
+}
+
+Error Writer::offsetError(bool knows_key) const {
+  const char* advice = knows_key ? "; resend the body from the stored offset"
+                                 : "; nothing is stored under this Idempotency-Key, so start at 0 and send the same "
+                                   "key in each request of the run";
+  return takenNoMore("Upload-Offset: expected at most " + std::to_string(stored_.bytes) + ", got " +
+                     std::to_string(config_.from) + advice);
 }
 
 void Writer::resume(const channel::ChannelState& found, const channel::Body& body) {
@@ -266,8 +283,7 @@ void Writer::onBodyEnd() {
 
 void Writer::work() {
   if (state_ != State::Checking && state_ != State::Repeating && state_ != State::Writing) return;
-  if (!skipStored())
-    return abort(Error{Code::Conflict, "Idempotency-Key: already used for a different body in this channel"});
+  if (!skipStored()) return abort(Error{Code::Conflict, kOtherBody});
   // A pause may end before the stored offset, for example if it is a late duplicate.
   const bool level = at_ >= stored_.bytes || body_ended_;
   if (level && state_ == State::Checking) {
@@ -276,8 +292,9 @@ void Writer::work() {
   }
   if (level && state_ == State::Repeating && body_ended_) {
     state_ = State::Closing;
-    return appender_.confirm(stored_.last_id, lastSource(),
-                             [self = shared_from_this()](const Result<void>& confirmed) { self->finish(confirmed); });
+    return appender_.confirm(stored_.last_id, lastSource(), [self = shared_from_this()](const Result<void>& confirmed) {
+      confirmed ? self->succeed(self->stored_.last_id) : self->finish(confirmed);
+    });
   }
   const bool waits = level && state_ == State::Writing && !write();
   buffer_.erase(0, std::exchange(used_, 0));
@@ -297,7 +314,9 @@ void Writer::finishIdlePause() {
   if (!is_current || !has_same_config || silent_ms >= refreshIntervalMs(config_)) return takeOver();
   stored_ = run.body;
   last_id_ = run.last_id;
-  finishPause();
+  // A poll acknowledges nothing new, but a retry may be the first request for which the client receives a response.
+  const bool is_poll = at_ == config_.from && stored_.bytes > 0;
+  is_poll ? finish({}) : succeed(stored_.last_id);
 }
 
 void Writer::consume(std::size_t size) {
@@ -309,6 +328,7 @@ void Writer::consume(std::size_t size) {
 /// Skips the input that the channel has already stored. Returns false if it differs from the stored bytes.
 bool Writer::skipStored() {
   if (at_ < stored_.bytes) {
+    if (config_.pauses() && !unread().empty()) hint_ = kSkippedBytes;
     consume(std::min<std::size_t>(unread().size(), stored_.bytes - at_));
     if (at_ < stored_.bytes) return !body_ended_ || config_.pauses();
     if (digest_.value_or(stored_.digest) != stored_.digest) return false;
@@ -330,7 +350,10 @@ bool Writer::write() {
       yield();
     } else if (!cut) {
       // The rest is an unfinished line, block or character, which the client's next request sends again.
-      if (config_.pauses() && body_ended_ && !held_back_) buffer_.resize(used_);
+      if (config_.pauses() && body_ended_ && !held_back_) {
+        if (!unread().empty()) hint_ = kUnfinishedRest;
+        buffer_.resize(used_);
+      }
       break;
     }
   }
@@ -449,7 +472,6 @@ void Writer::tick() {
     return decide();
   }
   if (state_ == State::Checking && silent >= kLongestCheck) return takeOver();
-  if (state_ == State::Announcing && silent >= kLateMarks) return finish({});
   if (state_ != State::Writing) return;
   if (turn_->load(std::memory_order_relaxed) != mark_.writer) return failSuperseded();
   if (on_way_ == 0 && silent >= Duration(refreshIntervalMs(config_)))
@@ -476,7 +498,7 @@ void Writer::close() {
     turn_.reset();
     stored_.bytes = at_;
     last_id_ = outcome.identity;
-    finish(outcome.accepted() ? Result<void>() : refusalOf(outcome));
+    outcome.accepted() ? succeed(outcome.identity) : finish(refusalOf(outcome));
   });
 }
 
@@ -486,18 +508,14 @@ void Writer::pause() {
   appendMark(nextMark(Step::Away), Source::Writer, [this](const channel::Submission& outcome) {
     if (!outcome.accepted()) return failAppend(outcome);
     turn_.reset();
-    finishPause();
+    succeed(outcome.identity);
   });
 }
 
-/// A node can tell from an offset that it lacks marks, unless the offset is 0. It would then take the client's next
-/// request for the start of another body, so peers get a moment to learn of this one. A slow peer causes no error.
-void Writer::finishPause() {
-  if (stored_.bytes > 0 || !appender_.hasPeers()) return finish({});
-  state_ = State::Announcing;
-  appender_.confirm(stored_.last_id, Source::BodyClose, [self = shared_from_this()](const Result<void>& /*confirmed*/) {
-    if (!self->isOver()) self->finish({});
-  });
+void Writer::succeed(const Identity& mark) {
+  if (!appender_.isImmediate(lastSource())) return finish({});
+  state_ = State::Closing;
+  appender_.waitBriefly(mark, [self = shared_from_this()] { self->finish({}); });
 }
 
 void Writer::finish(const Result<void>& confirmed) {
@@ -553,7 +571,7 @@ void Writer::reply(std::optional<Error> refusal) {
   if (refusal && replaced) ending = Ending::Stopped;
   if (!refusal && opened_run_ != 0) ending = config_.ends() ? Ending::Done : Ending::None;
   const bool filtered = refusal && filter_error_ && refusal->text == filter_error_->text;
-  client_->reply({std::move(refusal), stored_.bytes, stored_.events, last_id_, ending, conflict_, filtered});
+  client_->reply({std::move(refusal), stored_.bytes, stored_.events, last_id_, ending, conflict_, filtered, hint_});
 }
 
 channel::EntryRef endOf(const Shared& shared, std::string_view channel, const channel::ChannelState& found,

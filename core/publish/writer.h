@@ -66,7 +66,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     Identity last_id = {};                           ///< number 0 if there is no event
     channel::Ending ending = channel::Ending::None;  ///< how the run that the body was sent to has ended
     Conflict conflict = Conflict::None;
-    bool filtered = false;  ///< `refusal` comes from the filters
+    bool filtered = false;       ///< `refusal` comes from the filters
+    const char* hint = nullptr;  ///< why a successful pause did not store all of its bytes
   };
   /// The source of the body, and the recipient of the reply.
   class Client {
@@ -114,8 +115,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     Checking,   ///< comparing the input with the stored part of the body, before taking over
     Repeating,  ///< comparing the input with a body that is already complete
     Writing,
-    Closing,     ///< waiting for the last mark to be stored or confirmed
-    Announcing,  ///< waiting briefly for peers to learn of a paused body that is still empty
+    Closing,  ///< waiting for the last mark to be stored or confirmed
     Over,
   };
   enum class Reservation : std::uint8_t { None, Awaited, Reserved };
@@ -129,6 +129,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   void decideIfKnown(bool known);
   void decide();
   [[nodiscard]] std::optional<Rejection> rejectionBy(const channel::ChannelState& found) const;
+  [[nodiscard]] Error offsetError(bool knows_key) const;
   /// Returns true if marks that a peer has not delivered yet could change the decision.
   [[nodiscard]] bool mayLackMarks(const channel::ChannelState& found) const;
   void resume(const channel::ChannelState& found, const channel::Body& body);
@@ -156,7 +157,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   // Finishing the request.
   void close();
   void pause();
-  void finishPause();
+  /// Replies with success, after a brief wait for peers to receive `mark` unless `lastSource` has waited already.
+  void succeed(const Identity& mark);
   void finish(const Result<void>& confirmed);
   void failAppend(const channel::Submission& outcome);
   void failSuperseded();
@@ -192,6 +194,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   Reservation reservation_ = Reservation::None;
   Conflict conflict_ = Conflict::None;
   std::optional<Error> filter_error_;  ///< why the event at `at_` did not pass the filters
+  const char* hint_ = nullptr;         ///< see Reply::hint
   int tries_ = 0;
   bool reopened_ = false;  ///< the pending Open repeats one that was accepted
   bool caught_up_ = false;

@@ -359,31 +359,58 @@ void GrowHandler::appendEnd(const Request& request, const channel::ChannelState&
     return parts_.errors.problem(request, 409,
                                  "channel: it is managed by a protocol plugin; end it through that protocol's API");
   if (ending == channel::Ending::None)
-    return parts_.errors.problem(request, http::kInvalidParameter, "end: expected true, stopped or lost");
+    return parts_.errors.problem(request, http::kInvalidParameter,
+                                 "end: expected true, stopped or lost; for end=pause, use PUT");
   if (run.ended()) {
     const auto key = keyOf(request, publisher);
     const bool same = request.body.empty() || (key != 0 && keyOfEnd(*run.end) == key);
-    if (same && ending == run.shownEnding()) return request.connection.respondId(channel::identityText(run.last_id));
+    if (same && ending == run.shownEnding()) return confirmEnd(request, run.last_id);
     auto problem = nlohmann::json::parse(http::problemJson(http::kRunEnded, "channel: it has ended"));
     problem["ended"] = nameOf(run.shownEnding());
     return request.connection.respond(409, http::kProblemType, jsonText(problem));
   }
-  std::vector<channel::EntryRef> entries;
-  if (!request.body.empty()) {
-    const auto type = request.head.header("Content-Type");
-    auto event = parsePublish(http::mediaType(type), request.body, Sender::Client, http::charsetOf(type));
-    if (!event)
-      return parts_.errors.problem(request, problemCodeOf(event.error(), http::kInvalidBody), event.error().text);
-    if (!parts_.publishes.underRate(request, publisher, 1)) return;
-    const auto idempotency = idempotencyOf(request, publisher, request.channel, {}, request.body);
-    event->more_channels.clear();
-    auto entry = makeEntry(*event, {EventKind::Channel, request.channel, {}, idempotency}, filters,
-                           {.identity = publisher.identity, .type = FilterEvent::Type::RunEvent});
-    if (!entry) return parts_.publishes.rejectFiltered(request, entry.error());
-    entries.push_back(std::move(entry).value());
-  }
   const auto end_request = endRequestOf(request, publisher, ending, filters);
-  entries.push_back(publish::endOf(parts_.appender.shared(), request.channel, found, end_request));
+  const auto end = publish::endOf(parts_.appender.shared(), request.channel, found, end_request);
+  request.body.empty() ? appendAndRespond(request, {end}) : appendLastEvent(request, publisher, end);
+}
+
+void GrowHandler::confirmEnd(const Request& request, const Identity& end) {
+  const auto respond =
+      later(request, [end](const Request& kept) { kept.connection.respondId(channel::identityText(end)); });
+  parts_.loop.post([this, end, respond] { parts_.appender.waitBriefly(end, [respond] { respond(true); }); });
+}
+
+void GrowHandler::appendLastEvent(const Request& request, const Decision& publisher, const channel::EntryRef& end) {
+  const auto type = request.head.header("Content-Type");
+  auto event = parsePublish(http::mediaType(type), request.body, Sender::Client, http::charsetOf(type));
+  if (!event)
+    return parts_.errors.problem(request, problemCodeOf(event.error(), http::kInvalidBody), event.error().text);
+  if (!parts_.publishes.underRate(request, publisher, 1)) return;
+  const auto idempotency = idempotencyOf(request, publisher, request.channel, {}, request.body);
+  event->more_channels.clear();
+  const auto entry =
+      makeEntry(*event, {EventKind::Channel, request.channel, {}, idempotency}, parts_.appender.shared().filters,
+                {.identity = publisher.identity, .type = FilterEvent::Type::RunEvent});
+  if (!entry) return parts_.publishes.rejectFiltered(request, entry.error());
+  if (idempotency.empty()) return appendAndRespond(request, {*entry, end});
+  // The event may be rejected because of its key. The run must then stay open, or it would look complete without it.
+  const auto end_if_stored = [this, end](const channel::Submission& outcome, const Request& kept) {
+    if (outcome.accepted() || outcome.outcome == channel::Submission::Outcome::Unconfirmed)
+      return appendAndRespond(kept, {end});
+    const auto error = publish::refusalOf(outcome);
+    if (error.code == Code::Unavailable) return parts_.errors.retryLater(kept, 503, error.text);
+    parts_.errors.problem(kept, problemCodeOf(error), error.text);
+  };
+  const auto ticket = parts_.waiting.keep(request);
+  parts_.appender.append({{*entry}}, publish::Source::Post,
+                         [this, ticket, end_if_stored](std::size_t /*index*/, const channel::Submission& outcome) {
+                           parts_.loop.post([this, ticket, next = std::bind_front(end_if_stored, outcome)] {
+                             parts_.waiting.goOn(ticket, next);
+                           });
+                         });
+}
+
+void GrowHandler::appendAndRespond(const Request& request, const std::vector<channel::EntryRef>& entries) {
   const auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(reply->open = entries.size());
   reply->ignored = ignoredByEnd(request.head.query);

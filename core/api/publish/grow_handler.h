@@ -72,6 +72,12 @@ class GrowHandler {
   void writeOffset(const Request& request, const channel::ChannelState& found, std::uint64_t key) const;
   void appendEnd(const Request& request, const channel::ChannelState& found, const Decision& publisher,
                  channel::Ending ending);
+  /// Publishes the request's body as the last event of the run, followed by `end`.
+  void appendLastEvent(const Request& request, const Decision& publisher, const channel::EntryRef& end);
+  /// Appends the entries together, and responds with the ID of the last one.
+  void appendAndRespond(const Request& request, const std::vector<channel::EntryRef>& entries);
+  /// Responds to a retry of the request that ended the run with the event `end`.
+  void confirmEnd(const Request& request, const Identity& end);
   /// Handles a request to end a named run that is not the channel's current run. See EarlyEnds.
   void endEarly(const Request& request, const Decision& publisher, std::string run, publish::EndRequest end_request);
   /// Acquires a slot in the writer quota of `name`. If none is free, responds with 429 and returns null.

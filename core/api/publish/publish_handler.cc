@@ -43,6 +43,17 @@ void ignoreOthers(const Request& request, PublishEvent& event) {
 constexpr const char* kNotCarried =
     "channels: this node's transport does not support this kind of event; publish to one channel";
 
+/// Reports the query parameters that have no effect on an ordinary event.
+void ignoreParameters(std::string_view query, PublishEvent& event) {
+  auto ignored = ignoredByPublish(query);
+  if (event.hint == nullptr && std::ranges::find(ignored, "end") != ignored.end()) {
+    event.hint =
+        "the body was published as an ordinary event, because there is no run to end; to write a run, use PUT on a "
+        "channel without ordinary events";
+  }
+  std::ranges::move(ignored, std::back_inserter(event.ignored));
+}
+
 std::string addressOf(const Request& request, const net::Networks& trusted_proxies) {
   return access::clientAddress(request.head, request.connection.origin().address, trusted_proxies);
 }
@@ -149,10 +160,12 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
   const auto deadline = readDeadline(request.head, request.connection);
   if (!deadline) return parts_.errors.problem(request, 400, deadline.error().text);
   std::optional<std::uint32_t> subscribers;
+  bool wants_brief_wait = false;
   if (!request.head.query.empty()) {
     const auto wanted = wantsSubscribers(request);
     if (!wanted) return parts_.errors.problem(request, http::kInvalidParameter, wanted.error().text);
     if (*wanted) subscribers = 0;
+    wants_brief_wait = wantsBriefWait(request.head.query);
   }
   const auto type = request.head.header("Content-Type");
   auto event = parsePublish(http::mediaType(type), request.body, senderOf(request), http::charsetOf(type));
@@ -164,14 +177,13 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
   if (hasReturned(request, *event)) return;
   if (event->been_to.empty() && !takes(request, publisher, request.channel)) return;
   ignoreOthers(request, *event);
-  if (!request.head.query.empty())
-    std::ranges::move(ignoredByPublish(request.head.query), std::back_inserter(event->ignored));
+  if (!request.head.query.empty()) ignoreParameters(request.head.query, *event);
   const auto idempotency = idempotencyOf(request, publisher, request.channel, request.client, request.body);
   const Envelope envelope{kindOf(request.verb), request.channel, request.client, idempotency};
   auto entry = makeEntry(*event, envelope, filters(), {publisher.identity});
   if (!entry) return rejectFiltered(request, entry.error());
   parts_.publisher.add(std::move(entry).value(), request.connection,
-                       {std::move(event->ignored), event->hint, subscribers}, *deadline);
+                       {std::move(event->ignored), event->hint, subscribers}, *deadline, wants_brief_wait);
 }
 
 void PublishHandler::removeValue(const Request& request) {
@@ -187,7 +199,8 @@ void PublishHandler::removeValue(const Request& request) {
     const channel::Draft removal{EventKind::Channel, asked.channel, {}, {}, key, kRemovalEvent, data, {}};
     auto entry = filters().makeEntry(removal, {publisher.identity});
     if (!entry) return rejectFiltered(asked, entry.error());
-    parts_.publisher.add(std::move(entry).value(), asked.connection, Remarks(), *deadline);
+    parts_.publisher.add(std::move(entry).value(), asked.connection, Remarks(), *deadline,
+                         wantsBriefWait(asked.head.query));
   };
   parts_.authorizer.authorize(request, {Action::Publish, {&request.channel, 1}}, remove);
 }
@@ -317,6 +330,7 @@ void PublishHandler::appendBatch(const Request& request, const Batch& batch, con
   auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(lines.size());
   reply->deadline_ms = *deadline;
+  reply->waits_briefly = wantsBriefWait(request.head.query);
   reply->ignored = ignoredByPublish(request.head.query);
   std::vector<channel::EntryRef> entries(lines.size());
   for (std::size_t i = 0; i < lines.size(); ++i) {

@@ -83,21 +83,31 @@ inline void Publisher::enqueue(publish::Submissions& queue, channel::EntryRef&& 
     submission.expiry.stale_at = parts_.pauses.staleAt(received);
 }
 
-void Publisher::add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks, std::int64_t deadline_ms) {
+inline bool Publisher::waitsBriefly(const channel::Entry& entry, bool requested) const {
+  if (!parts_.appender.hasPeers() || answersLater()) return false;
+  return requested || parts_.appender.shared().journal.history().isForOpenRun(entry);
+}
+
+void Publisher::add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks, std::int64_t deadline_ms,
+                    bool wants_brief_wait) {
+  const bool waits_briefly = waitsBriefly(*entry, wants_brief_wait);
   enqueue(submissions_, std::move(entry), connection.receivedAt(), deadline_ms);
   // Every publish passes here, and building the waiter in place avoids moving and destroying a temporary.
   auto& waiter = waiters_.emplace_back();
   waiter.connection = connection.id();
   waiter.framing = connection.framing();
   if (!remarks.empty()) waiter.remarks = std::move(remarks);
-  if (answersLater()) connection.hold();
+  waiter.held = waiter.waits_briefly = waits_briefly;
+  if (waits_briefly || answersLater()) connection.hold();
 }
 
 void Publisher::add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch,
                     std::size_t line) {
+  const bool waits_briefly = waitsBriefly(*entry, batch->waits_briefly);
+  batch->waits_briefly = waits_briefly;
   enqueue(submissions_, std::move(entry), connection.receivedAt(), batch->deadline_ms);
-  waiters_.push_back({connection.id(), connection.framing(), std::move(batch), line, {}});
-  if (answersLater()) connection.hold();
+  waiters_.push_back({connection.id(), connection.framing(), std::move(batch), line, {}, waits_briefly});
+  if (waits_briefly || answersLater()) connection.hold();
 }
 
 bool Publisher::addBatch(std::vector<channel::EntryRef> lines, server::Exchange& connection,
@@ -113,7 +123,11 @@ bool Publisher::addBatch(std::vector<channel::EntryRef> lines, server::Exchange&
     return true;
   }
   if (waiting_bytes_ >= kMostWaiting) return false;
-  for (const auto& line : lines) waiting_bytes_ += line ? line->footprint() : 0;
+  for (const auto& line : lines) {
+    if (!line) continue;
+    waiting_bytes_ += line->footprint();
+    batch->waits_briefly = waitsBriefly(*line, batch->waits_briefly);
+  }
   flush();
   const Waiter first{connection.hold(), connection.framing(), std::move(batch), 0, {}, true};
   large_.push_back(std::make_shared<LargeBatch>(LargeBatch{std::move(lines), first, connection.receivedAt()}));
@@ -164,7 +178,7 @@ void Publisher::appendPart(const std::shared_ptr<LargeBatch>& batch) {
 
 void Publisher::appendDeletion(channel::EntryRef entry, server::Exchange& connection, std::int64_t deadline_ms) {
   flush();
-  add(std::move(entry), connection, Remarks(), deadline_ms);
+  add(std::move(entry), connection, Remarks(), deadline_ms, /*wants_brief_wait=*/true);
   append(publish::Source::Deletion);
 }
 
@@ -183,10 +197,25 @@ void Publisher::append(publish::Source source) {
 }
 
 void Publisher::answer(const channel::Submission& outcome, Waiter& waiter) {
-  if (waiter.batch) {
-    noteLine(outcome, waiter);
-    if (--waiter.batch->open > 0) return;
+  if (!waiter.batch) {
+    if (!waiter.waits_briefly || !outcome.accepted()) return respond(outcome, waiter);
+    return parts_.appender.waitBriefly(
+        outcome.identity, [this, outcome, waiter = std::move(waiter)]() mutable { respond(outcome, waiter); });
   }
+  auto& batch = *waiter.batch;
+  noteLine(outcome, waiter);
+  if (--batch.open > 0) return;
+  if (batch.accepted.empty()) return respond(outcome, waiter);
+  // Duplicates may have been published on several nodes.
+  batch.open = batch.accepted.list().size();
+  for (const auto& newest : batch.accepted.list()) {
+    parts_.appender.waitBriefly(newest, [this, outcome, waiter]() mutable {
+      if (--waiter.batch->open == 0) respond(outcome, waiter);
+    });
+  }
+}
+
+void Publisher::respond(const channel::Submission& outcome, Waiter& waiter) {
   auto* connection = server_->find(waiter.connection);
   if (connection == nullptr) return;
   const auto present = connection->framing();
@@ -222,6 +251,7 @@ void Publisher::noteLine(const channel::Submission& outcome, const Waiter& waite
   auto& line = batch.lines[waiter.line];
   if (outcome.accepted()) {
     line.id = channel::identityText(outcome.identity);
+    if (batch.waits_briefly) batch.accepted.raise(outcome.identity);
     return;
   }
   const auto refusal = publish::refusalOf(outcome);

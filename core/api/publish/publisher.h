@@ -10,6 +10,7 @@
 
 #include "api/refusals.h"
 #include "channel/expiry.h"
+#include "channel/version_vector.h"
 #include "net/pause_detector.h"
 #include "publish/appender.h"
 #include "server/http_server.h"
@@ -49,10 +50,16 @@ struct BatchReply {
   std::shared_ptr<const Error> expired = {};
   /// Writes the answer, if it is not that of `POST /publish`.
   std::function<void(server::Exchange& connection, const BatchReply& batch)> respond = {};
+  /// The response waits briefly for peers. Set it to request that; the Publisher then decides.
+  bool waits_briefly = false;
+  channel::VersionVector accepted = {};  ///< with `waits_briefly`: the newest accepted event of each node
 };
 
 /// Collects the publishes of one turn of a loop, has them appended in one step, and writes their answers. Owned by the
 /// loop's Api.
+///
+/// A response waits briefly for peers (publish::Appender::waitBriefly) if the caller requests that, if the event is for
+/// an open run, or if it is a deletion. Other responses of the same loop iteration are not delayed.
 class Publisher {
  public:
   /// Its dependencies, which outlive it.
@@ -69,7 +76,8 @@ class Publisher {
   void attach(server::HttpServer& server) { server_ = &server; }
 
   /// A publish whose answer is `{"id"}`, with the remarks beside it. `deadline_ms` is as in channel::Expiry. [loop]
-  void add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks, std::int64_t deadline_ms);
+  void add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks, std::int64_t deadline_ms,
+           bool wants_brief_wait);
   /// Line `line` of a batch. [loop]
   void add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch, std::size_t line);
   /// The lines of `POST /publish`, null where one is refused. Lines that would hold the node for long go in slices
@@ -91,8 +99,9 @@ class Publisher {
     server::Exchange::Framing framing;
     std::shared_ptr<BatchReply> batch;
     std::size_t line = 0;
-    Remarks remarks;    ///< on a single publish
-    bool held = false;  ///< its connection is, also if no other answer comes later
+    Remarks remarks;             ///< on a single publish
+    bool held = false;           ///< its connection is, also if no other answer comes later
+    bool waits_briefly = false;  ///< for a single publish
   };
   struct LargeBatch {
     std::vector<channel::EntryRef> lines;
@@ -101,6 +110,8 @@ class Publisher {
   };
   /// A deletion waits as a `POST` does.
   [[nodiscard]] bool answersLater() const { return !parts_.appender.isImmediate(publish::Source::Post); }
+  /// This is decided before the append, because a pipelined request must not be read while a response is delayed.
+  [[nodiscard]] bool waitsBriefly(const channel::Entry& entry, bool requested) const;
   void enqueue(publish::Submissions& queue, channel::EntryRef&& entry, Clock::time_point received,
                std::int64_t deadline_ms) const;
   void append(publish::Source source);
@@ -108,6 +119,7 @@ class Publisher {
   void appendLarge();
   void appendPart(const std::shared_ptr<LargeBatch>& batch);
   void answer(const channel::Submission& outcome, Waiter& waiter);
+  void respond(const channel::Submission& outcome, Waiter& waiter);
   void answerSingle(const channel::Submission& outcome, Remarks& remarks, server::Exchange& connection) const;
   void noteLine(const channel::Submission& outcome, const Waiter& waiter) const;
 

@@ -64,6 +64,7 @@ void Upload::reply(const publish::Writer::Reply& reply) {
                         {"events", reply.events},
                         {"id", channel::identityText(reply.last_id)}};
   if (!ignored_.empty()) answer["ignored"] = ignored_;
+  if (reply.hint != nullptr) answer["hint"] = reply.hint;
   connection->respond(200, "application/json", jsonText(answer));
   connection->answered();
 }

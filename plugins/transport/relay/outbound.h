@@ -59,6 +59,11 @@ class Outbound final : private LinkOwner {
   [[nodiscard]] bool unproven() const { return state_ == State::Greeting || state_ == State::Proving; }
   [[nodiscard]] bool up() const { return state_ == State::Linked || feeding(); }
   [[nodiscard]] bool feeding() const { return state_ == State::Feeding; }
+  /// Whether the peer has just connected and has not requested events yet. A new node first copies the history from
+  /// another peer, and would receive events that are published here in the meantime after newer ones.
+  [[nodiscard]] bool isJoining(Clock::time_point now) const {
+    return state_ == State::Linked && now - since_ < kMaxJoinWait;
+  }
   [[nodiscard]] bool closed() const { return state_ == State::Closed; }
   /// Whether the peer has ever requested events on this link, even if it is closed now.
   [[nodiscard]] bool wasFed() const { return was_fed_; }
@@ -92,6 +97,8 @@ class Outbound final : private LinkOwner {
   }
 
  private:
+  static constexpr Duration kMaxJoinWait{1000};
+
   enum class State : std::uint8_t { Greeting, Proving, Linked, Feeding, Closed };
 
   void onFrame(Frame frame, const std::shared_ptr<const void>& storage) override;

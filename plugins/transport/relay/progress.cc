@@ -118,10 +118,11 @@ void Progress::tellAcknowledged() {
   if (!hub_.host.bus().wanted(PeersAcknowledged::kTopic)) return;
   auto least = hub_.host.journal().head();
   const bool for_absent = hub_.draining() && !keptElsewhere(least);
+  const auto now = hub_.host.loop().now();
   for (const auto& link : links_.outbound) {
     if (link->feeding()) least = std::min(least, link->acknowledged());
+    if (link->isJoining(now)) least = 0;
   }
-  const auto now = hub_.host.loop().now();
   for (const auto& [key, member] : links_.members) {
     if (member->awaited(now)) least = 0;
     if (for_absent) least = std::min(least, member->taken().value_or(least));

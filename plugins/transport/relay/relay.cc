@@ -254,6 +254,7 @@ void Peers::onCaught(Scope scope, const std::vector<Identity>& reached) {
 void Peers::onDown(Member& member) {
   if (member.reading.left) progress_.left(member.peer().tag);
   unlinked(member.peer().tag);
+  progress_.tellAcknowledged();
 }
 
 /// The inbound link to the process `tag` is gone. Another address of it may still work.

@@ -1,0 +1,132 @@
+// With the relay, requests whose order matters wait briefly for peers, and then succeed regardless.
+import assert from 'node:assert/strict';
+import net from 'node:net';
+import { onEachTransport } from '../../harness/cluster.mjs';
+import { call, ndjson } from '../../harness/http.mjs';
+import { released } from '../../harness/released.mjs';
+import { isIn, key, put, readAll, relayNodes, shown } from '../../harness/runs.mjs';
+import { scenario } from '../../harness/stage.mjs';
+import { pause, until } from '../../harness/wait.mjs';
+
+const config = { channels: [{ match: 'value', latest: true }] };
+const line = (channel) => `${JSON.stringify({ channel, data: 1 })}\n`;
+const post = (node, path, body = 'x', headers = {}) => call(node, 'POST', path, { body, headers });
+const open = (node, channel) => put(node, `/publish/${channel}?end=false&writer_timeout=1h`, '');
+
+/** Each of these requests waits once. They are sent in this order. */
+const waiting = [
+  ['POST', '/publish/news?wait=brief', 'x', key()],
+  ['POST', '/publish/news?wait=brief', 'x', key()],
+  ['POST', '/channel?wait=brief', 'x'],
+  ['POST', '/channel/news/client/anna?wait=brief', 'x'],
+  ['POST', '/publish?wait=brief', line('news').repeat(2), ndjson],
+  ['POST', '/publish?wait=brief', line('news').repeat(300), ndjson],
+  ['DELETE', '/publish/value?wait=brief'],
+  ['DELETE', '/channel/news'],
+  ['PUT', '/publish/run?end=false&writer_timeout=1h', ''],
+  ['POST', '/publish/run', 'x'],
+  ['POST', '/publish', line('news') + line('run'), ndjson],
+  ['POST', '/publish', line('run') + line('news').repeat(300), ndjson],
+  ['POST', '/publish/run?end=true&wait=brief', 'x', key()],
+  ['POST', '/publish/run?end=true', 'x', key()],
+  ['PUT', '/publish/text?end=pause&writer_timeout=1h', 'x', key()],
+  ['PUT', '/publish/text?end=pause&writer_timeout=1h', 'x', key()],
+  ['PUT', '/publish/text?wait=brief', 'xy', key()],
+  ['PUT', '/publish/text', 'xy', key()],
+];
+
+async function sendAll(node) {
+  for (const [method, path, body, headers] of waiting) {
+    const response = await call(node, method, path, { body, headers });
+    assert.ok([200, 204].includes(response.status), `${method} ${path}: ${response.body}`);
+    assert.doesNotMatch(response.body, /ignored/);
+  }
+}
+
+async function waitsOf(node) {
+  const { body } = await call(node, 'GET', '/metrics');
+  const rows = body.matchAll(/^sse_publish_brief_waits_total\{result="(\w+)"\} (\d+)$/gm);
+  return Object.fromEntries([...rows].map(([, result, count]) => [result, Number(count)]));
+}
+
+scenario('a hung peer causes one delay and no error, and waits resume when it has caught up', async (stage) => {
+  const { nodes, ways } = await relayNodes(stage, 2, config);
+  const [node] = nodes;
+  const release = ways[1].delay();
+  await post(node, '/publish/news');
+  assert.deepEqual((await post(node, '/publish/news?wait=long')).json().ignored, ['wait']);
+  assert.deepEqual(await waitsOf(node), { confirmed: 0, timeout: 0, skipped: 0 });
+  await sendAll(node);
+  assert.deepEqual(await waitsOf(node), { confirmed: 0, timeout: 1, skipped: waiting.length - 1 });
+  release();
+  await until('a wait is confirmed', async () => {
+    await post(node, '/publish/news?wait=brief');
+    return (await waitsOf(node)).confirmed > 0;
+  });
+});
+
+async function keepsOrder(stage, peerOptions) {
+  const { nodes, ways } = await relayNodes(stage, 2, {}, [undefined, peerOptions]);
+  const [a, b] = nodes;
+  await open(a, 'run');
+  await isIn(b, 'run', 'growing');
+  const release = ways[1].delay();
+  const resumed = pause(100).then(release);
+  await post(a, '/publish/run', 'first');
+  // If this machine has stalled for the whole wait, the node reports that and promises no order.
+  const { timeout } = await waitsOf(a);
+  if (timeout > 0) {
+    const reader = await stage.subscribe(b, '/subscribe/run');
+    await until('the event arrives', () => reader.events.length > 0);
+  }
+  await post(b, '/publish/run?end=true', 'last');
+  await resumed;
+  for (const node of nodes) {
+    assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run')), ['first', 'last', '[done]']);
+  }
+}
+
+scenario('the end of a run does not overtake an event that another node has acknowledged', (stage) =>
+  keepsOrder(stage),
+);
+
+scenario('pipelined responses stay in order when only some of them wait', async (stage) => {
+  const [node] = (await relayNodes(stage, 2)).nodes;
+  await open(node, 'run');
+  const targets = ['news', 'run', 'news', 'news?wait=brief', 'news', 'run'];
+  const socket = net.connect(node.port, '127.0.0.1');
+  stage.defer(() => socket.destroy());
+  let text = '';
+  socket.on('data', (chunk) => (text += chunk));
+  socket.write(
+    targets.map((target) => `POST /publish/${target} HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx`).join(''),
+  );
+  const numbers = () => [...text.matchAll(/"id":"(\d+)-/g)].map(([, number]) => Number(number));
+  await until('all responses arrive', () => numbers().length === targets.length);
+  assert.deepEqual(
+    numbers(),
+    numbers().sort((x, y) => x - y),
+  );
+});
+
+scenario('wait=brief does not shorten the wait of publish.wait: peers', async (stage) => {
+  const { nodes, ways } = await relayNodes(stage, 2, { publish: { wait: 'peers' } });
+  const release = ways[1].delay();
+  const requests = [post(nodes[0], '/publish/news?wait=brief'), open(nodes[0], 'run')];
+  assert.equal(await Promise.race([...requests, pause(900).then(() => 'waiting')]), 'waiting');
+  release();
+  for (const response of await Promise.all(requests)) assert.equal(response.status, 200);
+});
+
+onEachTransport(
+  'wait=brief is accepted without effect by a node that has no relay peers',
+  async (stage, [node]) => {
+    await sendAll(node);
+    assert.deepEqual(await waitsOf(node), { confirmed: 0, timeout: 0, skipped: 0 });
+  },
+  { size: 1, config },
+);
+
+released('a brief wait also covers a released peer', (stage, release) => keepsOrder(stage, release.options), {
+  only: (release) => release.supports('runs'),
+});
