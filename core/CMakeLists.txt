@@ -1,4 +1,4 @@
-# GCC clears a small struct by `rep stos`, which takes longer to start than memset takes in all. A publish has nine.
+# GCC zeroes small structs with `rep stos`, whose startup alone costs more than a memset call. A publish zeroes nine.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64" AND CMAKE_CXX_FLAGS_RELEASE MATCHES "-O3")
   add_compile_options($<$<CONFIG:Release>:-mstringop-strategy=libcall>)
 endif()

@@ -6,7 +6,7 @@
 # shellcheck source=scripts/lib/runners.sh
 . scripts/lib/runners.sh
 
-# packages_of SUITE: its groups of scripts/packages.
+# packages_of SUITE: prints the groups in scripts/packages that the suite needs.
 packages_of() {
   case $1 in
     essentials | lint | machines) ;;
@@ -41,7 +41,7 @@ helm_tools() {
   build_node && node_packages && node_packages tests/helm && SSE_HELM=$(scripts/tools/find-helm) && export SSE_HELM
 }
 
-# What tests/essentials.txt lists, in the build that scripts/run uses.
+# Runs the tests listed in tests/essentials.txt, in the build that scripts/run uses.
 suite_essentials() {
   local ci_only='' name files targets=(sse-cluster)
   # A node opens every plugin that it finds, so those of an earlier build must be up to date too.
@@ -76,7 +76,7 @@ suite_clients() {
   build_node && node_packages && node_packages clients/test && released_builds || return 1
   node_suite test $((2 * jobs)) 1 clients/test/*.test.mjs clients/js/test/*.test.mjs
 }
-# suite_e2e [AREA[/FILE]]: most files wait for most of their time. Those in timing/ need the machine for themselves.
+# suite_e2e [AREA[/FILE]]: runs many files at once, because they mostly wait. Files in timing/ must run alone.
 suite_e2e() {
   build_node && node_packages || return 1
   case ${1:-} in
@@ -135,12 +135,16 @@ suite_timing() {
 }
 
 # Fresh seeds of the chaos test. Its log names each failed seed, and build/logs/chaos has the evidence.
-suite_chaos() { build_node && released_builds && run_file chaos/seeds scripts/chaos --seeds 25 --released 5; }
+suite_chaos() {
+  build_node && released_builds || return 1
+  run_file chaos/seeds scripts/chaos --seeds 25 --released 5
+  run_file chaos/defaults scripts/chaos --defaults --seeds 5
+}
 
 suite_machines() { node_packages && node_suite test 1 6 tests/machines/*.test.mjs; }
 
-# prepared NAME VARIABLE COMMAND...: takes the settings that COMMAND prints. Where it says by 77 that this machine
-# cannot do what it needs, VARIABLE holds the reason, for which the tests are skipped.
+# prepared NAME VARIABLE COMMAND...: runs COMMAND and evaluates the settings that it prints. Exit status 77 means that
+# this machine cannot run it. The reason is then exported as VARIABLE, which makes the tests skip.
 prepared() {
   local name=$1 variable=$2 made status
   shift 2
@@ -154,7 +158,7 @@ prepared() {
   esac
 }
 
-# Builds the image and runs it, where containers can be made; else only what needs none.
+# Builds and runs the image. On a machine that cannot create containers, runs only the tests that need none.
 suite_image() {
   helm_tools && prepared image SSE_IMAGE_SKIP tests/image/prepare && node_suite test 1 2 tests/image/*.test.mjs
 }
@@ -165,8 +169,8 @@ suite_kubernetes() {
   for file in tests/kubernetes/*.test.mjs; do node_file "$file" tests/kubernetes/cluster; done
 }
 
-# What scripts/release makes, in clean Debian roots where there can be some, and the executable with all plugins. Which
-# tests are left out with it, and why, is in docs/internals/decisions/0010-packages.md.
+# Tests the output of scripts/release, in clean Debian roots if possible, and the executable with all plugins linked in.
+# docs/internals/decisions/0010-packages.md explains which tests are skipped for that executable.
 suite_packages() {
   build_node && node_packages && JOBS=$jobs scripts/release || return 1
   prepared packages SSE_PACKAGES_SKIP tests/packages/prepare build/dist || return 1
@@ -175,7 +179,7 @@ suite_packages() {
     SSE_LINKED_IN=1 e2e_of tarball 8 1 '/(browsers|chaos)'
 }
 
-# Each protocol, transport and library once. qemu does not show Arm's weaker order of memory.
+# Tests each protocol, transport and library once. QEMU does not reproduce Arm's weaker memory ordering.
 suite_arm64() {
   local files=(tests/e2e/cluster/{cluster,gossip,dns}.test.mjs tests/e2e/storage/{nats,redis,disk}.test.mjs
     tests/e2e/protocols/{durable,mercure}.test.mjs tests/e2e/http/{http,http2_tls,gzip}.test.mjs
@@ -186,7 +190,7 @@ suite_arm64() {
   SSE_LINKED_IN=1 node_suite qemu $((2 * jobs)) 4 "${files[@]}"
 }
 
-# The files that build plugins of their own do so without sanitizers alone.
+# Test files that build their own plugins run only without sanitizers.
 suite_asan() { build_node asan && node_packages && e2e_of asan 8 4 /example_; }
 suite_tsan() {
   build_node tsan && node_packages || return 1
