@@ -25,6 +25,7 @@ struct Page {
   std::uint64_t upto = 0;  ///< the page is complete up to this number
   std::uint64_t lost = 0;  ///< the stream has dropped events up to this number, all of them from before `events`
   bool failed = false;
+  std::size_t examined = 0;  ///< messages that were read for this page, including unwanted ones
 };
 
 /// Reads older events of some channels page by page, and keeps prefetched messages for the next page. Owned by Pages;
@@ -190,15 +191,17 @@ void Reader::checkForLoss(std::uint64_t first) {
 }
 
 void Reader::finish(bool failed) {
-  std::exchange(done_, nullptr)({events_.take(), at_, std::exchange(reported_, 0), failed});
+  std::exchange(done_, nullptr)({events_.take(), at_, std::exchange(reported_, 0), failed, looked_});
 }
 
 namespace {
 
-constexpr std::size_t kLimit = 64;          ///< the kernel's limit of concurrent requests; it forgets older ones
-constexpr std::size_t kMaxKept = 32;        ///< maximum number of idle readers
-constexpr Duration kKept{5'000};            ///< idle readers are dropped this long after the last one was added
-constexpr std::uint64_t kCounted = 10'000;  ///< how many messages a request with `last` searches backward
+constexpr std::size_t kLimit = 64;            ///< the kernel's limit of concurrent requests; it forgets older ones
+constexpr std::size_t kMaxKept = 32;          ///< maximum number of idle readers
+constexpr Duration kKept{5'000};              ///< idle readers are dropped this long after the last one was added
+constexpr std::uint64_t kCounted = 10'000;    ///< the size of the first range that a request with `last` reads
+constexpr std::uint64_t kRangeGrowth = 16;    ///< each further range is this many times as large
+constexpr std::size_t kMaxExamined = 10'000;  ///< limit on the messages that are read from those further ranges
 
 }  // namespace
 
@@ -239,6 +242,8 @@ void Pages::start(Open& open) {
   const auto& wanted = open.wanted;
   if (open.beyond && wanted.last == 1 && wanted.channels.front() == kEveryChannel) return askEnd(wanted);
   const auto after = startOf(wanted);
+  open.count.after = after;
+  open.until = wanted.until;
   const auto kept = std::ranges::find_if(kept_, [&](const auto& each) { return each->isAt(after, wanted.channels); });
   if (kept != kept_.end()) {
     open.reader = *kept;
@@ -250,7 +255,7 @@ void Pages::start(Open& open) {
 }
 
 void Pages::readOn(Open& open) {
-  open.reader->read(asking_.layout.sequenceOf(open.wanted.until), [this, ticket = open.wanted.ticket](Page page) {
+  open.reader->read(asking_.layout.sequenceOf(open.until), [this, ticket = open.wanted.ticket](Page page) {
     if (open_.contains(ticket)) arrived(ticket, std::move(page));
   });
 }
@@ -283,20 +288,37 @@ void Pages::keep(std::shared_ptr<Reader> reader) {
   forget_ = asking_.loop.after(kKept, [this] { kept_.clear(); });
 }
 
-/// JetStream cannot read backwards. So the newest part of the log is read, and the last events there are counted.
+/// JetStream cannot read backwards. So the newest range of the log is read, and then older and larger ones until enough
+/// events are found. The server filters by subject, so the events of other channels are not read.
 void Pages::count(std::uint64_t ticket, const Page& page) {
   auto& open = open_.at(ticket);
+  auto& state = open.count;
   for (const auto& event : page.events.events) {
     const bool to_all = event.kind == EventKind::Broadcast || event.kind == EventKind::Several;
-    if (to_all || (event.kind == EventKind::Channel && !event.body.empty())) open.found.push_back(event.id.number);
+    if (to_all || (event.kind == EventKind::Channel && !event.body.empty())) state.found.push_back(event.id.number);
   }
   const auto& wanted = open.wanted;
-  if (page.upto < wanted.until) return readOn(open);
-  if (open.found.empty()) return askNewest(wanted);
-  const auto first = open.found.size() - std::min(open.found.size(), wanted.last);
-  const auto upto = open.found[first] - 1;
-  open_.erase(ticket);
-  done_({.ticket = ticket, .upto = upto});
+  if (open.until != wanted.until) state.examined += page.examined;
+  state.has_reached_start = state.has_reached_start || page.lost > 0 || state.after == 0;
+  const bool is_at_limit = state.examined >= kMaxExamined;
+  if (page.upto < open.until) return is_at_limit ? finishCount(open) : readOn(open);
+
+  const auto taken = std::min(state.found.size(), wanted.last - state.total);
+  if (taken > 0) state.oldest = state.found[state.found.size() - taken];
+  state.total += taken;
+  state.found.clear();
+  if (state.total == wanted.last || state.has_reached_start || is_at_limit || !log_) return finishCount(open);
+
+  const auto size = kRangeGrowth * (asking_.layout.sequenceOf(open.until) - state.after);
+  open.until = asking_.layout.numberOf(state.after);
+  state.after -= std::min(state.after, size);
+  open.reader = std::make_shared<Reader>(asking_, *log_, wanted.channels, state.after);
+  readOn(open);
+}
+
+void Pages::finishCount(const Open& open) {
+  if (open.count.total == 0) return askNewest(open.wanted);
+  report({.ticket = open.wanted.ticket, .upto = open.count.oldest - 1});
 }
 
 /// A request for the last event of all channels, with a bound beyond the known end, asks where the log ends. Events of

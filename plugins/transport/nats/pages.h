@@ -44,12 +44,22 @@ class Pages {
   void forget(std::string_view channel, std::uint64_t number);
 
  private:
+  /// The progress of a request with `last`, which reads ever older ranges of the stream.
+  struct Count {
+    std::uint64_t after = 0;                ///< the sequence number after which the current range starts
+    std::vector<std::uint64_t> found = {};  ///< the event numbers found in the current range
+    std::size_t total = 0;                  ///< how many events the finished ranges have contributed
+    std::uint64_t oldest = 0;               ///< the number of the oldest of those
+    std::size_t examined = 0;               ///< messages examined outside of the first range
+    bool has_reached_start = false;         ///< the stream has no messages before the current range
+  };
   struct Open {
     OlderEventsWanted wanted;
     bool beyond = false;  ///< the request includes events that may not exist yet
     std::shared_ptr<Reader> reader = {};
-    std::vector<std::uint64_t> found = {};  ///< the event numbers found so far, for a request with `last`
-    bool outdated = false;                  ///< the reader has events of a channel that was deleted since
+    std::uint64_t until = 0;  ///< the event number up to which `reader` reads
+    Count count = {};
+    bool outdated = false;  ///< the reader has events of a channel that was deleted since
   };
 
   /// The sequence number after which a Reader starts for this request.
@@ -59,6 +69,7 @@ class Pages {
   void arrived(std::uint64_t ticket, Page page);
   void deliver(OlderEventsRead page);
   void count(std::uint64_t ticket, const Page& page);
+  void finishCount(const Open& open);
   void askEnd(const OlderEventsWanted& wanted);
   /// Responds with the number before the newest event in the messages `first` to `last`, or with 0 if they have none.
   void findEvent(std::uint64_t ticket, std::uint64_t first, std::uint64_t last);

@@ -254,9 +254,15 @@ TEST_CASE("the last events of channels are counted over all of them") {
   CHECK(before({"b"}, 900, 1) == 897);
   CHECK(before({"none"}, 900, 5) == 499);
   CHECK(before({"a"}, 900, 5'000) == 2);
-  // Further back, the newest event of the channel is found.
-  CHECK(before({"a"}, 20'000, 5) == 899);
+  // Older ranges are searched until there are enough events.
+  CHECK(before({"a"}, 10'895, 5) == 887);
+  CHECK(before({"a"}, 5'000'000, 5) == 887);
+  CHECK(before({"none"}, 20'000, 5) == 499);
+  world.stream.erase(500);
   CHECK(before({"none"}, 20'000, 5) == 10'000);
+  // If a range has too many messages, only the newest event of the channel is found.
+  for (std::uint64_t i = 1'000; i <= 12'000; ++i) world.stream[i] = "sse.c.a";
+  CHECK(before({"a"}, 30'000, 5) == 11'999);
 }
 
 TEST_CASE("few requests for large messages are in flight, and lost ones do not block the others") {
