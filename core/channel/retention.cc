@@ -236,9 +236,10 @@ void Retention::clear(StoredLog& log, const Identity& deletion, std::int64_t pub
   }
   for (Entry* entry : kept) log.push(entry, limits_.backlog_bytes);
   log.plain = false;
+  log.deleted = true;
   log.extras().loss.of_run_at = INT64_MIN;
   if (log.growth) {
-    log.growth->erase(deletion.number);
+    log.growth->erase(deletion.number, store_.head() + 1);
     log.growth->notePast();
     updateRunState(log);
   }
@@ -273,6 +274,8 @@ void Retention::noteUnkept(const Identity& event) {
 
 bool Retention::noteLoss(StoredLog& log, const Entry& loss, std::int64_t now_us) {
   never_came.raise(loss.identity());
+  // A deletion in late history is recorded as a loss; see Intake::addOneLate.
+  if (loss.kind() == EventKind::DeleteChannel) log.deleted = true;
   if (!log.extras().lost.raise(loss.identity())) return false;
   // Until the entry is appended, publishedAt() is relative to the present.
   const auto published_at = now_us + loss.publishedAt();
@@ -401,11 +404,11 @@ void Retention::updateRunState(StoredLog& log) {
 
 /// Turns a channel with a run back into an ordinary channel without events.
 void Retention::forgetRun(StoredLog& log) {
-  log.plain = log.recovered = false;
+  log.plain = log.recovered = log.deleted = false;
   if (!log.growth) return;
   while (log.size() > 0) evictOldest(log);
   log.extras().loss.of_run_at = INT64_MIN;
-  log.growth->erase(0);
+  log.growth->erase(0, 0);
   updateRunState(log);
   log.growth.reset();
 }

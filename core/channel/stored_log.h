@@ -55,7 +55,7 @@ struct LogExtra {
   LossMark loss;
   KnownViews views;
   std::int64_t due = 0;          ///< the log's deadline in AgeOrder, or 0 if it is not scheduled
-  std::int64_t doubt_until = 0;  ///< see Runs::noteDoubt
+  std::int64_t doubt_until = 0;  ///< see Runs::noteDoubt and Runs::noteRewind
   std::uint64_t left_out = 0;    ///< for a view: position of the newest event that it lacks but its channel retains
   // Only the log itself writes these.
   std::uint64_t backfill_floor = 0;
@@ -122,6 +122,7 @@ class StoredLog final : public Log {
   mutable KnownGroup group;
   bool plain = false;      ///< the channel has had an ordinary event since its creation or last deletion
   bool recovered = false;  ///< the channel's earlier state has been recovered from the event log
+  bool deleted = false;    ///< the channel was deleted; irrelevant once a new run has begun
 
   /// Returns the channel's run, or null for an ordinary channel.
   [[nodiscard]] const Run* run() const { return growth && growth->run.begun() ? &growth->run : nullptr; }

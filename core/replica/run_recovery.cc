@@ -23,7 +23,8 @@ void RunRecovery::Recovery::add(const channel::EntryRef& entry) {
     run_state.addFromLog(channel::parseMark(entry->idempotency()), stamped, after_loss, max_rejected_ranges);
     after_loss = after_loss && run_state.run.placed != entry->position();
   } else if (entry->kind() == EventKind::DeleteChannel) {
-    run_state.erase(entry->identity().number);
+    run_state.erase(entry->identity().number, entry->position());
+    after_loss = false;
     found.plain = false;
   } else if (entry->deliverable()) {
     run_state.noteOrdinary(entry->identity());

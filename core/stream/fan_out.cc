@@ -167,7 +167,7 @@ void FanOut::add(Walk& walk, channel::EntryRef entry) {
   walk.held += entry->footprint();
   held_ += entry->footprint();
   const bool to_all = entry->kind() == EventKind::Channel || entry->kind() == EventKind::Several;
-  if (to_all && entry->step() <= channel::Step::Piece) {
+  if (to_all && entry->step() <= channel::Step::Piece && !entry->discontinuous()) {
     walk.frames.add(*entry);
     walk.alike = walk.alike && !entry->hasPlainBlock();
   } else {

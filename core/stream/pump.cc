@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "channel/frame.h"
+#include "channel/patterns/selection.h"
 #include "stream/gap.h"
 #include "stream/naming.h"
 #include "stream/presence_repair.h"
@@ -188,6 +189,7 @@ void Pump::collectEntries(Session& session) {
   query.live = session.pace() != Pace::Catching;
   query.slow = session.pace() == Pace::Slow;
   if (const auto* extra = session.extra(); extra != nullptr) {
+    session.extras().first_cursor = std::min(extra->first_cursor, query.after);
     query.opened = extra->opened_at_head;
     query.past_until = extra->past_until;
     query.told = extra->told;
@@ -200,6 +202,9 @@ void Pump::collectEntries(Session& session) {
   const std::size_t first = entries_.size();
   if (read(session, query)) {
     if (answer_.truncated_run || older_ != nullptr) addGapsForTruncatedRuns(session, query);
+    for (const auto& entry : std::span(entries_).subspan(first)) {
+      if (entry->discontinuous()) addGapsForDiscontinuity(session, query, *entry);
+    }
     return addEntries(session, first);
   }
   // Deleting a channel takes the history from under its readers: they do not lag. Clients learn of unsent events, of
@@ -283,6 +288,10 @@ void Pump::readPage(Session& session, const channel::Query& query) {
     }
     const auto older = owner_.journal_.runs().judgeOlder(*entry, query);
     if (older == channel::Runs::Older::Forgotten) forgotten[entry->channel()] = entry->position();
+    if (older == channel::Runs::Older::ShownAfterGap) {
+      // Other streams may share the page, so its entries must not change.
+      entries_.emplace_back(channel::Entry::make(entry->view(), entry->position()))->setDiscontinuous();
+    }
     if (older != channel::Runs::Older::Shown) continue;
     entries_.push_back(entry);
     if (entry->kind() != EventKind::DeleteChannel || entry->position() <= before) continue;
@@ -332,6 +341,27 @@ void Pump::addGapsForTruncatedRuns(Session& session, const channel::Query& query
     // A full socket may have left this gap from the previous round.
     const auto& gaps = session.extras().gaps;
     if (std::ranges::find(gaps, lines, &Gap::lines) == gaps.end()) session.extras().tell(std::move(lines));
+  }
+}
+
+/// Queues a gap directly before `entry`, for each of the stream's channels and patterns that selects it.
+void Pump::addGapsForDiscontinuity(Session& session, const channel::Query& query, const channel::Entry& entry) const {
+  auto& extra = session.extras();
+  // After a full socket, the next round reads the entry again.
+  if (entry.position() <= extra.reported_discontinuity) return;
+  extra.reported_discontinuity = entry.position();
+  const auto& journal = owner_.journal_;
+  const auto run = journal.runs().state(entry.channel()).run;
+  const bool starts_truncated_run = entry.position() == run.first_shown && run.dropped <= query.after &&
+                                    run.lacksBeginAfter(std::min(extra.first_cursor, query.after));
+  const bool expects_evictions = extra.as_kept && entry.position() <= query.opened;
+  const auto before = entry.position() - 1;
+  for (const auto* log : query.logs) {
+    // A stream that names the channel already has a gap for the run's missing beginning.
+    if (starts_truncated_run && (log->name() == entry.channel() || expects_evictions)) continue;
+    if (!channel::Selection({log->name()}).has(entry.channel())) continue;
+    auto lines = gapLines(log->name(), owner_.positionText(before), "history", journal.history().extent(log));
+    extra.gaps.insert(std::ranges::upper_bound(extra.gaps, before, {}, &Gap::position), {before, std::move(lines)});
   }
 }
 

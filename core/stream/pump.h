@@ -57,6 +57,7 @@ class Pump {
   [[nodiscard]] bool missesDropped(const Session& session, const channel::Query& query) const;
   void tellGone(Session& session, std::string_view channel, std::uint64_t deleted) const;
   void addGapsForTruncatedRuns(Session& session, const channel::Query& query) const;
+  void addGapsForDiscontinuity(Session& session, const channel::Query& query, const channel::Entry& entry) const;
   void addEntries(Session& session, std::size_t first);
   void addFinalId(const Session& session);
   void addEvent(const Session& session, const channel::EntryRef& entry);

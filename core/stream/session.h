@@ -76,6 +76,8 @@ struct SessionExtra : Replay, StreamOptions {
   /// Position of the journal when the stream was opened. "Close client bob" at 7 closes bob's stream that was opened at
   /// 5, and not the one that he opened at 8 and that reads 7 as history.
   std::uint64_t opened_at_head = 0;
+  std::uint64_t first_cursor = UINT64_MAX;    ///< the stream has read everything from this position to its cursor
+  std::uint64_t reported_discontinuity = 0;   ///< position of the newest Entry::discontinuous whose gap was queued
   std::unique_ptr<StallBudget::Claim> stall;  ///< null unless a full socket has left it holding memory
 
   [[nodiscard]] Partial halfWritten() const { return {partial.get(), partial_sent}; }

@@ -9,7 +9,7 @@ bool RunFilter::accepts(const channel::EntryRef& entry) {
     last_loss_ = entry->position();
   } else if (entry->kind() == EventKind::DeleteChannel) {
     auto& deleted = channels_[std::string(entry->channel())];
-    deleted.state.erase(entry->identity().number);
+    deleted.state.erase(entry->identity().number, entry->position());
     close(*entry, deleted);
   } else if (entry->step() != channel::Step::None) {
     return acceptsMark(entry);
@@ -28,6 +28,9 @@ bool RunFilter::acceptsMark(const channel::EntryRef& entry) {
   if (run.deleted && entry->step() != channel::Step::Begin) return false;
   const bool after_loss = last_loss_ > run.placed;
   if (!known.state.addFromLog(mark, {entry, entry->position(), entry->identity()}, after_loss, 1)) return false;
+  // A run that only lacks its beginning is recognizable as incomplete without a gap.
+  const bool has_earlier_text = run.first_shown != entry->position() || run.dropped != 0;
+  if (has_earlier_text && known.state.discontinuities.contains(entry->position())) discontinuity_ = entry->position();
   known.closed_at = 0;
   if (run.ended()) close(*entry, known);
   return true;

@@ -20,11 +20,19 @@ bool acceptsOffset(const Run& run, const WriterMark& mark, bool after_loss) {
   return mark.step != Step::Piece || mark.to > have;
 }
 
+/// Returns true if the offsets of `mark` are known to follow the bytes that the body has so far.
+bool continuesBody(const Run& run, const WriterMark& mark) {
+  if (!run.measured || mark.from != run.body.bytes) return false;
+  return mark.to != run.body.bytes || mark.digest == run.body.digest;
+}
+
 }  // namespace
 
 bool isAcceptedInLog(const Run& run, const WriterMark& mark, bool after_loss) {
   if (run.edited) return false;
   if (mark.step == Step::Begin) return acceptsBegin(run, mark, after_loss);
+  // A new run starts with a Begin. Unless the log may have lost one, this mark belongs to the deleted run.
+  if (run.isDeletedUnseen() && !after_loss) return false;
   if (mark.run != run.id || run.deleted) return mark.run > run.id;
   if (run.ended()) return false;
   if (mark.ending == Ending::Lost && mark.after.number != 0) return mark.after.number >= run.touched_id.number;
@@ -36,14 +44,17 @@ bool isAcceptedInLog(const Run& run, const WriterMark& mark, bool after_loss) {
   return !run.isTwinOfWriter(mark.writer) && (known == nullptr || !known->complete);
 }
 
-void applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped) {
+bool applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped, bool after_loss) {
   const bool begins = mark.run != run.id || run.deleted;
   if (begins) run.begin(mark.run, stamped, mark.step == Step::Begin);
   if (begins || (mark.writer != 0 && mark.writer != run.writer)) {
     run.changeWriter(mark);
     if (mark.bodyName() != run.body.name) run.beginBody(mark, stamped.id);
   }
+  const bool follows_gap = after_loss && !begins;
+  if (mark.hasPlace() && !follows_gap && !continuesBody(run, mark)) run.needs_gap = true;
   run.advance(mark, stamped);
+  return mark.step < Step::Begin && std::exchange(run.needs_gap, false);
 }
 
 }  // namespace sse::channel

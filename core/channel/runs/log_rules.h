@@ -28,7 +28,9 @@ namespace sse::channel {
 /// event log has lost events since Run::placed, for which readers receive a gap.
 [[nodiscard]] bool isAcceptedInLog(const Run& run, const WriterMark& mark, bool after_loss);
 
-/// Updates `run` with a mark that `isAcceptedInLog` has accepted.
-void applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped);
+/// Updates `run` with a mark that `isAcceptedInLog` has accepted. Returns true if readers must receive a gap before the
+/// mark, because the text may not be continuous. That happens when a node starts after the log has evicted a run's
+/// chunks: it reports a length of 0, and the writer resends the body.
+[[nodiscard]] bool applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped, bool after_loss);
 
 }  // namespace sse::channel

@@ -27,6 +27,14 @@ EntryRef trimmed(const Entry& piece, WriterMark mark, const Body& body) {
   return Entry::make(event);
 }
 
+/// With the relay, returns true if `mark` was in flight when its run was deleted, and this node has never seen the run.
+/// A new run would start with a Begin, unless this node has missed events since the deletion.
+bool isOfDeletedRun(const StoredLog& log, const WriterMark& mark, std::uint64_t loss_anywhere) {
+  const Run& run = log.growth->run;
+  if (!run.isDeletedUnseen() || mark.step == Step::Begin) return false;
+  return log.extra().loss.of_run_at == INT64_MIN && (loss_anywhere == 0 || loss_anywhere < run.placed);
+}
+
 }  // namespace
 
 LocalRunState& MarkIntake::runStateOf(StoredLog& log) {
@@ -34,6 +42,7 @@ LocalRunState& MarkIntake::runStateOf(StoredLog& log) {
   log.growth = std::make_unique<LocalRunState>();
   const bool known = !names_.followsLog() || log.recovered || log.deletion() != 0;
   log.growth->unknown_upto = known ? 0 : retention_.unknownUpto();
+  if (log.deleted) log.growth->erase(0, log.deletion());
   log.marked.store(true, std::memory_order_relaxed);
   any_came_ = true;
   return *log.growth;
@@ -81,6 +90,11 @@ Admitted MarkIntake::admitFromLog(StoredLog& log, const Mark& mark, const Stampe
     ++retention_.runs.left_out;
     store_.skipTo(stamped.position + 1);
     return Admitted::Rejected;
+  }
+  if (run_state.discontinuities.contains(stamped.position)) stamped.entry->setDiscontinuous();
+  if (written != nullptr && written->step == Step::Begin && arrival.now_us < log.extra().doubt_until) {
+    run_state.run.needs_gap = true;
+    log.extras().doubt_until = 0;
   }
   append(log, *stamped.entry, arrival);
   return Admitted::Yes;
@@ -148,7 +162,8 @@ Admitted MarkIntake::admitEdit(StoredLog& log, const EditMark& mark, const Entry
 Admitted MarkIntake::admitFromRelay(StoredLog& log, const WriterMark& mark, EntryRef entry, Arrival arrival) {
   LocalRunState& run_state = *log.growth;
   Run& run = run_state.run;
-  auto verdict = run_state.relay.validate(run, mark);
+  auto verdict =
+      isOfDeletedRun(log, mark, loss_anywhere_) ? RelayRules::Verdict() : run_state.relay.validate(run, mark);
   const bool same_body = mark.bodyName() == run.body.name;
   if (verdict.accepted && mark.step == Step::Piece && same_body && mark.from < run.body.bytes) {
     const auto rest = trimmed(*entry, mark, run.body);

@@ -83,6 +83,7 @@ void Run::advance(const WriterMark& mark, const Stamped& stamped) {
   ending = mark.ending;
   failed = mark.failed;
   end = mark.step == Step::End ? stamped.entry : EntryRef();
+  if (first_shown == 0 && mark.step < Step::Begin) first_shown = stamped.position;
   if (mark.hasPlace()) {
     placed = stamped.position;
     measured = true;

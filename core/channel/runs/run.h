@@ -58,7 +58,9 @@ struct Run {
   bool whole = false;      ///< `start` is the run's Begin, and nothing is missing before it
   std::uint64_t last = 0;  ///< position of the newest mark
   Identity last_id;
-  std::uint64_t placed = 0;  ///< position of the newest mark that stated the body's length, or else `start`
+  std::uint64_t placed = 0;       ///< position of the newest mark that stated the body's length, or else `start`
+  std::uint64_t first_shown = 0;  ///< position of the first chunk or End that this node has seen, or 0
+  bool needs_gap = false;         ///< with an event log: readers must receive a gap before the next chunk or End
   /// Position of the newest Open that skipped writer numbers, or else `start`. If the event log has a loss after it,
   /// the next Open must skip numbers; see `nextWriter`.
   std::uint64_t renumbered = 0;
@@ -71,6 +73,9 @@ struct Run {
   [[nodiscard]] bool begun() const { return id != 0 && !deleted; }
   [[nodiscard]] bool growing() const { return begun() && ending == Ending::None; }
   [[nodiscard]] bool ended() const { return begun() && ending != Ending::None; }
+  /// Returns true if the channel was deleted at position `placed`, and this node does not know which run it had. A
+  /// deletion erases the run's marks, so this is the state after a restart.
+  [[nodiscard]] bool isDeletedUnseen() const { return deleted && id == 0; }
   /// Returns true if a reader at `position` will reach the run's first known mark, and that mark is not its Begin.
   /// Always false for Edits, whose readers check for losses themselves.
   [[nodiscard]] bool lacksBeginAfter(std::uint64_t position) const {

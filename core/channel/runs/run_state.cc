@@ -10,7 +10,8 @@ bool RunState::addFromLog(const Mark& mark, const Stamped& stamped, bool after_l
   if (edit != nullptr && edits.accepts(run, *edit)) {
     edits.apply(run, *edit, stamped);
   } else if (written != nullptr && isAcceptedInLog(run, *written, after_loss)) {
-    applyFromLog(run, *written, stamped);
+    if (applyFromLog(run, *written, stamped, after_loss)) discontinuities.add(stamped.position, max_ranges);
+    discontinuities.endRange();
   } else {
     if (!std::holds_alternative<PauseMark>(mark)) left_out.add(stamped.position, max_ranges);
     return false;
@@ -25,12 +26,13 @@ bool RunState::noteOrdinary(const Identity& id) {
   return true;
 }
 
-void RunState::erase(std::uint64_t number) {
+void RunState::erase(std::uint64_t number, std::uint64_t position) {
   // A run of Edits has a random number, which cannot be used to order later runs.
   const auto id = run.edited ? 0 : run.id;
   run = {};
   run.id = id;
   run.deleted = true;
+  run.placed = position;
   relay = {};
   edits.erase(number);
 }

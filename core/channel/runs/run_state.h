@@ -24,6 +24,7 @@ struct RunState {
   Edits edits;
   RelayRules relay;
   RejectedRanges left_out;
+  RejectedRanges discontinuities;  ///< accepted marks that need a gap before them; see Entry::discontinuous
 
   /// Validates the next mark from the event log, and either applies it or records it as rejected. Returns true if the
   /// mark is accepted. `after_loss` is passed to `isAcceptedInLog`, and `max_ranges` to RejectedRanges::add.
@@ -31,8 +32,8 @@ struct RunState {
   /// Records an event without a mark. Returns true if the event restarts the writer timeout, which it does when a run
   /// is in progress and has no writer.
   bool noteOrdinary(const Identity& id);
-  /// Resets the state because the channel was deleted. `number` is the event number of the deletion.
-  void erase(std::uint64_t number);
+  /// Resets the state because the channel was deleted. The arguments are the deletion's event number and position.
+  void erase(std::uint64_t number, std::uint64_t position);
 };
 
 /// A RunState plus what only this node knows about the channel. Owned by the channel's StoredLog and guarded by the

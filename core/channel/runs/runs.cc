@@ -161,6 +161,7 @@ ChannelState Runs::state(std::string_view channel) const {
   if (log == nullptr) return state;
   state.plain = log->plain;
   if (log->size() > 0 && log->newest()->kind() != EventKind::Hole) state.newest = log->newest()->identity();
+  state.run.deleted = log->deleted;
   if (!log->growth) return state;
   const LocalRunState& run_state = *log->growth;
   state.run = run_state.run;
@@ -300,6 +301,15 @@ void Runs::recover(std::string_view channel, RecoveredState recovered, std::int6
   log->recovered = true;
   if (log->growth) log->growth->notePast();
   const Run& found = recovered.run_state.run;
+  if (found.deleted && log->run() == nullptr) {
+    log->deleted = true;
+    // The event log still has the marks that were in flight during the deletion, and readers must not receive them.
+    LocalRunState& erased = parts_.intake.marks.runStateOf(*log);
+    if (erased.run.id != 0) return;
+    erased.run = found;
+    erased.left_out = std::move(recovered.run_state.left_out);
+    return;
+  }
   const auto age_us = found.end ? ageUsOfEnd(found.end->idempotency()) : 0;
   if (!found.begun() || age_us >= retention.limits().ended_ms * 1000) return;
   LocalRunState& run_state = parts_.intake.marks.runStateOf(*log);
@@ -314,6 +324,13 @@ void Runs::recover(std::string_view channel, RecoveredState recovered, std::int6
   retention.updateRunState(*log);
 }
 
+void Runs::noteRewind(std::string_view channel, std::int64_t now_us) {
+  const base::Lock lock(parts_.mutex);
+  if (!parts_.names.followsLog() || parts_.retention.log_begins <= parts_.names.base()) return;
+  StoredLog* log = parts_.retention.findOrMake(channel, now_us);
+  if (log != nullptr && log->run() == nullptr) log->extras().doubt_until = now_us + kDoubtUs;
+}
+
 Runs::Older Runs::judgeOlder(const Entry& entry, const Query& query) const {
   if (!visible(entry, query) || !isSince(entry, query)) return Older::Hidden;
   if (entry.step() == Step::None) return Older::Shown;
@@ -322,7 +339,10 @@ Runs::Older Runs::judgeOlder(const Entry& entry, const Query& query) const {
   if (log == nullptr || !log->growth) return Older::Shown;
   const RejectedRanges& rejected = log->growth->left_out;
   if (entry.position() <= rejected.forgotten()) return Older::Forgotten;
-  return rejected.contains(entry.position()) ? Older::Hidden : Older::Shown;
+  if (rejected.contains(entry.position())) return Older::Hidden;
+  const RejectedRanges& discontinuities = log->growth->discontinuities;
+  if (entry.position() <= discontinuities.forgotten()) return Older::Forgotten;
+  return discontinuities.contains(entry.position()) ? Older::ShownAfterGap : Older::Shown;
 }
 
 Placement Runs::place(const Log* of, const Received& client) const {

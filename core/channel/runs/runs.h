@@ -131,9 +131,13 @@ class Runs {
   /// Replaces this node's state of `channel` with the state recovered from the event log, unless the node already knows
   /// more of the run than the log still has. Call it on the thread that appends the event log's events to the journal.
   void recover(std::string_view channel, RecoveredState recovered, std::int64_t now_us);
-  enum class Older : std::uint8_t { Shown, Hidden, Forgotten };
+  /// Records that a writer of `channel` must resend bytes that this node lacks. If the event log may have evicted its
+  /// whole run, readers may already have those bytes. A run that begins within a minute then starts with a gap.
+  void noteRewind(std::string_view channel, std::int64_t now_us);
+  enum class Older : std::uint8_t { Shown, ShownAfterGap, Hidden, Forgotten };
   /// Decides whether an entry read from the event log is delivered to the client of `query`. Older::Forgotten means
-  /// that the verdict on its mark is no longer known; see RejectedRanges::forgotten.
+  /// that the verdict on its mark is no longer known; see RejectedRanges::forgotten. Older::ShownAfterGap corresponds
+  /// to Entry::discontinuous.
   [[nodiscard]] Older judgeOlder(const Entry& entry, const Query& query) const;
 
   // Functions for the relay.

@@ -60,7 +60,7 @@ struct Listener {
     arrivals.tick(true, book.now);
     book.journal.sweep(book.now, SIZE_MAX);
   }
-  /// What a reader gets from the start: the text, `|` for a gap, `.` for the End.
+  /// What a reader gets from the start: the text, `|` for a gap, `!` for a discontinuity, `.` for the End.
   std::string read() {
     Log* logs[] = {book.join("run")};
     Query query;
@@ -69,6 +69,7 @@ struct Listener {
     std::vector<EntryRef> entries;
     std::string got = book.journal.read(query, entries).lost ? "|" : "";
     for (const auto& entry : entries) {
+      if (entry->discontinuous()) got += "!";
       got += entry->kind() == EventKind::Hole ? "|" : entry->step() == Step::End ? "." : dataOf(entry->body());
     }
     book.journal.leave(logs[0], 0, book.now);
@@ -80,6 +81,8 @@ struct Listener {
   Arrivals arrivals{book.journal, 0};
   std::map<Tag, std::uint64_t> numbers;
 };
+
+EntryRef deletionOfRun() { return Entry::make(Draft{EventKind::DeleteChannel, "run", {}, {}, {}, {}, {}, {}}); }
 
 }  // namespace
 
@@ -109,7 +112,69 @@ TEST_CASE("a node that begins to read a log between two pieces takes the next on
   node.get(kFar, pen.step(Step::Alive));
   node.get(kFar, pen.piece(1, 3));
   node.get(kFar, pen.step(Step::End));
-  CHECK((node.read() == "|bc." && !node.run().whole));
+  CHECK((node.read() == "|!bc." && !node.run().whole));
+}
+
+TEST_CASE("with a log, a mark that does not continue the body is discontinuous") {
+  Listener node;
+  node.book.journal.follow(kFar, 0, node.book.now);
+  Pen first(1, "abcd");
+  Pen second(2, "abcd");
+  node.get(kFar, first.step(Step::Begin));
+  node.get(kFar, first.piece(0, 2));
+  node.get(kFar, second.step(Step::Open));
+  SUBCASE("an overlapping chunk") {
+    node.get(kFar, second.piece(0, 3));
+    node.get(kFar, second.piece(3, 4));
+    CHECK(node.read() == "|ab!abcd");
+  }
+  SUBCASE("the End of different bytes") {
+    second.text = "aX";
+    node.get(kFar, second.piece(0, 2));
+    node.get(kFar, second.step(Step::End));
+    CHECK(node.read() == "|ab!.");
+  }
+  SUBCASE("the Close of a shorter body, which readers do not see") {
+    node.get(kFar, second.piece(0, 1));
+    node.get(kFar, second.step(Step::Close));
+    node.get(kFar, entryOf("run", {.step = Step::End, .ending = Ending::Done, .run = 1}));
+    CHECK(node.read() == "|ab!.");
+  }
+}
+
+TEST_CASE("a chunk that was in flight during a deletion does not revive a run that the node never saw") {
+  Listener node;
+  SUBCASE("with a log") { node.book.journal.follow(kFar, 0, node.book.now); }
+  SUBCASE("with the relay") {}
+  Pen deleted(1, "ab");
+  node.get(kFar, deletionOfRun());
+  CHECK(node.run().deleted);
+  node.get(kFar, deleted.piece(1, 2));
+  CHECK(node.run().deleted);
+  Pen next(1, "c", 2);
+  node.get(kFar, next.step(Step::Begin));
+  node.get(kFar, next.piece(0, 1));
+  CHECK(node.read() == "|c");
+}
+
+TEST_CASE("a run whose Begin was lost after a deletion is accepted") {
+  Listener node;
+  SUBCASE("with a log") { node.book.journal.follow(kFar, 0, node.book.now); }
+  SUBCASE("with the relay") {}
+  node.get(kFar, deletionOfRun());
+  node.book.journal.appendHole({kFar, ++node.numbers[kFar]}, false, node.book.now);
+  node.get(kFar, Pen(1, "ab").piece(1, 2));
+  CHECK(node.run().growing());
+}
+
+TEST_CASE("a node learns of a deletion from late history") {
+  Listener node;
+  const auto deletion = deletionOfRun();
+  auto event = deletion->view();
+  event.id = {kPeer, 7};
+  const auto late = Entry::make(event);
+  node.book.journal.appendLate({&late, 1}, node.book.now);
+  CHECK(node.run().deleted);
 }
 
 TEST_CASE("with a log, no mark undoes a `lost`, whenever a node has begun to read") {
