@@ -1,8 +1,9 @@
 # shellcheck shell=bash
-# What is made of the tarballs in $out, and the libraries' packages. Sourced by scripts/release.
+# Builds the wheels, npm package and installer for the tarballs in $out, and the SDK packages. Sourced by
+# scripts/release.
 
 : "${version:?}" "${out:?}" "${work:?}"
-programs=$work/programs # a folder for each tarball: linux-x86_64
+programs=$work/programs # has one folder per tarball, such as linux-x86_64
 packed=$work/packed
 
 pack_all() {
@@ -23,7 +24,7 @@ pack_all() {
   cp "$packed"/* "$out/"
 }
 
-# unpack_program TARBALL: without its manuals, its service and the plugin SDK.
+# unpack_program TARBALL: unpacks it into $programs, without the man pages, the service and the plugin SDK.
 unpack_program() {
   local name folder
   [ -f "$1" ] || { echo "release: expected a tarball $1, found none; scripts/release builds one" >&2; return 1; }
@@ -35,7 +36,7 @@ unpack_program() {
   cp "$folder/share/doc/sse-cluster/sbom.cdx.json" "$packed/$name.cdx.json"
 }
 
-# glibc_of PROGRAM: the oldest one that it runs on, such as 2.34.
+# glibc_of PROGRAM: prints the oldest glibc version that the program runs on, such as 2.34.
 glibc_of() {
   readelf --version-info "$1/bin/sse-cluster" "$1"/lib/sse-cluster/runtime/* |
     sed -n 's/.*Name: GLIBC_\([0-9.]*\) .*/\1/p' | sort -V | tail -n 1
@@ -54,7 +55,7 @@ advice_without_build() {
   fi
 }
 
-# copy_sources python|npm: into a new $work/package.
+# copy_sources python|npm: replaces $work/package with a copy of that package's sources.
 copy_sources() {
   rm -rf "$work/package"
   cp -r "packaging/$1" "$work/package"
@@ -75,7 +76,7 @@ declare_wheel_licenses() {
     -e 's|^license-files = .*|license-files = ["LICENSE", "bundled/*", "bundled/*/*"]|' "$work/package/pyproject.toml"
 }
 
-# pack_wheel [PROGRAM]: without one, the wheel that pip takes on all other systems.
+# pack_wheel [PROGRAM]: builds the program's wheel, or without PROGRAM the fallback wheel for unsupported systems.
 pack_wheel() {
   local module=$work/package/src/sse_cluster_server glibc
   copy_sources python
@@ -107,11 +108,11 @@ pack_libraries() {
   cp -r --parents package.json LICENSE clients/js/{commonjs,src,types} "$work/library/"
   cp clients/js/README.md "$work/library/"
   npm_pack "$work/library"
-  # The chart's archive has the name that npm gives.
+  # npm's default file name would collide with the Helm chart's archive.
   mv "$packed/sse-cluster-$version.tgz" "$packed/sse-cluster-npm-$version.tgz"
 }
 
-# npm_pack FOLDER: npm takes a package from a workflow only if it names that workflow's repository.
+# npm_pack FOLDER: packs the folder. npm accepts a package from a workflow only if it names that workflow's repository.
 npm_pack() (
   cd "$1" || exit
   [ -z "${SSE_REPOSITORY:-}" ] || npm pkg set repository.type=git repository.url="git+$SSE_REPOSITORY.git"
