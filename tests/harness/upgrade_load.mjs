@@ -84,7 +84,7 @@ export class UpgradeLoad {
 
   /**
    * Stores some history and starts the load. `hasOneOrder` is false for the relay, which orders only the events that
-   * one node has accepted (docs/guarantees.md, "Ordering"). With the interpreter `python`, the Python SDK takes part.
+   * one node has accepted (docs/failures.md, "Relay"). With the interpreter `python`, the Python SDK takes part.
    */
   static async start(stage, front, release, { hasOneOrder, python }) {
     const load = Object.assign(new UpgradeLoad(), { stage, hasOneOrder, http: new HttpClient(stage, front) });
