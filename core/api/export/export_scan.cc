@@ -86,6 +86,8 @@ Result<void> ExportScan::writeLogPage(const LogPage& page, std::string& out) {
     } else if (archive::isEdit(*entry)) {
       countStream(*entry);
     } else if (entry->position() > page.lost && runs_->accepts(entry)) {
+      if (runs_->needsGapBefore(*entry))
+        writeEntry(*channel::Entry::make(Loss{std::string(entry->channel()), {}}), out);
       writeEntry(*entry, out);
     }
   }

@@ -98,6 +98,16 @@ TEST_CASE("an export leaves out the marks and events that the rules for runs rej
   CHECK(log.finish() == ExportedRecords{"run-start", "a", "b", "run-end"});
 }
 
+TEST_CASE("an export has a gap before a chunk that does not continue its run") {
+  ExportedLog log;
+  log.addMark(stepOfWriter(Step::Begin, kFirstWriter, 1));
+  log.addMark(stepOfWriter(Step::Piece, kFirstWriter, 2, 0), "a");
+  auto resent = stepOfWriter(Step::Piece, kSecondWriter, 2, 0);
+  resent.to = 2;
+  log.addMark(resent, "ab");
+  CHECK(log.finish() == ExportedRecords{"run-start", "a", "gap", "ab"});
+}
+
 TEST_CASE("a chunk that was in flight when its channel was deleted is not exported") {
   ExportedLog log;
   log.addDeletion();
