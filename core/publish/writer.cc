@@ -134,6 +134,9 @@ void Writer::decide() {
   }
   if (rejection) {
     conflict_ = rejection->conflict;
+    if (conflict_ == Conflict::OffsetMismatch) {
+      appender_.shared().journal.runs().noteRewind(config_.channel, base::microseconds(appender_.loop().now()));
+    }
     return abort(std::move(rejection->error));
   }
   if (body != nullptr) return resume(found, *body);
