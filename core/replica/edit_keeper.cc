@@ -1,6 +1,7 @@
 #include "replica/edit_keeper.h"
 
 #include <utility>
+#include <vector>
 
 #include "publish/edit.h"
 
@@ -18,7 +19,8 @@ void EditKeeper::tick() {
   const auto known = journal.runs().logBeginsBeforeEdits();
   const auto head = journal.head();
   const auto now = appender_.loop().now();
-  const bool due = now - asked_at_ >= (head != asked_head_ ? kAskBusyLogEvery : kAskQuietLogEvery);
+  const bool is_busy = head != asked_head_ || !conflicts_.empty();
+  const bool due = now - asked_at_ >= (is_busy ? kAskBusyLogEvery : kAskQuietLogEvery);
   if (!known || !due || in_flight_ > 0 || !appender_.check(publish::Source::Edit)) return;
   asked_at_ = now;
   asked_head_ = head;
@@ -29,16 +31,35 @@ void EditKeeper::tick() {
 void EditKeeper::repeatDropped(std::uint64_t log_begins) {
   const publish::Shared& shared = appender_.shared();
   auto& runs = shared.journal.runs();
+  const auto conflicts = std::exchange(conflicts_, {});
   publish::Submissions edits;
+  std::vector<std::pair<std::string, std::uint64_t>> attempts;
   for (auto& [channel, values, keep_ms] : runs.findDropped(log_begins, kMaxChannels, shared.unix_ms())) {
     const Edit edit{.values = std::move(values), .keep = Duration(keep_ms)};
-    if (auto entry = publish::entryOfEdit(shared, channel, edit, runs.state(channel)))
-      edits.push_back({*std::move(entry)});
+    const auto state = runs.state(channel);
+    const auto conflict = conflicts.find(channel);
+    const bool is_blocked = conflict != conflicts.end() && conflict->second == state.newest_edit;
+    auto entry = publish::entryOfEdit(shared, channel, edit, state, is_blocked);
+    if (!entry) continue;
+    edits.push_back({*std::move(entry)});
+    attempts.emplace_back(channel, state.newest_edit);
   }
   in_flight_ = edits.size();
   if (edits.empty()) return;
-  appender_.append(std::move(edits), publish::Source::Edit,
-                   [this](std::size_t /*index*/, const auto& /*outcome*/) { --in_flight_; });
+  auto done = [this, attempts = std::move(attempts)](std::size_t index, const channel::Submission& outcome) {
+    if (publish::cameSecond(outcome)) conflicts_.insert(attempts[index]);
+    if (--in_flight_ == 0) finishRound();
+  };
+  appender_.append(std::move(edits), publish::Source::Edit, std::move(done));
+}
+
+void EditKeeper::finishRound() {
+  if (conflicts_.empty()) return;
+  in_flight_ = 1;
+  appender_.catchUp([this](bool current) {
+    if (!current) conflicts_.clear();
+    in_flight_ = 0;
+  });
 }
 
 }  // namespace sse::replica

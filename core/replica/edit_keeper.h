@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <string>
 
 #include "publish/appender.h"
 #include "replica/log_pages.h"
@@ -15,6 +17,9 @@ namespace sse::replica {
 /// For example, a Durable Stream was last changed at event 40 and must be kept for a day. After an hour the log is full
 /// and evicts everything up to event 900. Each node notices this, within a second if the log is busy, and appends an
 /// Edit that repeats the stream's state. The first of these Edits is accepted.
+///
+/// An Edit that the nodes have rejected can make the log treat a valid one as a duplicate. If a channel is unchanged
+/// after such a conflict although the node has caught up, the next round uses another name (see publish::entryOfEdit).
 class EditKeeper {
  public:
   static constexpr std::size_t kMaxChannels = 256;  ///< maximum number of channels rewritten in one round
@@ -27,10 +32,13 @@ class EditKeeper {
 
  private:
   void repeatDropped(std::uint64_t log_begins);
+  void finishRound();
 
   publish::Appender& appender_;
   LogPages& pages_;
-  std::size_t in_flight_ = 0;  ///< operations in flight: the query to the log, or the Edits
+  std::size_t in_flight_ = 0;  ///< operations in flight: a query to the log, or the Edits
+  /// ChannelState::newest_edit of each channel whose Edit has lost a conflict in the last round.
+  std::map<std::string, std::uint64_t> conflicts_;
   Clock::time_point asked_at_;
   std::uint64_t asked_head_ = 0;
 };

@@ -28,6 +28,8 @@ constexpr const char* kNotAlone =
 constexpr Duration kLosing{250};
 /// How long the log may reject an Edit of an unchanged channel as a duplicate before the request uses another name.
 constexpr Duration kBlocked{1000};
+/// The longest delay between two such attempts.
+constexpr Duration kMaxEditBackoff{250};
 /// Maximum number of failed Edits per request. A plugin that retried forever would block its loop.
 constexpr int kMaxFailed = 8;
 
@@ -78,6 +80,7 @@ struct ChangeHandler::Task {
 
   std::optional<std::uint64_t> preceding = {};  ///< ChannelState::newest_edit at the last attempt to edit
   Clock::time_point preceding_since = {};       ///< time of the first attempt with that value
+  Duration backoff = {};                        ///< delay before the next attempt with that value
   bool blocked = false;                         ///< attempts with that value have failed for kBlocked
 
   std::shared_ptr<access::WriterQuota> bodies = {};  ///< shared because a task may outlive its handler
@@ -245,8 +248,12 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
 
 void ChangeHandler::pause(const Request& request, const Shared& task, Change change, Duration time) {
   task->paused = true;
-  paused_[task.get()] = parts_.loop.after(time, [this, task, go_on = later(request, task, std::move(change))] {
-    parts_.loop.post([go_on] { go_on(true); });
+  delay(task, time, [go_on = later(request, task, std::move(change))] { go_on(true); });
+}
+
+void ChangeHandler::delay(const Shared& task, Duration time, std::function<void()> then) {
+  paused_[task.get()] = parts_.loop.after(time, [this, task, then = std::move(then)] {
+    parts_.loop.post(then);
     paused_.erase(task.get());
   });
 }
@@ -266,14 +273,10 @@ void ChangeHandler::askForPause(Task& task, const std::string& channel, Clock::d
 ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& task, Change&& change, Edit&& edit,
                                         const channel::ChannelState& state) {
   auto& node = parts_.node;
-  // An Edit that followed a lost one is rejected, but the log still treats a later Edit with its count as a duplicate.
-  // Catching up rules out the other explanation: a competing Edit that has not reached this node yet.
   if (std::exchange(task->preceding, state.newest_edit) != state.newest_edit) {
     task->preceding_since = parts_.loop.now();
     task->blocked = false;
-  } else if (parts_.loop.now() - task->preceding_since >= kBlocked && !std::exchange(task->blocked, true)) {
-    parts_.appender.catchUp(later(request, task, std::move(change)));
-    return {};
+    task->backoff = {};
   }
   ++task->failed;  // undone by `edited` after a success or a conflict that is retried
   auto entry = publish::entryOfEdit(parts_.appender.shared(), change.channel, edit, state, task->blocked);
@@ -328,11 +331,12 @@ void ChangeHandler::awaitEdit(const Request& request, const Shared& task, Change
                               channel::EntryRef entry) {
   busy_.try_emplace(change.channel);
   edit.data.reset();
-  auto done = [this, task, ticket = parts_.waiting.keep(request), change = std::move(change), edit = std::move(edit),
-               sent = parts_.loop.now()](std::size_t /*index*/, const channel::Submission& outcome) {
+  auto name = change.channel;
+  auto finish = [this, task, ticket = parts_.waiting.keep(request), change = std::move(change), edit = std::move(edit)](
+                    const channel::Submission& outcome, Clock::duration trip) {
     auto queue = busy_.extract(change.channel);
     parts_.waiting.goOn(ticket, [&](const Request& kept) {
-      if (publish::cameSecond(outcome)) askForPause(*task, change.channel, parts_.loop.now() - sent);
+      if (publish::cameSecond(outcome)) askForPause(*task, change.channel, trip);
       run(kept, task, [&] { return edited(task, change, edit, outcome); });
     });
     const bool log_away = outcome.problem && outcome.problem->code == Code::Unavailable;
@@ -340,7 +344,27 @@ void ChangeHandler::awaitEdit(const Request& request, const Shared& task, Change
     // Fail all queued requests now. Otherwise, each in turn would wait just as long for the unavailable log.
     for (const auto& go_on : queue.mapped()) go_on(false);
   };
+  auto done = [this, task, name = std::move(name), finish = std::move(finish), sent = parts_.loop.now()](
+                  std::size_t /*index*/, const channel::Submission& outcome) {
+    const auto trip = parts_.loop.now() - sent;
+    if (!publish::cameSecond(outcome)) return finish(outcome, trip);
+    backOff(task, name, [finish, outcome, trip] { finish(outcome, trip); });
+  };
   parts_.appender.append({{std::move(entry)}}, publish::Source::Edit, std::move(done));
+}
+
+void ChangeHandler::backOff(const Shared& task, const std::string& channel, std::function<void()> then) {
+  if (task->preceding != parts_.node.journal->runs().state(channel).newest_edit) return then();
+  // An Edit that followed a lost one is rejected, but the log still treats a later Edit with its count as a duplicate.
+  // Catching up rules out the other explanation: a competing Edit that has not reached this node yet.
+  if (!task->blocked && parts_.loop.now() - task->preceding_since >= kBlocked) {
+    return parts_.appender.catchUp([this, task, then = std::move(then)](bool current) {
+      task->blocked = current;
+      current ? then() : delay(task, kMaxEditBackoff, then);
+    });
+  }
+  task->backoff = std::clamp(2 * task->backoff, Duration(1), kMaxEditBackoff);
+  delay(task, task->backoff, std::move(then));
 }
 
 /// Resumes the requests in order until one has an Edit in flight. The remaining requests then wait for that Edit.

@@ -70,11 +70,15 @@ class ChangeHandler {
   [[nodiscard]] Result<void> checkHeadroom(const Request& request, const Task& task, std::string_view channel,
                                            const Edit& edit, const channel::ChannelState& state) const;
   void awaitEdit(const Request& request, const Shared& task, Change&& change, Edit&& edit, channel::EntryRef entry);
+  /// Calls `then` when a request whose Edit has lost a conflict may retry: at once if the channel has changed, and
+  /// otherwise after a backoff. The channel stays busy meanwhile, so that waiting requests keep their order.
+  void backOff(const Shared& task, const std::string& channel, std::function<void()> then);
   void resumeWaiting(const std::string& channel, std::list<std::function<void(bool)>> waiting);
   Step edited(const Shared& task, const Change& change, const Edit& edit, const channel::Submission& outcome) const;
   /// Call this when the request's Edit has lost a conflict. `trip` is the round-trip time of that attempt.
   void askForPause(Task& task, const std::string& channel, Clock::duration trip) const;
   void pause(const Request& request, const Shared& task, Change change, Duration time);
+  void delay(const Shared& task, Duration time, std::function<void()> then);
   void read(const Request& request, const Shared& task, Reading reading);
   [[nodiscard]] bool isPrivate(const Request& request, const Decision& decision, const std::string& channel) const;
 
