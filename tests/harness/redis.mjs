@@ -22,7 +22,8 @@ export class Redis {
   async start() {
     const place = ['--bind', this.on.address, '--port', String(this.port), '--protected-mode', 'no'];
     const args = [...place, '--dir', this.store, '--save', '', ...this.args];
-    this.program = new Program(args, { program: 'redis-server', prefix: this.on.prefix });
+    const program = process.env.SSE_REDIS_SERVER ?? 'redis-server';
+    this.program = new Program(args, { program, prefix: this.on.prefix });
     await until('Redis answers', async () => /PONG|NOAUTH/.test(await this.cli('ping').catch(() => '')));
     return this;
   }

@@ -217,6 +217,16 @@ export class RedisCluster {
     return master;
   }
 
+  /**
+   * Creates a user with the permissions for a single server and with `rules`, and returns its `redis.*` options.
+   * @param {...string} rules
+   */
+  async createUser(...rules) {
+    const basic = 'on >secret ~{sse}:* +@read +@write +@scripting -@dangerous +info +time'.split(' ');
+    for (const server of this.servers) await expectOk(server, 'ACL', 'SETUSER', 'sse', ...basic, ...rules);
+    return { user: 'sse', password: 'secret' };
+  }
+
   /** Runs `redis-cli --cluster COMMAND`. */
   async manage(command, ...options) {
     const words = ['--cluster', command, this.servers[0].address, '--cluster-yes', ...options];

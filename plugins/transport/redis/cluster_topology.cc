@@ -1,5 +1,6 @@
 #include "transport/redis/cluster_topology.h"
 
+#include <set>
 #include <utility>
 
 namespace sse::redis {
@@ -23,6 +24,19 @@ Endpoint announcedEndpoint(const redisReply& server, const std::string& queried_
   return {host.empty() ? queried_host : std::string(host), static_cast<std::uint16_t>(port)};
 }
 
+/// `server` has an endpoint, a port, a node ID and optionally a map of its other addresses.
+ClusterMember slotServerOf(const redisReply& server, const std::string& queried_host) {
+  const auto fields = itemsOf(server);
+  const auto other_address = [&fields](std::string_view name) {
+    return fields.size() > 3 ? textOf(mapField(*fields[3], name)) : std::string_view();
+  };
+  const auto host = textAt(server, 0) == "?" ? other_address("ip") : textAt(server, 0);
+  return {
+      .endpoint = {host.empty() ? queried_host : std::string(host), static_cast<std::uint16_t>(numberAt(server, 1))},
+      .hostname = std::string(other_address("hostname")),
+      .id = std::string(textAt(server, 2))};
+}
+
 }  // namespace
 
 std::vector<ClusterMember> clusterMembersOf(const redisReply& shards, const std::string& queried_host, bool uses_tls) {
@@ -39,6 +53,23 @@ std::vector<ClusterMember> clusterMembersOf(const redisReply& shards, const std:
                          .is_master = textOf(mapField(*server, "role")) == "master"});
     }
     ++index;
+  }
+  return members;
+}
+
+std::vector<ClusterMember> slotServersOf(const redisReply& ranges, const std::string& queried_host) {
+  constexpr std::size_t kMasterField = 2;  // after the first and the last slot, and before the replicas
+  std::vector<ClusterMember> members;
+  std::set<std::string> listed;  // A shard appears once for each of its ranges.
+  for (const auto* const range : itemsOf(ranges)) {
+    const auto fields = itemsOf(*range);
+    const auto shard = members.size();
+    for (auto i = kMasterField; i < fields.size(); ++i) {
+      auto member = slotServerOf(*fields[i], queried_host);
+      member.shard = shard;
+      member.is_master = i == kMasterField;
+      if (member.endpoint.port != 0 && listed.insert(member.id).second) members.push_back(std::move(member));
+    }
   }
   return members;
 }

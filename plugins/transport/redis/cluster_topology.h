@@ -24,6 +24,9 @@ struct ClusterMember {
 /// host of servers that announce no address. [any]
 std::vector<ClusterMember> clusterMembersOf(const redisReply& shards, const std::string& queried_host, bool uses_tls);
 
+/// Parses the reply to CLUSTER SLOTS, which lacks masters without slots and may lack new replicas. [any]
+std::vector<ClusterMember> slotServersOf(const redisReply& ranges, const std::string& queried_host);
+
 /// Returns the hash slot of a key. [any]
 std::uint16_t hashSlotOf(std::string_view key);
 

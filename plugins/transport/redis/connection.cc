@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::size_t kReadAtOnce = 1 << 16;
 constexpr std::size_t kMaxTaken = 1 << 20;  ///< written bytes after which the output buffer is compacted
+constexpr std::int64_t kSlowestBytesPerMs = 10;
 
 /// Maps the first word of an error reply to its code.
 constexpr std::pair<std::string_view, Code> kCodes[] = {
@@ -71,7 +72,8 @@ void Connection::send(std::span<const std::string_view> words, Done done, Leave 
   char* command = nullptr;
   const int size = redisFormatCommandArgv(&command, static_cast<int>(words.size()), texts.data(), sizes.data());
   if (size < 0) return done(Error{Code::Unavailable, "no memory for a command"});
-  commands_.push_back({std::move(done), written_ + output_.size() - taken_});
+  if (commands_.empty()) oldest_since_ = host_.loop().now();
+  commands_.push_back({std::move(done), written_ + output_.size() - taken_, size});
   output_.append(command, static_cast<std::size_t>(size));
   redisFreeCommand(command);
   // If the socket is full, `onReady` continues writing when it becomes writable.
@@ -98,6 +100,10 @@ void Connection::write() {
 }
 
 bool Connection::takeActivity() { return std::exchange(has_read_, false); }
+
+bool Connection::mayBeUploading() const {
+  return isBusy() && host_.loop().now() - oldest_since_ < Duration(commands_.front().size / kSlowestBytesPerMs);
+}
 
 void Connection::read() {
   has_read_ = true;
@@ -127,6 +133,7 @@ bool Connection::answer() {
   if (commands_.empty()) return true;
   const auto done = std::move(commands_.front().done);
   commands_.pop_front();
+  oldest_since_ = host_.loop().now();
   if (reply->type == REDIS_REPLY_ERROR) {
     done(errorOf(textOf(*reply)));
   } else {

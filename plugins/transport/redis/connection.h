@@ -62,11 +62,15 @@ class Connection {
   [[nodiscard]] bool isBusy() const { return !commands_.empty(); }
   /// Whether any bytes have arrived since the last call. [control]
   [[nodiscard]] bool takeActivity();
+  /// Whether a slow link may still be carrying the oldest outstanding command. This is estimated from its size, because
+  /// socket buffers and proxies hide the progress. [control]
+  [[nodiscard]] bool mayBeUploading() const;
 
  private:
   struct Command {
     Done done;
     std::uint64_t begin = 0;  ///< offset of the command's first byte in the connection's total output
+    std::int64_t size = 0;
   };
 
   void watch(std::uint32_t interest);
@@ -87,11 +91,13 @@ class Connection {
   std::size_t taken_ = 0;      ///< bytes of `output_` that have been written to the socket
   std::uint64_t written_ = 0;  ///< total bytes written to the socket
   std::deque<Command> commands_;
+  Clock::time_point oldest_since_;  ///< when the first of `commands_` became the first
   std::unique_ptr<redisReader, void (*)(redisReader*)> reader_;
   Lifetime alive_;
 };
 
-/// Translates an error reply. In every case, the command had no effect. [any]
+/// Translates an error reply. Redis does not roll back a script that fails halfway, so the command may have had a
+/// partial effect with Code::PermissionDenied and Code::System. The other errors occur before the first write. [any]
 ///
 /// - Code::LimitReached: the server is out of memory.
 /// - Code::Unauthenticated: the user name or password is missing or wrong.

@@ -14,6 +14,7 @@
 #include "sse/host.h"
 #include "transport/redis/config.h"
 #include "transport/redis/connection.h"
+#include "transport/redis/handover.h"
 #include "transport/redis/slot_locator.h"
 
 namespace sse::redis {
@@ -182,7 +183,9 @@ Sentinels::Done Sentinels::end() {
 }
 
 MasterResolver::MasterResolver(Host& host, const RedisConfig& config)
-    : host_(host), config_(config), sentinels_(std::make_unique<Sentinels>(host, config)) {}
+    : host_(host), config_(config), sentinels_(std::make_unique<Sentinels>(host, config)) {
+  place_.handover = std::make_shared<Handover>(host, config);
+}
 
 MasterResolver::~MasterResolver() = default;
 

@@ -12,6 +12,7 @@
 
 namespace sse::redis {
 
+class Handover;
 class Sentinels;
 class SlotLocator;
 
@@ -21,11 +22,13 @@ struct Place {
   std::string address;           ///< an IP address of `endpoint`
   std::string tls_name = {};     ///< the name that its certificate must contain; empty: the endpoint's host
   std::string cluster_run = {};  ///< in a Redis Cluster, the run ID of the slot's master; otherwise empty
-  /// In a Redis Cluster, the run IDs of servers from which that master lacks no write, separated by spaces. If one of
-  /// them had the log before, it has moved without loss.
+  /// The run IDs of servers from which the master lacks no write, separated by spaces. If one of them had the log
+  /// before, it has moved without loss.
   std::string predecessors = {};
   /// In a Redis Cluster, keys of the log may have been lost in a slot migration.
   bool may_lack_keys = false;
+  /// Outside a Redis Cluster, the session uses this to find `predecessors` once it has reached a master.
+  std::shared_ptr<Handover> handover = {};
 };
 
 /// Chooses the server to try next: each configured server in turn, or the master that the sentinels report. Each

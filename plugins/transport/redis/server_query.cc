@@ -4,11 +4,6 @@
 #include <utility>
 
 namespace sse::redis {
-namespace {
-
-constexpr Duration kQueryTimeout{3'000};
-
-}  // namespace
 
 ServerQuery::ServerQuery(Host& host, const RedisConfig& config, Request request, Done done)
     : host_(host), config_(config), request_(std::move(request)), done_(std::move(done)) {
@@ -30,27 +25,32 @@ void ServerQuery::tryNextPlace() {
   connection_ =
       std::make_unique<Connection>(host_, Endpoint{place.tls_name, place.endpoint.port}, place.address,
                                    config_.credentials->tls(), [this](const Error& error) { onBroken(error); });
-  timer_ = host_.loop().after(kQueryTimeout, [this] { connection_->fail({Code::Timeout, "no response in time"}); });
+  restartTimeout();
   connection_->open();
   logIn(*connection_, config_, [this](const ServerInfo& info) {
     response_.info = info;
-    sendCommands();
+    sendNextCommand();
   });
 }
 
-void ServerQuery::sendCommands() {
-  for (const auto& command : request_.commands) {
-    const std::vector<std::string_view> words(command.begin(), command.end());
-    connection_->send(words, [this](const Result<Reply>& reply) {
-      if (!connection_->isOpen()) return;
-      response_.replies.push_back(reply);
-      if (response_.replies.size() == request_.commands.size()) finish(response_);
-    });
-  }
+void ServerQuery::restartTimeout() {
+  timer_ = host_.loop().after(request_.timeout, [this] { connection_->fail({Code::Timeout, "no response in time"}); });
+}
+
+void ServerQuery::sendNextCommand() {
+  const auto command = request_.next_command ? request_.next_command(response_) : Command();
+  if (command.empty()) return finish(response_);
+  restartTimeout();
+  const std::vector<std::string_view> words(command.begin(), command.end());
+  connection_->send(words, [this](const Result<Reply>& reply) {
+    if (!connection_->isOpen()) return;
+    response_.replies.push_back(reply);
+    sendNextCommand();
+  });
 }
 
 void ServerQuery::onBroken(const Error& error) {
-  if (response_.replies.size() == request_.commands.size()) return;
+  if (is_finished_) return;
   if (error_.text.empty()) error_ = error;
   // Another name can only help if the certificate was rejected.
   if (error.code != Code::Unauthenticated) {
@@ -61,6 +61,7 @@ void ServerQuery::onBroken(const Error& error) {
 
 /// Deferred, because the connection or the constructor may be on the stack.
 void ServerQuery::finish(Result<Response> result) {
+  is_finished_ = true;
   timer_.cancel();
   host_.loop().post([this, result = std::move(result), alive = alive_.watch()] {
     if (alive.expired()) return;

@@ -16,18 +16,22 @@
 namespace sse::redis {
 
 /// Sends INFO and a few other commands to one server, on a connection of its own. It tries each address of the server's
-/// host name for up to three seconds. Owned by the SlotLocator; destroying it cancels the query. [control]
+/// host name in turn. Owned by the SlotLocator or the Handover; destroying it cancels the query. [control]
 class ServerQuery {
  public:
-  struct Request {
-    Endpoint endpoint;
-    std::vector<std::string> tls_names;  ///< the certificate must contain one of them; not empty
-    std::vector<std::vector<std::string>> commands;
-  };
   struct Response {
     Place place;  ///< the address and the certificate name that worked
     ServerInfo info;
     std::vector<Result<Reply>> replies;  ///< one for each command
+  };
+  using Command = std::vector<std::string>;
+  /// Chooses the next command from the replies so far. An empty command ends the query.
+  using NextCommand = std::function<Command(const Response& response)>;
+  struct Request {
+    Endpoint endpoint;
+    std::vector<std::string> tls_names;  ///< the certificate must contain one of them; not empty
+    NextCommand next_command = {};       ///< null if INFO is enough
+    Duration timeout{3'000};             ///< for each address to log in, and then for each command
   };
   using Done = std::function<void(const Result<Response>& response)>;
 
@@ -39,7 +43,8 @@ class ServerQuery {
 
  private:
   void tryNextPlace();
-  void sendCommands();
+  void restartTimeout();
+  void sendNextCommand();
   void onBroken(const Error& error);
   void finish(Result<Response> result);
 
@@ -49,6 +54,7 @@ class ServerQuery {
   Done done_;
   std::deque<Place> untried_;
   Response response_;
+  bool is_finished_ = false;
   Error error_;  ///< the first one
   std::unique_ptr<Connection> connection_;
   Registration timer_;

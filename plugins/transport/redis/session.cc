@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "transport/redis/handover.h"
+
 namespace sse::redis {
 namespace {
 
@@ -39,6 +41,7 @@ ServerInfo ServerInfo::of(std::string_view text) {
     if (name == "role") info.role = value;
     if (name == "run_id") info.run = value;
     if (name == "total_net_repl_input_bytes") info.was_replica = value != "0";
+    if (name == "connected_slaves") info.has_replicas = value != "0";
     if (name == "loading") info.loading = value != "0";
     if (name == "maxmemory") std::from_chars(value.data(), value.data() + value.size(), info.max_memory);
     if (name == "maxmemory_policy") info.eviction = value;
@@ -86,6 +89,8 @@ void logIn(Connection& connection, const RedisConfig& config, std::function<void
 namespace {
 
 constexpr Duration kConnectTimeout{2'000};
+constexpr Duration kSetupStepTimeout{5'000};
+constexpr Duration kHistoryInterval{1'000};
 constexpr Duration kDrainTimeout{2'000};
 constexpr Duration kLease{5'000};
 constexpr Duration kLeaseRenewalInterval{1'000};
@@ -107,12 +112,17 @@ Session::Session(Host& host, const RedisConfig& config, Place place, Events even
   feed_ = std::make_unique<Connection>(host_, certified, place_.address, tls, broken);
 }
 
+void Session::failAfter(Duration timeout) {
+  timer_ = host_.loop().after(timeout, [this] { fail({Code::Timeout, "no response in time"}); });
+}
+
 void Session::open() {
-  timer_ = host_.loop().after(kConnectTimeout, [this] { fail({Code::Timeout, "no response in time"}); });
+  failAfter(kConnectTimeout);
   commands_->open();
   logIn(*commands_, config_, [this](const ServerInfo& info) {
     info_ = info;
     if (const auto fit = checkServer(); !fit) return commands_->fail(fit.error());
+    failAfter(kSetupStepTimeout);
     for (std::size_t i = 0; i < kScripts; ++i) load(static_cast<Script>(i));
   });
 }
@@ -127,6 +137,7 @@ void Session::load(Script script) {
   const auto text = textOf(script);
   commands_->send({"SCRIPT", "LOAD", text}, [this, script](const Result<Reply>& reply) {
     if (!reply) return commands_->fail(reply.error());
+    failAfter(kSetupStepTimeout);
     const auto index = static_cast<std::size_t>(script);
     scripts_[index] = textOf(**reply);
     if (index + 1 == kScripts) openFeed();
@@ -138,7 +149,26 @@ void Session::openFeed() {
   feed_->open();
   logIn(*feed_, config_, [this](const ServerInfo& info) {
     if (info.run != info_.run) return feed_->fail({Code::Unavailable, "two connections reached two servers"});
-    isInCluster() ? renewLease() : becomeReady();
+    isInCluster() ? renewLease() : verifyHandover();
+  });
+}
+
+void Session::verifyHandover() {
+  place_.handover->verify(info_, [this, alive = alive_.watch()](const std::string& predecessor) {
+    if (alive.expired() || !commands_->isOpen()) return;
+    place_.predecessors = predecessor;
+    becomeReady();
+    watchHistory();
+  });
+}
+
+/// A master changes its replication ID when it gets its first replica, which may be shortly before a failover.
+void Session::watchHistory() {
+  command({"INFO", "replication"}, [this](const Result<Reply>& reply) {
+    if (!reply) return;
+    const auto current = ServerInfo::of(textOf(**reply));
+    if (current.role == "master") place_.handover->remember(place_, info_.run, current.history.id);
+    history_timer_ = host_.loop().after(kHistoryInterval, [this] { watchHistory(); });
   });
 }
 
@@ -190,7 +220,6 @@ void Session::write(std::initializer_list<std::string_view> words, Connection::D
 
 /// Wraps a callback so that the last outstanding reply ends a session that is waiting for it.
 Connection::Done Session::tracked(Connection::Done done) {
-  if (!isInCluster()) return done;
   return [this, done = std::move(done)](const Result<Reply>& reply) {
     done(reply);
     if (ending_ && !commands_->isBusy()) end(*ending_);
@@ -212,10 +241,18 @@ void Session::reauthenticate(Connection::Done done) {
   }));
 }
 
+bool Session::takeActivity() { return commands_->takeActivity() || (feed_responds_ && commands_->mayBeUploading()); }
+
+bool Session::takeFeedSilence() {
+  feed_responds_ = feed_->takeActivity();
+  return !feed_responds_ && feed_->isBusy();
+}
+
 void Session::fail(const Error& error) {
   if (!events_.broken) return;
+  const bool is_redirected = isInCluster() ? error.code == Code::Unavailable : error.text.starts_with("READONLY");
   // A master that becomes a replica closes the connections that are blocked in a read.
-  const bool may_have_moved = isInCluster() && (error.code == Code::Unavailable || !feed_->isOpen());
+  const bool may_have_moved = is_redirected || !feed_->isOpen();
   if (!may_have_moved || !commands_->isBusy()) return end(error);
   if (ending_) return;
   ending_ = error;

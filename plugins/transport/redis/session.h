@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "shared/lifetime.h"
 #include "sse/host.h"
 #include "sse/result.h"
 #include "transport/redis/config.h"
@@ -33,6 +34,7 @@ struct ServerInfo {
   std::string role;          ///< master or slave
   std::string run;           ///< the run ID, which changes when the server restarts
   bool was_replica = false;  ///< the server has been a replica since it started
+  bool has_replicas = false;
   bool loading = false;
   std::uint64_t max_memory = 0;  ///< 0: no limit
   std::string eviction;          ///< its maxmemory-policy
@@ -71,7 +73,8 @@ class Session {
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  /// Starts connecting. The session fails if that takes over two seconds, so that another address is tried. [control]
+  /// Starts connecting. The session fails if the server does not respond within two seconds, so that another address
+  /// is tried. Each later step has its own timeout, because the scripts take a while on a slow link. [control]
   void open();
   /// Runs a script. `words` are its arguments. While the hash slot is being migrated, Redis rejects the call with
   /// Code::Unavailable before the script starts, so a script sees either all keys or none. [control]
@@ -96,8 +99,8 @@ class Session {
   /// breaking them. If the server rejects the credentials, the connections keep their previous user. Without a
   /// password, it does nothing and does not call `done`. [control] [ready]
   void reauthenticate(Connection::Done done);
-  /// Ends the session as if it had broken. After a redirect or an expired lease in a Redis Cluster, it first waits up
-  /// to two seconds for the outstanding replies, so that rejected publishes are known not to be stored and can be
+  /// Ends the session as if it had broken. If the server may have handed the log over to another one, it first waits
+  /// up to two seconds for the outstanding replies, so that rejected publishes are known not to be stored and can be
   /// retried. [control]
   void fail(const Error& error);
 
@@ -109,25 +112,29 @@ class Session {
   [[nodiscard]] const std::string& predecessors() const { return place_.predecessors; }
   /// Whether it has ended because a configured server turned out to be a member of a Redis Cluster.
   [[nodiscard]] bool foundCluster() const { return info_.mode == "cluster" && !isInCluster(); }
-  /// Whether any part of a reply to a command or script has arrived since the last call. [control]
-  [[nodiscard]] bool takeActivity() { return commands_->takeActivity(); }
+  /// Whether any part of a reply to a command or script has arrived since the last call, or a large command may
+  /// still be on its way to a server that responds to the feed. [control]
+  [[nodiscard]] bool takeActivity();
   /// Whether the feed is waiting for a reply, and has received no data since the last call. [control]
-  [[nodiscard]] bool takeFeedSilence() { return !feed_->takeActivity() && feed_->isBusy(); }
+  [[nodiscard]] bool takeFeedSilence();
 
  private:
   [[nodiscard]] bool isInCluster() const { return !place_.cluster_run.empty(); }
   [[nodiscard]] Result<void> checkServer() const;
   [[nodiscard]] Connection::Done tracked(Connection::Done done);
   void end(const Error& error);
+  void failAfter(Duration timeout);
   void load(Script script);
   void openFeed();
+  void verifyHandover();
+  void watchHistory();
   void renewLease();
   void expireLease();
   void becomeReady();
 
   Host& host_;
   const RedisConfig& config_;
-  const Place place_;
+  Place place_;
   Events events_;
   ServerInfo info_;
   std::array<std::string, kScripts> scripts_;  ///< SHA-1 digests for EVALSHA, indexed by Script
@@ -138,6 +145,9 @@ class Session {
   std::string lease_end_;  ///< in ms by the server's clock; empty until the session has its first lease
   Registration lease_renewal_;
   Registration lease_expiry_;
+  Registration history_timer_;
+  bool feed_responds_ = false;  ///< at the last `takeFeedSilence`
+  Lifetime alive_;
 };
 
 }  // namespace sse::redis

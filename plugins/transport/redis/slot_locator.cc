@@ -5,24 +5,26 @@
 #include <iterator>
 #include <utility>
 
+#include "transport/redis/handover.h"
+#include "transport/redis/slot_survey.h"
+
 namespace sse::redis {
 namespace {
 
 constexpr std::size_t kMaxParallelQueries = 16;
 constexpr const char* kRepairAdvice = "; if a migration was interrupted, complete it (see Redis Cluster in the manual)";
 
-/// The replies of a survey: to EXISTS of the guard key, and to CLUSTER COUNTKEYSINSLOT.
-const Result<Reply>& guardReply(const ServerQuery::Response& response) { return response.replies[0]; }
-const Result<Reply>& keyCountReply(const ServerQuery::Response& response) { return response.replies[1]; }
-
-bool isMigrating(const ServerQuery::Response& response) {
-  return !guardReply(response) && guardReply(response).error().text.starts_with("ASK ");
+/// Some managed services have only CLUSTER SLOTS, which lists fewer servers.
+ServerQuery::Command nextTopologyCommand(const ServerQuery::Response& response) {
+  if (response.replies.empty()) return {"CLUSTER", "SHARDS"};
+  if (response.replies.size() == 1 && !response.replies[0]) return {"CLUSTER", "SLOTS"};
+  return {};
 }
 
 Error withServerName(const ServerQuery::Response& response, const Error& error) {
   const auto* const advice = error.code == Code::PermissionDenied
                                  ? "; in a Redis Cluster, redis.user also needs +cluster|shards and "
-                                   "+cluster|countkeysinslot"
+                                   "+cluster|countkeysinslot, or at least +cluster|slots"
                                  : "";
   return {error.code, response.place.endpoint.text() + ": " + error.text + advice};
 }
@@ -30,14 +32,8 @@ Error withServerName(const ServerQuery::Response& response, const Error& error) 
 /// Whether `master` has received every write that `other` accepted while that was the slot's master.
 bool hasAllWritesOf(const ServerInfo& master, const ServerQuery::Response& other) {
   // A server that is still a master can have lost its keys only in a migration.
-  if (other.info.role == "master") return keyCountReply(other) && (*keyCountReply(other))->integer == 0;
-  // After a failover, both servers record where the old replication history ended for them. A former master that had
-  // got further needs a full resynchronization, which erases that record.
-  const auto& inherited = master.previous_history;
-  const auto ends_in_time = [&inherited](const ReplicationHistory& history) {
-    return history.id == inherited.id && history.length <= inherited.length;
-  };
-  return inherited.length > 0 && (ends_in_time(other.info.history) || ends_in_time(other.info.previous_history));
+  if (other.info.role == "master") return logKeysOf(other) == LogKeys::None;
+  return hasInheritedAllWrites(master, other.info);
 }
 
 }  // namespace
@@ -73,13 +69,12 @@ void SlotLocator::confirm(MasterResolver::Done done) {
 }
 
 /// Managed services often announce IP addresses, while their certificates contain only the configuration endpoint.
-void SlotLocator::query(const ClusterMember& member, std::vector<std::vector<std::string>> commands,
-                        ServerQuery::Done done) {
+void SlotLocator::query(const ClusterMember& member, ServerQuery::NextCommand next_command, ServerQuery::Done done) {
   std::vector<std::string> names{member.endpoint.host};
   for (const auto& name : {member.hostname, seed_host_}) {
     if (config_.credentials->usesTls() && !name.empty() && std::ranges::count(names, name) == 0) names.push_back(name);
   }
-  ServerQuery::Request request{member.endpoint, std::move(names), std::move(commands)};
+  ServerQuery::Request request{member.endpoint, std::move(names), std::move(next_command)};
   queries_.push_back(std::make_unique<ServerQuery>(host_, config_, std::move(request), std::move(done)));
 }
 
@@ -87,7 +82,7 @@ void SlotLocator::readTopology() {
   if (pending_.empty()) return finish(*topology_error_);
   const auto source = std::move(pending_.front());
   pending_.pop_front();
-  query(source, {{"CLUSTER", "SHARDS"}}, [this](const Result<Response>& response) {
+  query(source, nextTopologyCommand, [this](const Result<Response>& response) {
     if (response) {
       const auto used = useTopology(*response);
       if (used) {
@@ -111,8 +106,11 @@ Result<void> SlotLocator::useTopology(const Response& response) {
     is_cluster_ = !is_seed;
     return Error{Code::Unavailable, "the server is no longer in cluster mode"};
   }
-  if (!response.replies[0]) return response.replies[0].error();
-  auto members = clusterMembersOf(**response.replies[0], source.host, config_.credentials->usesTls());
+  const auto& topology = response.replies.back();
+  if (!topology) return topology.error();
+  lists_all_masters_ = response.replies.size() == 1;
+  auto members = lists_all_masters_ ? clusterMembersOf(**topology, source.host, config_.credentials->usesTls())
+                                    : slotServersOf(**topology, source.host);
   // A remembered address may have been assigned to another server since, which is common in Kubernetes.
   const auto is_known = [this](const ClusterMember& member) {
     return std::ranges::count(members_, member.id, &ClusterMember::id) > 0;
@@ -121,8 +119,16 @@ Result<void> SlotLocator::useTopology(const Response& response) {
     return Error{Code::Unavailable, "the server now belongs to another Redis Cluster"};
   }
   if (is_seed && response.place.tls_name == source.host) seed_host_ = source.host;
+  if (!lists_all_masters_) keepFormerMaster(members);
   members_ = std::move(members);
   return {};
+}
+
+/// CLUSTER SLOTS can omit a master that has just handed over its slots, but only that server can prove the handover.
+void SlotLocator::keepFormerMaster(std::vector<ClusterMember>& members) const {
+  const auto former = std::ranges::find(members_, used_.id, &ClusterMember::id);
+  if (former == members_.end() || std::ranges::count(members, used_.id, &ClusterMember::id) > 0) return;
+  members.emplace_back(*former).is_master = false;
 }
 
 /// Adds the reports of some members to `reports_`.
@@ -133,14 +139,14 @@ void SlotLocator::survey(const std::function<bool(const ClusterMember&)>& is_wan
 }
 
 void SlotLocator::continueSurvey() {
+  const auto next_command = [this](const Response& response) { return nextSurveyCommand(config_, response); };
   for (; !pending_.empty() && running_ < kMaxParallelQueries; pending_.pop_front()) {
     ++running_;
-    query(pending_.front(), {{"EXISTS", config_.guard}, {"CLUSTER", "COUNTKEYSINSLOT", slot_}},
-          [this, member = pending_.front()](const Result<Response>& response) {
-            --running_;
-            reports_.push_back({member, response});
-            continueSurvey();
-          });
+    query(pending_.front(), next_command, [this, member = pending_.front()](const Result<Response>& response) {
+      --running_;
+      reports_.push_back({member, response});
+      continueSurvey();
+    });
   }
   if (running_ == 0) std::exchange(survey_done_, nullptr)();
 }
@@ -168,9 +174,10 @@ void SlotLocator::chooseMaster() {
     if (response) reached_.insert(member.id);
   }
   // After a failover, the former master is among the replicas.
-  survey(
-      [shard = found->member.shard](const ClusterMember& member) { return member.shard == shard && !member.is_master; },
-      [this, master] { finish(placeOf(master)); });
+  const auto may_be_former_master = [this, shard = found->member.shard](const ClusterMember& member) {
+    return !member.is_master && (member.shard == shard || member.id == used_.id);
+  };
+  survey(may_be_former_master, [this, master] { finish(placeOf(master)); });
 }
 
 Error SlotLocator::whyNoMaster() const {
@@ -192,10 +199,8 @@ Error SlotLocator::whyNoMaster() const {
 std::optional<Error> SlotLocator::findStrayKeys(const Response& master) const {
   for (const auto& [member, response] : reports_) {
     if (!response) continue;
-    const auto& count = keyCountReply(*response);
-    if (!count && count.error().code == Code::PermissionDenied) return withServerName(*response, count.error());
     const bool is_other_master = response->info.role == "master" && response->info.run != master.info.run;
-    if (!is_other_master || !count || (*count)->integer == 0) continue;
+    if (!is_other_master || logKeysOf(*response) != LogKeys::Some) continue;
     return Error{Code::Unavailable, "hash slot " + slot_ + " belongs to " + master.place.endpoint.text() + ", but " +
                                         response->place.endpoint.text() + " also has keys in it" + kRepairAdvice};
   }
@@ -211,10 +216,13 @@ bool SlotLocator::isCompleteHandover(const Response& master) const {
   return !has_migrated || (target != earlier_masters_.end() && target->second == found_.run);
 }
 
-/// A cancelled migration does not show which master was its target.
-bool SlotLocator::hasLostAMaster() const {
-  return std::ranges::any_of(earlier_masters_,
-                             [this](const auto& master) { return responseOf(master.second) == nullptr; });
+/// A cancelled migration does not show which master was its target, so all of them must have been searched for keys.
+bool SlotLocator::mayHaveMissedKeys() const {
+  const auto is_unsearched = [this](const auto& master) {
+    const auto* const response = responseOf(master.second);
+    return response == nullptr || (response->info.role == "master" && logKeysOf(*response) == LogKeys::Unknown);
+  };
+  return !lists_all_masters_ || std::ranges::any_of(earlier_masters_, is_unsearched);
 }
 
 const SlotLocator::Response* SlotLocator::responseOf(const std::string& run) const {
@@ -229,7 +237,7 @@ Place SlotLocator::placeOf(const Response& master) const {
   place.cluster_run = master.info.run;
   const bool has_moved = !used_.id.empty() && used_.id != found_.id;
   const bool is_incomplete = has_moved && !isCompleteHandover(master);
-  place.may_lack_keys = saw_migration_ && (has_moved ? is_incomplete : hasLostAMaster());
+  place.may_lack_keys = saw_migration_ && (has_moved ? is_incomplete : mayHaveMissedKeys());
   if (is_incomplete) return place;
   for (const auto& [member, response] : reports_) {
     if (!response || response->info.run == master.info.run) continue;

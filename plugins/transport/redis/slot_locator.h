@@ -56,9 +56,10 @@ class SlotLocator {
     Result<Response> response;
   };
 
-  void query(const ClusterMember& member, std::vector<std::vector<std::string>> commands, ServerQuery::Done done);
+  void query(const ClusterMember& member, ServerQuery::NextCommand next_command, ServerQuery::Done done);
   void readTopology();
   [[nodiscard]] Result<void> useTopology(const Response& response);
+  void keepFormerMaster(std::vector<ClusterMember>& members) const;
   void survey(const std::function<bool(const ClusterMember&)>& is_wanted, std::function<void()> done);
   void continueSurvey();
   void rememberMasters();
@@ -66,7 +67,7 @@ class SlotLocator {
   [[nodiscard]] Error whyNoMaster() const;
   [[nodiscard]] std::optional<Error> findStrayKeys(const Response& master) const;
   [[nodiscard]] bool isCompleteHandover(const Response& master) const;
-  [[nodiscard]] bool hasLostAMaster() const;
+  [[nodiscard]] bool mayHaveMissedKeys() const;
   [[nodiscard]] const Response* responseOf(const std::string& run) const;
   [[nodiscard]] Place placeOf(const Response& master) const;
   void clearSearch();
@@ -77,6 +78,7 @@ class SlotLocator {
   const std::string slot_;
   std::string seed_host_;  ///< the configured name through which the cluster was last reached
   bool is_cluster_ = true;
+  bool lists_all_masters_ = true;       ///< the last topology includes masters without slots
   std::vector<ClusterMember> members_;  ///< from the last topology
   std::size_t first_source_ = 0;        ///< advances after a failed search, because a server's view may be outdated
   /// The run IDs of the masters when the node lost its connection, by their node IDs.

@@ -17,7 +17,7 @@ local seen, run, new = tonumber(ARGV[3]), ARGV[4], ARGV[5]
 local skipped, more, problem = state.skipped or '', false, ''
 local function change(...) redis.call('HSET', head, ...) end
 
--- Without memory, disk or replicas Redis refuses the first of some writes, so a step is done whole or not at all.
+-- If Redis lacks memory, disk space or replicas, it rejects the first write, so a step runs completely or not at all.
 local function try(step)
   local done, why = pcall(step)
   if done then return end
@@ -44,12 +44,13 @@ if not state.tag or (bytes > 0 and redis.call('EXISTS', log) == 0) then
   if ARGV[13] == '1' then switchToBatches(0) end
 end
 
--- A master signs twice, and sends replicas only one of both. They differ where a replica has taken over. They are
--- equal if the replica was filled later, so the node also reports whether the server has been a replica.
+-- A master writes its signature to `own` and `signed`, but replicates only `signed`, so they differ after a failover.
+-- They are equal if the replica had a full sync since, so the node also reports whether the server has been a replica.
 local signer, signed_tag, signed_last, signed_at = string.match(state.signed or '', '^(%S*) (%S*) (%d+) (%d+)$')
 local took_over = signer and (state.own ~= state.signed or (signer ~= run and ARGV[9] == '1'))
--- In a Redis Cluster, the node lists the servers that have handed over all their writes. That counts as a restart.
-if took_over and signer ~= run and string.find(ARGV[11] or '', signer, 1, true) then took_over = false end
+-- The node lists the servers that have handed over all their writes. That counts as a restart.
+local handed_over = signer and signer ~= run and string.find(ARGV[11] or '', signer, 1, true)
+if handed_over then took_over = false end
 -- Keys that a migration may have lost count as a failover. Each node reports them, and the first one adds the hole.
 if tonumber(ARGV[14] or '') and state.tag == tag then
   took_over = took_over or tonumber(string.match(skipped, '%-(%d+) ') or -1) < tonumber(ARGV[14])
@@ -62,10 +63,10 @@ local function sign()
   change('signed', text)
 end
 
--- Another server, or the same one after a restart: it may lack the newest events, so their numbers are not given again.
--- Another may have gone on from the same data before: a second replica, an earlier start. To get past its numbers, the
--- count grows with the age of the data, faster than a log does. With batches a log grows faster, and this server may
--- have missed the switch to them.
+-- Skips event numbers after a failover or restart: the server may lack the newest events, whose numbers must not be
+-- reused. A second replica or an earlier start may also have continued from the same data. To get past its numbers, the
+-- range grows with the age of the data, faster than a log does. A log with batches grows faster, and this server may
+-- have missed the switch to batches.
 local function skip(mark, least)
   local perMs, mostMs = 100, 30 * 24 * 3600 * 1000
   local age = signed_at and math.max(now() - signed_at, 0) or 0
@@ -78,12 +79,15 @@ end
 
 try(function()
   if took_over and signed_tag == state.tag then
-    -- Nobody knows what the old master had. An event of a kind that no version knows tells its readers a gap.
-    skip('-', 10000000)  -- also past what the old master has given after a restart
+    -- The old master's last events are unknown. No version knows the event kind `hole`, so readers receive a gap.
+    skip('-', 10000000)  -- also covers numbers that the old master assigned after a restart
     add(now(), {'hole', ''}, 1, 2)
     change('last', digits(last), 'bytes', digits(bytes))
   elseif state.run ~= run then
+    local is_empty = tonumber(state.oldest or 0) == last + 1
     skip(':', 1000000)
+    -- In an empty log, the skipped numbers would otherwise look like events that an operator has trimmed.
+    if handed_over and is_empty then change('oldest', '0' .. digits(last + 1)) end
   end
 end)
 
@@ -132,7 +136,7 @@ try(function()
   if boundary then more = cleanUp(tonumber(state.lost), oldest) or more end
 end)
 
--- A takeover is marked by an event. Ranges from before this tag name numbers that no client has with this tag.
+-- Report only restarts, as an event marks each failover. No client of this epoch has a number from an earlier range.
 local after_restarts = {}
 for from, to in string.gmatch(skipped, '(%d+):(%d+) ') do
   if tonumber(to) > tonumber(state.since) then

@@ -43,3 +43,23 @@ TEST_CASE("the members of a cluster have usable addresses, and failed ones are o
   CHECK_FALSE(members[2].is_master);
   CHECK(sse::redis::clusterMembersOf(*reply, "seed", true)[0].endpoint.port == 7001);
 }
+
+TEST_CASE("CLUSTER SLOTS yields each server once, with a usable address") {
+  using sse::redis::Endpoint;
+  using sse::test::bulk;
+  const auto plain = "*3\r\n" + bulk("a") + ":7000\r\n" + bulk("id1");
+  const auto unnamed = "*4\r\n" + bulk("?") + ":7001\r\n" + bulk("id2") + sse::test::array({"ip", "10.0.0.9"});
+  const auto unknown = "*4\r\n$-1\r\n:7002\r\n" + bulk("id3") + sse::test::array({"hostname", "c"});
+  const auto reply = sse::test::replyOf("*3\r\n*4\r\n:0\r\n:9\r\n" + plain + unnamed + "*3\r\n:10\r\n:19\r\n" +
+                                        unknown + "*4\r\n:20\r\n:16383\r\n" + plain + unnamed);
+  const auto members = sse::redis::slotServersOf(*reply, "seed");
+  REQUIRE(members.size() == 3);
+  CHECK(members[0].endpoint == Endpoint{"a", 7000});
+  CHECK(members[1].endpoint == Endpoint{"10.0.0.9", 7001});
+  CHECK(members[2].endpoint == Endpoint{"seed", 7002});
+  CHECK(members[2].hostname == "c");
+  CHECK(members[0].shard == members[1].shard);
+  CHECK(members[0].shard != members[2].shard);
+  CHECK(members[0].is_master);
+  CHECK_FALSE(members[1].is_master);
+}
