@@ -7,7 +7,6 @@
 namespace sse::channel {
 namespace {
 
-constexpr std::uint64_t kMaxBehind = 4096;
 /// How many entries lostInBetween examines while it holds the lock. Those that it looks for are among the oldest.
 constexpr std::uint32_t kMaxExamined = 4096;
 /// Nodes order events that were published at about the same time differently, and so evict them in different orders.
@@ -148,21 +147,30 @@ std::optional<Checkpoint> History::checkpointAt(std::uint64_t position) const {
   const base::Lock lock(parts_.mutex);
   const auto& store = parts_.store;
   const std::uint64_t head = store.head();
-  if (position > head || head - position > kMaxBehind || parts_.retention.anyLost() > position) return std::nullopt;
+  if (position > head || head - position > DeletedEntries::kMaxBehind) return std::nullopt;
+  if (parts_.retention.lostWithoutRecord() > position) return std::nullopt;
   auto checkpoint = parts_.checkpoint(position);
+  const auto exclude = [&](const Identity& event) {
+    if (event.origin == parts_.own) return true;
+    const auto known = std::ranges::find(checkpoint.highest, event.origin, &Identity::origin);
+    if (known == checkpoint.highest.end()) return false;
+    // A client positioned before an epoch's first event must not appear to have part of that epoch, because the next
+    // node that it connects to may not know the epoch yet.
+    const bool first = event.number == parts_.intake.firsts.numberOf(known->origin);
+    known->number = first ? 0 : std::min(known->number, event.number - 1);
+    return true;
+  };
   for (const Entry* entry = store.newest(); entry != nullptr && entry->position() > position;
        entry = Store::previous(*entry)) {
     const bool own = entry->identity().origin == parts_.own;
     // A gap that the rules for runs have inserted does not represent any peer's event.
     const bool by_rules = own && entry->breaksRun() && !entry->syncLoss();
     if (entry->kind() == EventKind::Hole && !by_rules) return std::nullopt;
-    if (own) continue;
-    const auto known = std::ranges::find(checkpoint.highest, entry->identity().origin, &Identity::origin);
-    if (known == checkpoint.highest.end()) return std::nullopt;
-    // A client positioned before an epoch's first event must not appear to have part of that epoch, because the next
-    // node that it connects to may not know the epoch yet.
-    const bool first = entry->identity().number == parts_.intake.firsts.numberOf(known->origin);
-    known->number = first ? 0 : entry->identity().number - 1;
+    if (!exclude(entry->identity())) return std::nullopt;
+  }
+  const auto& deleted = parts_.retention.deletedEntries().byPosition();
+  for (auto next = deleted.upper_bound(position); next != deleted.end(); ++next) {
+    if (!exclude(next->second)) return std::nullopt;
   }
   return checkpoint;
 }

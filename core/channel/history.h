@@ -42,7 +42,7 @@ class History {
   /// Returns the epochs in `had` that are unknown to this node, which therefore cannot detect the loss of their later
   /// events. Returns nothing if there have been so many epochs that the node has forgotten old ones.
   [[nodiscard]] std::vector<Tag> strangers(const std::vector<Identity>& had) const;
-  /// Reconstructs the journal's version vector at `position`. Returns nullopt if later entries are missing, or if there
+  /// Reconstructs the journal's version vector at `position`. Returns nullopt if later entries are evicted, or if there
   /// are too many of them.
   [[nodiscard]] std::optional<Checkpoint> checkpointAt(std::uint64_t position) const;
   /// See Intake::pastUntil.

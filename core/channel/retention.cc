@@ -207,11 +207,12 @@ void Retention::evictOldest(StoredLog& log) {
   dropOldest(log);
 }
 
-void Retention::dropOldest(StoredLog& log) {
+void Retention::dropOldest(StoredLog& log, bool is_deletion) {
   const bool missed = !missedByNobody(*log.at(0), latest_us_);
   const bool stays = store_.isInSeveralLogs(*log.at(0));
   const Entry& entry = store_.removeOldest(log, missed);
-  if (!stays) any_lost_ = std::max(any_lost_, entry.position());
+  const bool is_recorded = is_deletion && !stays && deleted_.add(entry, store_.head());
+  if (!stays && !is_recorded) any_lost_ = std::max(any_lost_, entry.position());
   if (stays && ChannelPattern::isName(log.name()) && isInChannel(entry)) log.extras().left_out = entry.position();
   if (!missed || entry.syncLoss() || entry.breaksRun()) return;
   log.extras().lost.raise(entry.identity());
@@ -232,7 +233,7 @@ void Retention::clear(StoredLog& log, const Identity& deletion, std::int64_t pub
     }
     // Pattern subscriptions must not receive the deleted event either.
     for (StoredLog* view : store_.views.of(log)) removeFromView(store_, *view, *log.at(0), log);
-    dropOldest(log);
+    dropOldest(log, /*is_deletion=*/true);
   }
   for (Entry* entry : kept) log.push(entry, limits_.backlog_bytes);
   log.plain = false;

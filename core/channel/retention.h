@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -7,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "channel/deleted_entries.h"
 #include "channel/limits.h"
 #include "channel/lookahead.h"
 #include "channel/patterns/view_fill.h"
@@ -153,7 +155,10 @@ class Retention {
   /// Returns the position of the newest evicted event that was published on this node. Deletions do not count.
   [[nodiscard]] std::uint64_t ownLost() const { return own_lost_; }
   /// Returns the position of the newest event, from any node, that is missing from the journal.
-  [[nodiscard]] std::uint64_t anyLost() const { return any_lost_; }
+  [[nodiscard]] std::uint64_t anyLost() const { return std::max(any_lost_, deleted_.newest()); }
+  /// Like anyLost, but ignores the entries in `deletedEntries`.
+  [[nodiscard]] std::uint64_t lostWithoutRecord() const { return any_lost_; }
+  [[nodiscard]] const DeletedEntries& deletedEntries() const { return deleted_; }
   /// Evicted channels may have had events up to this position.
   [[nodiscard]] std::uint64_t forgottenFloor() const { return forgotten_floor_; }
   /// Returns counters of what the limits have evicted since the node started.
@@ -167,7 +172,7 @@ class Retention {
   [[nodiscard]] const Entry* oldestOfEndedRuns();
   void evictForBudget(const Entry& entry);
   void evictOldest(StoredLog& log);
-  void dropOldest(StoredLog& log);
+  void dropOldest(StoredLog& log, bool is_deletion = false);
   void forget(StoredLog& log);
   void forgetForRoom();
   bool shrinkIdleViews(std::int64_t now_us);
@@ -183,6 +188,7 @@ class Retention {
   Limits limits_;
   Policies policies_;
   AgeOrder ages_;
+  DeletedEntries deleted_;
   std::int64_t latest_us_ = 0;
   std::uint64_t own_lost_ = 0;
   std::uint64_t any_lost_ = 0;
