@@ -13,12 +13,13 @@ const endless = 1_000_000;
 const defaultWriterTimeout = 10;
 
 function read(world, run, number) {
-  const reader = Object.assign(run.reader, { began: now(), gapOffsets: [] });
+  const reader = Object.assign(run.reader, { began: now(), gapOffsets: [], gapEvents: [] });
   const record = ({ event, data, ended }) => {
     if (ended) {
       Object.assign(reader, { outcome: ended, ended: now() });
     } else if (event === 'gap') {
       reader.gaps += 1;
+      reader.gapEvents.push({ data, at: now() });
       reader.gapOffsets.push(reader.text.length);
     } else if (event === 'message') {
       reader.text += data;
@@ -156,7 +157,8 @@ export const runs = {
   async start(world) {
     const history = { runs: [] };
     const { runKinds = ['complete', 'posted', ...Object.keys(kinds)], runIntervalMs = 1200 } = world.plan;
-    world.every(runIntervalMs, () => play(world, history, world.pick(runKinds)));
+    // The first run ends before any fault could excuse it.
+    world.every(runIntervalMs, (number) => play(world, history, number === 0 ? 'posted' : world.pick(runKinds)));
     return history;
   },
 
