@@ -60,7 +60,7 @@ function name_failure(test) {
   }
 }
 
-# Node reports no failure for a file without tests, or for a failed test with a directive such as TODO.
+# Node reports no failure for a file without tests, or for a failed test that has a TAP directive.
 /^ok [0-9]+ - .*\.mjs$/ { row("failed", 1, "it has no test, or ended before them") }
 /^ *not ok .* # [A-Z]+/ { failed++ }
 

@@ -26,8 +26,8 @@ struct LogCompatibilityChanged {
 };
 
 /// The age and size limits of the event log have evicted the events up to `upto`, whose number may be 0. Published by:
-/// transports with a log, optionally, before their first PeerEvents and then about once a second. For: replica, which
-/// warns if that affects an open run.
+/// transports with a log, optionally. For: nobody. The node ignores it, because it detects evicted runs by reading the
+/// log. The type remains so that existing transports compile.
 struct LogEventsEvicted {
   static constexpr std::string_view kTopic = "transport.log_events_evicted/1";
   Identity upto;
