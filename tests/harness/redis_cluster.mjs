@@ -14,7 +14,7 @@ import { until } from './wait.mjs';
 const slotCount = 16384;
 const convergenceMs = 60_000;
 
-/** Every node notices a migration that stays open for this long (docs/redis-cluster.md, "Undetected loss of keys"). */
+/** Every node notices a migration that stays open for this long (docs/failures.md, "Undetected loss of keys"). */
 export const leaseMs = 5000;
 
 /** Replicas take over only when a test asks for it, so that a busy machine causes no failover. */

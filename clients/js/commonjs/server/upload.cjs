@@ -48,7 +48,7 @@ class Upload {
   #furthest = 0;
   /** The limit for the new bytes of one request. It adapts to the speed of the link and to the node's rate limits. */
   #requestBytes = kMaxRequestBytes;
-  /** These four count since the last progress. */
+  /** The next four counters are reset whenever the upload makes progress. */
   #failures = 0;
   #timeouts = 0;
   #rewinds = 0;

@@ -53,7 +53,7 @@ export class Upload {
   #furthest = 0;
   /** The limit for the new bytes of one request. It adapts to the speed of the link and to the node's rate limits. */
   #requestBytes = kMaxRequestBytes;
-  /** These four count since the last progress. */
+  /** The next four counters are reset whenever the upload makes progress. */
   #failures = 0;
   #timeouts = 0;
   #rewinds = 0;
@@ -92,8 +92,9 @@ export class Upload {
       if (backlog.isClosed && this.#delivered === backlog.end) return;
       const timeouts = this.#timeouts;
       await this.#attempt('pause', this.#nextBody());
-      // The request may only have been slow. An empty one shows how far it got, and restarts the writer timeout. Doing
-      // this after every timeout could send all chunks to the dead one of two nodes behind a round-robin balancer.
+      // A request that timed out may only have been slow. An empty request returns the node's offset, and restarts the
+      // writer timeout. It is sent only after every other timeout: otherwise a round-robin balancer with two nodes
+      // could send all empty requests to the healthy node, and all chunks to the dead one.
       if (this.#timeouts > timeouts && this.#timeouts % 2 === 1) {
         await this.#attempt('pause', fixedBody(backlog, backlog.confirmed));
       }

@@ -101,7 +101,8 @@ class BlockingDriver:
             if not request.needs_new_connection and not connection.has_expired():
                 return connection
             connection.close()
-            if request.needs_new_connection:  # replace one, so that retries do not fill the pool
+            # The new connection replaces the one that was just closed, so that retries do not grow the pool.
+            if request.needs_new_connection:
                 break
         return self._pool.create(request.node)
 
