@@ -97,7 +97,12 @@ void RunRecovery::keep(std::string_view channel, const EventView& event) {
 }
 
 void RunRecovery::readAfter(const std::string& channel, std::uint64_t after) {
-  const auto read = [this, channel](const LogPages::Page& page) { onPage(channel, page); };
+  const auto read = [this, channel, after](const LogPages::Page& page) {
+    // If eviction has overtaken the recovery, the state so far would reject the marks that follow the evicted ones.
+    auto& run_state = running_.at(channel).found.run_state;
+    if (page.lost > after && !run_state.run.edited) run_state = {};
+    onPage(channel, page);
+  };
   pages_.read({{channel}, after, running_.at(channel).until}, read, LogPages::kCatchUpTimeout);
 }
 

@@ -49,7 +49,11 @@ bool applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped, bool
   if (begins) run.begin(mark.run, stamped, mark.step == Step::Begin);
   if (begins || (mark.writer != 0 && mark.writer != run.writer)) {
     run.changeWriter(mark);
-    if (mark.bodyName() != run.body.name) run.beginBody(mark, stamped.id);
+    if (mark.bodyName() != run.body.name) {
+      const bool cuts_body = !begins && mark.step == Step::Open && !run.body.complete;
+      if (cuts_body && !after_loss) run.needs_gap = true;
+      run.beginBody(mark, stamped.id);
+    }
   }
   const bool follows_gap = after_loss && !begins;
   if (mark.hasPlace() && !follows_gap && !continuesBody(run, mark)) run.needs_gap = true;

@@ -21,7 +21,8 @@
 /// chunk's offset bring all nodes back to the same state; see docs/internals/journal.md.
 ///
 /// For a given log, the verdict must never change for any mark that 0.1.0 preview 3 understands. Otherwise,
-/// nodes of different versions would deliver different events under the same IDs.
+/// nodes of different versions would deliver different events under the same IDs. The exception is a late mark of a
+/// deleted run, which a node of 0.3.0 or earlier accepts if it has restarted since the deletion.
 namespace sse::channel {
 
 /// Returns true if `mark` is accepted as the next mark of the channel whose state is `run`. `after_loss` is true if the

@@ -88,7 +88,12 @@ Admitted MarkIntake::admitFromLog(StoredLog& log, const Mark& mark, const Stampe
   const bool after_loss = lossInLog() >= run_state.run.placed;
   if (!run_state.addFromLog(mark, stamped, after_loss, retention_.limits().left_out_ranges)) {
     ++retention_.runs.left_out;
-    store_.skipTo(stamped.position + 1);
+    if (run_state.discontinuities.contains(stamped.position)) {
+      // The gap takes the position of the rejected mark, so later IDs do not change.
+      link_(*Entry::make(Loss{log.name(), stamped.id, 0, true}), arrival);
+    } else {
+      store_.skipTo(stamped.position + 1);
+    }
     return Admitted::Rejected;
   }
   if (run_state.discontinuities.contains(stamped.position)) stamped.entry->setDiscontinuous();

@@ -3,6 +3,16 @@
 #include "channel/runs/log_rules.h"
 
 namespace sse::channel {
+namespace {
+
+/// Returns true if the rejected `mark` shows that the current writer has started its body over. The writer's node
+/// delivers these bytes again, so a reader that moved there would receive them twice.
+bool restartsBody(const Run& run, const WriterMark& mark) {
+  const bool is_current = run.growing() && mark.run == run.id && mark.writer == run.writer && mark.count > run.count;
+  return is_current && mark.step == Step::Piece && mark.from == 0;
+}
+
+}  // namespace
 
 bool RunState::addFromLog(const Mark& mark, const Stamped& stamped, bool after_loss, std::size_t max_ranges) {
   const auto* edit = std::get_if<EditMark>(&mark);
@@ -14,6 +24,8 @@ bool RunState::addFromLog(const Mark& mark, const Stamped& stamped, bool after_l
     discontinuities.endRange();
   } else {
     if (!std::holds_alternative<PauseMark>(mark)) left_out.add(stamped.position, max_ranges);
+    if (written != nullptr && restartsBody(run, *written)) discontinuities.add(stamped.position, max_ranges);
+    discontinuities.endRange();
     return false;
   }
   left_out.endRange();

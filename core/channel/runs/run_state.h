@@ -24,7 +24,7 @@ struct RunState {
   Edits edits;
   RelayRules relay;
   RejectedRanges left_out;
-  RejectedRanges discontinuities;  ///< accepted marks that need a gap before them; see Entry::discontinuous
+  RejectedRanges discontinuities;  ///< marks that need a gap before them or, if rejected, in their place
 
   /// Validates the next mark from the event log, and either applies it or records it as rejected. Returns true if the
   /// mark is accepted. `after_loss` is passed to `isAcceptedInLog`, and `max_ranges` to RejectedRanges::add.

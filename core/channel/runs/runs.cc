@@ -339,10 +339,11 @@ Runs::Older Runs::judgeOlder(const Entry& entry, const Query& query) const {
   if (log == nullptr || !log->growth) return Older::Shown;
   const RejectedRanges& rejected = log->growth->left_out;
   if (entry.position() <= rejected.forgotten()) return Older::Forgotten;
-  if (rejected.contains(entry.position())) return Older::Hidden;
   const RejectedRanges& discontinuities = log->growth->discontinuities;
   if (entry.position() <= discontinuities.forgotten()) return Older::Forgotten;
-  return discontinuities.contains(entry.position()) ? Older::ShownAfterGap : Older::Shown;
+  const bool needs_gap = discontinuities.contains(entry.position());
+  if (rejected.contains(entry.position())) return needs_gap ? Older::Forgotten : Older::Hidden;
+  return needs_gap ? Older::ShownAfterGap : Older::Shown;
 }
 
 Placement Runs::place(const Log* of, const Received& client) const {

@@ -137,7 +137,7 @@ class Runs {
   enum class Older : std::uint8_t { Shown, ShownAfterGap, Hidden, Forgotten };
   /// Decides whether an entry read from the event log is delivered to the client of `query`. Older::Forgotten means
   /// that the verdict on its mark is no longer known; see RejectedRanges::forgotten. Older::ShownAfterGap corresponds
-  /// to Entry::discontinuous.
+  /// to Entry::discontinuous. A rejected mark that needs a gap in its place is also Older::Forgotten.
   [[nodiscard]] Older judgeOlder(const Entry& entry, const Query& query) const;
 
   // Functions for the relay.

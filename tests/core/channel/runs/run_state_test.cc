@@ -128,17 +128,29 @@ TEST_CASE("with a log, a mark that does not continue the body is discontinuous")
     node.get(kFar, second.piece(3, 4));
     CHECK(node.read() == "|ab!abcd");
   }
+  SUBCASE("a resent chunk, which is rejected") {
+    node.get(kFar, second.piece(0, 2));
+    node.get(kFar, second.piece(2, 4));
+    CHECK(node.read() == "|ab|cd");
+  }
+  SUBCASE("another body before this one is complete") {
+    Pen rival(3, "x");
+    rival.mark.key = 5;
+    node.get(kFar, rival.step(Step::Open));
+    node.get(kFar, rival.piece(0, 1));
+    CHECK(node.read() == "|ab!x");
+  }
   SUBCASE("the End of different bytes") {
     second.text = "aX";
     node.get(kFar, second.piece(0, 2));
     node.get(kFar, second.step(Step::End));
-    CHECK(node.read() == "|ab!.");
+    CHECK(node.read() == "|ab|!.");
   }
   SUBCASE("the Close of a shorter body, which readers do not see") {
     node.get(kFar, second.piece(0, 1));
     node.get(kFar, second.step(Step::Close));
     node.get(kFar, entryOf("run", {.step = Step::End, .ending = Ending::Done, .run = 1}));
-    CHECK(node.read() == "|ab!.");
+    CHECK(node.read() == "|ab|!.");
   }
 }
 
