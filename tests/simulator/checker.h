@@ -56,7 +56,7 @@ struct Reading {
 /// gap. Neither a dead request nor an outage of the log ends a living writer. Without a fault no body is refused, and
 /// no gap is told.
 ///
-/// It excuses a body that a later `?new=true` may have replaced, and with the relay what docs/streams.md lists.
+/// It excuses a body that a later `?new=true` may have replaced, and with the relay what docs/failures.md lists.
 class Checker {
  public:
   struct Tally {
@@ -87,6 +87,8 @@ class Checker {
   void fail(const std::string& what);
   /// The first one; empty: none.
   [[nodiscard]] const std::string& fault() const { return fault_; }
+  /// With a log: the state of the run for a node that has read every event.
+  [[nodiscard]] const channel::Run& storedRun() const { return run_state_.run; }
   /// The body that a mark is of.
   [[nodiscard]] std::optional<std::size_t> bodyNamed(std::uint64_t name) const;
   /// With the relay: the event that completes `body`, as each of its requests has made it.

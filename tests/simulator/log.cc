@@ -1,5 +1,5 @@
 // A log for all nodes. Appends are late, out of turn, stored twice or never; the log is away; nodes begin to read
-// anywhere.
+// anywhere. A full log also evicts its oldest events.
 #include <algorithm>
 #include <deque>
 #include <map>
@@ -19,7 +19,8 @@ class Log final : public Transport {
   void join(std::size_t index) override {
     Node& node = *parts_.nodes[index];
     node.followLog();
-    Follower& follower = followers_[index] = {.cursor = parts_.rng.below(events_.size() + 1)};
+    if (parts_.evicts) evict();
+    Follower& follower = followers_[index] = {.cursor = evicted_ + parts_.rng.below(events_.size() - evicted_ + 1)};
     parts_.rng.trace("  node ", index, " reads the log behind ", follower.cursor);
     node.registrations.push_back(node.bus.subscribe<EventsOffered>([this, index](const EventsOffered& message) {
       auto ticket = message.first;
@@ -42,6 +43,7 @@ class Log final : public Transport {
   }
 
   void trouble() override {
+    if (parts_.evicts && parts_.rng.chance(50)) return evict();
     away_ = !away_ && parts_.rng.chance(50);
     parts_.rng.trace("the log is ", away_ ? "away" : "there");
     parts_.checker.noteLogAway(away_);
@@ -76,6 +78,16 @@ class Log final : public Transport {
     auto event = events_[number - 1]->view();
     event.id = {kLogTag, number};
     return event;
+  }
+
+  /// Models a long silence: every append has completed and every node has caught up when the log evicts all events
+  /// before the run's newest mark, which stands for the writer's keep-alive.
+  void evict() {
+    const auto newest_mark = parts_.checker.storedRun().last;
+    const auto lags = [&](const Follower& follower) { return follower.cursor + 1 < newest_mark; };
+    if (newest_mark == 0 || !offers_.empty() || std::ranges::any_of(followers_, lags)) return;
+    evicted_ = newest_mark - 1;
+    parts_.rng.trace("the log has evicted events up to ", evicted_);
   }
 
   bool store() {
@@ -140,9 +152,11 @@ class Log final : public Transport {
     const auto until = std::min<std::uint64_t>(question.until, events_.size());
     if (question.last > 0) page.upto = events_.empty() ? 0 : events_.size() - 1;
     if (question.last == 0 && !page.failed) {
-      const auto last = std::min(until, question.after + 1 + parts_.rng.below(40));
+      const auto after = std::max(question.after, evicted_);
+      const auto last = std::min(until, after + 1 + parts_.rng.below(40));
+      page.lost = evicted_ > question.after ? evicted_ : 0;
       page.upto = last == until ? question.until : last;
-      for (auto number = question.after + 1; number <= last; ++number) {
+      for (auto number = after + 1; number <= last; ++number) {
         const auto is_wanted = [&](const auto& name) {
           return name == kEveryChannel || name == eventAt(number).channel;
         };
@@ -158,6 +172,7 @@ class Log final : public Transport {
   std::map<std::string, std::uint64_t> keys_;
   std::deque<Offer> offers_;
   std::array<Follower, std::tuple_size_v<Nodes>> followers_;
+  std::uint64_t evicted_ = 0;  ///< number of the newest event that can no longer be read
   bool away_ = false;
 };
 

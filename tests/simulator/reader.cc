@@ -17,7 +17,7 @@ void Reader::connect(Node& node) {
   stream_ = std::make_shared<Stream>(Stream{&node});
   rng_.trace("reader ", name_, " comes to ", text(node.journal.tag()), " with ", last_id_);
   // The id of an event at a node that knew no run yet says nothing of the pieces that the reader has: see
-  // docs/streams.md.
+  // docs/failures.md.
   const auto at = channel::parsePosition(last_id_);
   if (doubted_at_ && at->deliverer.origin == *doubted_at_ && node.journal.tag() != *doubted_at_) {
     reading_.after_gap = true;
@@ -51,6 +51,7 @@ void Reader::plan() {
   for (const auto i : start->doubted) node.journal.runs().noteDoubt(stream.logs[i], node.nowUs());
   if (!start->doubted.empty() && start->doubted.front() == 0) doubted_at_ = node.journal.tag();
   stream.start = *start;
+  stream.opened = head;
   stream.cursor = start->after.value_or(head);
   rng_.trace("reader ", name_, " starts behind ", stream.cursor, ", placed at ", start->placedUntil());
   if (last_id_.empty()) tellPosition();
@@ -107,6 +108,7 @@ bool Reader::read() {
     }
     return true;
   }
+  if (answer.truncated_run) reportTruncatedRun(answer.upto);
   for (const auto& entry : entries) deliver(*entry);
   stream_->cursor = answer.upto;
   stream_->live = stream_->live || !answer.more;
@@ -128,12 +130,19 @@ void Reader::onPage(const channel::OlderEvents::Page& page) {
   using Older = channel::Runs::Older;
   if (page.failed) return disconnect();
   stream_->awaits_page = false;
+  if (page.lost > stream_->cursor) checker_.onGap(reading_);
+  reportTruncatedRun(page.upto);
   for (const auto& entry : page.entries) {
     const auto older = stream_->node->journal.runs().judgeOlder(*entry, query());
-    if (older == Older::Forgotten) checker_.onGap(reading_);
-    if (older == Older::Shown) deliver(*entry);
+    if (older == Older::Forgotten || older == Older::ShownAfterGap) checker_.onGap(reading_);
+    if (older == Older::Shown || older == Older::ShownAfterGap) deliver(*entry);
   }
   stream_->cursor = page.upto;
+}
+
+void Reader::reportTruncatedRun(std::uint64_t upto) {
+  const auto run = stream_->node->journal.runs().state(kRun).run;
+  if (run.lacksBeginAfter(std::max(stream_->cursor, stream_->opened)) && run.start <= upto) checker_.onGap(reading_);
 }
 
 void Reader::deliver(const channel::Entry& entry) {
@@ -150,6 +159,7 @@ void Reader::deliver(const channel::Entry& entry) {
   if (entry.identity() != place) last_id_ = channel::identityText(entry.identity()) + "~" + last_id_;
   if (entry.step() != channel::Step::None) doubted_at_.reset();
   if (entry.step() == channel::Step::End) end_ = entry.identity();
+  if (entry.discontinuous()) checker_.onGap(reading_);
   checker_.onEvent(reading_, entry, journal.tag());
 }
 

@@ -42,6 +42,7 @@ class Reader {
     std::vector<channel::Log*> logs = {};
     std::optional<resume::Start> start = {};  ///< none: it waits for an answer
     std::uint64_t cursor = 0;
+    std::uint64_t opened = 0;  ///< the head of the journal when the stream started
     bool live = false;
     bool awaits_page = false;
   };
@@ -53,6 +54,7 @@ class Reader {
   auto whileConnected(Call call);
   void readPage(std::uint64_t until);
   void onPage(const channel::OlderEvents::Page& page);
+  void reportTruncatedRun(std::uint64_t upto);
   void deliver(const channel::Entry& entry);
   void tellPosition();
   [[nodiscard]] channel::Query query() const;

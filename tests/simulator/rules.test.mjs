@@ -13,6 +13,7 @@ const build = join(import.meta.dirname, '../../build/test');
 /** By kind of simulation: its program, its test cases, and how many simulations one round has. */
 const kinds = {
   log: { program: 'test_runs_simulator', cases: '* log *', round: 1000 },
+  eviction: { program: 'test_runs_simulator', cases: '* evicts', round: 20_000 },
   relay: { program: 'test_runs_simulator', cases: '* relay *', round: 1000 },
   values: { program: 'test_values_simulator', cases: '*', round: 200 },
 };
@@ -41,6 +42,12 @@ const rules = {
     'if (false)',
   ],
   'what is forgotten is a gap': ['log', 'channel/runs/runs.cc', 'entry.position() <= rejected.forgotten()', 'false'],
+  'a chunk that does not continue its run causes a gap': [
+    'eviction',
+    'channel/runs/log_rules.cc',
+    'return mark.step < Step::Begin &&',
+    'return false &&',
+  ],
   'a body goes on by its bytes': ['relay', 'channel/runs/mark_intake.cc', 'if (rest) entry = rest;', ''],
   'another body has to fit': ['relay', 'channel/runs/relay_rules.cc', '.gap = !fits}', '.gap = false}'],
   'a body that loses becomes a gap': [
@@ -58,10 +65,10 @@ const rules = {
   'a pause that opens a body waits for the peers': [
     'relay',
     'publish/writer.cc',
-    'stored_.bytes > 0 || !appender_.hasPeers()',
+    '!appender_.isImmediate(lastSource())',
     'true',
   ],
-  'a pause publishes no unfinished line': ['relay', 'publish/writer.cc', ' && !terms_.pauses());', ');'],
+  'a pause publishes no unfinished line': ['relay', 'publish/writer.cc', ' && !config_.pauses());', ');'],
   'a reader is not placed by events that have not come': ['relay', 'channel/runs/runs.cc', '!client.all_here || ', ''],
   'nor in a channel that has forked': ['relay', 'channel/runs/runs.cc', ' || forked ||', ' ||'],
   'nor in one that is broken': ['relay', 'channel/runs/relay_rules.cc', 'broken_us_ = now_us;', '{}'],

@@ -51,6 +51,11 @@ TEST_CASE("paused runs are whole with a log that is only slow") {
 }
 TEST_CASE("paused runs are whole with a relay that is only slow") { simulate({.fault_free = true, .pauses = true}, 5); }
 
+TEST_CASE("runs lose nothing silently with a log that evicts") { simulate({.has_log = true, .evicts = true}, 2); }
+TEST_CASE("paused runs lose nothing silently with a log that evicts") {
+  simulate({.has_log = true, .pauses = true, .evicts = true}, 2);
+}
+
 // Each is one in some hundred thousand. A change to how simulations are made gives these seeds other simulations.
 TEST_CASE("seeds that found rare faults pass") {
   simulator::Checker::Tally tally;
@@ -60,6 +65,7 @@ TEST_CASE("seeds that found rare faults pass") {
   CHECK_MESSAGE(fault_in({}, 152405).empty(), "one body follows different ones on two nodes");
   CHECK_MESSAGE(fault_in({}, 385048).empty(), "a reader has a piece that its next node lost between two runs");
   CHECK_MESSAGE(fault_in({}, 495865).empty(), "the Begin that would tell of another past is lost");
+  CHECK_MESSAGE(fault_in({.has_log = true, .evicts = true}, 6023729876425624263U).empty(), "evicted text is resent");
   CHECK_MESSAGE(fault_in({}, 332807).empty(), "a Begin that has waited in line seems newer than a lost run");
   CHECK_MESSAGE(fault_in({}, 379870).empty(), "the same, where both runs still grow");
   CHECK_MESSAGE(fault_in({}, 17746790541770827153U).empty(), "a lost run revives on a node that never had its bytes");

@@ -58,7 +58,7 @@ Simulation::Simulation(Kind kind, std::uint64_t seed, bool tracing, Checker::Tal
   // A node cannot tell the exact checkpoint of a position if it has dropped events behind it.
   checker_.expects_no_repeat = checker_.expects_no_gap;
   if (!kind.fault_free) limits_.left_out_ranges = 2;
-  const Transport::Parts parts{nodes_, rng_, checker_, sharedMetrics(), kind.fault_free};
+  const Transport::Parts parts{nodes_, rng_, checker_, sharedMetrics(), kind.fault_free, kind.evicts};
   transport_ = kind.has_log ? makeLog(parts) : makeRelay(parts);
 }
 

@@ -24,6 +24,7 @@ class Simulation {
     bool has_log = false;
     bool fault_free = false;  ///< messages are only late, and bodies follow each other
     bool pauses = false;      ///< most clients send their body in parts with `?end=pause`
+    bool evicts = false;      ///< the event log is full, and evicts its oldest events
   };
   Simulation(Kind kind, std::uint64_t seed, bool tracing, Checker::Tally& tally);
 

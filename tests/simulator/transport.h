@@ -22,6 +22,7 @@ class Transport {
     Checker& checker;
     Metrics& metrics;
     bool fault_free;  ///< it is only slow
+    bool evicts;      ///< an event log evicts its oldest events
   };
   virtual ~Transport() = default;
 
