@@ -196,12 +196,13 @@ void Reader::finish(bool failed) {
 
 namespace {
 
-constexpr std::size_t kLimit = 64;            ///< the kernel's limit of concurrent requests; it forgets older ones
-constexpr std::size_t kMaxKept = 32;          ///< maximum number of idle readers
-constexpr Duration kKept{5'000};              ///< idle readers are dropped this long after the last one was added
-constexpr std::uint64_t kCounted = 10'000;    ///< the size of the first range that a request with `last` reads
-constexpr std::uint64_t kRangeGrowth = 16;    ///< each further range is this many times as large
-constexpr std::size_t kMaxExamined = 10'000;  ///< limit on the messages that are read from those further ranges
+constexpr std::size_t kLimit = 64;             ///< the kernel's limit of concurrent requests; it forgets older ones
+constexpr std::size_t kMaxKept = 32;           ///< maximum number of idle readers
+constexpr Duration kKept{5'000};               ///< idle readers are dropped this long after the last one was added
+constexpr std::uint64_t kCounted = 10'000;     ///< the size of the first range that a request with `last` reads
+constexpr std::uint64_t kRangeGrowth = 16;     ///< each further range is this many times as large
+constexpr std::size_t kMaxSkipped = 10'000;    ///< limit on the messages in those further ranges that do not count
+constexpr std::uint64_t kMinBisected = 1'000;  ///< if fewer messages of a range remain, all of them are read
 
 }  // namespace
 
@@ -293,26 +294,43 @@ void Pages::keep(std::shared_ptr<Reader> reader) {
 void Pages::count(std::uint64_t ticket, const Page& page) {
   auto& open = open_.at(ticket);
   auto& state = open.count;
+  const auto found_before = state.found.size();
   for (const auto& event : page.events.events) {
     const bool to_all = event.kind == EventKind::Broadcast || event.kind == EventKind::Several;
     if (to_all || (event.kind == EventKind::Channel && !event.body.empty())) state.found.push_back(event.id.number);
   }
   const auto& wanted = open.wanted;
-  if (open.until != wanted.until) state.examined += page.examined;
-  state.has_reached_start = state.has_reached_start || page.lost > 0 || state.after == 0;
-  const bool is_at_limit = state.examined >= kMaxExamined;
-  if (page.upto < open.until) return is_at_limit ? finishCount(open) : readOn(open);
+  const auto& layout = asking_.layout;
+  const auto counted = std::min(state.found.size() - found_before, page.examined);  // a pack has several events
+  if (open.until != wanted.until) state.skipped += page.examined - counted;
+  state.floor = std::max(state.floor, layout.sequenceOf(page.lost));
+  const bool must_stop = state.skipped >= kMaxSkipped || !log_;
+  if (page.upto < open.until) return must_stop ? finishCount(open) : continueRange(open, layout.sequenceOf(page.upto));
 
   const auto taken = std::min(state.found.size(), wanted.last - state.total);
   if (taken > 0) state.oldest = state.found[state.found.size() - taken];
   state.total += taken;
-  state.found.clear();
-  if (state.total == wanted.last || state.has_reached_start || is_at_limit || !log_) return finishCount(open);
+  if (state.total == wanted.last || state.after <= state.floor || must_stop) return finishCount(open);
 
-  const auto size = kRangeGrowth * (asking_.layout.sequenceOf(open.until) - state.after);
-  open.until = asking_.layout.numberOf(state.after);
-  state.after -= std::min(state.after, size);
-  open.reader = std::make_shared<Reader>(asking_, *log_, wanted.channels, state.after);
+  const auto size = kRangeGrowth * (layout.sequenceOf(open.until) - state.after);
+  open.until = layout.numberOf(state.after);
+  startRange(open, state.after - std::min(state.after - state.floor, size));
+}
+
+/// An older range can hold any number of wanted events. Once it has yielded enough, the search bisects the remainder.
+void Pages::continueRange(Open& open, std::uint64_t upto) {
+  auto& state = open.count;
+  const auto needed = open.wanted.last - state.total;
+  const auto unread = asking_.layout.sequenceOf(open.until) - upto;
+  if (open.until == open.wanted.until || state.found.size() < needed || unread < kMinBisected) return readOn(open);
+  state.floor = std::max(state.floor, asking_.layout.sequenceOf(state.found[state.found.size() - needed]) - 1);
+  startRange(open, upto + unread / 2);
+}
+
+void Pages::startRange(Open& open, std::uint64_t after) {
+  open.count.after = after;
+  open.count.found.clear();
+  open.reader = std::make_shared<Reader>(asking_, *log_, open.wanted.channels, after);
   readOn(open);
 }
 

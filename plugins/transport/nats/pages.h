@@ -50,8 +50,8 @@ class Pages {
     std::vector<std::uint64_t> found = {};  ///< the event numbers found in the current range
     std::size_t total = 0;                  ///< how many events the finished ranges have contributed
     std::uint64_t oldest = 0;               ///< the number of the oldest of those
-    std::size_t examined = 0;               ///< messages examined outside of the first range
-    bool has_reached_start = false;         ///< the stream has no messages before the current range
+    std::size_t skipped = 0;                ///< messages outside of the first range that were read but do not count
+    std::uint64_t floor = 0;                ///< the messages up to this sequence number are evicted or not needed
   };
   struct Open {
     OlderEventsWanted wanted;
@@ -69,6 +69,9 @@ class Pages {
   void arrived(std::uint64_t ticket, Page page);
   void deliver(OlderEventsRead page);
   void count(std::uint64_t ticket, const Page& page);
+  /// Continues in a range that has been read up to the sequence number `upto`.
+  void continueRange(Open& open, std::uint64_t upto);
+  void startRange(Open& open, std::uint64_t after);
   void finishCount(const Open& open);
   void askEnd(const OlderEventsWanted& wanted);
   /// Responds with the number before the newest event in the messages `first` to `last`, or with 0 if they have none.

@@ -25,4 +25,19 @@ for (const transport of [transports.nats, withPacks(transports.nats)]) {
     },
     { seconds: 60, skip: transport.skip },
   );
+
+  scenario(
+    `${transport.name}: last=N finds the newest events of a long history that lies far back in the stream`,
+    async (stage) => {
+      const [node] = (await startCluster(stage, transport, { size: 1, config: { history: { max_events: 2 } } })).nodes;
+      for (let count = 0; count < 12_000; count += 500) await publishLines(node, inRoom(count + 1, count + 500));
+      for (let i = 0; i < 32; i += 1) await publishLines(node, otherEvents);
+      await publishLines(node, inRoom(12_001, 12_001));
+      for (const count of [5, 700]) {
+        const reader = await stage.subscribe(node, `/subscribe/room?last=${count}`);
+        assert.equal((await reader.next(20_000)).data, String(12_002 - count));
+      }
+    },
+    { seconds: 90, skip: transport.skip },
+  );
 }

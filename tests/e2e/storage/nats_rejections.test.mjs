@@ -1,8 +1,9 @@
 // `transport: nats` with a server that is reachable but rejects events. Publishers and operators see the reason.
 import assert from 'node:assert/strict';
 import { fill, noSmallDisk, post, smallDisk } from '../../harness/disk.mjs';
-import { assertProblem, publish } from '../../harness/http.mjs';
+import { assertProblem, call, publish } from '../../harness/http.mjs';
 import { missing, natsNodes, NatsServer, prepareNode } from '../../harness/nats.mjs';
+import { NatsProxy } from '../../harness/nats_proxy.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { stopsWarning, startUnready, warns } from '../../harness/told.mjs';
 import { until } from '../../harness/wait.mjs';
@@ -119,3 +120,40 @@ scenario(
   },
   { skip: missing, seconds: 60 },
 );
+
+const lookupErrors = [
+  { code: 503, err_code: 10008, description: 'JetStream system temporarily unavailable' },
+  { code: 404, err_code: 10059, description: 'stream not found' },
+];
+
+for (const error of lookupErrors) {
+  scenario(
+    `a reused key is compared with its original event after the lookup has failed with "${error.description}"`,
+    async (stage) => {
+      const server = await NatsServer.start(stage);
+      const proxy = await NatsProxy.start(stage, server);
+      const [node] = await natsNodes(stage, server, 1, { nats: { servers: [proxy.address], timeout: '20s' } });
+      const send = (body) =>
+        call(node, 'POST', '/publish/c', { body, headers: { 'idempotency-key': 'k' }, timeout: 25_000 });
+      const { id } = (await send('original')).json();
+
+      let failuresLeft = 0;
+      proxy.onFrame = (frame, forward) => {
+        if (failuresLeft === 0 || !frame.includes('stream_msg_get_response')) return forward(frame);
+        failuresLeft -= 1;
+        const [, subject, subscription] = frame.split(' ');
+        const payload = JSON.stringify({ error });
+        return forward(`MSG ${subject} ${subscription} ${payload.length}\r\n${payload}\r\n`);
+      };
+      const sendWithFailedLookup = async (body) => {
+        failuresLeft = 1;
+        const response = await send(body);
+        assert.equal(failuresLeft, 0);
+        return response;
+      };
+      assertProblem(await sendWithFailedLookup('different'), 422);
+      assert.equal((await sendWithFailedLookup('original')).json().id, id);
+    },
+    { seconds: 60, skip: missing },
+  );
+}
