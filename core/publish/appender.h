@@ -66,7 +66,8 @@ class Appender {
   /// later otherwise. The calls are also in order, except for submissions that wait for peers and for a `POST` that
   /// is a duplicate or whose channel has ended.
   void append(Submissions submissions, Source source, Done done);
-  /// Synchronous form of `append`, which stores the outcomes in `submissions`. Requires `isImmediate(source)`.
+  /// Synchronous form of `append`, which stores the outcomes in `submissions` and never waits for peers. Requires that
+  /// there is no event log.
   void appendNow(std::span<channel::Submission> submissions, Source source);
   /// Waits for peers to confirm an event that was appended earlier, if `source` requires that. Calls `done` once:
   /// before returning if `isImmediate(source)`, and later otherwise. See PeerWaits::add for the errors.

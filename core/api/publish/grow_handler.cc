@@ -395,19 +395,29 @@ void GrowHandler::appendLastEvent(const Request& request, const Decision& publis
   if (idempotency.empty()) return appendAndRespond(request, {*entry, end});
   // The event may be rejected because of its key. The run must then stay open, or it would look complete without it.
   const auto end_if_stored = [this, end](const channel::Submission& outcome, const Request& kept) {
-    if (outcome.accepted() || outcome.outcome == channel::Submission::Outcome::Unconfirmed)
-      return appendAndRespond(kept, {end});
+    if (outcome.accepted()) return appendAndRespond(kept, {end});
     const auto error = publish::refusalOf(outcome);
     if (error.code == Code::Unavailable) return parts_.errors.retryLater(kept, 503, error.text);
     parts_.errors.problem(kept, problemCodeOf(error), error.text);
   };
+  channel::Submission last{*entry};
+  if (!parts_.appender.shared().hasLog()) {
+    // The End's wait for peers also covers the event.
+    parts_.appender.appendNow({&last, 1}, publish::Source::Post);
+    return end_if_stored(last, request);
+  }
   const auto ticket = parts_.waiting.keep(request);
-  parts_.appender.append({{*entry}}, publish::Source::Post,
-                         [this, ticket, end_if_stored](std::size_t /*index*/, const channel::Submission& outcome) {
-                           parts_.loop.post([this, ticket, next = std::bind_front(end_if_stored, outcome)] {
-                             parts_.waiting.goOn(ticket, next);
-                           });
-                         });
+  const auto on_stored = [this, ticket, end, end_if_stored](std::size_t /*index*/, const channel::Submission& outcome) {
+    bool is_connected = false;
+    parts_.waiting.goOn(ticket, [&](const Request& kept) {
+      is_connected = true;
+      end_if_stored(outcome, kept);
+    });
+    if (is_connected || !outcome.accepted()) return;
+    // The request must not remain half applied because its client has disconnected.
+    parts_.appender.append({{end}}, publish::Source::Post, [](std::size_t, const channel::Submission&) {});
+  };
+  parts_.appender.append({last}, publish::Source::Post, on_stored);
 }
 
 void GrowHandler::appendAndRespond(const Request& request, const std::vector<channel::EntryRef>& entries) {
