@@ -41,7 +41,7 @@ const faults = {
   },
 };
 
-/** Two moves of the log with no node in between may cause a gap (docs/redis-cluster.md, "Limitations"). */
+/** Two moves of the log with no node in between may cause a gap (docs/failures.md). */
 async function untilMasterIsUsed({ lab: { cluster } }) {
   const master = await cluster.masterOf();
   const run = await infoField(master, 'run_id');

@@ -40,7 +40,7 @@ const setNewEpoch = {
   },
 };
 
-/** "Backup and restore" in docs/history.md, `ms` apart. For NATS, a copy of its files replaces `nats backup`. */
+/** "Storage snapshots" in docs/backups.md, `ms` apart. For NATS, a copy of its files replaces `nats backup`. */
 async function restore(world, { ms }) {
   const from = now();
   const copy = await backUp(world);
@@ -56,7 +56,7 @@ async function restore(world, { ms }) {
 
 /**
  * NATS reuses the numbers of a lost tail, and a reader that returns after they have been reused misses events without a
- * gap (docs/history.md, "Durability limitations"). A long tail lets all readers return before that.
+ * gap (docs/failures.md). A long tail lets all readers return before that.
  */
 async function lengthenTail(world) {
   const body = '{"channel":"filler","data":0}\n'.repeat(500);
