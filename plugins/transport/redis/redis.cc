@@ -221,6 +221,8 @@ void Redis::poll() {
   const bool switches = config_->batches && host_->loop().now() - std::max(connected_at_, rejected_at_) >= kSwitchDelay;
   // A log that replaces one without batches may still be in use by older nodes.
   const bool starts_with_batches = config_->batches && (feed_->log() == Tag{} || feed_->layout().hasBatches());
+  // The proof of a handover is used only once, because a paused node's session can outlast further failovers.
+  const auto predecessors = has_written_ ? std::string() : session_->predecessors();
   const std::string words[] = {std::to_string(kFormat),
                                std::string(text(returned ? returned_epoch_ : feed_->log())),
                                returned ? kUnreachedNumber : std::to_string(feed_->newest()),
@@ -231,7 +233,7 @@ void Redis::poll() {
                                kStartupEvents,
                                session_->info().was_replica ? "1" : "0",
                                problem_.empty() ? kSignIntervalMs : "0",
-                               session_->predecessors(),
+                               predecessors,
                                switches ? "1" : "0",
                                starts_with_batches ? "1" : "0",
                                gap_after_ ? std::to_string(*gap_after_) : ""};

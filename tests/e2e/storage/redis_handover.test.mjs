@@ -130,3 +130,32 @@ for (const [name, sequel] of Object.entries(sequels)) {
     slow,
   );
 }
+
+scenario(
+  'the proof of one failover does not hide a loss in a later one between the same servers',
+  async (stage) => {
+    const { servers, redis } = await startServers(stage, 2);
+    const [first, second] = servers;
+    await replicate(second, first);
+    const [paused, writing] = await redisNodes(stage, 2, { redis });
+    const reader = await stage.subscribe(paused, '/subscribe/c');
+    await failOver(first, second);
+    for (const node of [paused, writing]) await publish(node, '/publish/c', { data: 1 });
+    assert.deepEqual(await reader.take(2), ['1', '1']);
+
+    // This event ends the paused node's blocking read, so Redis keeps its connections open during the failovers.
+    await paused.program.freeze();
+    await publish(writing, '/publish/other', { data: 2 });
+    await failOver(second, first);
+    await publish(writing, '/publish/other', { data: 3 });
+    await catchUp(second, first);
+    await second.cli('REPLICAOF', 'NO', 'ONE');
+    await publish(writing, '/publish/c', { data: 'lost' });
+    await writing.kill();
+    await first.kill();
+
+    paused.program.signal('SIGCONT');
+    assert.equal((await reader.next(15_000)).event, 'gap');
+  },
+  slow,
+);
