@@ -68,6 +68,7 @@ std::vector<std::string> ignoredByEnd(std::string_view query) { return ignoredIn
 
 std::vector<std::string> ignoredByWriter(std::string_view query) {
   auto ignored = ignoredInWrite(query, kOfWriters);
+  if (http::flag(query, "resume")) std::erase(ignored, "resume");
   if (runNameIn(query)) std::erase(ignored, "run");
   return ignored;
 }

@@ -149,7 +149,7 @@ bool Writer::mayLackMarks(const channel::ChannelState& found) const {
   // A `POST` into a run can arrive from one peer before the run's Begin arrives from another.
   if (!found.run.begun() && found.plain) return true;
   // A pause waits only briefly for peers, so the client's next request can overtake its marks.
-  return config_.from > stored_.bytes;
+  return config_.from > stored_.bytes || (config_.resumes && found.run.deleted);
 }
 
 void Writer::beginRun(const channel::ChannelState& found) {
@@ -174,7 +174,7 @@ std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState
   if (body == nullptr && run.ended() && !config_.renews) {
     return Rejection{takenNoMore("channel: it has ended; to start a new run, add ?new=true"), Conflict::NewRequired};
   }
-  if (config_.from > 0 && run.deleted) return Rejection{whyClosed(run)};
+  if ((config_.from > 0 || config_.resumes) && run.deleted) return Rejection{whyClosed(run)};
   const bool adds_to_run = run.growing() && config_.at_body_end == AtBodyEnd::KeepRunOpen && !config_.renews;
   if (adds_to_run && body != nullptr && body->of_earlier_run) return Rejection{{Code::Conflict, kKeyOfEarlierRun}};
   if (config_.from > stored_.bytes) return Rejection{offsetError(body != nullptr), Conflict::OffsetMismatch};

@@ -47,6 +47,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     std::uint64_t key = 0;            ///< see WriterMark::key
     std::uint64_t from = 0;           ///< offset in the body of the first byte that this request sends
     bool renews = false;              ///< true for `?new=true`
+    bool resumes = false;             ///< true for `?resume=true`: the run was opened earlier, even if `from` is 0
     AtBodyEnd at_body_end = AtBodyEnd::EndRun;
     std::uint32_t timeout_ms = 10'000;
     std::uint32_t ttl_ms = 0;

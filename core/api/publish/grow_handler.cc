@@ -53,6 +53,9 @@ Result<void> readWriterQuery(std::string_view query, publish::Writer::Config& co
   const auto renews = http::flag(query, "new");
   if (!renews) return renews.error();
   config.renews = *renews;
+  // An invalid value is reported in `ignored`, because earlier releases accept it.
+  const auto resumes = http::flag(query, "resume");
+  config.resumes = resumes && *resumes;
   const auto ends = http::param(query, "end");
   const auto end = ends ? ends->value_or("true") : "";
   if (end != "true" && end != "false" && end != "pause") return invalid("end: expected true, false or pause");

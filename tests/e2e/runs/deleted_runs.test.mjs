@@ -1,5 +1,6 @@
 // A channel is deleted during a run, and the writer's next request reaches a node that has restarted since.
 import assert from 'node:assert/strict';
+import { Client } from '../../../clients/js/src/server/index.mjs';
 import { onEachTransport } from '../../harness/cluster.mjs';
 import { call } from '../../harness/http.mjs';
 import { assertRefused, has, isIn, key, put, readAll, shown } from '../../harness/runs.mjs';
@@ -32,4 +33,21 @@ onEachTransport(
     }
   },
   { size: 2, allFormats: true },
+);
+
+onEachTransport(
+  'a run that is deleted before its first chunk is not started again',
+  async (_stage, [node, other], cluster) => {
+    async function* slowModel() {
+      await isIn(other, 'run', 'growing');
+      assert.ok((await call(node, 'DELETE', '/channel/run')).status < 300);
+      yield 'secret';
+    }
+    const client = new Client(`http://127.0.0.1:${node.port}`);
+    await assert.rejects(client.write('run', slowModel(), { writerTimeout: 300 }), /it was deleted/);
+    await restart(node, cluster);
+    assertRefused(await send(node, 'pause&resume=true', 0, 'secret'), 409, /it was deleted/);
+    assert.equal((await client.write('run', ['new'])).bytes, 3);
+  },
+  { size: 2 },
 );

@@ -155,7 +155,8 @@ class Upload {
     const { channel, contentType, replaces, run, ttlMs, writerTimeoutMs } = this.#config;
     const offset = this.#backlog.confirmed;
     const isNew = replaces && !this.#isOpen ? "true" : void 0;
-    const query = { end, run, new: isNew, ttl: durationOf(ttlMs), writer_timeout: durationOf(writerTimeoutMs) };
+    const resume = this.#isOpen ? "true" : void 0;
+    const query = { end, run, new: isNew, resume, ttl: durationOf(ttlMs), writer_timeout: durationOf(writerTimeoutMs) };
     const headers = { "content-type": contentType, "idempotency-key": this.#key, "upload-offset": `${offset}` };
     const call = { method: "PUT", headers, body: body.content, duplex: "half", redirect: "manual" };
     const sendingMs = (0, import_exchange.uploadMs)(Math.max(body.end - offset - this.#requestBytes, 0), this.#timeouts > 0);

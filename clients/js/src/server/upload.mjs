@@ -174,7 +174,9 @@ export class Upload {
     const offset = this.#backlog.confirmed;
     // Once the run is open, any other run on the channel is a newer one, which must not be replaced.
     const isNew = replaces && !this.#isOpen ? 'true' : undefined;
-    const query = { end, run, new: isNew, ttl: durationOf(ttlMs), writer_timeout: durationOf(writerTimeoutMs) };
+    // Without `resume`, a request at offset 0 would start the run again after its channel was deleted.
+    const resume = this.#isOpen ? 'true' : undefined;
+    const query = { end, run, new: isNew, resume, ttl: durationOf(ttlMs), writer_timeout: durationOf(writerTimeoutMs) };
     const headers = { 'content-type': contentType, 'idempotency-key': this.#key, 'upload-offset': `${offset}` };
     /** @type {Call} */
     const call = { method: 'PUT', headers, body: body.content, duplex: 'half', redirect: 'manual' };

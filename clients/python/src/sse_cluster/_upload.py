@@ -107,6 +107,9 @@ class Upload:
         options = self._options
         # Once the run exists, any other run in the channel is a newer one, which must not be replaced.
         path = f"{options.path}&end={end}{'&new=true' if options.new and not self.is_open else ''}"
+        if self.is_open:
+            # Otherwise a request at offset 0 would start the run again after its channel was deleted.
+            path += "&resume=true"
         self._sent = self._backlog.stored
         headers = {"idempotency-key": self._key, "content-type": options.content_type, "upload-offset": str(self._sent)}
         request = yield from self._nodes.prepare(node, "PUT", path, headers)
