@@ -212,9 +212,12 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
     async (stage) => {
       const node = await stage.node({ limits: { connections: 5000 } });
       const front = await documented(stage, name, [node]);
-      const sessions = await Promise.all(Array.from({ length: 20 }, () => connect(stage, front)));
+      const sessions = [];
       const readers = [];
-      for (const session of sessions) {
+      while (sessions.length < 20) {
+        // Each connection is used at once, because a proxy closes those that send no request in time.
+        const session = await connect(stage, front);
+        sessions.push(session);
         readers.push(...(await Promise.all(Array.from({ length: 50 }, () => subscribe(session, '/subscribe/c')))));
       }
       assert.equal((await node.status()).totals.subscribers, 1000);
