@@ -17,6 +17,7 @@ void RunRecovery::Recovery::add(const channel::EntryRef& entry) {
   after_loss = after_loss || entry->kind() == EventKind::Hole;
   // One without a position stands for what this node alone has missed.
   if (entry->kind() == EventKind::Hole && entry->position() != 0) found.log_loss = entry->identity().number;
+  if (entry->kind() == EventKind::Hole && entry->position() == 0) run_state.run.needs_gap = true;
   if (entry->channel().empty()) return;
   if (entry->step() != channel::Step::None) {
     const channel::Stamped stamped{entry, entry->position(), entry->identity()};

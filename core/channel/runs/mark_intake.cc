@@ -35,6 +35,13 @@ bool isOfDeletedRun(const StoredLog& log, const WriterMark& mark, std::uint64_t 
   return log.extra().loss.of_run_at == INT64_MIN && (loss_anywhere == 0 || loss_anywhere < run.placed);
 }
 
+/// Returns true if `mark` may resume `run` at an outdated offset. A new writer starts at the length that its node
+/// knows, and this node has missed the events that the log evicted up to `skipped_upto`. Its gap at that position is
+/// not enough: a reader can receive those events from another node, and then resume here.
+bool mayResumeAtStaleOffset(const Run& run, const WriterMark& mark, std::uint64_t skipped_upto) {
+  return run.growing() && skipped_upto >= run.placed && mark.run == run.id && mark.writer > run.writer;
+}
+
 }  // namespace
 
 LocalRunState& MarkIntake::runStateOf(StoredLog& log) {
@@ -86,6 +93,11 @@ Admitted MarkIntake::admitFromLog(StoredLog& log, const Mark& mark, const Stampe
   const auto* written = std::get_if<WriterMark>(&mark);
   if (written != nullptr && written->basis.found == Basis::Found::EndedRun) run_state.follows_unknown = true;
   const bool after_loss = lossInLog() >= run_state.run.placed;
+  // A loss that is stored in the log needs no second gap, because every node reports it at the same position.
+  const auto skipped_upto = loss_anywhere_ > names_.base() + retention_.log_loss ? loss_anywhere_ : 0;
+  if (written != nullptr && mayResumeAtStaleOffset(run_state.run, *written, skipped_upto)) {
+    run_state.run.needs_gap = true;
+  }
   if (!run_state.addFromLog(mark, stamped, after_loss, retention_.limits().left_out_ranges)) {
     ++retention_.runs.left_out;
     if (run_state.discontinuities.contains(stamped.position)) {

@@ -5,11 +5,11 @@
 namespace sse::channel {
 namespace {
 
-/// Returns true if the rejected `mark` shows that the current writer has started its body over. The writer's node
+/// Returns true if the rejected `mark` shows that the current writer is resending stored bytes. The writer's node
 /// delivers these bytes again, so a reader that moved there would receive them twice.
-bool restartsBody(const Run& run, const WriterMark& mark) {
+bool resendsBytes(const Run& run, const WriterMark& mark) {
   const bool is_current = run.growing() && mark.run == run.id && mark.writer == run.writer && mark.count > run.count;
-  return is_current && mark.step == Step::Piece && mark.from == 0;
+  return is_current && mark.step == Step::Piece && mark.from < run.body.bytes;
 }
 
 }  // namespace
@@ -24,7 +24,11 @@ bool RunState::addFromLog(const Mark& mark, const Stamped& stamped, bool after_l
     discontinuities.endRange();
   } else {
     if (!std::holds_alternative<PauseMark>(mark)) left_out.add(stamped.position, max_ranges);
-    if (written != nullptr && restartsBody(run, *written)) discontinuities.add(stamped.position, max_ranges);
+    if (written != nullptr && resendsBytes(run, *written)) {
+      discontinuities.add(stamped.position, max_ranges);
+      // Until the writer has caught up, a reader that comes from its node has fewer bytes than this node.
+      run.needs_gap = written->to < run.body.bytes;
+    }
     discontinuities.endRange();
     return false;
   }

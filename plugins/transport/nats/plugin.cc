@@ -179,6 +179,7 @@ class Nats final : public Transport {
   Registration retry_;
   std::shared_ptr<Connection> connection_;
   std::uint64_t head_ = 0;                   ///< the stream's newest number when the connection began
+  std::uint64_t oldest_ = 0;                 ///< the stream's first sequence number when it was last checked
   bool current_ = false;                     ///< the journal has reached `head_`, and events may be sent
   Tag fresh_{};                              ///< the epoch last seen on an empty, replicated stream
   bool started_ = false;                     ///< `current_` has been true at least once
@@ -382,6 +383,12 @@ void Nats::deliver() {
     PeerEvents message;
     message.peer = "nats";
     message.batch = std::move(news.events);
+    // Other nodes may have read the evicted events. A Hole event would mean that the log has lost them for all nodes.
+    auto& events = message.batch.events;
+    if (started_ && events.front().kind == EventKind::Hole && events.front().id.number < idOf(oldest_).number) {
+      message.hole = events.front().id;
+      events.erase(events.begin());
+    }
     host_->bus().publish(std::move(message));
   }
   for (const auto& [publish, id] : news.publishes) {
@@ -408,6 +415,7 @@ void Nats::checked(const Result<StreamState>& stream, Clock::time_point requeste
   if (!stream->led) return;
   const auto overdue = stalls_.check({feed_->last().number, stream->last, requested_at, runningTime()});
   if (overdue) findMissing(*overdue);
+  oldest_ = stream->first;
   if (feed_->wantsFirst()) {
     fed(feed_->setFirst(stream->first));
   } else if (outbox_->isOverdue(host_->loop().now())) {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { onEachTransport, startCluster } from '../../harness/cluster.mjs';
 import { startWithCutOff } from '../../harness/cut_off.mjs';
-import { Put, has, isIn, readAll, shown } from '../../harness/runs.mjs';
+import { Put, has, isIn, key, readAll, shown } from '../../harness/runs.mjs';
 import { call, ndjson, text } from '../../harness/http.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { selectTransports } from '../../harness/transports.mjs';
@@ -68,6 +68,34 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
     };
     scenario(`${transport.name}: a node has missed the middle of ${kind}`, play, options);
   }
+
+  scenario(
+    `${transport.name}: readers that change nodes receive a gap when a writer resends a chunk that one node has missed`,
+    async (stage) => {
+      const { nodes, proxy, storage } = await startWithCutOff(stage, transport);
+      const [near, far] = nodes;
+      const upload = async (node, end, body) => {
+        const response = await send(node, 'PUT', `/publish/run?end=${end}&writer_timeout=5m`, body, key());
+        assert.equal(response.status, 200);
+      };
+      const other = await stage.subscribe(far, '/subscribe/other');
+      await upload(near, 'pause', 'a');
+      await has(far, 'run', 1);
+      proxy.cut();
+      await upload(near, 'pause', 'ab');
+      const lastEventId = (await send(near, 'POST', '/publish/other', 'x')).json().id;
+      await storage.keepLastEntry();
+      proxy.restore();
+      assert.equal((await other.next(20_000)).event, 'gap');
+      await other.next();
+
+      await upload(far, 'true', 'ab');
+      const resumeAt = async (node) => shown(await readAll(stage, node, '/subscribe/run', { lastEventId }));
+      assert.deepEqual(await resumeAt(far), ['gap', 'b', '[done]']);
+      assert.deepEqual(await resumeAt(near), ['gap', '[done]']);
+    },
+    options,
+  );
 
   scenario(
     `${transport.name}: neither the node nor the log has the beginning`,
