@@ -1,8 +1,14 @@
 // A log for all nodes. Appends are late, out of turn, stored twice or never; the log is away; nodes begin to read
 // anywhere. A full log also evicts its oldest events.
+//
+// A log that evicts never contains two kinds of marks, because a node that lacks the evicted events can reach a
+// different verdict on them (see docs/failures.md): a Begin whose node had not read the log's oldest event, and a chunk
+// that is stored without the chunk before it.
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <set>
+#include <utility>
 
 #include "simulator/transport.h"
 #include "sse/channel_pattern.h"
@@ -11,6 +17,22 @@ namespace sse::simulator {
 namespace {
 
 const Tag kLogTag{'l', 'o', 'g', '0', '0', '0', '0', '0'};
+
+channel::WriterMark writerMarkOf(const channel::Entry& entry) {
+  return std::get<channel::WriterMark>(channel::parseMark(entry.idempotency()));
+}
+
+/// Returns true if `entry` is a Begin whose node had not read event `number`.
+bool isBeginDecidedBefore(const channel::Entry& entry, std::uint64_t number) {
+  return entry.step() == channel::Step::Begin && writerMarkOf(entry).basis.read < number;
+}
+
+using WriterOffset = std::pair<std::uint64_t, std::uint64_t>;
+
+WriterOffset endOfChunk(const channel::Entry& chunk) {
+  const auto mark = writerMarkOf(chunk);
+  return {mark.writer, mark.to};
+}
 
 class Log final : public Transport {
  public:
@@ -27,6 +49,7 @@ class Log final : public Transport {
       for (const auto& event : message.batch.events) {
         offers_.push_back({index, parts_.nodes[index]->journal.tag(), ticket++, channel::Entry::make(event)});
         parts_.checker.noteMade(*offers_.back().entry, {});
+        if (event.isPiece()) unstored_chunks_.insert(endOfChunk(*offers_.back().entry));
       }
     }));
     node.registrations.push_back(node.bus.subscribe<OlderEventsWanted>(
@@ -80,14 +103,24 @@ class Log final : public Transport {
     return event;
   }
 
-  /// Models a long silence: every append has completed and every node has caught up when the log evicts all events
-  /// before the run's newest mark, which stands for the writer's keep-alive.
+  /// Evicts the events before an accepted mark, even if nodes lag or appends are in flight. The newest accepted mark
+  /// always remains, and stands for the writer's keep-alive.
   void evict() {
-    const auto newest_mark = parts_.checker.storedRun().last;
-    const auto lags = [&](const Follower& follower) { return follower.cursor + 1 < newest_mark; };
-    if (newest_mark == 0 || !offers_.empty() || std::ranges::any_of(followers_, lags)) return;
-    evicted_ = newest_mark - 1;
-    parts_.rng.trace("the log has evicted events up to ", evicted_);
+    if (accepted_marks_.empty()) return;
+    Rng& rng = parts_.rng;
+    const auto oldest = rng.chance(70) ? accepted_marks_.back() : accepted_marks_[rng.below(accepted_marks_.size())];
+    for (auto number = oldest + 1; number <= events_.size(); ++number) {
+      if (isBeginDecidedBefore(*events_[number - 1], oldest)) return;
+    }
+    evicted_ = std::max(evicted_, oldest - 1);
+    rng.trace("the log has evicted events up to ", evicted_);
+  }
+
+  /// Returns true for the marks that the comment at the top of this file excludes.
+  [[nodiscard]] bool canSplitVerdicts(const channel::Entry& entry) const {
+    if (entry.step() != channel::Step::Piece) return evicted_ > 0 && isBeginDecidedBefore(entry, evicted_ + 1);
+    const auto chunk = writerMarkOf(entry);
+    return unstored_chunks_.contains({chunk.writer, chunk.from});
   }
 
   bool store() {
@@ -119,9 +152,12 @@ class Log final : public Transport {
       if (!added && (parts_.fault_free || parts_.rng.chance(80)))
         return {.id = {kLogTag, known->second}, .repeated = true};
     }
+    if (parts_.evicts && canSplitVerdicts(*entry)) return {.problem = {Code::Unavailable, "refused"}};
+    if (event.isPiece()) unstored_chunks_.erase(endOfChunk(*entry));
     events_.push_back(entry);
     const auto stored = eventAt(events_.size());
     parts_.checker.noteStored(channel::Entry::make(stored, stored.id.number));
+    if (parts_.checker.storedRun().last == stored.id.number) accepted_marks_.push_back(stored.id.number);
     return {.id = stored.id};
   }
 
@@ -130,6 +166,11 @@ class Log final : public Transport {
     Node& node = *parts_.nodes[index];
     if (!reaches(index)) return false;
     PeerEvents message;
+    if (follower.cursor < evicted_) {
+      parts_.rng.trace("  node ", index, " skips from ", follower.cursor, " to ", evicted_);
+      follower.cursor = evicted_;
+      message.hole = Identity{kLogTag, evicted_};
+    }
     for (auto count = 1 + parts_.rng.below(3); count > 0 && follower.cursor < events_.size(); --count) {
       message.batch.events.push_back(eventAt(++follower.cursor));
     }
@@ -169,8 +210,10 @@ class Log final : public Transport {
 
   const Parts parts_;
   std::vector<channel::EntryRef> events_;
+  std::vector<std::uint64_t> accepted_marks_;  ///< their event numbers
   std::map<std::string, std::uint64_t> keys_;
   std::deque<Offer> offers_;
+  std::set<WriterOffset> unstored_chunks_;  ///< the ends of the chunks that were offered but not stored
   std::array<Follower, std::tuple_size_v<Nodes>> followers_;
   std::uint64_t evicted_ = 0;  ///< number of the newest event that can no longer be read
   bool away_ = false;

@@ -99,7 +99,7 @@ bool Reader::read() {
   std::vector<channel::EntryRef> entries;
   const auto answer = journal.read(query(), entries);
   if (answer.lost) {
-    std::uint64_t until = 0;
+    auto until = journal.history().extent(journal.broadcasts()).floor;
     for (const auto* log : stream_->logs) until = std::max(until, journal.history().extent(log).floor);
     if (stream_->node->log && !stream_->live) {
       readPage(until);

@@ -65,10 +65,13 @@ TEST_CASE("seeds that found rare faults pass") {
   CHECK_MESSAGE(fault_in({}, 152405).empty(), "one body follows different ones on two nodes");
   CHECK_MESSAGE(fault_in({}, 385048).empty(), "a reader has a piece that its next node lost between two runs");
   CHECK_MESSAGE(fault_in({}, 495865).empty(), "the Begin that would tell of another past is lost");
-  CHECK_MESSAGE(fault_in({.has_log = true, .evicts = true}, 6023729876425624263U).empty(), "evicted text is resent");
   CHECK_MESSAGE(fault_in({}, 332807).empty(), "a Begin that has waited in line seems newer than a lost run");
   CHECK_MESSAGE(fault_in({}, 379870).empty(), "the same, where both runs still grow");
   CHECK_MESSAGE(fault_in({}, 17746790541770827153U).empty(), "a lost run revives on a node that never had its bytes");
   CHECK_MESSAGE(fault_in({}, 10768577766183974979U).empty(), "chunks below a raised floor expire while they are read");
   CHECK_MESSAGE(fault_in({.fault_free = true}, 47324).empty(), "a POST into a run passes the run's Begin");
+
+  const Simulation::Kind evicting{.has_log = true, .pauses = true, .evicts = true};
+  CHECK_MESSAGE(fault_in(evicting, 1215234309426461965U).empty(), "evicted text is resent");
+  CHECK_MESSAGE(fault_in(evicting, 15100603218915866559U).empty(), "only a part of the text is resent");
 }

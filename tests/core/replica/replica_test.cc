@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "replica/ordered_log.h"
 #include "sse/conformance/fake_host.h"
 #include "sse/conformance/fake_loop.h"
 #include "sse/messages.h"
@@ -124,4 +125,35 @@ TEST_CASE_FIXTURE(Replicated, "with a log, what the bus dropped takes no positio
     CHECK(journal.names().nameOf(journal.head()).number == number);
   }
   CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{tagOf("hamburg"), 2}}));
+}
+
+TEST_CASE_FIXTURE(Replicated, "a recovery that eviction overtakes accepts the End of the run") {
+  using channel::Step;
+  const Tag epoch = tagOf("log");
+  std::uint64_t ticket = 0;
+  const auto on_request =
+      host.bus().subscribe<OlderEventsWanted>([&ticket](const OlderEventsWanted& request) { ticket = request.ticket; });
+  const auto send_page = [&](std::uint64_t number, const channel::WriterMark& mark) {
+    const auto entry = channel::entryOf("run", mark);
+    OlderEventsRead page{.ticket = ticket};
+    page.batch.events.emplace_back(entry->view()).id = {epoch, number};
+    page.upto = number;
+    page.lost = number - 1;
+    host.bus().publish(std::move(page));
+    loop.run();
+  };
+  replica.useLog({.log = true}, host.log(), [] {});
+  host.bus().publish(LogChanged{LogChanged::State::Entered, epoch, 3});
+  loop.run();
+  replica.log()->recover({"run"}, [](bool known) { CHECK(known); });
+  loop.run();
+
+  // Event 2, the run's only chunk, is evicted between the two pages.
+  send_page(1, {.step = Step::Begin, .run = 1, .writer = 1, .count = 1});
+  channel::WriterMark end{.step = Step::End, .ending = channel::Ending::Done, .run = 1, .writer = 1, .count = 3};
+  end.from = end.to = 5;
+  send_page(3, end);
+  const auto run = replica.journal().runs().state("run").run;
+  CHECK(run.ended());
+  CHECK_FALSE(run.whole);
 }
