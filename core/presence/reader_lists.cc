@@ -97,7 +97,7 @@ void ReaderLists::makeRoom(std::size_t count) {
 }
 
 std::size_t ReaderLists::indexOf(const std::string& client) {
-  // Without free indexes, exactly those below the size are in use.
+  // If no index is free, the indexes 0 to size - 1 are all in use, so the size is the next one.
   const auto next = free_indexes_.empty() ? indexes_.size() : free_indexes_.back();
   const auto [entry, added] = indexes_.try_emplace(client, next);
   if (added && !free_indexes_.empty()) free_indexes_.pop_back();

@@ -15,7 +15,8 @@ ValueReader::Chunk ValueReader::read(std::span<channel::Log* const> logs, std::s
   }
   const bool complete = current_ && !isInBatch();
   if (complete) addCurrent(chunk.bytes);
-  // Read again after a resumed batch: the stream was not waiting, so changes since the fetch did not wake it.
+  // If this batch took several reads, values may have changed since it was fetched. The stream was not waiting for
+  // changes then, so nothing will wake it, and it must read once more.
   chunk.more = !complete || resumes;
   return chunk;
 }

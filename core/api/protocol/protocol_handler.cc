@@ -79,7 +79,7 @@ void ProtocolHandler::ask(const Request& request, const Protocols::Entry& protoc
   try {
     match::Allowance allowance;
     answer = protocol.plugin->handle(question);
-    // The plugin may have ignored the error for a pattern that exceeded the allowance.
+    // Reject a request whose patterns were too expensive to compile, even if the plugin has ignored that error.
     if (const auto left = allowance.check(); !left) {
       limited_expressions_.add();
       return parts_.errors.problem(request, 400, "patterns: " + left.error().text);

@@ -8,7 +8,8 @@ namespace {
 
 constexpr unsigned kRunBits = 20;
 constexpr unsigned kWriterBits = 32;
-/// A failover is assumed to lose fewer requests of one run than this.
+/// Each request of a run gets the next writer number. After a failover, at least this many numbers are skipped, which
+/// is assumed to be more than the event log has lost.
 constexpr std::uint64_t kSkippedWriters = 1 << 16;
 
 std::uint64_t withRandomBits(std::uint64_t number, unsigned bits, std::uint64_t random) {
@@ -36,7 +37,8 @@ std::uint64_t Run::nextRun(std::int64_t now_ms, std::uint64_t random) const {
 
 std::uint64_t Run::nextWriter(std::uint64_t random, bool skip_lost) const {
   const auto current = writer >> kWriterBits;
-  // Nodes that have seen different writers round to the same number, so `isTwinOfWriter` still detects their race.
+  // Skip to a multiple of kSkippedWriters. Two nodes then choose the same number even if they have seen different
+  // writers, so `isTwinOfWriter` still detects that they raced.
   const auto next = skip_lost ? (current / kSkippedWriters + 2) * kSkippedWriters : current + 1;
   return withRandomBits(next, kWriterBits, random);
 }
@@ -64,7 +66,7 @@ void Run::begin(std::uint64_t number, const Stamped& first, bool is_begin) {
 void Run::beginBody(const WriterMark& mark, const Identity& mark_id) {
   if (body.key != 0) earlier.push_back(body);
   if (earlier.size() > kMaxBodies) earlier.erase(earlier.begin());
-  // The key of an End without a writer is that of its request, which has no body.
+  // An End mark without a writer comes from a request that only ends the run. Its key does not identify a body.
   const bool has_body = mark.writer != 0;
   body = {.name = has_body ? mark.bodyName() : mark.run, .key = has_body ? mark.key : 0, .last_id = mark_id};
   std::erase_if(earlier, [this](const Body& each) { return each.key == body.key; });

@@ -68,7 +68,7 @@ class EventFile {
   Result<std::vector<Stored>> append(std::span<const EventView> events);
   /// Syncs what was stored, deletes expired and surplus events and those of deleted channels, scrubs the files, and
   /// stores index blocks. Call it once a second, and again soon if it returns true: it works for only a few
-  /// milliseconds at a time. After a failed append, it fails for as long as that append would.
+  /// milliseconds at a time. After a failed append, it returns an error until there is room for that append.
   Result<bool> runMaintenance();
   /// Does not block.
   [[nodiscard]] Status takeStatus();

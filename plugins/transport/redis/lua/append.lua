@@ -43,8 +43,8 @@ while at < #ARGV do
   local count, name, content = tonumber(ARGV[at]), ARGV[at + 1], ARGV[at + 2]
   local known = name ~= '' and redis.call('GET', keyOf('key', name))
   local number, same = string.match(known or '', '^(%d+) (.*)$')
-  -- A retry must not bring back an event that was deleted since. Only a mark, which is longer than a plain key, applies
-  -- again, because its run may start over.
+  -- A retry counts as a duplicate even if its event has been deleted, so that the event does not come back. A deleted
+  -- run mark is stored again, because its run may start over. Marks are recognized by their longer `content`.
   if number and (#content <= plainKeyContent or redis.call('XRANGE', log, number, number)[1]) then
     numbers[#numbers + 1] = same == content and -number or 0
   elseif no_memory and (rejected[ARGV[at + 4]] or not freesMemory(at)) then
