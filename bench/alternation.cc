@@ -49,7 +49,8 @@ void alternate(const std::vector<Contender>& contenders, const Quota& quota) {
   };
   std::minstd_rand random;
   for (;;) {
-    // Breaks ties, because a contender benefits from the caches that a similar one has just warmed.
+    // Break ties randomly. A fixed order would favor a contender that always runs after a similar one, which has just
+    // warmed the caches.
     std::ranges::shuffle(all, random);
     Progress& next = *std::ranges::min_element(all, {}, used_share);
     if (used_share(next) >= 1) break;

@@ -32,7 +32,7 @@ class BatchPublisher {
   /// Publishes sweeps until their data alone exceeds `bytes`, which overflows a log of that size.
   void fill(const std::vector<uint16_t>& ports, uint64_t bytes, bool has_keys = false);
 
-  /// Continues after a `fill` of `bytes` that an earlier process made.
+  /// Advances the sweep number as `fill` would, for a log that an earlier process has filled with `bytes`.
   void assumeFilled(uint64_t bytes) { sweeps_ += sweepsFor(bytes); }
 
   /// Reads a sample of the channels from their oldest event. Throws unless each is complete from the log's oldest sweep
@@ -53,7 +53,7 @@ void fillLog(const Server& node, uint64_t log_bytes, size_t channels);
 /// Like `Server::storing`, but an sse-cluster node starts with a full log. The other servers have no size limit.
 std::unique_ptr<Server> storingWithFullLog(const Server& model, uint64_t log_bytes, size_t channels);
 
-/// The value of a size option.
+/// Formats `bytes` for a size option such as `disk.max_size`.
 std::string sizeOption(uint64_t bytes);
 
 /// Reads a channel from its oldest retained event up to number `end - 1`, and returns the first number. Throws

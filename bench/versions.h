@@ -13,7 +13,7 @@ struct Versions {
   std::string nats;         ///< the server in PATH, which the transport `nats` uses
   std::string values_nats;  ///< the server that the row `values` uses
 
-  /// Empty for the floor.
+  /// Returns the server's version. It is empty for the baseline server, sse-bench-floor.
   std::string of(ServerKind kind) const;
 };
 

@@ -111,7 +111,7 @@ class Delivery : public Workload {
   std::optional<Crowd> crowd_;
 };
 
-/// Events published at one node and delivered by another one, which reads the first.
+/// Events published at one node and delivered by another one, which receives them through the relay.
 class Relayed final : public Workload {
  public:
   explicit Relayed(Server& server) : Workload(server), follower_(server.follower()) {

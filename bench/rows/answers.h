@@ -6,7 +6,7 @@
 
 namespace sse::bench {
 
-/// Chunks in one write. Ten is the backlog when storage lags by 200 ms.
+/// Chunks in one write. At 50 chunks per second, ten accumulate while storage lags by 200 ms.
 inline constexpr std::array<size_t, 2> kChunksPerWrite{1, 10};
 /// Whose CPU is measured: all nodes together, the busiest control thread, NATS or Redis.
 inline constexpr std::array<const char*, 3> kAnswerParts{"nodes", "control", "engine"};

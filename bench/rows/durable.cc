@@ -57,7 +57,7 @@ RowResults runDurable(const Servers& servers, const Sizes& sizes) {
     }
   };
   for (const auto& server : servers) createDurableStreams(*server, kStreams);
-  const RowResults live = readLive(servers, sizes);  // first, while the stream is short
+  const RowResults live = readLive(servers, sizes);  // before the appends below make the stream long
   add("live_", live);
   for (size_t at = 0; at < live.size(); ++at) results[at].tally = live[at].tally;
   add("many_", publishOnly(servers, sizes, kStreams, 1));

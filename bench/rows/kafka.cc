@@ -79,7 +79,7 @@ void measureBatches(RowResult& result, const std::string& name, const Server& mo
   addRate(result, name, static_cast<double>(channels * kSweeps), watch);
 }
 
-/// The time to join the group does not count: the measurement starts at the first published record.
+/// The time to join the consumer group does not count: the measurement starts at the first published record.
 void measureRecords(RowResult& result, const Server& model, size_t channels) {
   MockBroker broker;
   broker.fill(channels);

@@ -65,7 +65,8 @@ class SingleEvents {
 struct Deployment {
   Deployment(const Server& model, const LogCluster::Settings& settings, size_t channels, RowResult& row_result)
       : cluster(model, settings), publisher(channels), result(row_result) {
-    // On disk, keys stay in the log with their events. Redis stores them separately.
+    // `disk` stores idempotency keys with their events, so its log is filled with events that have keys. Redis stores
+    // the keys separately.
     publisher.fill(cluster.ports(), settings.log_bytes, settings.storage == Storage::Disk);
     if (settings.storage == Storage::Redis) result.metrics["redis_batch"] = cluster.usesBatches() ? 1 : 0;
   }
@@ -103,7 +104,8 @@ class Comparison {
       contenders.push_back(streamsContender(prefix, [&] { return streams_->sweep(shape.events); }));
     }
     Quota quota{.seconds = sizes_.seconds};
-    // Keys outlive the measurement, and Redis batches count them toward the size of the log.
+    // With `redis.batch`, idempotency keys count toward the size of the log, and none expires during the measurement.
+    // Limit the number of events, so that their keys do not fill the log.
     if (streams_ && shape.has_keys) quota.events = sizes_.log_bytes / kLogEventBytes * 2 / 3;
     alternate(contenders, quota);
     for (const Deployment& side : deployments_) side.verify();

@@ -108,7 +108,8 @@ class Audience {
     return tally;
   }
 
-  /// A stream that has reconnected gets its heartbeat later.
+  /// Returns true once there has been one heartbeat per stream. Streams that have reconnected are not waited for,
+  /// because reconnecting restarts their heartbeat interval.
   bool hadHeartbeats() const { return heartbeats() + reconnects_ >= swarm_.size(); }
   uint64_t heartbeats() const { return swarm_.heartbeats() - began_heartbeats_; }
   size_t reconnects() const { return reconnects_; }

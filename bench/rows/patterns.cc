@@ -29,7 +29,7 @@ RowResult runPatterns(Server& server, const Sizes& sizes) {
     takeTurns(base, mine, sizes.seconds);
     result.metrics["cpu_ratio"] = mine.cpuPerPublish() / base.cpuPerPublish();
   }
-  {  // A pattern's view is kept for a while after its last stream closes.
+  {  // The node keeps matching events against `*` for a while after this stream closes, but delivers none.
     Swarm gone(poller, other->port());
     gone.connect(1, [](size_t) { return reads("*"); });
   }

@@ -195,7 +195,7 @@ class Cluster {
   uint64_t receive() { return paced(*at_peers_[turn_++ % at_peers_.size()]); }
 
   /// Returns the CPU microseconds per second with only one round every 100 ms. This is a fixed cost: peers report their
-  /// positions four times a second while those change, regardless of the number of events.
+  /// positions four times a second while the positions change, regardless of the number of events.
   double standingCost(double seconds) {
     const auto before = node->process().cpuNs();
     const int64_t begin = nowNs();
@@ -309,8 +309,8 @@ void growHistory(const Server& model, const Sizes& sizes, bool ids, RowResult& r
   noteMemory(result, name, cases);
 }
 
-/// Limits the history with the budget, because channels with readers may exceed their own limits to retain the events
-/// of the last three seconds.
+/// Measures ten times as much history in channels that have readers. The size is set with `history.budget`, because
+/// such channels may exceed their own limits to retain the events of the last three seconds.
 void growReadHistory(const Server& model, const Sizes& sizes, RowResult& result) {
   const auto shape = [&](size_t times) {  // ten events for each of sizes.channels
     return Shape{sizes.channels * 3 * times, (sizes.channels + 1'999) / 2'000, 200, true};
@@ -319,7 +319,8 @@ void growReadHistory(const Server& model, const Sizes& sizes, RowResult& result)
   noteCpu(result, "history_read", inTurns(cases, &FullBudget::publish, sizes));
 }
 
-/// The control thread sends a node's own events to its peers.
+/// Measures ten times as many peers. The control thread sends a node's own events to its peers, so its CPU time is
+/// reported separately, per peer.
 void growPeers(const Server& model, const Sizes& sizes, RowResult& result) {
   Both<Cluster> cases{Cluster(model, sizes.peers), Cluster(model, sizes.peers * kTimes)};
   const auto peers = static_cast<double>(sizes.peers);
