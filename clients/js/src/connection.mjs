@@ -154,7 +154,7 @@ export class Connection {
     const onEnd = (head, error) => {
       if (head?.status === 200) return this.#open();
       if (!head || !isFinal(head)) return this.#onUnusableResponse(head, '', error);
-      // The response to HEAD has no body, which would say why.
+      // The response to HEAD has no body, so repeat the request with GET to learn the reason for the rejection.
       this.#poll(0, (next, body) =>
         this.#parsePoll(next, body) ? this.#open() : this.#onUnusableResponse(next, body),
       );
@@ -199,7 +199,8 @@ export class Connection {
       if (this.#readsValues) return this.#checkValueId(value);
       this.#id = parser.lastId || this.#id;
       if (word === 'had' || word === 'current') return this.#report({ type: word, vector: parseVector(value) });
-      // A node that is temporarily unavailable also responds with 200, but sends no ID.
+      // A node that is temporarily unavailable also responds with 200, but sends no ID. The stream therefore counts as
+      // open only once an `id:` line arrives.
       this.#id ||= value;
       this.#open();
     };
@@ -244,7 +245,10 @@ export class Connection {
     });
   }
 
-  /** Six buffered streams would leave the browser no connection for a poll, so only the scout keeps its stream open. */
+  /**
+   * Closes the stream and polls, while another connection (`route.scout`) tests for a buffering proxy. If all
+   * connections kept their streams open, six of them would leave the browser no connection for a poll.
+   */
   #pollOnce() {
     this.#abortStream();
     this.#poll(0, (head, body) => (this.#parsePoll(head, body) ? this.#readPoll(head, body) : this.#stream()));

@@ -79,7 +79,8 @@ export class Endpoint {
     const credentials = this.options.withCredentials ? 'include' : 'same-origin';
     /** @type {Receiver['onHead']} */
     const onHead = (head) => {
-      // Only HTTP/1.1 has reason phrases. Resource Timing would hide the protocol of another origin.
+      // HTTP/2 and HTTP/3 have no reason phrase, so their `statusText` is empty. The Resource Timing API cannot be used
+      // instead, because it hides the protocol of another origin.
       this.route.isMultiplexed = url.protocol === 'https:' && head.statusText === '';
       receiver.onHead?.(head);
     };
@@ -97,8 +98,8 @@ export class Endpoint {
 
   /**
    * Returns the time until which `token` is considered valid after the node has accepted it: at most until a JSON Web
-   * Token expires. If the token appears to have expired already, this device's clock is ahead, and the difference is
-   * used as the interval.
+   * Token expires. If the token appears to have expired already, this device's clock is ahead, and the token is
+   * considered valid for as long as it appears to have been expired.
    * @param {string} token
    * @param {number} sentAt When the request was sent. A page that hangs may read the response much later.
    */

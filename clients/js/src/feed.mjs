@@ -99,8 +99,8 @@ export class Feed {
     const { options } = this.endpoint;
     // Once the shared stream uses this client ID, the node may reject a second request for the past events.
     if (this.position.replay || (options.client && hasLast(options))) return true;
-    // The shared stream would use this feed's token. The other feeds would then depend on a token function that may be
-    // waiting for a login.
+    // If no other feed has a token, the shared stream would switch to this feed's token. The other feeds would then
+    // depend on a token function that may be waiting for a login.
     const others = this.#group.wantingFeeds();
     const isFirstToken = others.length > 0 && others.every((feed) => !feed.endpoint.options.token);
     return isFirstToken && typeof options.token === 'function';
@@ -215,8 +215,8 @@ export class Feed {
   /** @param {Post} post */
   #readPost(post) {
     if (post.type === 'event') return this.#readSharedEvent(post.event);
-    // Either the stream lags, or the event log has lost events that only this feed received. The feed's own request
-    // determines which.
+    // The feed is ahead of a shared stream that has caught up. Either the stream's node lags, or the event log has lost
+    // events that only this feed received. The feed's own request determines which.
     if (post.type === 'current' && this.position.isAheadOf(post.id)) return this.#loseTrack();
     if (isNodeId(post.id)) this.position.follow(post.id);
     if (post.type === 'had' || post.type === 'current') this.position.noteStart(post.type, post.vector);
@@ -294,8 +294,8 @@ export class Feed {
   }
 
   /**
-   * A stream without an ID sends past events only for runs. This delivers those that the page had received before it
-   * was reloaded.
+   * A stream without an ID sends past events only for runs. This method delivers the events that the page had received
+   * before it was reloaded.
    * @param {Report} report
    * @param {Position} replay
    */
@@ -339,8 +339,8 @@ export class Feed {
   }
 
   /**
-   * If waiting has not helped, the offer may name events that no node has any more. Reopening the stream produces a new
-   * offer.
+   * Waits for the feed's node to catch up with the leader's offer. If an earlier wait has not helped, the offer may
+   * name events that no node has any more, so the leader is asked to reopen the stream and make a new offer.
    */
   #lag() {
     if (this.#setbacks.lags > 0) this.#group.wishSoon({ reopen: true });

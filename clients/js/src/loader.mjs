@@ -77,7 +77,8 @@ export class Loader {
   /** @param {string} id The event log may have lost the event with this ID. */
   #onUnknownId(id) {
     this.#loadedPosition = null;
-    // The node will send the buffered events again, and the page will not receive the gap that announces duplicates.
+    // Drop the buffered events, because the node will send them again. The page would not expect duplicates, since a
+    // gap that arrives before loading is not passed on.
     if (this.#step === 'placing') this.#held = [];
     // The loaded ID did not cause this gap, so the next load may restart from it.
     if (this.#step === 'loaded' && id !== this.#loadedId) this.#loadedId = '';
@@ -93,8 +94,9 @@ export class Loader {
       this.#loadedPosition = this.#listener.startAt(id);
       return;
     }
-    // If `load` has returned the same ID again, restarting from it has just caused a gap. The state has not changed
-    // since then, so the only buffered events that it can include are the beginning of a run.
+    // If `load` has returned the same ID again, the feed is not restarted, because restarting from that ID has just
+    // caused a gap. The loaded state is unchanged, so the only buffered events that it can include are the replayed
+    // beginning of a run. Skip those events.
     const start = id ? this.#loadedPosition : null;
     for (const [index, { event, isLast }] of held.entries()) {
       const isInState = index < this.#replayed && start?.startedAfter(event?.identity);

@@ -90,7 +90,8 @@ export class EventParser {
     if (word === 'channel') block.channels = [...(block.channels ?? []), text];
     if (word === 'restricted') block.restricted = text === 'true';
     if (word === 'identity') block.identity = parseVector(text);
-    // The ID before this comment is a position. For some kinds of client, no empty line follows it.
+    // The `id:` line before `: current` is the stream's position. Apply it now, because for some kinds of client the
+    // node sends no empty line to end the block.
     if (word === 'current') this.lastId = block.id ?? this.lastId;
     if (word === 'had' || word === 'current') onNote(word, text);
   }

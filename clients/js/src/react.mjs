@@ -57,7 +57,8 @@ export function useSubscription(channels, options) {
   const progress = useRef(/** @type {{ subject?: string, position?: Position, ended?: Ending }} */ ({}));
 
   useEffect(() => {
-    // `load` replaces the component's state, and may fetch different data with a different token.
+    // With `load`, always start over: it replaces the component's state, and may fetch different data with a different
+    // token.
     if (progress.current.subject !== subject || load) progress.current = { subject };
     const kept = progress.current;
     setStatus(kept.ended ? { ...FIRST_STATUS, readyState: 2, ended: kept.ended } : FIRST_STATUS);

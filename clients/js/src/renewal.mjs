@@ -11,6 +11,7 @@ export class Renewal {
   onExpiring(endpoint, data) {
     const now = endpoint.platform.now();
     // If a token's lifetime is shorter than the node's warning period, each renewal triggers another warning at once.
+    // To avoid a loop, renewals are at least half of the remaining lifetime apart.
     const halfOfRest = (JSON.parse(data).expires_in * 1000) / 2;
     if (typeof endpoint.options.token !== 'function' || now < this.#renewedAt + halfOfRest) return;
     this.#renewedAt = now;

@@ -36,7 +36,8 @@ export class ChannelSelection {
    * @returns {string | undefined}
    */
   channelOf({ type, data, channels, identity }) {
-    // A gap that an import has stored is an event of its channel, and does not name the subscription's pattern.
+    // A gap normally names the subscribed channel or pattern in its data. A gap that an import has stored does not name
+    // the pattern. It has an identity, and is matched by its channel like any other event.
     if (type !== 'gap' || identity) return channels ? channels.find((name) => this.includes(name)) : '';
     const { channel } = JSON.parse(data);
     return this.names.includes(channel) || this.patterns.includes(channel) ? channel : undefined;

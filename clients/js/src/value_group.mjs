@@ -75,7 +75,7 @@ export class ValueGroup {
   }
 
   /**
-   * A large snapshot is not downloaded again for the sake of other channels.
+   * A group with a large snapshot accepts no new channels, because adding one would download all values again.
    * @param {ValueFeed} feed
    */
   hasRoomFor(feed) {
@@ -155,7 +155,8 @@ export class ValueGroup {
     if (!owner || attempt.pollMs !== pollMs) return null;
     // A token function may be waiting for a login, which must not hold up the feeds that have credentials.
     if (attempt.connection.awaitsToken && !owner.isAccepted && readers.some((feed) => feed.isAccepted)) return null;
-    // Otherwise frequent changes on a slow network would keep every snapshot from completing.
+    // Let the snapshot finish first. Otherwise frequent changes on a slow network would keep every snapshot from
+    // completing.
     if (attempt.phase === 'connecting' || attempt.phase === 'loading') return attempt;
     if (readers.some((feed) => !attempt.readers.has(feed))) return null;
     return attempt.phase === 'failed' || sameKeys(readers, attempt) ? attempt : null;

@@ -6,7 +6,9 @@ import { ValueGroup } from './value_group.mjs';
 /** @import { ValueFeed } from './value_feed.mjs' */
 
 const DEBOUNCE_MS = 20;
-/** A browser opens six HTTP/1.1 connections to a host. The others are left for subscriptions and short requests. */
+/**
+ * A browser opens six HTTP/1.1 connections to a host. The other three are left for subscriptions and short requests.
+ */
 const MAX_STREAMS = 3;
 const VISIBLE_POLL_MS = 1000;
 const HIDDEN_POLL_MS = 5000;

@@ -32,13 +32,16 @@ export class Follower {
   #closed = new AbortController();
   #isChecking = false;
   #isCheckDue = false;
-  /** Until a node has responded, an ended run may be much older than the messages. */
+  /** True until the first check succeeds. An ended run that this check finds may be much older than the messages. */
   #isFirstCheck = true;
   /** @type {Map<string, boolean>} Runs that were announced but not found yet, and whether each is overdue. */
   #expected = new Map();
   /** @type {'current' | 'unverified' | 'stale'} Unverified at first, because the Back button restores old messages. */
   #freshness = 'unverified';
-  /** The current response has hidden later prompts, or has replaced a response that the page never displayed. */
+  /**
+   * Whether to load the saved messages when the current response ends. This is needed if displaying the response has
+   * hidden later prompts, or if it has replaced a response that the page never displayed.
+   */
   #loadsAfterResponse = false;
 
   /**
@@ -115,7 +118,10 @@ export class Follower {
     return this.#closed.signal.aborted;
   }
 
-  /** `chat.messages` of `useChat` belongs to one render, but an updater receives the current list. */
+  /**
+   * `chat.messages` of `useChat` is a snapshot from one render and may be outdated. A function that is passed to
+   * `setMessages` receives the current list.
+   */
   get #messages() {
     let current = unref(this.#chat.messages) ?? [];
     this.#chat.setMessages?.((messages) => (current = messages));
@@ -139,7 +145,7 @@ export class Follower {
     this.check();
   }
 
-  /** The lost announcement may be for a run that has not begun yet. */
+  /** A lost announcement may be for a run that has not begun yet, so keep polling for a run of unknown name. */
   #onGap() {
     this.#freshness = 'stale';
     this.#expected.set(kUnknownRun, true);
@@ -186,7 +192,7 @@ export class Follower {
    */
   async #onNewRun(run, status) {
     const session = this.#session;
-    // While the page's own request waits, the channel still holds the response before it.
+    // While the page's own request waits, the channel still holds the previous response.
     if (session.isWaiting && this.#isFirstCheck) {
       this.#loadsAfterResponse ||= !status.ended;
       return session.markSeen(run);
@@ -212,8 +218,8 @@ export class Follower {
   }
 
   /**
-   * A response that ended before the chat was mounted is displayed only if the messages still wait for it. It may have
-   * been saved, or even deleted since.
+   * A response that ended before the chat was mounted is displayed only if its prompt still lacks a response in the
+   * messages. The response may have been saved, or even deleted since. Returns true if it is skipped.
    * @param {ResponseReader} reader
    * @param {RunStatus} status
    * @param {() => boolean} isObsolete
@@ -272,7 +278,8 @@ export class Follower {
   async #display(reader, messages, prompt) {
     const previous = this.#session.run;
     if (previous !== undefined && !follows(reader.run, previous)) void this.#verifyOrder(previous);
-    // The page stops waiting for its own request, whose announcement will not come again.
+    // Switching readers ends the wait for the page's own run. That run has been announced and will not be announced
+    // again, so keep polling for it.
     if (previous !== undefined && this.#session.isAboutToBegin) this.#expected.set(previous, false);
     this.#session.switchTo(reader);
     await this.#chat.stop();
@@ -286,7 +293,8 @@ export class Follower {
   }
 
   /**
-   * A run that does not name `previous` may be an older one from a lagging node. Checks again when the nodes agree.
+   * Called if the name of the new run does not refer to `previous`. The new run may then be an older one that a lagging
+   * node has reported, so this checks again once the nodes have had time to catch up.
    * @param {string} previous
    */
   async #verifyOrder(previous) {
@@ -317,7 +325,7 @@ export class Follower {
   }
 
   /**
-   * @param {boolean} [isRequired] Otherwise a failure is only logged. For example, a new chat may have nothing to load.
+   * @param {boolean} [isRequired] If false, a failure is only logged, because a new chat may have nothing to load.
    * @returns {Promise<UIMessage[] | undefined>}
    */
   async #loadSaved(isRequired) {

@@ -24,7 +24,8 @@ export function messagesUpTo(messages, { id, after, message, states }) {
   }
   const before = indexOf(messages, after);
   if (!message || (after !== undefined && before < 0)) return undefined;
-  // Some pages send only their newest message.
+  // A prompt without `after` need not be the chat's first, because some pages send only their newest message. It is
+  // therefore appended to all messages.
   return [...(before < 0 ? messages : messages.slice(0, before + 1)), message];
 }
 
@@ -41,7 +42,8 @@ export function hasPrompt(messages, prompt) {
 }
 
 /**
- * Whether the messages continue after the prompt. After a tool call, the prompt itself grows instead.
+ * Whether the messages continue after the prompt. After a tool call, the prompt is an assistant message, and the
+ * response adds parts to it instead of adding a message.
  * @param {UIMessage[]} messages
  * @param {Prompt} prompt
  */
@@ -52,7 +54,8 @@ export function hasResponse(messages, { id, message, states }) {
 }
 
 /**
- * Whether the messages still wait for a response that has ended. A failure is displayed until the user moves on.
+ * Whether a response that has ended should still be displayed, because the messages have its prompt but no response. A
+ * failed response is displayed until the user sends another prompt.
  * @param {UIMessage[]} messages
  * @param {Prompt} prompt
  * @param {string} [outcome]
@@ -74,7 +77,8 @@ export function isNewResponse(message, displayed) {
 }
 
 /**
- * The saved messages, unless they only lack the end of the displayed ones, which may not have been saved yet.
+ * Returns the saved messages, unless they are a shorter prefix of the displayed ones. The newest displayed messages may
+ * then not have been saved yet, so the displayed list is returned.
  * @param {UIMessage[]} displayed
  * @param {UIMessage[]} [saved]
  */

@@ -34,8 +34,9 @@ export class PageNodes extends Nodes {
 }
 
 /**
- * Shares the result of a token function among requests. The function counts toward a request's timeout, so on a slow
- * link, only a retry that reuses the pending call can succeed. A call that hangs is abandoned like an old token.
+ * Shares the result of a token function among requests. The time spent in the function counts toward a request's
+ * timeout, so on a slow link every retry would time out if it called the function again. Retries reuse the pending call
+ * instead. A call is replaced after `kTokenReuseMs`, even if it is still pending.
  */
 class TokenCache {
   #fetchToken;

@@ -185,7 +185,7 @@ export class ResponseReader {
   }
 
   /**
-   * Polls until a node reports this run. A stream cannot wait for it: it would replay the previous run and then end.
+   * Polls until a node reports this run. A stream that is opened earlier would replay the previous run and then end.
    * @returns {Promise<RunStatus | undefined>} Undefined if the run has disappeared.
    */
   async #waitForRun() {
@@ -206,7 +206,8 @@ export class ResponseReader {
   /** @param {string} run */
   #isReplacedBy(run) {
     if (!this.hasBegun) return this.#request?.isRival(run);
-    // A lagging node reports an earlier run, and a continuation of this run cannot be earlier.
+    // The other run may be an earlier one, reported by a lagging node. It counts as newer only if it continues this
+    // run, or if the node has had time to catch up.
     const isNewer = parseRunName(run).isContinuation && follows(run, this.run);
     return isNewer || this.#poller.elapsedMs > kMaxLagMs;
   }

@@ -9,7 +9,10 @@ import { ToolLocks, tryLock } from './tool_lock.mjs';
 /** @import { Chunks, Sending } from './index.mjs' */
 /** @import { Prompt } from './protocol.mjs' */
 
-/** A tab leaves a continuation to the tab that requested the previous run for this long, plus up to as much again. */
+/**
+ * A continuation is a request that sends tool results. The tab that requested the previous run sends it at once, and
+ * other tabs wait for one to two times this long.
+ */
 const kYieldMs = 1000;
 /** How long a page keeps reading after it has stopped the response. */
 const kStopMs = 1000;
@@ -89,7 +92,8 @@ export class ChatSession {
   /** @param {string} run */
   onAnnounced(run) {
     if (run === this.run) this.#reader?.onAnnounced();
-    // A node keeps an early stop for only 30 seconds, and the request may have been queued for longer.
+    // Send the stop again. A node keeps a stop for a run that has not begun for only 30 seconds, and the backend may
+    // have queued the request for longer.
     if (run === this.#stoppedRun) this.channel.stop(run).catch(() => {});
   }
 
@@ -165,7 +169,7 @@ export class ChatSession {
       this.follower.removePartialResponse(prompt);
       return stream;
     }
-    // The response extends an earlier message, which a resumed stream would empty.
+    // The response extends an earlier message, which a resumed stream would empty. Let the follower display it.
     reader.close();
     this.forget(run);
     this.follower.check();
@@ -177,7 +181,8 @@ export class ChatSession {
     const reader = this.#reader;
     if (this.isWaiting) this.#stoppedRun = this.run;
     await this.channel.stop(this.run);
-    // The reader may be far behind, and a run that is stopped before its first line sends nothing that would end it.
+    // Close the reader if it does not end by itself. It may be far behind, or the run may have been stopped before its
+    // first line, in which case the reader never sees the run's end.
     void sleep(kStopMs).then(() => {
       if (!reader || reader.isClosed) return;
       reader.close();
@@ -215,7 +220,8 @@ export class ChatSession {
 
   /**
    * Every tab that displays a response runs `sendAutomaticallyWhen`. The tab that requested the response continues it
-   * at once. The others do so only if it does not, one after the other. `writeAnswer` rejects any remaining duplicates.
+   * at once. The other tabs wait for a random time, and continue the response only if no tab has done so. `writeAnswer`
+   * rejects any remaining duplicates.
    * @param {ResponseReader} reader
    * @param {string} lockName Held by a tab of this browser whose continuation may not have begun yet.
    */

@@ -36,7 +36,8 @@ export async function writeResponse(client, channel, { messages, run = randomId(
     await client.write(channel, lines, { ...writeOptions, format: 'json', new: true, run });
     return 'done';
   } catch (error) {
-    // A page can send its next prompt as soon as it has the last line, which may be before this run is closed.
+    // A page can send its next prompt as soon as it has the last line, which may be before this run is closed. The next
+    // run then replaces this one, but the response is complete if all its bytes were stored.
     if (error instanceof Stopped) return error.bytes === response.totalBytes ? 'done' : 'stopped';
     throw error;
   } finally {
@@ -58,7 +59,7 @@ async function announce(client, channel, run) {
   try {
     await client.publish(announcementsOf(channel), run, { text: true, key });
   } catch (error) {
-    // Any other failure must not prevent the response. Other tabs find it when they load.
+    // Only a duplicate prevents the response. After any other failure, other tabs find the response when they load.
     if (error instanceof Refused && error.status === 422) return 'duplicate';
   }
   return undefined;
@@ -91,7 +92,7 @@ class ResponseEncoder {
   #bytes = 0;
   #run;
   #maxBytes;
-  /** So many characters of JSON fit in a line, because each takes at most three bytes, even when escaped again. */
+  /** How many characters of JSON always fit in a line. Each takes at most three bytes, even when escaped again. */
   #safeLength;
   #summary;
   #number = 0;

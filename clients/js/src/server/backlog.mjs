@@ -1,4 +1,7 @@
-/** How many stored bytes are retained. With the relay, a node that dies may have had more than its peers. */
+/**
+ * How many bytes are retained after a node has stored them. With the relay, that node may crash before its peers have
+ * the bytes, and the writer must then send them again.
+ */
 const kRetainedBytes = 4 << 20;
 /** The source waits while this many bytes are not stored yet. */
 const kMaxUnconfirmedBytes = 32 << 20;

@@ -103,7 +103,8 @@ function* split(lines) {
 }
 
 /**
- * Sends one request with retries. A line that is retried keeps its position, because its key depends on that.
+ * Sends one request with retries. A line that is retried keeps its position in the body, because the node derives the
+ * line's idempotency key from its line number.
  * @param {Changes} changes
  * @param {Turn} turn
  * @param {string[]} lines

@@ -9,7 +9,7 @@ import { Ordering } from './ordering.mjs';
 
 /** An attempt's deadline comes this long before its timeout, which leaves time for the response. */
 const kResponseMs = 1000;
-/** The longest that a channel is held in addition because a deadline was set by a clock that was ahead. */
+/** The limit on how much longer the next call waits if a deadline was calculated from a clock that was ahead. */
 const kMaxExtraHoldMs = 60_000;
 
 /**
@@ -50,7 +50,8 @@ export class Changes {
    * @param {Checks} checks
    */
   async request(turn, path, call, checks) {
-    // A large batch takes several requests, and an abandoned part must not undo the next one either.
+    // A large batch takes several requests. Wait until the abandoned attempts of the previous request have expired, so
+    // that none of them is applied after this one.
     if (turn.holdUntil > performance.now()) await sleep(turn.holdUntil - performance.now());
     let isSlow = false;
     const attempt = async (/** @type {string} */ node) => {
@@ -63,7 +64,8 @@ export class Changes {
         isSlow = true;
         return await this.#attempt(turn, node + path, call, uploadMs(size, isSlow));
       } catch (error) {
-        // A slow upload must not use up the retry timeout before it was tried with more time.
+        // The first timeout may only mean that the upload is slow. Extend the retry timeout, so that there is time for
+        // a longer attempt.
         if (isTimeout(error) && !isSlow && turn.since !== undefined) turn.since += sendingMs;
         isSlow ||= isTimeout(error);
         throw error;

@@ -12,7 +12,7 @@ const kMisconfigured = /CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER|invalid peer 
  * @param {{ detail?: string, code?: string, ended?: string }} problem
  */
 export function errorOf(status, { detail = explainForeignResponse(status), code, ended }) {
-  // The values have filled `latest.budget`. Other nodes have the same ones, and none expires.
+  // Current values have filled `latest.budget`. A retry cannot help: all nodes have the same values, and none expires.
   if (status === 507) return new Refused(detail, status, code);
   const isTemporary = [408, 429, 499].includes(status) || (status >= 500 && status !== 501);
   if (isTemporary) return new Unavailable(detail, status, code);

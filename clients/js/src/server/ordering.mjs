@@ -65,7 +65,8 @@ export class Ordering {
    * @returns {Promise<T>}
    */
   run(call) {
-    // A Worker cancels the I/O of a request when that ends, so a queue that several requests share could stall forever.
+    // Cloudflare Workers cancel pending I/O when the incoming request that started it ends. A queue that several
+    // requests share could then stall forever, so each call gets its own.
     const isWorker = globalThis.navigator?.userAgent === 'Cloudflare-Workers';
     return (isWorker ? new Ordering(this.retryMs) : this).#enqueue(call);
   }
@@ -88,7 +89,7 @@ export class Ordering {
       const { retryMs = this.retryMs } = call;
       /** @type {Queued} */
       const queued = { call, retryMs, queuedAt: performance.now(), blockers: 0, start: () => {}, resolve, reject };
-      // Through a promise, so that the request runs in the caller's async context and not in that of the call before.
+      // Start the call through a promise, so that it runs in its caller's async context and not in the previous call's.
       new Promise((start) => (queued.start = () => start(undefined))).then(() => this.#send(queued));
       for (const name of call.channels) {
         const queue = this.#queues.get(name) ?? { calls: [] };
@@ -164,12 +165,13 @@ function mergeable(calls) {
  * The state of the call that is being sent, through which its requests report to the `Ordering`.
  *
  * Waiting behind requests that succeed does not count toward a call's retry timeout, so a long queue does not fail by
- * itself. Waiting behind one that gives up does count, so during an outage the whole queue fails in about that time.
+ * itself. Waiting behind one that gives up does count, so during an outage the whole queue fails in about one retry
+ * timeout.
  */
 export class Turn {
   /** The next call for these channels must not start before this time. */
   holdUntil = 0;
-  /** @type {{ until: number, offsetMs: number }[]} Each abandoned attempt's hold, and the clock offset it assumed. */
+  /** @type {{ until: number, offsetMs: number }[]} When each abandoned attempt expires, and its clock offset. */
   abandoned = [];
   /** @type {number | undefined} When the retry timeout of the current request began, once it has had a slot. */
   since;
@@ -237,7 +239,7 @@ export class Turn {
     const at = performance.now();
     const since = this.since ?? at;
     for (const queue of this.#queues) queue.outage = { error, since, at };
-    // A node that limits a rate works, and may accept other channels.
+    // A rate limit is not an outage of the cluster: the node may still accept requests for other channels.
     if (error.status === 429) return;
     const { outage, succeededAt } = this.#ordering;
     this.#ordering.outage = { error, since: Math.max(Math.min(since, outage?.since ?? since), succeededAt), at };

@@ -7,7 +7,7 @@ import { Retries } from './retries.mjs';
 /** @import { Event, SubscribeOptions } from './index.mjs' */
 /** @import { Nodes } from './nodes.mjs' */
 
-/** These headers make a node treat the client as an `EventSource`, and send its position in complete blocks. */
+/** These headers make a node treat the client as an `EventSource`, and send its position in terminated SSE blocks. */
 const kHeaders = { accept: 'text/event-stream', pragma: 'no-cache' };
 
 /** @typedef {Omit<SubscribeOptions, 'retryTimeout'> & { retryMs?: number }} ReadOptions */
@@ -115,7 +115,7 @@ function parse(parser, text, only) {
   /** @type {Event[]} */
   const events = [];
   parser.feed(text, ({ id, type, data, reason, channels }) => {
-    // The node ends the stream with its token, and the next one gets a new token.
+    // No renewal is needed. The node ends the stream when its token expires, and reconnecting gets a new token.
     if (type === 'token-expiring') return;
     const channel = type === 'gap' ? JSON.parse(data).channel : (only ?? channels?.[0]);
     events.push({ id, event: type, data, channel, ended: /** @type {Event['ended']} */ (reason) });

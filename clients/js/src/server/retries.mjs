@@ -54,7 +54,7 @@ export class Retries {
     if (!(error instanceof Unavailable)) throw error;
     const now = performance.now();
     this.#notBefore.set(node, now + 1000 * (Number(headers?.get('retry-after')) || 0));
-    // A node that limits a rate is healthy.
+    // A node that applies a rate limit is healthy, so do not fail over.
     const isLimited = error.status === 429;
     if (!isLimited) this.#nodes.leave(node);
     if (isMisconfigured(error) && this.retryMs < Infinity) this.#misconfigured.add(node);

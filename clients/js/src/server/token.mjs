@@ -49,7 +49,8 @@ function lifetimeOf(name, seconds = kDefaultLifetime) {
   const expected = `${name}: expected the token's lifetime as a number of seconds, such as 3600`;
   if (typeof seconds !== 'number') throw new TypeError(`${expected}, got ${typeOf(seconds)}`);
   if (!Number.isFinite(seconds)) throw new TypeError(`${expected}, got ${seconds}`);
-  // Only numbers near the current Unix time, in seconds or milliseconds: a lifetime of 100 years can be intended.
+  // Detect a timestamp that was passed as a lifetime. Only numbers near the current Unix time, in seconds or
+  // milliseconds, are rejected, because a lifetime of 100 years can be intended.
   const isTimestamp = [seconds, seconds / 1000].some((time) => Math.abs(time - Date.now() / 1000) < 5 * kYear);
   if (isTimestamp) throw new TypeError(`${expected}, got the timestamp ${seconds}`);
   return seconds;

@@ -137,7 +137,7 @@ export class Upload {
     if (backlog.end > limit) return fixedBody(backlog, hasLines ? backlog.endOfLines(this.#delivered, limit) : limit);
     // A retry is not streamed, so that its response comes at once.
     if (backlog.isClosed || windowMs === 0 || this.#failures > 0) return fixedBody(backlog, backlog.end);
-    // Behind a buffering proxy, the node hears nothing from the writer for the length of a window.
+    // A buffering proxy forwards nothing until the body ends, so the body must end well within the writer timeout.
     return streamedBody(backlog, limit, Math.min(windowMs, writerTimeoutMs / 3));
   }
 
@@ -180,7 +180,7 @@ export class Upload {
     const headers = { 'content-type': contentType, 'idempotency-key': this.#key, 'upload-offset': `${offset}` };
     /** @type {Call} */
     const call = { method: 'PUT', headers, body: body.content, duplex: 'half', redirect: 'manual' };
-    // Only a long line makes a request exceed the limit, and it cannot be split.
+    // A request exceeds `#requestBytes` only for a long line, which cannot be split. Allow extra time for the excess.
     const sendingMs = uploadMs(Math.max(body.end - offset - this.#requestBytes, 0), this.#timeouts > 0);
     return this.#nodes.attempt(node + publishPath(channel, query), call, this.#silenceMs, body.streamsMs + sendingMs);
   }
@@ -207,7 +207,8 @@ export class Upload {
     this.#isOpen = true;
     this.#delivered = Math.max(this.#delivered, body.end, bytes);
     backlog.confirm(bytes);
-    // An empty request that succeeds is no progress while chunks are waiting: those may fail every time.
+    // A successful empty request does not count as progress while chunks are waiting. Otherwise the retry timeout would
+    // never expire if only the requests with chunks failed.
     if (this.#delivered <= this.#furthest && (this.#delivered < backlog.end || backlog.isClosed)) return;
     this.#furthest = Math.max(this.#furthest, this.#delivered);
     this.#onProgress();
@@ -235,7 +236,8 @@ export class Upload {
   }
 
   /**
-   * The node has another run and does not know this one. With the relay, it may only lag behind the other nodes.
+   * The node has another run and does not know this one. With the relay, the node may just be lagging, so the error is
+   * temporary at first.
    * @param {number} status
    * @param {string} code
    */

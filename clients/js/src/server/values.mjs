@@ -43,7 +43,7 @@ export async function removeValue(changes, channel, { key, retryMs }) {
 }
 
 /**
- * During an upgrade the next node may have the routes that this one lacks.
+ * Treats a missing route as a temporary error, because during an upgrade the next node may already have it.
  * @type {typeof errorOf}
  */
 function valuesErrorOf(status, problem) {

@@ -134,7 +134,7 @@ const explainByType = (error) => `the source has failed: ${error?.name ?? 'Error
  */
 const explainRejection = ({ detail }) => detail.split(', got ')[0];
 
-/** Leaves out the filter's reason, which may quote the content that it has kept from the readers. */
+/** Leaves out the filter's reason, which may quote the rejected content. */
 const explainFiltered = () => 'a filter has rejected an event';
 
 /** @param {unknown} error */
