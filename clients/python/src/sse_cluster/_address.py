@@ -5,8 +5,8 @@ import httpx
 
 from ._arguments import warn
 
-# Passwords often contain characters that should have been escaped, so this reaches to the last "@" of the whole URL,
-# unless that begins a segment of the path.
+# Matches the user name and password of a URL. Passwords often contain characters that should have been escaped, so the
+# match extends to the last "@" of the whole URL, unless that "@" begins a segment of the path.
 _CREDENTIALS = re.compile(r"^(\w+://)?(?:[^/]*@(?!.*[^/]@)|.*[^/]@)", re.DOTALL)
 
 

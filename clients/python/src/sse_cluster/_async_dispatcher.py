@@ -20,7 +20,7 @@ class _Caller:
     operation: Operation[Any]
     outcome: asyncio.Future[Any]
     context: contextvars.Context = field(default_factory=contextvars.copy_context)
-    timer: asyncio.TimerHandle | None = None  # set while its channels are held
+    timer: asyncio.TimerHandle | None = None  # set while the call waits for `Ordering.held_until`
     sending: tuple[Turn, asyncio.Task[Any]] | None = None
 
 
@@ -95,7 +95,8 @@ class AsyncDispatcher:
             turn, task = caller.sending
             if all(self._callers[each].outcome.cancelled() for each in turn.calls):
                 turn.is_cancelled = True
-                # An interrupted attempt would hold its channels until its deadline, so it is left to finish.
+                # Let a request in flight finish. If it were interrupted, a node could still apply it, so the next call
+                # for its channels would have to wait for its deadline.
                 if not turn.is_attempting:
                     task.cancel()
             return

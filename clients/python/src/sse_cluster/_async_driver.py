@@ -75,14 +75,14 @@ class AsyncDriver:
             if not request.needs_new_connection and not connection.has_expired():
                 return connection
             await connection.aclose()
-            if request.needs_new_connection:  # replace one, so that retries do not fill the pool
+            if request.needs_new_connection:  # replace the closed connection, so that retries do not grow the pool
                 break
         return self._pool.create(request.node)
 
     async def _body_of(self, request: Request, watchdog: Watchdog) -> AsyncIterator[bytes]:
         body = request.body
         while True:
-            watchdog.restart()  # waiting for the source is not the node's silence
+            watchdog.restart()  # no timeout applies while waiting for the source
             chunk = body if isinstance(body, bytes) else await self.run(body())
             for start in range(0, len(chunk), WRITE_BYTES):
                 watchdog.restart(request.timeout)

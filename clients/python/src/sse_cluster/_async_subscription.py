@@ -51,7 +51,7 @@ class AsyncSubscription(AsyncGenerator[Event, None]):
         reading, self._reading = self._reading, None
         stream, self._stream = self._stream, None
         while reading and reading.cancel():
-            # anyio can swallow a cancellation that coincides with one of its own.
+            # anyio can swallow a cancellation that coincides with one of its own, so repeat until the task ends.
             await asyncio.wait([reading], timeout=1)
         self._reader.events.clear()
         if stream:
@@ -74,7 +74,7 @@ class AsyncSubscription(AsyncGenerator[Event, None]):
             self._stream = _stream(self._reader, self._driver)
         assert self._stream
         task = asyncio.create_task(_advance(self._stream))
-        task.add_done_callback(lambda done: done.cancelled() or done.exception())  # nobody may come back for an error
+        task.add_done_callback(lambda done: done.cancelled() or done.exception())  # marks an error as retrieved
         return task
 
 

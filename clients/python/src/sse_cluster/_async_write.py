@@ -37,7 +37,8 @@ async def write_run(writer: Writer, source: Source, pool: Pool[httpcore.AsyncHTT
         raise
     finally:
         reading.cancel()
-        # Not at once: under anyio each further `await` is cancelled too, and the subscribers are not yet notified.
+        # Give the sender time to notify the subscribers. Under anyio, every `await` after a cancellation is cancelled
+        # too, so the wait above may have ended before the sender could do so.
         _cancel_later(sending)
         await asyncio.gather(reading, return_exceptions=True)
 

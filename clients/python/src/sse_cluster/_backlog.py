@@ -3,7 +3,7 @@ import threading
 from ._encoding import Format
 from ._steps import Signal
 
-RETAINED_BYTES = 4 << 20  # of what is stored: with the relay, a node that dies may have had more than its peers
+RETAINED_BYTES = 4 << 20  # stored bytes kept for resending, as a relay node may crash before its peers have them
 MAX_UNSTORED_BYTES = 32 << 20  # the source is paused at this size
 
 _EVENT_ENDS = {"text": (), "json": (b"\n",), "events": (b"\n\n", b"\n\r\n", b"\r\r")}

@@ -64,7 +64,7 @@ class BaseClient:
         self._tls = (tls or httpx.create_ssl_context()) if uses_tls else None
         self._credentials = Credentials(secret, token, identity, claims)
         self._nodes = Nodes(addresses, self._credentials)
-        if isinstance(patience, str):  # version 0.2.0 accepted one, such as the value of an environment variable
+        if isinstance(patience, str):  # version 0.2.0 accepted a string, for example from an environment variable
             patience = float(patience)
         self._retry_seconds = to_seconds("retry_timeout", retry_timeout if patience is None else patience)
         self._waits_for_peers = wait_for_peers

@@ -49,7 +49,8 @@ class Changes:
 
     def send(self, turn: Turn, change: ChangeRequest) -> Steps[Response]:
         """Retries the request until it succeeds, is rejected permanently, or the turn's retry timeout runs out."""
-        # A large batch takes several requests, and an abandoned part must not undo the next one either.
+        # A large batch takes several requests. Wait until the abandoned attempts of the previous request have expired,
+        # so that none of them is applied after this one.
         yield from sleep(turn.hold_until - time.monotonic())
         retries = None
         while True:

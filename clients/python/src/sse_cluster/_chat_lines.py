@@ -126,7 +126,7 @@ def _summarize(messages: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
 
 def _checked_body(request: Any) -> Mapping[str, Any]:
     body = _as_dict(request)
-    # Starlette's Request is a Mapping too, of the ASGI scope.
+    # Starlette's Request is also a Mapping (of the ASGI scope), so checking the type alone would accept it.
     if not isinstance(body, Mapping) or not isinstance(body.get("messages"), list | tuple):
         remedy = "pass the whole body that ClusterTransport has posted, such as `await request.json()`"
         raise TypeError(f"request: expected a dict with `messages` and `run`, got {type(request).__name__}; {remedy}")

@@ -89,7 +89,8 @@ def _has_string_form(user: object) -> bool:
 
 def _lifetime_of(expires: object) -> float:
     seconds = to_finite_seconds("expires", expires)
-    # Other long lifetimes, such as 10 or 100 years, are deliberate.
+    # Detect a Unix timestamp, in seconds or milliseconds, that was passed as a lifetime. Other large values, such as 10
+    # or 100 years, are deliberate.
     if any(-YEAR < seconds / unit - time.time() < 10 * YEAR for unit in (1, 1000)):
         raise ValueError(f"expires: expected a lifetime in seconds, such as 3600, got the timestamp {seconds:.0f}")
     return seconds

@@ -63,13 +63,13 @@ def error_of(status: int, problem: Mapping[str, Any]) -> ClusterError:
     """The error for a response, or for a failed line of a batch."""
     detail = str(problem.get("detail") or _explain_foreign_response(status))
     code = problem["code"] if isinstance(problem.get("code"), str) else None
-    if status == 507:  # the values have filled `latest.budget`: other nodes have the same ones, and none expires
+    if status == 507:  # `latest.budget` is full; retries fail, as all nodes have the same values and none expires
         return Refused(detail, status, code)
     if status in (408, 429, 499) or (status >= 500 and status != 501):
         return Unavailable(detail, status, code)
     if status in (401, 403):
         return Denied(detail, status, code)
-    # In this case `ended` describes an earlier run, not the caller's.
+    # If the node requires `new=true`, `ended` describes an earlier run, not the caller's.
     is_new_required = code == "new-required" if code else "new=true" in detail
     ended = "" if is_new_required else str(problem.get("ended"))
     return {"stopped": Stopped, "lost": Lost}.get(ended, Refused)(detail, status, code)

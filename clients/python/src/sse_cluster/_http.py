@@ -1,7 +1,8 @@
-"""What both drivers share of their use of httpcore.
+"""The httpcore helpers that `BlockingDriver` and `AsyncDriver` share.
 
-They use its connections directly. Its pool scans all connections for each request, which dominates the CPU time with a
-few hundred open streams, and httpx imports modules on first use, which fails in a `__del__` at interpreter shutdown.
+The drivers use httpcore's connections directly, instead of its pool or httpx. The pool scans all connections for each
+request, which dominates the CPU time with a few hundred open streams. httpx imports modules on first use, which fails
+in a `__del__` at interpreter shutdown.
 """
 
 import codecs

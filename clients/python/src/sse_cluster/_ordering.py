@@ -122,7 +122,7 @@ class Ordering:
             for name in turn.calls[0].channels:
                 self._holds[name] = turn.hold_until
                 self._holds.move_to_end(name)
-        # From the back, so that no call of this turn becomes ready.
+        # Remove the calls in reverse order, so that no call of this turn becomes ready.
         return [ready for call in reversed(turn.calls) for ready in self.remove(call)]
 
     def remove(self, call: Call) -> list[Call]:
@@ -147,7 +147,7 @@ class Turn:
     """The state of the calls that are being sent, through which their requests report to the `Ordering`.
 
     Waiting behind requests that succeed does not count toward a call's retry timeout, so a long queue does not fail by
-    itself. Waiting behind one that gives up does count, so during an outage the whole queue fails in about that time.
+    itself. Waiting behind one that gives up does count, so during an outage the whole queue fails in about one timeout.
 
     Its methods only read and replace single attributes of the `Ordering`, so threads may call them without a lock.
     """
@@ -159,7 +159,7 @@ class Turn:
         self.retry_seconds = ordering.retry_seconds if calls[0].retry_seconds is None else calls[0].retry_seconds
         self.check_interval = calls[0].check_interval
         self.hold_until = 0.0  # the next call for these channels must not start before this time
-        self.abandoned: list[tuple[float, float]] = []  # each abandoned attempt's hold, and the clock offset it assumed
+        self.abandoned: list[tuple[float, float]] = []  # when each abandoned attempt expires, and its clock offset
         self.is_attempting = False  # a request is in flight
         self.is_cancelled = False  # all callers are cancelled, so no further attempt may start
         self._ordering = ordering
@@ -204,7 +204,7 @@ class Turn:
         now = time.monotonic()
         for queue in self._queues:
             queue.outage = _Outage(error, since, now)
-        if error.status == 429:  # a node that limits a rate works, and may accept other channels
+        if error.status == 429:  # a rate limit is not an outage: the node may still accept other channels
             return
         if earlier := self._ordering.outage:
             since = min(since, earlier.since)

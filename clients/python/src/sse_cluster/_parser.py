@@ -3,7 +3,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-# Not passed on. A node ends a stream when its token expires, and the next request gets a new token anyway.
+# These events are not passed to the application. A node ends a stream when its token expires, and the next request gets
+# a new token anyway.
 OWN_EVENTS = ("sse-cluster-position", "token-expiring")
 
 

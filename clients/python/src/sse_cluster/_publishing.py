@@ -89,7 +89,7 @@ def _id_of(outcome: Result) -> str:
 
 
 def _channels_of(event: Mapping[str, object], line: bytes) -> list[str]:
-    """Leaves out what is not a name. The node rejects such an event."""
+    """Returns the event's channels. Values that are not strings are skipped, as the node rejects such an event."""
     if isinstance(channel := event.get("channel"), str) and "channels" not in event:
         return [channel]
     sent = json.loads(line)  # the encoder may have turned a UUID or an enum into a name

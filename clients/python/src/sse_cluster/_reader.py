@@ -12,7 +12,7 @@ from ._retries import Retries
 from ._steps import Read, Response, Steps, TransportError
 
 OPENING_SECONDS = 15.0
-# With these headers a node treats the client as an EventSource, and reports its position in complete blocks.
+# With these headers a node treats the client as an EventSource, and reports its position in terminated SSE blocks.
 HEADERS = {"accept": "text/event-stream", "pragma": "no-cache"}
 
 

@@ -97,13 +97,14 @@ class _InterruptibleDriver(BlockingDriver):
         self.is_interrupted = False
         self._signal = Signal()
         self._socket: socket.socket | None = None
-        self._process = 0  # the one that has connected the socket
+        self._process = 0  # the ID of the process that has connected the socket
         self._extensions["trace"] = self._trace
 
     def interrupt(self) -> None:
         self.is_interrupted = True
         self._signal.notify()
-        # Closing a socket does not wake a thread that reads it. After a fork, a shutdown would end the parent's stream.
+        # Use `shutdown`, because closing a socket does not wake a thread that reads it. Skip this in a forked child,
+        # where it would also end the parent's stream.
         if (connected := self._socket) and self._process == os.getpid():
             with suppress(OSError):
                 connected.shutdown(socket.SHUT_RDWR)
@@ -116,7 +117,7 @@ class _InterruptibleDriver(BlockingDriver):
 
     def _trace(self, event: str, info: dict[str, Any]) -> None:
         if event == "connection.connect_tcp.complete":
-            # A duplicate, because TLS takes the original's descriptor away.
+            # Keep a duplicate, because wrapping the socket for TLS detaches the original from its file descriptor.
             self._socket, self._process = info["return_value"].get_extra_info("socket").dup(), os.getpid()
             if self.is_interrupted:
                 self.interrupt()

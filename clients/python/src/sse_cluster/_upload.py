@@ -113,7 +113,7 @@ class Upload:
         self._sent = self._backlog.stored
         headers = {"idempotency-key": self._key, "content-type": options.content_type, "upload-offset": str(self._sent)}
         request = yield from self._nodes.prepare(node, "PUT", path, headers)
-        # If every node has timed out, the cluster may only be slow.
+        # If every node has timed out, the cluster may just be slow, so allow more time in each round.
         rounds = self._timeouts // len(self._nodes.addresses)
         request.connect_timeout = request.timeout = options.silence * min(1 + rounds, 4)
         request.needs_new_connection = bool(self._retries and self._retries.needs_new_connection)
@@ -155,7 +155,8 @@ class Upload:
             self._recover(response)
             return False
         backlog.acknowledge(stored, max(self._sent, backlog.offered))
-        # If only empty requests succeed, the retry timeout has to run out.
+        # While chunks are waiting, an empty request counts as progress only if it reports more stored bytes. Otherwise
+        # the retry timeout would never expire if only the requests with chunks failed.
         if not is_empty or stored > self._highest_stored or not backlog.has_unsent:
             self._retries, self._timeouts, self._lost_responses, self._conflicts = None, 0, 0, 0
         self._highest_stored = max(stored, self._highest_stored)
@@ -202,7 +203,7 @@ class Upload:
         backlog.acknowledge(stored, stored)
 
     def _error_for_other_run(self, error: ClusterError) -> ClusterError:
-        """The node has another run and does not know this one. With the relay, it may only lag behind the others."""
+        """The node has another run and does not know this one. With the relay, the node may just be lagging."""
         self._conflicts += 1
         if self._conflicts > MAX_CONFLICTS:
             return Stopped("channel: a new run has replaced this one", error.status, error.code)

@@ -19,6 +19,6 @@ class UploadSpeed:
         return size / max(self._bytes_per_second / slowdown, MIN_BYTES_PER_SECOND)
 
     def record(self, size: int, seconds: float) -> None:
-        """A node has responded to a body of `size` bytes after `seconds`. The estimate keeps a margin of two."""
+        """Records that a body of `size` bytes took `seconds`. As a margin, the estimate assumes half that speed."""
         if size >= MIN_MEASURED_BYTES:
             self._bytes_per_second = min(size / max(2 * seconds, 0.001), DEFAULT_BYTES_PER_SECOND)

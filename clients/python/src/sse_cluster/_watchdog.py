@@ -25,7 +25,7 @@ class Watchdog:
     """A context manager that cancels its block and raises `TransportError` when the peer has been silent for too long.
 
     While the event loop is blocked, it cannot notice a response, so that time must not count as silence. The watchdog
-    therefore counts short ticks instead of setting one timer, and a late tick counts for little.
+    therefore counts short ticks instead of setting one timer, and a late tick counts as only half a tick.
     """
 
     def __init__(self, seconds: float, *, is_connected: bool) -> None:

@@ -100,7 +100,8 @@ class Writer:
     def wait_for_room(self) -> Steps[None]:
         """Waits until the next chunk may be read from the source, or until `is_over`."""
         upload, backlog = self._upload, self._backlog
-        # A source that blocks the event loop, or gevent's hub, would otherwise starve the sender.
+        # Let the sender catch up regularly. A source that blocks the event loop, or gevent's hub, would otherwise
+        # starve the sender.
         if time.monotonic() - self._caught_up_at > CATCH_UP_INTERVAL:
             yield Wait(upload.advanced, lambda: upload.written >= backlog.end or self.is_over, CATCH_UP_SECONDS)
             self._caught_up_at = time.monotonic()
@@ -164,10 +165,10 @@ class Writer:
         except BaseException as error:
             self.abort()
             if isinstance(error, Refused) and (error.status == 413 or error.code == "invalid-body"):
-                # The part that is cut off quotes the body, which may be a model's error message.
+                # Subscribers see the detail, so cut off its quote of the body, which may be a model's error message.
                 yield from self._end_as_lost(error.detail.partition(", got ")[0])
             elif isinstance(error, Refused) and error.code == "event-rejected":
-                # The filter's reason may quote the content that it has kept from the readers.
+                # Subscribers must not see the filter's reason, which may quote the rejected content.
                 yield from self._end_as_lost("a filter has rejected an event")
             raise
 

@@ -62,7 +62,7 @@ def write_answer(
     try:
         client.publish(f"{channel}/answers", encoder.run, text=True, key=encoder.continuation_key)
     except ClusterError as error:
-        # Any other failure must not prevent the response. Other tabs find it when they load.
+        # Only a duplicate prevents the response. After any other failure, other tabs find the response when they load.
         if error.status == DUPLICATE_STATUS:
             return "stopped"
     try:
@@ -121,7 +121,7 @@ async def write_answer_async(
 
 
 def _outcome_of(error: Stopped, encoder: ResponseEncoder) -> Outcome:
-    """A page can send its next prompt as soon as it has the last line, which may be before the run is closed."""
+    """Returns "done" if all lines were stored: a page that has the last line may replace the run before it closes."""
     return "done" if error.bytes == encoder.total_bytes else "stopped"
 
 
