@@ -32,12 +32,13 @@ nlohmann::json secondsAgo(const channel::Entry& entry) {
 nlohmann::json runJson(const channel::Run& run) {
   nlohmann::json writer;
   if (run.state != channel::Run::Writer::None) {
-    // A node that has missed the writer's first mark does not know who it is.
+    // A node that has missed the writer's first mark does not know who the writer is.
     const auto about = nlohmann::json::parse(run.about, nullptr, false);
     for (const char* name : {"node", "address", "identity"}) {
       writer[name] = about.is_object() && about.contains(name) ? about[name] : "";
     }
-    // A writer that uses `end=pause` has no connection between its requests. Only its timeout shows that it is gone.
+    // A writer that uses `end=pause` has no connection between its requests, so it is shown as connected until it times
+    // out.
     writer["connected"] = run.state == channel::Run::Writer::Here || about.contains("pauses");
   }
   return {

@@ -28,7 +28,7 @@ class UsersHandler {
   void tryToken(const Request& request) const;  ///< `GET /auth/try` [loop]
 
  private:
-  /// Calls `next` if the caller is an operator. On admin.port, every caller is an anonymous one.
+  /// Calls `next` if the caller is an operator. On admin.port, every caller counts as an anonymous operator.
   void authorize(const Request& request, std::function<void(const Request&, const Decision&)> next) const;
   void checkToken(const Request& request, const Decision& caller) const;
 

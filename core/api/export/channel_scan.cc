@@ -26,7 +26,7 @@ Result<void> ChannelScan::advance(const LogPage& page, std::string& out) {
   if (!log_) {
     log_.emplace(journal_);
   } else if (!log_->atEnd()) {
-    // Events that retention evicts meanwhile no longer need to be deleted.
+    // This scan finds channels to delete, so it can ignore events that are evicted before it reads them.
     if (auto passed = log_->pass(page); !passed) return passed;
     for (const auto& entry : page.entries) addEntry(*entry);
   } else if (!has_memory_) {
@@ -53,8 +53,8 @@ void ChannelScan::addEntry(const channel::Entry& entry) {
 
 void ChannelScan::addChannel(const channel::StoredLog& log) {
   if (ChannelPattern::isName(log.name())) {
-    // The view of a pattern can keep events that their channel has evicted. An event for several channels also stays
-    // there after one of them was deleted, so its names prove nothing.
+    // This log is a pattern's view, which can keep events that their own channel has evicted. Skip events for several
+    // channels: they stay in the view after one of those channels is deleted, so they may name a channel without data.
     for (std::uint32_t i = 0; i < log.size(); ++i) {
       if (log.at(i)->moreChannels().empty()) addEntry(*log.at(i));
     }

@@ -27,7 +27,7 @@ void ExportHandler::listChannels(const Request& request) const {
     readPage(allowed, caller, pattern);
   };
   if (pattern->beginning().empty()) return parts_.authorizer.authorize(request, {Action::Admin}, list);
-  // Every auth plugin can grant all channels, but only some understand a prefix.
+  // Check the permission on all channels first, because only some auth plugins understand a request for a prefix.
   const auto prefix = std::string(kEveryChannel) + pattern->beginning();
   parts_.authorizer.decide(request, {Action::Admin}, [this, list, prefix](const Request& kept, const Decision& all) {
     if (all.verdict == Decision::Verdict::Allow) return list(kept, all);

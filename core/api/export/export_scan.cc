@@ -94,9 +94,10 @@ Result<void> ExportScan::writeLogPage(const LogPage& page, std::string& out) {
   return {};
 }
 
-/// The gap is also needed after the history has been read, because an evicted deletion may have cut a channel short.
+/// Writes a gap record for events that were evicted before the scan could read them. This is also needed in
+/// Phase::Deletions: an evicted event may have been a deletion, which left only part of its channel in the file.
 void ExportScan::skipEvicted(std::uint64_t after, std::uint64_t upto, std::string& out) {
-  // Any run may have begun or ended among the evicted events.
+  // Any run may have begun or ended among the evicted events, so discard what the filter knows about runs.
   runs_.emplace(journal_.runs());
   if (first_written_ == 0) return;
   evicted_ = evicted_.value_or(0) + (phase_ == Phase::History ? upto - after : 0);

@@ -21,8 +21,8 @@ namespace sse::api {
 /// only the first part of that channel in the file. The scan therefore also reads what was appended meanwhile, and
 /// writes a record for each deletion that it finds there. Deletions from before the start leave no trace in the file.
 ///
-/// A full log evicts events exactly where the scan starts. If that overtakes the scan, it writes a gap record for all
-/// channels and continues with the oldest remaining event.
+/// A full log evicts its oldest events, which is where the scan starts. If eviction overtakes the scan, the scan writes
+/// a gap record for all channels and continues with the oldest remaining event.
 class ExportScan final : public Scan {
  public:
   ExportScan(channel::Journal& journal, std::string node_version);
@@ -50,11 +50,11 @@ class ExportScan final : public Scan {
   Phase phase_ = Phase::Start;
   archive::Checksum checksum_;
   std::optional<LogCursor> log_;                    ///< set from Phase::History on
-  std::optional<HistorySnapshot> snapshot_;         ///< the same, but only without an event log
+  std::optional<HistorySnapshot> snapshot_;         ///< set with `log_`, but only without an event log
   std::optional<RunFilter> runs_{journal_.runs()};  ///< always set; replaced after an eviction
   std::uint64_t first_written_ = 0;            ///< position of the first record of the history; 0 until there is one
   std::uint64_t history_end_ = 0;              ///< the journal's head at the start
-  std::optional<std::uint64_t> evicted_;       ///< positions skipped between those two; set by the first gap
+  std::optional<std::uint64_t> evicted_;       ///< positions of the history lost to eviction; set by the first gap
   bool ends_with_gap_ = false;                 ///< no history has been written since the last eviction
   std::unordered_set<std::uint64_t> streams_;  ///< hashes of the names of the Durable Streams in the log
   std::vector<channel::EntryRef> values_;      ///< still to be written, newest first

@@ -24,7 +24,7 @@ bool RunFilter::acceptsMark(const channel::EntryRef& entry) {
   if (!std::holds_alternative<channel::WriterMark>(mark)) return false;
   auto& known = channels_[std::string(entry->channel())];
   const auto& run = known.state.run;
-  // The deletion has erased the run's earlier marks, so the rules would take a late chunk for a new run.
+  // The deletion has erased the run's earlier marks, so RunState would mistake a late chunk for a new run.
   if (run.deleted && entry->step() != channel::Step::Begin) return false;
   const bool after_loss = last_loss_ > run.placed;
   if (!known.state.addFromLog(mark, {entry, entry->position(), entry->identity()}, after_loss, 1)) return false;
@@ -43,7 +43,8 @@ bool RunFilter::acceptsEvent(const channel::Entry& entry) {
     if (found == channels_.end()) return;
     found->second.state.noteOrdinary(entry.identity());
     if (!found->second.state.run.ended()) return;
-    // The name is free again once the nodes have forgotten the run, and the log does not record when that was.
+    // Nodes reject ordinary events after a run's end, but only until they forget the run. The log does not record when
+    // that happened, so drop the event only if this node still remembers a run that ended before it.
     const auto run = runs_.state(name).run;
     is_behind_end = is_behind_end || (run.ended() && run.last < entry.position());
   };

@@ -14,14 +14,16 @@
 
 namespace sse::api {
 
-/// Replays the rules for runs over an event log, which also contains the marks that all nodes have rejected. The
-/// journal cannot be asked instead, because it forgets a run long before the log does.
+/// Determines which entries of an event log reached readers. The log also contains run marks that all nodes have
+/// rejected, so this class applies the nodes' rules for runs again. The journal cannot be asked instead, because it
+/// forgets a run long before the log does.
 ///
 /// It keeps the state of each open run, and of the channels whose run has most recently ended or been deleted. Owned
 /// by a Scan, and used by one thread at a time.
 class RunFilter {
  public:
-  /// A rejected mark was in flight when its run ended, so it follows the end by seconds at most.
+  /// How many ended or deleted runs are remembered. Only recent ones are needed: a rejected mark was in flight when its
+  /// run ended, so it follows the end by seconds at most.
   static constexpr std::size_t kMaxClosed = 16'384;
 
   explicit RunFilter(const channel::Runs& runs) : runs_(runs) {}

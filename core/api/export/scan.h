@@ -23,7 +23,7 @@ class Scan {
     enum class Kind : std::uint8_t {
       Nothing,
       CatchUp,  ///< the journal must reach the end of the event log, if there is one
-      Page,     ///< the first page of the event log between the two positions must be read
+      Page,     ///< the first page of the event log between `after` and `until` must be read
     };
     Kind kind = Kind::Nothing;
     std::uint64_t after = 0;
@@ -31,7 +31,7 @@ class Scan {
   };
   struct Status {
     bool finished = false;
-    unsigned percent = 0;             ///< of the history
+    unsigned percent = 0;             ///< how much of the history has been read
     std::size_t durable_streams = 0;  ///< how many have been left out; final once the scan has finished
     /// Set if retention has evicted unread events: their share of the history, rounded up. It is 0 if all of them were
     /// published after the scan started.

@@ -23,8 +23,9 @@ namespace sse::api {
 class Scans {
  public:
   static constexpr std::size_t kMaxScans = 4;
-  static constexpr Duration kIdleTimeout{60'000};  ///< a scan whose next page is not requested is then discarded
-  /// A page ends after the step that reaches one of these limits, so that no proxy times out on a sparse scan.
+  static constexpr Duration kIdleTimeout{60'000};  ///< a scan is discarded after this long without a request
+  /// A page ends after the step that reaches one of these limits, so that no proxy times out while a scan finds little
+  /// to return.
   static constexpr std::size_t kPageBytes = 1 << 20;
   static constexpr Duration kPageTime{1'000};
 

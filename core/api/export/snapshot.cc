@@ -43,7 +43,8 @@ HistorySnapshot::HistorySnapshot(const channel::Journal& journal) {
   journal.listing().each(restart, [&](const channel::StoredLog& log) { addChannel(log, head); });
   addBroadcasts(journal, head);
   addGapsForEvictions();
-  // A gap has the position of an evicted event, which another of its channels may still have.
+  // A gap has the position of an evicted event, and another channel of that event may still have it. Sort the gap
+  // first, so that the event's items stay adjacent for `take`.
   std::ranges::sort(items_, {}, [](const Item& item) {
     return std::pair(item.entry->position(), item.entry->kind() != EventKind::Hole);
   });
@@ -83,8 +84,9 @@ void HistorySnapshot::addBroadcasts(const channel::Journal& journal, std::uint64
   }
 }
 
-/// Each channel evicts its events separately. After an import with `--keep-ids`, a client that resumes from an older
-/// event of another channel must still receive a gap. It could not resume there from an ID that a node assigned.
+/// Adds a gap where a channel has evicted events. Channels evict separately, so after an import with `--keep-ids`, a
+/// client can resume from an older event of another channel, and must then learn of the loss. IDs that a node assigned
+/// do not survive an import, so only evictions after the first event with a publisher's ID need a gap.
 void HistorySnapshot::addGapsForEvictions() {
   std::uint64_t first_with_id = UINT64_MAX;
   for (const auto& item : items_) {
@@ -123,7 +125,7 @@ Result<std::vector<channel::EntryRef>> snapshotOfValues(channel::Journal& journa
     found.insert(found.end(), page->begin(), page->end());
   }
   if (!values->isServing()) return loading;
-  // A value that changed meanwhile was found again.
+  // A value that changed between two pages was collected more than once. Keep only its newest version.
   std::unordered_map<std::string_view, std::size_t> newest;
   for (std::size_t i = 0; i < found.size(); ++i) newest[found[i]->channel()] = i;
   std::vector<channel::EntryRef> unique;

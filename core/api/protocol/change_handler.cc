@@ -26,9 +26,10 @@ constexpr const char* kNotAlone =
 /// How long a request must keep losing conflicts before it asks other requests to pause. It waits this long again after
 /// each pause, so that the others can make progress.
 constexpr Duration kLosing{250};
-/// How long the log may reject an Edit of an unchanged channel as a duplicate before the request uses another name.
+/// How long the log may reject an Edit of an unchanged channel as a duplicate before the request bypasses that check;
+/// see publish::entryOfEdit.
 constexpr Duration kBlocked{1000};
-/// The longest delay between two such attempts.
+/// The longest delay before an Edit that the log has rejected as a duplicate is retried.
 constexpr Duration kMaxEditBackoff{250};
 /// Maximum number of failed Edits per request. A plugin that retried forever would block its loop.
 constexpr int kMaxFailed = 8;
@@ -181,7 +182,8 @@ bool ChangeHandler::isPrivate(const Request& request, const Decision& decision, 
   return !parts_.node.cors.fromListed(request.head) && !parts_.authorizer.closed({channel}).empty();
 }
 
-/// The connection limit does not bound these bodies, because a client can disconnect and send another request.
+/// The connection limit does not bound the memory of waiting bodies, because a client can disconnect and send another
+/// request.
 bool ChangeHandler::holdBody(const Request& request, Task& task) const {
   constexpr std::size_t kBesideBody = 1 << 10;
   if (task.body || request.body.empty() || !parts_.appender.shared().hasLog()) return true;
@@ -202,7 +204,7 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
   const auto state = runs.state(change.channel);
   const auto name = change.channel;
   if (state.unknown) {
-    // A limit may have dropped the channel again while the request waited.
+    // A limit may evict a recovered channel before the request resumes. Count that as a failure, to bound the retries.
     if (std::exchange(task->recovered, name) == name) ++task->failed;
     parts_.appender.recover(name, later(request, task, std::move(change)));
     return {};
@@ -258,8 +260,8 @@ void ChangeHandler::delay(const Shared& task, Duration time, std::function<void(
   });
 }
 
-/// The pause must last until the third attempt. The second is sent before the other requests pause, so it still
-/// competes with one more of their Edits.
+/// The pause lasts several round trips, because it must cover the request's next two attempts. The first of them is
+/// sent before the other requests pause, so it still competes with one more of their Edits.
 void ChangeHandler::askForPause(Task& task, const std::string& channel, Clock::duration trip) const {
   const auto now = parts_.loop.now();
   if (now < task.asks_at) return;
@@ -355,8 +357,9 @@ void ChangeHandler::awaitEdit(const Request& request, const Shared& task, Change
 
 void ChangeHandler::backOff(const Shared& task, const std::string& channel, std::function<void()> then) {
   if (task->preceding != parts_.node.journal->runs().state(channel).newest_edit) return then();
-  // An Edit that followed a lost one is rejected, but the log still treats a later Edit with its count as a duplicate.
-  // Catching up rules out the other explanation: a competing Edit that has not reached this node yet.
+  // The Edit has lost a conflict, yet the channel is unchanged. Either the competing Edit has not reached this node, or
+  // the nodes rejected it because the log had lost its predecessor. In the second case, the log keeps treating Edits
+  // with the same EditMark::count as duplicates. Catch up to rule out the first case before bypassing that check.
   if (!task->blocked && parts_.loop.now() - task->preceding_since >= kBlocked) {
     return parts_.appender.catchUp([this, task, then = std::move(then)](bool current) {
       task->blocked = current;

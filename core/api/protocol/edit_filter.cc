@@ -5,7 +5,7 @@
 namespace sse::api {
 
 void EditFilter::onAuthorized(Action action, std::string_view channel, const Decision& decision) {
-  // A public channel is read anonymously, so the decision on a source does not say who is writing.
+  // Do not take the identity from the permission to read a fork's source, because a public source is read anonymously.
   if (action == Action::Subscribe) {
     source_ = channel;
   } else {

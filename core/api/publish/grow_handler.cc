@@ -189,7 +189,8 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
   const auto address = access::clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
   config.max_bytes = server_->settings().body;
   if (const auto& filters = parts_.appender.shared().filters; !filters.empty()) {
-    // Even a run without events takes over its channel, and its end closes the streams of all subscribers.
+    // Filters check the start too, because even a run without events takes over its channel, and its end closes the
+    // streams of all subscribers.
     const auto accepted = filters.check({.type = FilterEvent::Type::RunStart,
                                          .channels = {&request.channel, 1},
                                          .identity = publisher.identity,
@@ -298,8 +299,9 @@ bool GrowHandler::end(const Request& request) {
   if (end == "false") return false;
   const auto ending = endingNamed(end);
   const bool may_lag = ending != channel::Ending::None && parts_.appender.shared().hasLog();
-  // A request with a body needs the `publish` permission whether or not there is a run. Without a body, the required
-  // permission must not depend on the channel's state.
+  // If there is no run, a request with a body is an ordinary publish. Deciding that before authorization is safe,
+  // because it needs the `publish` permission either way. A request without a body is always handled here, so that the
+  // permission it needs does not depend on the channel's state.
   const auto found = parts_.node.journal->runs().state(request.channel);
   if (!request.body.empty() && !found.run.begun() && !found.unknown && !may_lag) return false;
   parts_.publisher.flush();
@@ -325,7 +327,8 @@ void GrowHandler::endWhenCurrent(const Request& request, const channel::ChannelS
     appendEnd(kept, current, publisher, ending);
   };
   auto go_on = later(request, [this, append](const Request& kept) { whenKnown(kept, append); });
-  // If this node knows that the run is open, the End waits for an unavailable event log, as any publish does.
+  // If catching up fails but this node knows that the run is open, append the End anyway. It then waits for the
+  // unavailable event log, as any publish does.
   parts_.appender.catchUp([growing = found.run.growing(), go_on](bool current) { go_on(current || growing); },
                           publish::kDoneTimeout);
 }
@@ -396,7 +399,8 @@ void GrowHandler::appendLastEvent(const Request& request, const Decision& publis
                 {.identity = publisher.identity, .type = FilterEvent::Type::RunEvent});
   if (!entry) return parts_.publishes.rejectFiltered(request, entry.error());
   if (idempotency.empty()) return appendAndRespond(request, {*entry, end});
-  // The event may be rejected because of its key. The run must then stay open, or it would look complete without it.
+  // Append the End only once the event is stored. The event may be rejected because of its idempotency key, and an
+  // ended run would then look complete without its last event.
   const auto end_if_stored = [this, end](const channel::Submission& outcome, const Request& kept) {
     if (outcome.accepted()) return appendAndRespond(kept, {end});
     const auto error = publish::refusalOf(outcome);
@@ -405,7 +409,7 @@ void GrowHandler::appendLastEvent(const Request& request, const Decision& publis
   };
   channel::Submission last{*entry};
   if (!parts_.appender.shared().hasLog()) {
-    // The End's wait for peers also covers the event.
+    // Do not wait for peers here. The End follows the event, so waiting until they have the End covers both.
     parts_.appender.appendNow({&last, 1}, publish::Source::Post);
     return end_if_stored(last, request);
   }
@@ -417,7 +421,7 @@ void GrowHandler::appendLastEvent(const Request& request, const Decision& publis
       end_if_stored(outcome, kept);
     });
     if (is_connected || !outcome.accepted()) return;
-    // The request must not remain half applied because its client has disconnected.
+    // The client has disconnected, but its event is stored. End the run anyway, so the request is not half applied.
     parts_.appender.append({{end}}, publish::Source::Post, [](std::size_t, const channel::Submission&) {});
   };
   parts_.appender.append({last}, publish::Source::Post, on_stored);
