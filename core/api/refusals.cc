@@ -14,7 +14,8 @@ std::string shortened(std::string_view text) {
   return std::string(text.substr(0, Refusals::kMaxText)) + (text.size() > Refusals::kMaxText ? "..." : "");
 }
 
-/// Cuts the path at the first `=`. If a client writes `&access_token=` for `?access_token=`, its token is in the path.
+/// Cuts the path at the first `=`, to keep tokens out of the log. A token ends up in the path if a client writes
+/// `&access_token=` instead of `?access_token=`.
 std::string_view withoutValues(std::string_view path) {
   return path.substr(0, std::min({path.find('='), path.find("%3D"), path.find("%3d")}));
 }

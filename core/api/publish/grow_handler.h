@@ -76,7 +76,7 @@ class GrowHandler {
   void appendLastEvent(const Request& request, const Decision& publisher, const channel::EntryRef& end);
   /// Appends the entries together, and responds with the ID of the last one.
   void appendAndRespond(const Request& request, const std::vector<channel::EntryRef>& entries);
-  /// Responds to a retry of the request that ended the run with the event `end`.
+  /// Responds to a retry of the request that ended the run. `end` is the ID of the run's End.
   void confirmEnd(const Request& request, const Identity& end);
   /// Handles a request to end a named run that is not the channel's current run. See EarlyEnds.
   void endEarly(const Request& request, const Decision& publisher, std::string run, publish::EndRequest end_request);

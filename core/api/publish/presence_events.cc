@@ -12,7 +12,8 @@ namespace {
 channel::EntryRef ownEvent(const presence::Move& move) {
   const auto channel = std::string(kPresenceOf) + move.client.channel;
   const auto data = presence::moveData(move);
-  // EventKind::Several is not sent to nodes of older versions, which would list the internal presence channel.
+  // Use EventKind::Several although there is only one channel. That kind is not sent to nodes of older versions, which
+  // would show the internal presence channel in their channel lists.
   channel::Draft draft;
   draft.kind = EventKind::Several;
   draft.channel = channel;

@@ -211,8 +211,9 @@ Sender PublishHandler::senderOf(const Request& request) const {
   return nodes.contains(addressOf(request, parts_.trusted_proxies)) ? Sender::OriginalNode : Sender::Client;
 }
 
-/// The event is a duplicate if it has been on this node before, or if it came from one of our nodes, in which case the
-/// relay delivers it. The response reports success, because the original node would otherwise try the next node.
+/// The event is a duplicate if it has been on this node before. It is also one if it was first published on a node
+/// other than an original (Go) node, because the relay then delivers it. The response reports success, because the
+/// original node would otherwise try the next node.
 bool PublishHandler::hasReturned(const Request& request, const PublishEvent& event) const {
   if (event.been_to.empty()) return false;
   const auto been_to = readBeenTo(event.been_to, parts_.info.name);

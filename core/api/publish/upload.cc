@@ -77,7 +77,8 @@ http::ProblemCode Upload::problemCodeFor(const publish::Writer::Reply& reply) co
   if (error.code == Code::AlreadyExists && reply.ending != channel::Ending::None) return http::kRunEnded;
   if (reply.filtered) return problemCodeOf(error, http::kEventRejected);
   if (error.code == Code::Timeout) return http::kRequestTimeout;
-  // Broken HTTP framing says nothing about the content, so the client may send the same content again.
+  // If the HTTP framing broke, the content may still be valid. Do not report `invalid-body` then, because the client
+  // may send the same content again.
   return problemCodeOf(error, body_lost_ ? http::kBadRequest : http::kInvalidBody);
 }
 
@@ -108,8 +109,8 @@ Result<publish::BodyCutter::Kind> bodyKindOf(std::string_view content_type) {
   const auto is = [name = content_type.substr(0, content_type.find_first_of("; "))](std::string_view other) {
     return sameWithoutCase(name, other);
   };
-  // Clients often declare an 8-bit charset by default, so those are accepted. Invalid UTF-8 in such a body is rejected
-  // when it arrives.
+  // `charsetOf` is empty for UTF-8, so this rejects only the other Unicode encodings. An 8-bit charset is accepted,
+  // because clients often declare one by default. Invalid UTF-8 in such a body is rejected when it arrives.
   const auto charset = http::charsetOf(content_type).substr(0, 3);
   if (sameWithoutCase(charset, "utf") || sameWithoutCase(charset, "ucs")) {
     return Error{Code::Unsupported, "content-type: expected the charset UTF-8"};

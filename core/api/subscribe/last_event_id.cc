@@ -11,8 +11,9 @@
 namespace sse::api {
 namespace {
 
-/// Query parameters for clients that cannot set Last-Event-ID, in order of precedence. Libraries add one of the first
-/// two without removing the page's own parameter, which is then out of date.
+/// Query parameters for clients that cannot set Last-Event-ID, in order of precedence. Client libraries add one of the
+/// first two when they reconnect. They keep any `last_event_id` that the page put in the URL, which is then out of
+/// date.
 constexpr std::array kIdParameters = {"lastEventId", "lastEventID", "last_event_id"};
 
 /// Joins repeated Last-Event-ID headers, which are equivalent to one comma-separated header (RFC 9110 5.3).

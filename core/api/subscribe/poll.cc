@@ -85,7 +85,7 @@ class EventsPoll final : public Poll {
     if (!events_.empty()) events_ += ',';
     events_ += polledEvent(block, name);
     // With the relay, a client from another node can receive a `lost` End, or an End after a gap, for the second time.
-    // Its ID would then take the client back in the other channels.
+    // The client must not resume from such an End, whose old ID would move it backward in its other channels.
     has_gap_ = has_gap_ || name == "gap";
     const auto outcome = lineOf(block, ": ended ");
     at_end_ = outcome && *outcome != "lost" && !has_gap_;
@@ -99,8 +99,10 @@ class EventsPoll final : public Poll {
   [[nodiscard]] bool hasOnlyRepeats() const override { return bytes_ > 0 && !has_new_event_; }
 
   /// Also chooses the ID to resume from. That is normally the stream's position, which is newer than the last event's
-  /// ID. There are three exceptions. Only the ID of an End gets an immediate 204 from every node. The ID of a chunk
-  /// gives the client's exact position in the run. A client that is ahead of this node keeps its own ID.
+  /// ID. There are three exceptions:
+  /// - After an End, the End's ID is used, because only that ID gets an immediate 204 from every node.
+  /// - After a chunk, the chunk's ID is used, because it identifies the client's exact position in the run.
+  /// - A client that is ahead of this node and has received no event keeps its own ID.
   bool isComplete(std::uint64_t cursor, bool current) override {
     const bool at_piece = newest_ && newest_->step() == channel::Step::Piece && stream::shownId(*newest_) == last_id_;
     const bool knows_more = isAhead() && bytes_ == 0;
@@ -169,7 +171,8 @@ void Poll::endWithClient(const Request& request, const stream::Session& session)
   parts_.waiting.whenHungUp(request, [&loop = parts_.loop, end = end_stream_] { loop.post(end); });
 }
 
-/// A protocol may begin an event stream with a poll, and an EventSource does not reconnect after an error status.
+/// The client can be an EventSource, because a protocol plugin may begin an event stream with a poll. An EventSource
+/// does not reconnect after an error status, so it receives an empty stream with a retry delay instead of a 503.
 void Poll::reject(const Request& request) const {
   const std::string reason = "log: storage is unavailable, so older events cannot be read; retry later";
   if (!acceptsStream(request.head)) return request.connection.retryLater(503, reason, retryAfter());

@@ -56,9 +56,10 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
 
   /// Approximate limit on the size of the events in one response.
   static constexpr std::size_t kMaxBytes = 1 << 20;
-  /// A relay node cannot tell how much of an evicted run a client from another node has, so it sends the gap and the
-  /// End again. Such a response waits this long, or a client behind a load balancer would poll in a tight loop. The
-  /// delay ignores `wait`, which the browser client leaves out after an End.
+  /// Delay for a response that may contain only duplicates. With the relay, a node cannot tell how much of an evicted
+  /// run a client has received from another node, so it sends the gap and the run's End again. Without the delay, a
+  /// client behind a load balancer would poll in a tight loop. The delay applies even without `wait`, because the
+  /// browser client omits that parameter after an End.
   static constexpr Duration kRepeatDelay{500};
 
  protected:
@@ -87,7 +88,8 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
 
   /// A request that does not wait for events may still wait for the event log.
   [[nodiscard]] Duration timeout() const { return wait_ == Duration() ? Duration(20'000) : wait_; }
-  /// Returns true if the time is up, and the response would either be current or let the client continue further on.
+  /// Returns true if the poll has timed out and can respond. A poll that is waiting for a page of the event log can
+  /// respond only if its position has advanced, because the client would otherwise make no progress.
   [[nodiscard]] bool isDue() const { return has_timed_out_ && (!awaits_page_ || has_advanced_); }
   void reject(const Request& request) const;
 

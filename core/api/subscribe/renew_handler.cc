@@ -29,7 +29,8 @@ Result<channel::StreamPlace> placeIn(const Request& request) {
   return *place;
 }
 
-/// Repeats a revocation on the stream's loop, which may have processed it before the stream got the new credentials.
+/// Closes the streams that use `credential` on the loop `owner`. If the credential was revoked during a renewal, that
+/// loop may have processed the revocation before the stream switched to the credential, and so left the stream open.
 void endStreamsOf(std::uint64_t credential, const LoopHandle& owner) {
   owner.loop->post([credential, streamer = owner.streamer] { streamer->expiry().revoke({credential}); });
 }

@@ -82,7 +82,8 @@ stream::Start StartFinder::startOf(resume::Start plan, const stream::Joined& joi
   if (showable(id)) {
     start.shown_id = id;
   } else if (plan.basis == resume::Start::Basis::Unknown) {
-    // Sending a position would move the client past the gaps, even if it then never receives them.
+    // With an empty `shown_id`, the stream would begin with the ID of its start position. A client that disconnected
+    // before it received the gaps would resume from that ID and never learn of them.
     start.shown_id = "unknown";
   }
   for (const auto& gap : plan.gaps) {

@@ -60,7 +60,7 @@ bool StreamAdmission::hasRoom(const Request& request, const stream::Joined& join
   }
   const auto limit = parts_.streamer.settings().clients_per_channel;
   if (!isFull(joined, limit)) return true;
-  // A stream that is about to be replaced is counted until it is closed.
+  // Allow one stream more if the client ID is in use, because a replaced stream is counted until it is closed.
   const bool replaces = !request.client.empty() && parts_.clients.find(joined.logs[0]->name(), request.client);
   if (replaces && !isFull(joined, limit + 1)) return true;
   parts_.counters.limited_clients.add();
@@ -85,7 +85,7 @@ std::optional<bool> StreamAdmission::claimClient(const Request& request, const s
   const auto claim =
       parts_.clients.claim(joined.logs[0]->name(), request.client, {parts_.loop, 0, 0, identity},
                            {resumes, acceptsStream(request.head), retry, full ? 1 : settings.streams_per_client});
-  // The other streams may belong to an earlier page that has lost its network, so check whether they are alive.
+  // The other streams with this client ID may belong to a page that has gone offline, so check whether they are alive.
   const auto timeout = claim.granted ? stream::LifeCheck::kLongPatience : stream::LifeCheck::kPatience;
   for (const auto& other : claim.others) {
     const auto& owner = parts_.loops[other.loop];

@@ -25,7 +25,8 @@ namespace {
 
 using Verdict = Decision::Verdict;
 
-/// Starts each channel at its own position. Broadcasts are skipped, and so are gaps, as the tap detects losses itself.
+/// Starts each channel at its own position. The stream receives no broadcasts. It receives no gaps either, because its
+/// stream::Tap detects losses itself.
 stream::Start startSince(std::vector<std::uint64_t> since) {
   stream::Start start;
   start.after = std::ranges::min(since);
@@ -176,7 +177,8 @@ void SubscribeHandler::check(const Request& request, Wanted&& wanted, const Deci
   if (as_client && request.client != decision.identity) {
     return parts_.errors.problem(request, 403, "client: the client ID must match the identity of the credentials");
   }
-  // Streams opened by a foreign page would replace the visitor's own streams.
+  // A page on another site could open streams with the visitor's cookie and client ID. Those streams would replace the
+  // visitor's own, so reject the request.
   if (as_client && parts_.authorizer.isAmbient(request) && parts_.errors.forbidForeign(request)) return;
   if (!parts_.admission.isOpen(request)) return;
   if (wanted.values) return checkValues(request, std::move(wanted), decision);
@@ -239,8 +241,8 @@ void SubscribeHandler::checkAgain(const Request& request, Wanted wanted, const D
                                   WaitingRequests::Ticket ticket) {
   const ErrorResponder::ForUser user(parts_.errors, request, decision.identity);
   if (!parts_.authorizer.isOutdated(decision, ticket)) return check(request, std::move(wanted), decision);
-  // Only the protocol plugin can evaluate its own token. Authorizing the request here could admit the client as
-  // anonymous while it keeps the permissions of that token.
+  // The credentials have expired or were revoked, but only the protocol plugin can check its own token again.
+  // `authorize` could admit the client as anonymous, and the stream would still have the old token's permissions.
   if (wanted.protocol && (wanted.protocol->judged || wanted.protocol->rights)) {
     return parts_.admission.refuse(request, "credentials: expired or revoked while the request waited");
   }

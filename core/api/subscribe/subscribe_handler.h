@@ -63,7 +63,8 @@ class SubscribeHandler {
     bool presence = false;  ///< the client has requested presence events
     Tapped tapped = {};
     std::optional<channel::ValueCursor> values = {};  ///< the client's cursor, if it reads current values
-    /// The client had newer values than this node, so the node has already caught up with the event log.
+    /// The request has already waited once for this node to catch up with the event log, which it does if the client
+    /// has newer values than the node.
     bool caught_up = false;
   };
 
