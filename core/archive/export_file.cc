@@ -36,7 +36,7 @@ Result<Stream> copyToTemporaryFile(int pipe, const ExportFile::PipeProgress& pro
   std::string buffer(kReadBytes, '\0');
   for (std::uint64_t copied = 0;;) {
     if (auto reported = progress(copied); !reported) return reported.error();
-    // Signals are blocked, so a read that waits could not be interrupted.
+    // Poll with a timeout so that `progress` can stop the copy. Signals are blocked and would not interrupt a read.
     if (pollfd input{pipe, POLLIN, 0}; ::poll(&input, 1, kPipeWaitMs) <= 0) continue;
     const auto received = ::read(pipe, buffer.data(), buffer.size());
     if (received == 0) break;

@@ -39,7 +39,7 @@ Record contentOf(Record::Type type, const channel::Entry& entry) {
 }
 
 Record eventOf(const channel::Entry& entry) {
-  // Only an import writes events with this name.
+  // A stored event named `gap` can only come from an earlier import, which stores Gap records that way.
   if (channel::eventNameOf(entry) == "gap") return emptyRecordOf(Record::Type::Gap, entry);
   auto record = contentOf(Record::Type::Event, entry);
   forEachName(entry.moreChannels(), [&record](std::string_view name) { record.channels.emplace_back(name); });

@@ -15,7 +15,8 @@ channel::EntryRef importCompletion() {
 void ImportGate::watch(Bus& bus) {
   subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { onEvents(message); }));
   subscriptions_.push_back(bus.subscribe<LogChanged>([this](const LogChanged& message) {
-    // The transport now delivers the newest events again, including any marker that is still stored.
+    // After Entered, the transport delivers the newest events again, including any marker that is still stored. If no
+    // marker has arrived by Current, the event log holds no incomplete import.
     if (message.state == LogChanged::State::Current && !has_marker_) open();
     if (message.state != LogChanged::State::Entered) return;
     has_marker_ = false;
@@ -64,7 +65,8 @@ void ImportGate::open() {
 /// log's retention time would serve the values of half an import.
 void ImportGate::renew() {
   renewal_ = appender_.loop().after(kRenewalInterval, [this] { renew(); });
-  // This node may have been disconnected while the import completed, and a marker would then block every node.
+  // Catch up first, because the import may have completed while this node was disconnected. A marker written after the
+  // completion would block every node.
   appender_.catchUp([this](bool is_current) {
     if (!is_current || !has_marker_ || subscriptions_.empty()) return;
     appender_.append({{importMarker()}}, publish::Source::Import, [](std::size_t, const channel::Submission&) {});

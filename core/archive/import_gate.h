@@ -26,10 +26,12 @@ inline constexpr std::string_view kImportChannel = "\x03import";
 /// for an import's markers. Owned by the node. [control]
 class ImportGate {
  public:
-  /// Shorter than any useful retention, and longer than any pause of a running import.
+  /// How often the marker of an incomplete import is written again. The interval is shorter than any useful retention
+  /// time, and longer than any pause of a running import.
   static constexpr Duration kRenewalInterval{300'000};
 
-  /// Calls `changed` when it finds an incomplete import, and when that has completed or its storage has been replaced.
+  /// Calls `changed(true)` when it finds an incomplete import, and `changed(false)` when the import has completed or
+  /// the storage has been replaced.
   ImportGate(publish::Appender& appender, std::function<void(bool is_closed)> changed)
       : appender_(appender), changed_(std::move(changed)) {}
 
@@ -50,7 +52,7 @@ class ImportGate {
   const std::function<void(bool is_closed)> changed_;
   bool is_closed_ = false;
   bool has_marker_ = false;  ///< a marker has arrived since the node entered the current event log
-  Identity completion_;      ///< of the last import that completed
+  Identity completion_;      ///< ID of the entry that completed the latest import
   Registration renewal_;
   std::vector<Registration> subscriptions_;
 };

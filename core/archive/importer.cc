@@ -19,7 +19,7 @@ constexpr std::size_t kBatchBytes = std::size_t{512} << 10U;
 constexpr Duration kTargetTimeout{60'000};
 constexpr Duration kPollInterval{20};
 
-/// Posts `start` to `loop`. The future has the value with which `start` calls its argument.
+/// Runs `start` on `loop` and passes it a callback. The future receives the value that the callback is called with.
 template <typename T>
 std::future<T> runOn(Loop& loop, std::function<void(std::function<void(T)>)> start) {
   const auto promise = std::make_shared<std::promise<T>>();
@@ -48,9 +48,9 @@ Error appendError(const channel::Submission& outcome) {
   return {error.code, text + ": " + error.text};
 }
 
-/// A mark in an event log is also reported as rejected if the node has already forgotten its run, because the run is
-/// older than `grow.remember` or one of too many. No publisher meets that case, but an import writes whole runs at
-/// once.
+/// Returns true if the entry was stored. A run's mark can be stored in the event log and still be reported as rejected,
+/// if the node has already forgotten the run: the run is older than `grow.remember`, or too many runs have ended. That
+/// happens only to an import, which writes whole runs at once, and counts as success.
 bool isWritten(const publish::Shared& node, const channel::Submission& outcome) {
   if (outcome.accepted()) return true;
   const bool is_stored_mark =
@@ -192,11 +192,12 @@ Result<void> Importer::writeRecords() {
 }
 
 Result<void> Importer::add(EntryConverter::Entries& entries) {
-  // A batch must not evict the marker before it from a small log.
+  // Keep each batch much smaller than the event log, so that it cannot evict the marker that ends the previous batch.
   const auto capacity = target_.guarantees.max_bytes;
   const auto max_bytes = capacity == 0 ? kBatchBytes : std::min<std::uint64_t>(kBatchBytes, capacity / 8);
   for (auto& entry : entries) {
-    // Ordinary events are checked against the state before their batch, in which the previous run has ended.
+    // Start a new batch for an ordinary event if this batch starts a run in its channel. The event is checked against
+    // the state before its batch, in which the channel's previous run has ended, so it would be rejected.
     bool needs_new_state = false;
     const auto note = [&](std::string_view name) { needs_new_state |= runs_started_.contains(std::string(name)); };
     if (entry->step() == channel::Step::None && !runs_started_.empty()) {

@@ -16,7 +16,7 @@
 
 namespace sse::archive {
 
-/// What an import needs from a node that has started but does not serve yet. The function runs on the control thread.
+/// What an import needs from a node that has started but does not serve yet. `waiting_for` runs on the control thread.
 struct ImportTarget {
   publish::Appender& appender;  ///< the control thread's
   Guarantees guarantees;
@@ -38,7 +38,8 @@ class Importer {
     std::function<Result<void>(std::uint64_t records)> progress;
   };
   struct Report {
-    std::uint64_t events = 0;  ///< events that were written, including the chunks of runs and the values that differed
+    /// Events written, including the chunks of runs and the values that the history did not already set.
+    std::uint64_t events = 0;
     std::uint64_t incompatible_events = 0;  ///< see EntryConverter::incompatibleEvents
     bool has_evicted = false;               ///< the target's limits have evicted some of the imported events
   };

@@ -20,7 +20,7 @@ void Inventory::add(const Record& record) {
     }
     case Record::Type::RunStart: {
       auto& channel = channels_[record.channels.front()];
-      // The end of the previous run was lost.
+      // If a run is still open when the next one starts, its end was lost.
       if (channel.is_open) ++counts_.incomplete_runs;
       channel = {channel.is_open ? number_ - 1 : channel.cancelled_upto, true, number_, record.ttl_ms};
       return;

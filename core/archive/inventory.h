@@ -36,8 +36,8 @@ class Inventory {
   [[nodiscard]] const Counts& counts() const { return counts_; }
   /// Returns the channels whose run has not ended, sorted by name.
   [[nodiscard]] std::vector<std::string> openRuns() const;
-  /// Returns true if a gap in all channels follows the newest record of the channel's open run, so that the run may
-  /// have ended there.
+  /// Returns true if the End of the channel's open run may have been lost: a Gap record that applies to all channels
+  /// follows the run's newest record.
   [[nodiscard]] bool mayHaveEndedInGap(const std::string& channel) const;
   /// Returns true if the history record with this number is cancelled for `channel`. Requires all records to be added.
   [[nodiscard]] bool isCancelled(std::uint64_t number, const std::string& channel) const;

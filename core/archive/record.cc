@@ -64,7 +64,8 @@ std::string excerpt(std::string_view text) {
 class Fields {
  public:
   explicit Fields(std::string_view line) {
-    // No line has nested containers, so stop before a damaged one can exhaust the memory.
+    // A valid line is at most an object of arrays. Discard anything deeper, so that a damaged line cannot exhaust
+    // memory.
     const auto is_shallow = [this](int depth, Json::parse_event_t, const Json&) {
       if (depth > 2) fail("expected a JSON object without nested objects");
       return depth <= 2;
@@ -105,8 +106,8 @@ class Fields {
     if (outcome_) outcome_ = invalid(std::move(text));
   }
 
-  /// Returns the first problem. A field that was not taken is one too, because ignoring it could lose data or reveal
-  /// it.
+  /// Returns the first problem. An unknown field is a problem too, because ignoring the field could lose data or expose
+  /// data to the wrong readers.
   Result<void> finish() {
     if (!object_.empty()) fail("unexpected field " + excerpt(object_.begin().key()));
     return outcome_;

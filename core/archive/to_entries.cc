@@ -39,7 +39,8 @@ void makeEnd(channel::WriterMark& mark, const Record& end) {
   mark.ended_ms = end.ended_ms;
   mark.ending = end.ending == Ending::Done ? Ending::Done : Ending::Stopped;
   if (end.ending == Ending::Done) return;
-  // An ordinary `lost` could be revoked by a returning writer, which this run does not have.
+  // Store a `lost` ending in its final form (see WriterMark::failed). An ordinary `lost` End can be revoked when the
+  // writer returns, but an imported run has no writer that could return.
   mark.failed = end.ending == Ending::Lost;
   mark.basis = {.body = mark.bodyName(), .bytes = mark.to};
   mark.writer = 0;
@@ -95,8 +96,9 @@ void EntryConverter::addValue(const Record& record, Entries& out) {
 }
 
 void EntryConverter::addGap(const std::string& channel, Entries& out) {
-  // Without earlier events, the lost ones are like any that were evicted. But a client of several channels can resume
-  // from the ID of an earlier event in another channel.
+  // A channel without events since its last gap normally needs no `gap` event, because the loss looks like an ordinary
+  // eviction. It does need one if publishers' IDs are kept: a client of several channels can then resume from before
+  // the loss, using the ID of an event in another channel.
   const bool follows_id = kept_ids_ > 0 && std::exchange(kept_ids_at_gap_[channel], kept_ids_) != kept_ids_;
   if (!written_since_gap_.contains(channel) && (!follows_id || inventory_.hasFinishedRun(channel))) return;
   std::string data = R"({"channel":)";
@@ -135,7 +137,7 @@ void EntryConverter::addStepOfRun(const Record& record, Entries& out) {
     written_since_gap_.erase(name);
     return;
   }
-  // A chunk is accepted only if it extends the body, even if it has no data.
+  // A chunk is accepted only if it extends the run's body, so a chunk without data counts as one line feed.
   const auto bytes = record.data && !record.data->empty() ? std::string_view(*record.data) : "\n";
   mark.step = Step::Piece;
   mark.to += bytes.size();

@@ -30,7 +30,8 @@ class EntryConverter {
     bool has_gaps = true;    ///< false saves the memory that converting gaps needs
     /// Returns true if the channel is in a group with `latest`.
     std::function<bool(std::string_view channel)> has_value;
-    std::int64_t file_age_ms = 0;  ///< the time since the export, which does not count against a run without a `ttl`
+    /// Time since the export. It is added to the end time of runs without a `ttl`, so that they do not age in the file.
+    std::int64_t file_age_ms = 0;
   };
   using Entries = std::vector<channel::EntryRef>;
 
