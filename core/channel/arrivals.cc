@@ -42,7 +42,8 @@ Arrivals::Taken Arrivals::take(std::span<const Loss> losses, std::span<const Eve
                                std::int64_t now_us) {
   Turn turn{serving, now_us};
   sort(losses, serving, now_us, [&](auto news) { turn.taken.gaps += journal_.appendLosses(news, !serving, now_us); });
-  // An event log is in order already. Its marks may name an earlier epoch of the log, whose events never arrive.
+  // Events from an event log are already in order and must not wait. Their marks may name a predecessor from an earlier
+  // epoch of the log, which would never arrive.
   if (journal_.names().followsLog()) {
     pass(events, turn);
   } else {
@@ -72,7 +73,8 @@ bool Arrivals::hasCome(const Identity& event) const {
   return held_epochs_.knows(event.origin) || journal_.history().hasHad(event);
 }
 
-/// Passes on the events, except for those that have to wait.
+/// Calls `pass` for the events that are in order. An event whose predecessor has not arrived is queued in `lines_`, as
+/// are all later events of its epoch.
 void Arrivals::lineUp(std::span<const EventView> events, Turn& turn) {
   std::size_t begin = 0;
   for (std::size_t i = 0; i < events.size(); ++i) {

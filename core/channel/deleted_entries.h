@@ -11,7 +11,7 @@ namespace sse::channel {
 /// reconstruct the positions before them. Owned by Retention, and used under the journal's lock.
 class DeletedEntries {
  public:
-  /// How far behind the journal's head a checkpoint can be reconstructed. That never needs more entries than this.
+  /// How many positions behind the journal's head a checkpoint can be reconstructed, and thus how many IDs are kept.
   static constexpr std::uint64_t kMaxBehind = 4096;
 
   /// Returns false, and records nothing, if no checkpoint before `entry` could be reconstructed anyway.

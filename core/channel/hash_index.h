@@ -50,7 +50,8 @@ class HashIndex {
     for (; slots_[hole].item != &item || slots_[hole].hash != hash; hole = wrapped(hole + 1)) {
       if (slots_[hole].item == nullptr) return false;
     }
-    // A search ends at a free slot, so there must be none between an item and its home.
+    // Move later items back into the hole. A search ends at a free slot, so no free slot may remain between an item and
+    // its home.
     for (auto i = wrapped(hole + 1); slots_[i].item != nullptr; i = wrapped(i + 1)) {
       if (wrapped(i - slots_[i].hash) >= wrapped(i - hole)) slots_[std::exchange(hole, i)] = slots_[i];
     }

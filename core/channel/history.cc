@@ -7,9 +7,11 @@
 namespace sse::channel {
 namespace {
 
-/// How many entries lostInBetween examines while it holds the lock. Those that it looks for are among the oldest.
+/// How many entries lostInBetween examines while it holds the lock. It starts with the oldest, which are the ones that
+/// can predate a loss.
 constexpr std::uint32_t kMaxExamined = 4096;
-/// Nodes order events that were published at about the same time differently, and so evict them in different orders.
+/// Tolerance for comparing publish times. Events that were published at about the same time can have a different order
+/// on each node, and are then also evicted in a different order.
 constexpr std::int64_t kOrderToleranceUs = 250'000;
 
 bool hasRight(const Entry& entry, const ChannelSet* rights) {
@@ -19,8 +21,8 @@ bool hasRight(const Entry& entry, const ChannelSet* rights) {
   return found;
 }
 
-/// True if `entry` was clearly published before a loss of `log` that has no position. Times are estimated from ages, so
-/// the order of events of the same epoch takes precedence.
+/// Returns true if `entry` was clearly published before a loss of `log` that has no position (see History::lostLater).
+/// Publish times are only estimates, so the result is false if the event numbers show that no lost event is newer.
 bool isOlderThanLoss(const Entry& entry, const StoredLog& log) {
   if (log.extra().loss.unplaced_at <= entry.publishedAt() + kOrderToleranceUs) return false;
   const auto may_be_later = [&id = entry.identity()](const Identity& lost) {
@@ -103,9 +105,10 @@ bool History::lostLater(const Log* log, std::uint64_t position) const {
   };
   const auto& kept = stored(*log);
   if (has_later_loss(kept) || has_later_loss(parts_.store.broadcasts())) return true;
-  // The loss may be of the entry's own channel, whose oldest events were published at about the same time.
+  // Skip the stricter comparison below if the loss may be in the entry's own channel. There, the lost events can have
+  // almost the same publish time as the entry although they precede it.
   if (ChannelPattern::isName(kept.name()) || entry->channel() == kept.name()) return false;
-  // Peers report ages in whole milliseconds.
+  // Allow 1 ms of error, because peers report the ages of events in whole milliseconds.
   return kept.extra().loss.unplaced_at > entry->publishedAt() + 1000;
 }
 
@@ -141,8 +144,9 @@ std::vector<Tag> History::strangers(const std::vector<Identity>& had) const {
   return found;
 }
 
-/// Event numbers only increase within an epoch. At `position`, the node therefore had each epoch up to just before that
-/// epoch's next entry. This cannot be inferred from a lost range, or if an entry has been evicted.
+/// Works backward from the current version vector. Event numbers only increase within an epoch, so if an epoch's first
+/// entry after `position` has number N, the node had that epoch up to N - 1. This does not work if one of the later
+/// entries is a lost range or has been evicted.
 std::optional<Checkpoint> History::checkpointAt(std::uint64_t position) const {
   const base::Lock lock(parts_.mutex);
   const auto& store = parts_.store;
@@ -163,7 +167,7 @@ std::optional<Checkpoint> History::checkpointAt(std::uint64_t position) const {
   for (const Entry* entry = store.newest(); entry != nullptr && entry->position() > position;
        entry = Store::previous(*entry)) {
     const bool own = entry->identity().origin == parts_.own;
-    // A gap that the rules for runs have inserted does not represent any peer's event.
+    // A gap that this node inserted into a run (MarkIntake::addGap) stands for no peer's event, so it can be ignored.
     const bool by_rules = own && entry->breaksRun() && !entry->syncLoss();
     if (entry->kind() == EventKind::Hole && !by_rules) return std::nullopt;
     if (!exclude(entry->identity())) return std::nullopt;

@@ -27,8 +27,9 @@ class History {
   /// Returns true if an event that a client of `log` has not received is no longer available. This includes broadcasts
   /// and events whose channel is unknown. `had` lists the client's newest event of each epoch.
   [[nodiscard]] bool misses(const Log* log, const std::vector<Identity>& had) const;
-  /// Returns true if, before this node copied `log`, it had lost an event published after the one at `position`. The
-  /// log's floor does not show such a loss, because the event never had a position on this node. Includes broadcasts.
+  /// Returns true if `log` lacks an event that was published after the one at `position`, and was lost before this node
+  /// copied the history from a peer. StoredLog::floor does not show such a loss, because the event never had a position
+  /// on this node. Includes broadcasts.
   [[nodiscard]] bool lostLater(const Log* log, std::uint64_t position) const;
   /// Returns true if `log` has an event after `position` that is older than a loss (see `lostLater`) in the same
   /// channel. A reader of the retained events would then miss some in the middle.

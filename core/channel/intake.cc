@@ -13,7 +13,8 @@ constexpr std::size_t kMaxStretches = 64;  // beyond this, the oldest is forgott
 /// Returns the entry's idempotency key, or an empty string.
 std::string_view keyOf(const Entry& entry) { return idempotencyKeyIn(entry.idempotency()); }
 
-/// Returns true if the entry carries an expired key. Peers omit the key of an old event, unless it comes with a stamp.
+/// Returns true if the entry carries an expired idempotency key. Peers normally omit such a key, but not for a current
+/// value, whose timestamp is stored in the same field.
 bool hasSpentKey(const Entry& entry) {
   if (!isStamped(entry.idempotency()) || entry.view().isOfInput()) return false;
   return entry.appendedAt() - entry.publishedAt() >= IdempotencyIndex::kLifeUs;
@@ -53,7 +54,8 @@ void Intake::publish(Submission& submission, std::int64_t now_us) {
       return;
     }
   }
-  // This comes after the stamp, so that an accepted value is older than its deadline even if the thread pauses here.
+  // Check the expiry after `stamp`. The timestamp of an accepted value then precedes its deadline, even if the thread
+  // pauses between the two steps.
   if (submission.expiry.isSet()) {
     submission.problem = submission.expiry.check();
     if (submission.problem) return;
@@ -100,7 +102,8 @@ void Intake::reviewOne(Submission& submission) {
   const auto position = stored ? names_.positionOf(submission.identity).value_or(UINT64_MAX) : UINT64_MAX;
   if (isDecided(submission) && !stored) return;
   const auto key = keyOf(entry);
-  // Let a retry through, because the event log responds to it with the original event from before the End.
+  // Do not reject the retry of an event that was stored before the run's End. The event log recognizes the duplicate
+  // and returns the original event.
   const bool repeats = !stored && !key.empty() && idempotency_.find(key, retention_.latest());
   if (!repeats && marks.isBehindEnd(entry, position)) return refuseAsEnded(submission);
   const StoredLog* log = stored ? store_.find(entry.channel()) : nullptr;
@@ -110,7 +113,8 @@ void Intake::reviewOne(Submission& submission) {
   if (!stored || entry.step() == Step::None) return;
   const bool has_arrived = position <= store_.head();
   if (has_arrived && marks.hasAccepted(position)) return;
-  // A mark that was skipped has a verdict only after recovery, and an evicted channel has lost its verdicts.
+  // The mark is stored, but this node may not know whether it was accepted. A skipped mark (see MarkIntake) is
+  // validated only when its channel is recovered, and evicting a channel discards its list of rejected marks.
   const bool has_verdicts = has_arrived && run_state != nullptr && !run_state->skips;
   if (has_verdicts && run_state->left_out.contains(position)) return refuseAsEnded(submission);
   if (has_verdicts && log->recovered) return;
@@ -165,7 +169,8 @@ bool Intake::precedesOpenRun(const Submission& duplicate, std::int64_t now_us) c
     const StoredLog* log = store_.find(channel);
     const Run* run = log != nullptr ? log->run() : nullptr;
     if (run == nullptr || !run->growing() || run->edited) return;
-    // Without the Begin, only the previous run is known to precede this one.
+    // If this node has not seen the run's Begin, it does not know where the run starts. Only events before the previous
+    // run's last mark are then certain to precede the run.
     precedes = precedes || *position < (run->whole ? run->start : run->dropped);
   };
   visit(entry.channel());
@@ -208,9 +213,10 @@ StoredLog* Intake::noteLoss(const Entry& loss, std::int64_t now_us) {
 bool Intake::addLoss(const EntryRef& loss, bool quiet, std::int64_t now_us) {
   StoredLog* log = noteLoss(*loss, now_us);
   if (log == nullptr) return false;
-  // Even a loss that gets an entry is recorded, because readers do not see an entry that follows the end of a run.
+  // Record the loss's time even if an entry is added below, because readers do not see an entry after a run's End.
   if (quiet && loss->hasAge()) noteUnplaced(*log, store_.views);
-  // A raised floor would hide the eviction of a run's kept chunks from a reader that has had its gap for that floor.
+  // If the channel has entries of a run, add an entry instead of raising the floor above them. A reader receives only
+  // one gap for that floor, so it would not be notified if those chunks were evicted before it had read them.
   const bool has_run_entries = log->growth && log->size() > 0;
   if (!quiet || has_run_entries) return link(*loss, {loss->identity(), now_us});
   log->raiseFloor(std::max(log->floor(), store_.head()));
@@ -227,7 +233,7 @@ bool Intake::addOneLate(const EntryRef& entry, std::int64_t now_us) {
   }
   if (values_.isOn()) values_.add(entry, now_us);
   StoredLog* log = entry->kind() != EventKind::CloseClient ? noteLoss(*entry, now_us) : nullptr;
-  // The gap that follows late history reaches only the streams that are already open.
+  // Record the loss for clients that resume later. The gap that `addLate` adds reaches only streams that are open now.
   if (log != nullptr && entry->hasAge()) noteUnplaced(*log, store_.views);
   if (entry->kind() != EventKind::Hole && entry->identity().origin != own_) arrived.raise(entry->identity());
   return log != nullptr;
@@ -240,7 +246,8 @@ void Intake::addLate(std::span<const EntryRef> entries, std::int64_t now_us) {
     if (!addOneLate(entry, now_us)) continue;
     const auto note = [&](std::string_view channel) {
       auto& age = channels[channel];
-      // Live streams need the beginning of a run, so they must receive the gap too. An unknown age has that effect.
+      // Normally only streams that have resumed receive this gap. If the late history belongs to a run, all streams
+      // need the gap, because they lack the run's beginning. `visible` shows a gap of unknown age to all of them.
       if (!entry->hasAge() || entry->step() != Step::None || entry->breaksRun()) age = kUnknownAge;
     };
     note(entry->channel());

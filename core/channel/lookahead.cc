@@ -68,7 +68,8 @@ void Lookahead::fetchOldest(std::span<const StoredLog* const> logs) const {
     const Entry& oldest = *log->at(0);
     __builtin_prefetch(Store::previous(oldest));
     __builtin_prefetch(Store::next(oldest));
-    // The end of the entry holds the publisher's ID, next to the following block's header, which `free` reads.
+    // Prefetch the end of the entry. It holds the publisher's ID, and is next to the header of the following heap
+    // block, which `free` reads.
     __builtin_prefetch(reinterpret_cast<const char*>(&oldest) + oldest.footprint());
   }
   for (const StoredLog* log : logs) store_.publisherIds().prefetch(log, *log->at(0));

@@ -142,7 +142,7 @@ const Entry* Retention::oldestOfEndedRuns() {
   std::size_t passed = 0;
   for (auto next = ended_.upper_bound(emptied_); next != ended_.end() && passed < kMaxPassed; ++next) {
     const StoredLog& log = *next->second;
-    // A Begin is appended before its channel leaves `ended_`.
+    // The run may be a new one in progress, because its Begin is appended before the channel leaves `ended_`.
     const Run* run = log.run();
     if (run != nullptr && run->ended() && log.size() > 0 && log.at(0)->position() < run->last) {
       const Entry* oldest = log.at(0);
@@ -310,9 +310,10 @@ bool Retention::awaited(const Entry& entry, const StoredLog& log) const {
   return unread(&entry) || (log.loops.readers != 0 && entry.appendedAt() + limits_.burst_us > latest_us_);
 }
 
-/// Evicts the least recently used channel. If a writer still needs that channel, it moves to the end of the order
-/// instead, and the caller calls again. Each eviction pays for a few such moves, so the average cost stays constant.
-/// Runs are safe up to half of `limits.channels`, if at least an eighth of the channels without readers are not runs.
+/// Evicts the least recently used channel. If a run's writer still needs that channel, it is marked as recently used
+/// instead, and the caller must call again. Each eviction allows kSparedPerEviction more channels to be spared, so the
+/// average cost stays constant. No needed run is evicted as long as such runs make up at most half of
+/// `limits.channels`, and at least an eighth of the channels without readers have no run.
 void Retention::forgetForRoom() {
   StoredLog& oldest = *store_.idle.oldest();
   if (awaitsWriter(oldest, latest_us_) && spared_runs_ < limits_.channels / 2) {

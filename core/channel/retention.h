@@ -137,7 +137,7 @@ class Retention {
   VersionVector lost_anywhere;
   /// For each epoch, the highest number in a lost range reported by a peer. These events never had a position here.
   VersionVector never_came;
-  /// In this order, the broadcast log also represents `lost_anywhere`.
+  /// A change of `lost_anywhere` is recorded here as a loss of the broadcast log.
   LossOrder loss_order;
   RunCounts runs;
   OpenRunFilter open_runs;  ///< the runs in RunCounts::written

@@ -8,9 +8,9 @@
 
 namespace sse::channel {
 
-/// The event numbers that the event log has skipped after it may have lost its newest events. A matching epoch does not
-/// prove that a client's position is valid: the client may have received one of those events. Owned by the journal.
-/// Callers must hold the journal's lock.
+/// The ranges of event numbers that the event log has skipped because it may have lost the events with those numbers. A
+/// client may have received such an event before the loss. Its position is then invalid, although the epoch matches.
+/// Owned by the journal. Callers must hold the journal's lock.
 class SkippedRanges {
  public:
   void replace(LogRangesSkipped skipped) { skipped_ = std::move(skipped); }

@@ -150,7 +150,8 @@ void Store::append(Entry& entry, StoredLog& log, const Arrival& arrival, std::si
   entry.newer_ = nullptr;
   (newest_ != nullptr ? newest_->newer_ : oldest_) = &entry;
   newest_ = &entry;
-  entry.indexed_ = ++appended_ % kMarkEvery == 0;  // counts entries, as an event log may use only every 256th position
+  // Count entries rather than positions, because an event log may use only every 256th position.
+  entry.indexed_ = ++appended_ % kMarkEvery == 0;
   if (entry.indexed_) marks_.emplace_hint(marks_.end(), head_, &entry);
   if (entry.ephemeral_) ephemeral_.emplace_hint(ephemeral_.end(), head_, &entry);
   log.push(&entry, recent_bytes);

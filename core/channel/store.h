@@ -88,8 +88,8 @@ struct Arrival {
 /// store only maintains the data structures; Retention decides what to keep. Owned by the journal. Callers must hold
 /// the journal's lock.
 ///
-/// Invariant: an entry is either in the global list, in the log of at least one of its channels and in every index, or
-/// in none of them.
+/// Invariant: a stored entry is in the global list, in at least one log and in every index, and a removed entry is in
+/// none of them. That log can be a view, which may keep an entry for longer than its channel does.
 class Store {
  public:
   explicit Store(const PositionNames& names) : names_(names) {}

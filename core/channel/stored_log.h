@@ -86,9 +86,9 @@ class StoredLog final : public Log {
   [[nodiscard]] std::uint32_t recent() const { return recent_; }
   [[nodiscard]] Extent extent() const;
 
-  /// Position of the newest live event that was evicted.
+  /// Returns the log's *floor*: the position of the newest evicted event, not counting late history (see Arrivals).
   [[nodiscard]] std::uint64_t floor() const { return floor_; }
-  /// Like `floor`, but includes backfilled events.
+  /// Like `floor`, but includes late history.
   [[nodiscard]] std::uint64_t fullFloor() const { return std::max(floor_, extra().backfill_floor); }
   /// Position of the newest entry that was removed without raising the floor.
   [[nodiscard]] std::uint64_t silentFloor() const { return extra().silent_floor; }

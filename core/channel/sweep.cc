@@ -148,8 +148,8 @@ std::size_t Retention::Sweep::sweepIdle(std::size_t max) {
   return done;
 }
 
-/// Channels that consist of Edits can be recovered from the event log, so those without readers are evicted before new
-/// ones have to be rejected.
+/// Evicts channels that consist of Edits and have no readers, so that `grow.state_budget` has room for new channels.
+/// This is safe because their state can be recovered from the event log.
 std::size_t Retention::Sweep::sweepState(std::size_t max) {
   std::size_t done = 0;
   for (auto next = owner_.edited_.begin(); next != owner_.edited_.end() && done < max && owner_.log_begins > 0;

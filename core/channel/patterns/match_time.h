@@ -61,7 +61,7 @@ class MatchTime {
   static constexpr Time::duration kMaxOfOne = std::chrono::microseconds(200);
   static constexpr Time::duration kOwnDebt = std::chrono::microseconds(300);
   static constexpr Time::duration kOfStep = std::chrono::milliseconds(20);
-  /// A debt takes this many times its own length to decay.
+  /// How slowly a debt decays: 1 ms of matching takes this many milliseconds to pay off.
   static constexpr int kOwnPrice = 4000;
 
   [[nodiscard]] bool isSlow(const Account& pattern, Time now) const {

@@ -18,8 +18,8 @@ class Selection final : public ChannelSet {
   /// `names` holds channel names and patterns. A pattern is represented by its ChannelPattern::name().
   explicit Selection(const std::vector<std::string>& names);
 
-  /// If the time budget is used up, a slow pattern is assumed to match every channel with its literal prefix. That is
-  /// safe because the reader has permission on all of those channels.
+  /// If the time budget is used up, a slow pattern is assumed to match every channel that starts with the pattern's
+  /// literal prefix. That is safe because subscribing to a pattern requires permission on all of those channels.
   [[nodiscard]] bool has(std::string_view channel) const override;
   /// Like `has`, but returns nullopt instead of assuming a match. All calls share the budget of one MatchTime step.
   [[nodiscard]] std::optional<bool> tryHas(std::string_view channel) const;

@@ -10,11 +10,13 @@ bool acceptsBegin(const Run& run, const WriterMark& mark, bool after_loss) {
   return !overtaken && run.find(mark.key) == nullptr && (!run.growing() || after_loss);
 }
 
-/// The event log may fail to store one chunk but store the next. That chunk is rejected, and the writer resends both.
+/// The event log may fail to store one chunk but store the next. The later chunk is then rejected, because it starts
+/// beyond the end of the body, and the writer resends both.
 bool acceptsOffset(const Run& run, const WriterMark& mark, bool after_loss) {
   const bool same = mark.writer == run.writer || run.find(mark.key) == &run.body;
   const std::uint64_t have = same ? run.body.bytes : 0;
-  // Only some nodes may have read the lost chunks, so the writer's offset can differ from `have` in either direction.
+  // The event log has lost chunks that some nodes had read and others had not. The writer's offset can therefore be
+  // higher or lower than this node's, and both are accepted.
   if (after_loss && mark.from != have) return true;
   if (mark.from > have) return !run.measured;
   return mark.step != Step::Piece || mark.to > have;
@@ -31,7 +33,8 @@ bool continuesBody(const Run& run, const WriterMark& mark) {
 bool isAcceptedInLog(const Run& run, const WriterMark& mark, bool after_loss) {
   if (run.edited) return false;
   if (mark.step == Step::Begin) return acceptsBegin(run, mark, after_loss);
-  // A new run starts with a Begin. Unless the log may have lost one, this mark belongs to the deleted run.
+  // The channel was deleted, and no Begin has started a new run since. This mark therefore belongs to the deleted run,
+  // unless the event log may have lost that Begin.
   if (run.isDeletedUnseen() && !after_loss) return false;
   if (mark.run != run.id || run.deleted) return mark.run > run.id;
   if (run.ended()) return false;

@@ -136,9 +136,11 @@ void MarkIntake::keepLossIn(StoredLog& log) {
   }
 }
 
-/// A Begin can be validated without earlier marks if its node saw no run in progress, and this node has seen every mark
-/// since. An Edit repeats the state of its channel, and the log stores only one of two competing Edits. The log cannot
-/// detect the competitor if it has lost events since the Edit was created.
+/// Returns true if `mark` cannot be validated without earlier marks that this node has not read. Two kinds of marks can
+/// do without them:
+/// - A Begin, if the node that created it saw no run in progress, and this node has seen every mark since.
+/// - An Edit, because it repeats the state of its channel, and the event log stores only one of two competing Edits.
+///   However, the log cannot detect the competitor if it has lost events since the Edit was created.
 bool MarkIntake::needsPast(const LocalRunState& run_state, const Mark& mark) const {
   if (run_state.skips) return true;
   if (run_state.run.begun() || run_state.unknown_upto <= retention_.log_begins) return false;
@@ -192,7 +194,8 @@ Admitted MarkIntake::admitFromRelay(StoredLog& log, const WriterMark& mark, Entr
   if (refused || !verdict.accepted) ++retention_.runs.left_out;
   if (refused) return Admitted::Rejected;
   const bool doubted = !run.begun() && arrival.now_us + entry->publishedAt() < log.extra().doubt_until;
-  // A reader may have resumed here at the `lost` End, with bytes that this node never saw and is about to deliver.
+  // The mark revokes a `lost` End of a run whose chunks this node has never seen. A reader that resumed here at that
+  // End may already have the bytes that follow, so it needs a gap.
   const bool revives_unseen = verdict.accepted && run.ending == Ending::Lost && !run.measured && same_body;
   if (verdict.gap || revives_unseen || (verdict.accepted && doubted)) addGap(log, arrival.now_us);
   if (own) arrival.identity.number = store_.head() + 1;
@@ -239,8 +242,8 @@ void MarkIntake::append(StoredLog& log, Entry& entry, const Arrival& arrival) {
 void MarkIntake::keepAlive(StoredLog& log, const Entry& entry, const Arrival& arrival) {
   LocalRunState& run_state = *log.growth;
   Run& run = run_state.run;
-  // Ignore an event that a network partition delayed. If its node then declared the run `lost`, that End must be
-  // rejected.
+  // An event that is clearly older than the run's latest activity was delayed by a network partition, and must not
+  // become Run::touched_id. Otherwise, a `lost` End that its node created during the partition could be accepted here.
   if (!names_.followsLog() && entry.publishedAt() + kUnsureAgeUs < run_state.newest_published_us) return;
   run_state.newest_published_us = std::max(run_state.newest_published_us, entry.publishedAt());
   const bool revives = !names_.followsLog() && run.ending == Ending::Lost && run.body.complete;

@@ -10,8 +10,8 @@
 
 namespace sse::channel {
 
-/// A counting Bloom filter of the channels that have an open run. It lets most publishes to other channels find that
-/// out without the journal's lock. Owned by the journal. [any]
+/// A counting Bloom filter of the channels that have an open run. With it, most publishes can rule out an open run
+/// without taking the journal's lock. Owned by the journal. [any]
 class OpenRunFilter {
  public:
   /// Records that a run has opened or closed. The two must alternate for each channel.

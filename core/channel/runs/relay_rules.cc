@@ -37,7 +37,7 @@ Verdict validateNewestBody(const Run& run, const WriterMark& mark) {
   return {.accepted = true, .gap = differs || mark.from > body.bytes};
 }
 
-/// Whether a mark that is accepted without a gap may still have another effect on other nodes.
+/// Returns true if other nodes may deliver something different for `mark`, even if this node accepts it without a gap.
 bool isIrregular(const Run& run, const WriterMark& mark) {
   if (mark.endsFromOutside()) return mark.basis.body != run.body.name || mark.basis.bytes != run.body.bytes;
   if (!isOfNewestBody(run, mark)) return run.find(mark.key) != nullptr;
@@ -85,7 +85,7 @@ Verdict RelayRules::validateEnd(const Run& run, const WriterMark& mark) const {
   }
   const Basis& basis = mark.basis;
   const bool lacks = basis.body != 0 && (basis.body != run.body.name || basis.bytes > run.body.bytes);
-  // A body may have been sent into two runs, and the End is for the other one.
+  // The same body may have been sent to two runs. An End of the other run then passes `isOfRun` by the body's name.
   const bool other_run = mark.run != run.id && mark.run != first_id_;
   return {.accepted = true, .gap = mark.ending == Ending::Done && (lacks || other_run)};
 }

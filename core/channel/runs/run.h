@@ -91,8 +91,8 @@ struct Run {
   /// Returns a run number higher than the current one. `now_ms` is the Unix time. The low bits come from `random`, so
   /// that concurrent numbers differ and all nodes order them the same way.
   [[nodiscard]] std::uint64_t nextRun(std::int64_t now_ms, std::uint64_t random) const;
-  /// Returns a writer number in the same way. Set `skip_lost` if the event log may have lost writers that other nodes
-  /// have seen. The result is then far ahead, so that those nodes accept it too.
+  /// Like `nextRun`, but returns a writer number. Set `skip_lost` if the event log may have lost writers that other
+  /// nodes have seen. The result is then far above the current number, so that those nodes accept it too.
   [[nodiscard]] std::uint64_t nextWriter(std::uint64_t random, bool skip_lost = false) const;
   /// Returns true if the writer number `other` was chosen concurrently with the newest writer's, so that neither writer
   /// knew of the other.

@@ -109,7 +109,7 @@ struct Trace {
   std::uint64_t hidden = 0;     ///< newest position that is hidden or missing here, but that the client may have
   bool at_end = false;          ///< `furthest` is an End
   bool ambiguous = false;       ///< the client's previous node may have had an entry newer than `furthest`
-  bool names_last_end = false;  ///< the client's ID refers to an End rejected here, and it lacks no chunk
+  bool names_last_end = false;  ///< the client's ID refers to an End rejected here, and the client lacks no chunk
 };
 
 Trace traceOf(const StoredLog& log, const Received& client) {
@@ -130,7 +130,7 @@ Trace traceOf(const StoredLog& log, const Received& client) {
     names_hidden_piece = names_hidden_piece || (id == client.last && entry.step() == Step::Piece);
     trace.names_last_end = trace.names_last_end || (id == client.last && entry.step() == Step::End);
     if (trace.hidden == 0 && entry.hidden() && isAmong(id, client.at_most)) trace.hidden = entry.position();
-    // The other node may have rejected a `lost` that was accepted here.
+    // Do not assume that the client has a `lost` End. Its previous node may have received the End but rejected it.
     if (trace.furthest == 0 && !entry.hidden() && !isLostEnd(entry)) {
       if (isAmong(id, client.at_least)) {
         trace.furthest = entry.position();
@@ -143,7 +143,8 @@ Trace traceOf(const StoredLog& log, const Received& client) {
     if (trace.furthest != 0 && id.origin == client.last.origin && id.number < client.last.number) break;
   }
   trace.names_last_end = trace.names_last_end && !lacks_piece;
-  // A node that delivers a chunk after an End has only learned that it lacks the End, and so does the client.
+  // The client's last event is a chunk that this node rejected, and the run has an End here. The previous node may have
+  // delivered that chunk because it knew the End only as a lost range, so the client may lack the End too.
   trace.ambiguous = trace.ambiguous || (names_hidden_piece && trace.at_end);
   return trace;
 }
@@ -303,7 +304,8 @@ void Runs::recover(std::string_view channel, RecoveredState recovered, std::int6
   const Run& found = recovered.run_state.run;
   if (found.deleted && log->run() == nullptr) {
     log->deleted = true;
-    // The event log still has the marks that were in flight during the deletion, and readers must not receive them.
+    // Keep the list of rejected marks. The event log still has the marks that were in flight during the deletion, and
+    // readers must not receive them.
     LocalRunState& erased = parts_.intake.marks.runStateOf(*log);
     if (erased.run.id != 0) return;
     erased.run = found;
@@ -314,7 +316,7 @@ void Runs::recover(std::string_view channel, RecoveredState recovered, std::int6
   if (!found.begun() || age_us >= retention.limits().ended_ms * 1000) return;
   LocalRunState& run_state = parts_.intake.marks.runStateOf(*log);
   if (run_state.run.id == found.id) {
-    // The event log may since have evicted marks that this node has already read.
+    // Keep this node's state if it is more complete. The event log may have evicted marks after this node read them.
     if (run_state.run.whole && !found.whole) return;
     recovered.run_state.edits.addValuesOf(run_state.edits);
   } else {
@@ -353,7 +355,8 @@ Placement Runs::place(const Log* of, const Received& client) const {
   const Run& run = *log.run();
   const RelayRules& relay = log.growth->relay;
   const Trace trace = traceOf(log, client);
-  // A client that has received any End is placed at the run's end. Otherwise each node would send it its own End.
+  // Nodes can have different Ends for one run. A client that has received any of them resumes at the end of the run,
+  // because it would otherwise receive another End from each node.
   if (run.ended() && (run.last_id == client.last || trace.names_last_end)) {
     return {run.last, run.ending == Ending::Lost && !client.all_here};
   }

@@ -18,8 +18,8 @@ namespace sse::channel {
 /// How much of `grow.state_budget` is still available.
 enum class Headroom : std::uint8_t {
   Plenty,
-  /// An eighth or less remains. It is reserved for runs that end with their request, so that idle channels cannot lock
-  /// them out.
+  /// An eighth or less remains. It is reserved for runs that end with their request, so that these can still begin when
+  /// idle channels have used up the rest.
   Reserve,
   None,
 };
@@ -131,8 +131,9 @@ class Runs {
   /// Replaces this node's state of `channel` with the state recovered from the event log, unless the node already knows
   /// more of the run than the log still has. Call it on the thread that appends the event log's events to the journal.
   void recover(std::string_view channel, RecoveredState recovered, std::int64_t now_us);
-  /// Records that a writer of `channel` must resend bytes that this node lacks. If the event log may have evicted its
-  /// whole run, readers may already have those bytes. A run that begins within a minute then starts with a gap.
+  /// Records that a writer of `channel` must resend bytes that this node lacks. The event log may have evicted the
+  /// writer's whole run, in which case readers may already have those bytes. A run that begins within a minute then
+  /// starts with a gap.
   void noteRewind(std::string_view channel, std::int64_t now_us);
   enum class Older : std::uint8_t { Shown, ShownAfterGap, Hidden, Forgotten };
   /// Decides whether an entry read from the event log is delivered to the client of `query`. Older::Forgotten means

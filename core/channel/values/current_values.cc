@@ -13,7 +13,7 @@ using State = ValueIntake::State;
 
 constexpr std::size_t kPageValues = 1000;
 constexpr std::size_t kPageBytes = 1 << 20;
-/// A read counts as a search if it takes kMinSearchSteps more than kStepsPerValue for each value that it finds.
+/// A read counts as a search if it takes at least kMinSearchSteps steps, plus kStepsPerValue for each value found.
 constexpr std::size_t kMinSearchSteps = 128;
 constexpr std::size_t kStepsPerValue = 8;
 
@@ -100,8 +100,8 @@ bool CurrentValues::isBehind(const ValueCursor& cursor) const {
 
 bool CurrentValues::needsReset(std::span<ValueView* const> views, const ValueCursor& cursor) {
   if (cursor.epoch != epoch_ || cursor.head > head() || (cursor.load != 0 && cursor.load != load_)) return true;
-  // The reader has applied changes that the event log then lost. If the table itself was loaded at that number, the
-  // reader has nothing that the table lacks.
+  // If the event log has skipped the reader's number, the reader has applied changes that the log then lost. It needs a
+  // reset, unless the table was loaded at that same number and therefore has those changes too.
   const Identity read{parts_.names.nameOf(parts_.store.head()).origin, cursor.head};
   if (parts_.skipped.contains(read) && cursor.head != parts_.values.floor()) return true;
   std::uint64_t floor = 0;
@@ -144,7 +144,8 @@ void CurrentValues::countSearch(Clock::duration time) {
 // Functions for the relay.
 
 /// Returns, for each epoch, the newest event that the table reflects. The journal's version vector also advances past
-/// events that were lost in transit, so it applies to an epoch only after a peer's table has covered those losses.
+/// events that were lost in transit. Its number for an epoch is therefore used only if the tables merged from peers
+/// cover all lost events of that epoch.
 std::vector<Identity> CurrentValues::takenIn() const {
   VersionVector taken = merged_;
   for (const auto& arrived : parts_.intake.arrived.list()) {
@@ -192,12 +193,13 @@ bool CurrentValues::merge(const ValuePage& page) {
   for (const auto& event : page.batch.events) entries.push_back(Entry::make(event));
   const ChangeLock change(parts_, wake_);
   for (std::size_t i = 0; i < entries.size(); ++i) {
-    // This node published the event, so the table once had it. If it is missing now, it was removed and the removal has
-    // been forgotten.
+    // Do not restore a removed value. If this node published the value, its table once had it. If the channel is
+    // missing now, the value was removed and the removal has been forgotten.
     if (entries[i]->identity().origin == parts_.own && parts_.values.find(entries[i]->channel()) == nullptr) continue;
     parts_.value_intake.merge(entries[i], page.stamps.at(i), parts_.retention.latest());
   }
-  // The peer based `forgotten` on the query, but the removal may have arrived as an event since then.
+  // `page.forgotten` lists removals that the peer has forgotten and that this node lacked when it sent the query. They
+  // may have arrived as events since then, in which case nothing was missed.
   const auto is_here = [taken = takenIn()](const Identity& id) { return id.number <= highestOf(taken, id.origin); };
   merged_.raise(page.reached);
   return page.missed <= started_ || std::ranges::all_of(page.forgotten, is_here);

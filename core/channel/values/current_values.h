@@ -58,9 +58,9 @@ class CurrentValues final : public ValueSync {
   /// `join`. Returns nullopt if the table is not serving.
   [[nodiscard]] std::optional<Changes> readChanges(std::span<Log* const> logs, ValueCursor& cursor,
                                                    std::size_t max_bytes);
-  /// Returns false during the short pause that follows each kSearchSlice of searching, on all loops together. Readers
-  /// whose last read has `searched` wait for its end: a thread that is waiting for the journal's lock would not get
-  /// it from threads that take it again at once.
+  /// Returns false for kSearchPause each time that all loops together have searched for kSearchSlice. A reader whose
+  /// last read set Changes::searched must wait until the pause ends. Otherwise, such readers would reacquire the
+  /// journal's lock immediately and starve the waiting threads.
   [[nodiscard]] bool maySearch() const { return Clock::now() >= search_paused_until_.load(std::memory_order_relaxed); }
   static constexpr Duration kSearchSlice{4};
   static constexpr Duration kSearchPause{1};

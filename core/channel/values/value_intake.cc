@@ -70,7 +70,8 @@ std::shared_ptr<const Error> ValueIntake::refusalOf(const Entry& entry, Pending&
     return std::make_shared<const Error>(
         Error{Code::Unavailable, "latest: storage cannot save current values, so changes are rejected; retry later"});
   }
-  // With an event log, removals are kept until they are saved. Without one, the next sweep discards the excess.
+  // With an event log, removals stay in memory until they are saved, so new channels must wait if there are too many.
+  // Without an event log, the next sweep discards the excess removals.
   const bool is_crowded = names_.followsLog() && table_.rows().removal_bytes > limits_.value_budget;
   const bool has_to_wait = is_crowded && table_.find(entry.channel()) == nullptr;
   if (!has_to_wait && reserve(entry, pending)) return nullptr;

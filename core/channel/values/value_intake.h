@@ -51,7 +51,7 @@ class ValueIntake {
   [[nodiscard]] bool isOn() const { return on_; }
   /// Checks whether this node may publish `entry`. If so, accounts for it in `pending` and returns null. Otherwise
   /// returns Code::InvalidArgument if the event cannot be a value, `overValueBudget()` if it exceeds `latest.budget`,
-  /// or Code::Unavailable if changes cannot be saved or too many removals are waiting for that.
+  /// or Code::Unavailable if changes cannot be saved or too many removals are waiting to be saved.
   [[nodiscard]] std::shared_ptr<const Error> refusalOf(const Entry& entry, Pending& pending);
   /// If `entry` is a value or a removal, replaces it with a copy that has a stamp. Call it before publishing, and only
   /// without an event log.

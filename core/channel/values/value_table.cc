@@ -50,7 +50,7 @@ struct Reading {
     for (; !rests.empty() && !isFull(); ++steps) {
       std::ranges::pop_heap(rests, is_later);
       Rest& first = rests.back();
-      // Two patterns may match the same channel.
+      // Skip a value that was just added, which happens if two patterns match the same channel.
       if (first.next->first != cursor.place) add(*first.next->second);
       cursor.place = first.next->first;
       if (++first.next == first.end) {

@@ -91,7 +91,7 @@ void ValueViews::addToIndex(ValueView& view, const Value& value) {
   const std::size_t before = view.index.size();
   const bool is_full = before >= kMaxInIndex || indexed_ >= kMaxTotal;
   if (is_full && view.pattern != nullptr) return dropIndex(view, ByWalk);
-  // A value that has changed while the view was Indexing is there already.
+  // This may add nothing: `noteChanged` has already indexed a value that changed while the view was Indexing.
   view.index.emplace_hint(view.index.end(), value.place, &value);
   indexed_ += view.index.size() - before;
 }

@@ -55,7 +55,8 @@ class ValueViews {
   static constexpr std::size_t kMaxInIndex = 16'384;
   static constexpr std::size_t kMaxTotal = 524'288;  ///< total index entries of all views, about 32 MiB
   static constexpr std::size_t kMaxCrowd = 2048;     ///< see `crowd`
-  /// This many patterns with one prefix are tracked regardless of kMaxCrowd, so that one reader cannot use it all up.
+  /// This many patterns per prefix are tracked even beyond kMaxCrowd, so that one reader with many patterns cannot make
+  /// the patterns of all other prefixes untracked.
   static constexpr std::size_t kAlwaysTracked = 16;
 
   explicit ValueViews(WakeList& wakes) : wakes_(wakes) {}
@@ -70,7 +71,7 @@ class ValueViews {
   /// Chooses the view's `search` method and builds its index if it gets one. If `time` runs out, the view is left
   /// Indexing, and the next call continues.
   void decide(ValueView& view, const ValuesByName& values, SearchTime& time);
-  /// Returns the log that has news whenever a value changes, for the loops with untracked views. Needs no lock.
+  /// Returns a log that wakes its loops whenever any value changes. Loops with untracked views read it. Needs no lock.
   [[nodiscard]] const Log* anyChange() const { return &any_change_; }
 
   /// Updates the views that contain `value` and wakes their readers. `before` is the place of the channel's previous
