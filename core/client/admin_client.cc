@@ -15,16 +15,18 @@ namespace {
 constexpr Duration kAdminConnectTimeout{10'000};
 constexpr Duration kAdminResponseTimeout{60'000};
 constexpr Duration kToleratedOutage{30'000};
-/// Longer than the node keeps the scan of a command that was interrupted.
+/// How long status 429 is retried. This is longer than a node keeps the abandoned scan of an interrupted command.
 constexpr Duration kToleratedLimit{90'000};
 constexpr int kMaxConnectionFailures = 3;
-/// Enough to reach the right node again behind a load balancer that picks one of 30 nodes at random.
+/// How often a page is requested while the wrong nodes respond. This is enough to reach the node that has the scan
+/// behind a load balancer that picks one of 30 nodes at random.
 constexpr int kMaxOtherNodes = 500;
 
 std::string readWholeBody(std::istream& body) {
   std::string text;
   std::array<char, 16384> buffer{};
-  // The stream's own functions would make a broken connection look like the end.
+  // Read the stream buffer directly. std::istream would catch the exception for a broken connection, which would then
+  // look like the end of the body.
   while (const auto size = body.rdbuf()->sgetn(buffer.data(), buffer.size())) {
     text.append(buffer.data(), static_cast<std::size_t>(size));
   }
@@ -103,7 +105,7 @@ Result<AdminClient::Response> AdminClient::fetchPage(const std::string& route, c
   for (int attempt = 1;; ++attempt) {
     auto response = send("GET", withQuery(route, "cursor=" + percentEncoded(cursor)));
     if (!response || response->status != 404 || attempt == kMaxOtherNodes) return response;
-    // Some load balancers choose a node for each request, and others only for each connection.
+    // Reconnect now and then, because some load balancers choose a node per connection rather than per request.
     if (attempt % 4 == 0) session_.reset();
   }
 }

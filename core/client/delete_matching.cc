@@ -45,22 +45,24 @@ std::string streamRoute(const std::string& name) { return "/v1/stream/" + percen
 
 Result<void> deleteChannel(AdminClient& node, const std::string& name, bool is_durable) {
   if (is_durable) {
-    // The protocol keeps the events that forks still need, and responds with 410 for such a stream from then on.
+    // Status 410 also means deleted: the Durable Streams plugin returns it while it keeps the events for the stream's
+    // forks.
     const auto response = node.send("DELETE", streamRoute(name));
     if (!response) return response.error();
     if (response->status < 300 || response->status == 410) return {};
-    // With 404, the stream has expired or the plugin is no longer enabled, and events can remain in storage.
+    // With 404, the stream has expired or the plugin is no longer enabled. Its events can remain in storage, so
+    // continue and delete it as an ordinary channel.
     if (response->status != 404) return Error{Code::System, response->problem};
   }
-  // The name is not in the path, where a proxy could turn `a/../b` into another channel's name.
+  // Pass the name in the query. In the path, a proxy could normalize `a/../b` into another channel's name.
   const auto response = node.send("DELETE", "/channel?channel=" + percentEncoded(name));
   if (!response) return response.error();
   if (response->status >= 300) return Error{Code::System, response->problem};
   return {};
 }
 
-/// Runs after all deletions, because a source's forks may have been among them. The request also erases a source whose
-/// last fork is gone.
+/// Reports the deleted Durable Streams whose events are kept for their forks. Call it after all deletions, which may
+/// have included those forks. Repeating the DELETE also erases the events of a stream whose last fork is gone.
 Result<void> checkForks(AdminClient& node, const FoundChannels& found, std::ostream& errors) {
   std::uint64_t retained = 0;
   for (const auto& [name, is_durable] : found) {
@@ -100,7 +102,8 @@ Result<void> deleteMatching(AdminClient& node, const std::string& pattern, bool 
     streams += is_durable ? 1 : 0;
     if (confirmed) progress.report("delete: deleted " + std::to_string(done) + " of " + total);
   }
-  // Only a deletion makes `disk` overwrite the text of expired events. The pattern is a name that matches itself.
+  // Send one deletion even if nothing matched, because only a deletion makes the `disk` transport overwrite the text of
+  // expired events. The pattern's own text is a safe channel name for this, because it matches the pattern.
   if (confirmed && found->empty()) {
     if (auto deleted = deleteChannel(node, pattern, false); !deleted) return deleted;
   }

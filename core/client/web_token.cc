@@ -60,7 +60,7 @@ Result<std::string> makeWebToken(const TokenCommand& command, const WebTokenConf
     return wrongClaim(
         "expected the node's jwt.secret; provide it with -c FILE, the JWT_SECRET variable or --jwt.secret");
   }
-  // If the configured algorithm is for the node's public keys, secrets use HS256.
+  // Default to HS256, because `jwt.algorithm` may name a public-key algorithm, which does not apply to a secret.
   const Signature* signature = &kSignatures.front();
   for (const auto& row : kSignatures) {
     if (row.name == config.algorithm) signature = &row;

@@ -294,7 +294,8 @@ class StreamWriter {
   /// Ends the channel via the first node that responds. The PUT stays open, because its node may still be reading it.
   Error endAs(const std::string& ending, const std::string& why) {
     std::string query = "end=" + ending;
-    // Omit the input that the node's message quotes. It may be an LLM's error message, which readers must not see.
+    // The node's error message quotes the input after ", got ". Omit that part, because it may be an LLM's error
+    // message, which readers must not see.
     if (ending == "lost") Poco::URI::encode(why.substr(0, why.find(", got ")), "&+#=;", query.append("&detail="));
     for (int rounds = 0; rounds < 2; rounds += ring_.advance() ? 1 : 0) {
       const auto answer = post(query);
@@ -379,8 +380,8 @@ Result<void> takeNodes(const Flags& flags, StreamCommand& command) {
   for (const auto& text : texts) {
     auto url = parseUrl(text);
     if (!url) return url.error();
-    // The request that stops the channel sets `end` itself, and the command's own timeouts depend on the writer
-    // timeout.
+    // The command must control both parameters: `endAs` adds its own `end`, and the command's timeouts are derived from
+    // the writer timeout.
     if (countParameter(url->target, "end") + countParameter(url->target, "writer_timeout") > 0) {
       return invalid("url: must not contain end or writer_timeout; use --no-end or --writer-timeout");
     }
