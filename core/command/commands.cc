@@ -134,7 +134,7 @@ int publishStream(const config::CommandLine& line) {
   noteInterrupts();
   std::signal(SIGPIPE, SIG_IGN);  // a closed standard error must not end the stream
   const int status = client::runStream(*command, STDIN_FILENO, std::cout, std::cerr, [] { return interrupted != 0; });
-  // A shell aborts its script only if the signal terminates the command.
+  // Raise the signal again, because a shell aborts its script only if the signal has terminated the command.
   if (status != kOk && interrupted != 0) std::raise(interrupted);
   return status;
 }

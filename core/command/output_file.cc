@@ -47,7 +47,8 @@ Result<void> OutputFile::commit() {
   if (::fsync(file_.get()) != 0) return systemError("write to");
   if (std::rename(temporary_.c_str(), path_.c_str()) != 0) return systemError("create");
   temporary_.clear();
-  // Some file systems cannot sync a directory, and the file is complete either way.
+  // Sync the directory to persist the rename. Errors are ignored, because some file systems cannot sync a directory,
+  // and the file is complete either way.
   const auto directory = path_.substr(0, path_.rfind('/') + 1) + ".";
   if (const base::Fd opened(::open(directory.c_str(), O_RDONLY | O_CLOEXEC)); opened.get() >= 0) ::fsync(opened.get());
   return {};

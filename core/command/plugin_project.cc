@@ -95,7 +95,7 @@ Result<ProjectFiles> pluginProject(std::string_view kind, std::string_view name)
   for (const auto& file : kTemplateFiles) {
     if (file.folder == example->folder) files[std::string(file.name)] = renamedExample(*example, new_name, file.text);
   }
-  // Both folders have a README.md. That of the template continues that of the example.
+  // Append, because both folders have a README.md: the template's text follows the example's.
   for (const auto& file : kTemplateFiles) {
     if (file.folder == "template")
       files[std::string(file.name)] += filledTemplate(kind, new_name, std::string(file.text));
