@@ -11,8 +11,9 @@ namespace sse::config {
 /// Variables with this prefix take precedence: SSE_CLUSTER_HTTP_PORT overrides HTTP_PORT.
 inline constexpr std::string_view kOwnPrefix = "SSE_CLUSTER_";
 
-/// Returns true if only the variable with kOwnPrefix sets the option. Other software commonly uses names such as FILTER
-/// and KAFKA_GROUP, which must neither stop a node that shares its environment nor override its file. [any]
+/// Returns true if only the variable with kOwnPrefix sets the option. Other software commonly uses variables such as
+/// FILTER and KAFKA_GROUP. If a node inherits them, they must neither prevent its start nor override its configuration
+/// file. [any]
 bool needsPrefix(const Row& row);
 
 /// Returns the shortest names of the variables that set the option. The first is derived from its key. [any]
