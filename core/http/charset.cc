@@ -109,7 +109,8 @@ Result<std::string> toUtf8(std::string_view text, std::string_view charset) {
     return Error{Code::Unsupported,
                  "content-type: charset: expected utf-8 or another charset that this system supports"};
   }
-  // Text that starts with `{"` cannot be JSON in UTF-16, which has a zero byte next to the brace.
+  // Valid UTF-8 is kept despite the declared charset if that charset is ASCII-compatible, or if the text starts with
+  // `{"`. Such text cannot be JSON in UTF-16, which has a zero byte next to the brace.
   if (fine && (text.starts_with("{\"") || converter.keepsAscii())) return withoutMark(text);
   if (const auto converted = converter.convert(text)) return withoutMark(*converted);
   if (fine) return withoutMark(text);
