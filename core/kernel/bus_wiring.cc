@@ -17,7 +17,7 @@ void wireWarnings(Bus& bus, const Subscribers& parts, std::vector<Registration>&
 
 void setLogCompatible(api::Node& api, HttpLoops& loops, bool compatible) {
   api.can_read_log = compatible;
-  // A node that is shutting down already ends its streams, and waits for that to finish.
+  // Do not start a second drain during a shutdown, which is already closing the streams and waiting for that to finish.
   if (compatible || api.state.load() >= publish::NodeState::Closing) return;
   loops.onEach([](NodeLoop& each) { each.streamer.drain([](std::uint64_t /*position*/) {}, nullptr); });
 }

@@ -60,16 +60,16 @@ void Drain::keepPort() {
   timer_ = parts_.loop.after(kPortTick, [this] { keepPort(); });
 }
 
-/// A loop may have accepted a publish before it saw the new state. That event is in the journal by the end of the
-/// loop's iteration.
+/// Waits for one more iteration of each loop, because a loop may have accepted a publish before it saw the new state.
+/// That event is in the journal by the end of the iteration.
 void Drain::refusePublishes() {
   parts_.state.store(publish::NodeState::Leaving);
   parts_.http.end_turns([this] { announceLeaving(); });
 }
 
 /// A transport may lower its acknowledged position when it learns that the node is leaving, because only then does the
-/// relay include original nodes. The position is therefore read two loop iterations later: one for this message and one
-/// for the reply.
+/// relay also wait for original (Go) nodes. The position is therefore read two loop iterations later: one to deliver
+/// this message, and one to deliver the transport's new position.
 void Drain::announceLeaving() {
   parts_.bus.publish(NodeStateChanged{NodeStateChanged::State::Leaving});
   parts_.loop.post([this] { parts_.loop.post([this] { waitForPeers(); }); });

@@ -215,7 +215,7 @@ Drain::Http Node::drainOfHttp() {
     const auto flush = [this, done = std::move(done)] {
       replica_.log()->flush(parts_.values.duration("drain.flush"), [this, done] { loops_.afterTurns(done); });
     };
-    // An Appender can hand its publishes to the log one turn after it has accepted them.
+    // Wait two iterations, because an Appender can pass publishes to the event log one iteration after accepting them.
     loops_.afterTurns([this, flush] { loops_.afterTurns(flush); });
   };
   return {.close_port = [this] { loops_.onEach([](NodeLoop& each) { each.server.closeListeners(); }); },
@@ -360,7 +360,8 @@ void Node::stop() {
     webhooks_.hook.reset();
     presence_sync_.exchange.reset();
     presence_sync_.first_lists.reset();
-    // Open connections still carry requests, and the loops call auth, protocol and filter plugins for them.
+    // Stop the loops before the auth, protocol and filter plugins, which they still call for requests on open
+    // connections.
     parts_.plugins.stop([this] {
       loops_.stop();
       replica_.publishing().filters.stop();
@@ -480,8 +481,8 @@ void Node::useLog() {
   loops_.onEach([this](NodeLoop& each) { each.streamer.useOlderEvents(*replica_.log()); });
 }
 
-/// Without a cluster secret, any host that can reach the port can join as a node. If clients need credentials,
-/// transports already reject such a setup.
+/// Without a cluster secret, any host that can reach the port can join as a node. No warning is needed if clients need
+/// credentials, because transports then reject a configuration without the secret.
 void Node::warnIfOpen() {
   if (!info_.cluster_secret.empty() || info_.guarded) return;
   const auto address = setup::publicAddress(parts_.values.string("http.address"));

@@ -133,7 +133,7 @@ class Node {
   };
 
   struct Imports {
-    archive::ImportGate gate;  ///< imports by other processes
+    archive::ImportGate gate;  ///< detects incomplete imports by other processes
     bool is_importing;         ///< this node's own import is not finished
   };
 

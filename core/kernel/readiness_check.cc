@@ -27,7 +27,7 @@ void ReadinessCheck::setReason(std::string reason) {
 }
 
 void ReadinessCheck::report(const Readiness& readiness) {
-  // A plugin may need a moment more, for example to fetch its keys.
+  // Do not report "not ready" right after startup, when a plugin may still be fetching its keys, for example.
   if (!reported_ && !readiness.ready && parts_.loop.now() - started_at_ < parts_.patience) return;
   if (!manager_knows_) manager_knows_ = tellServiceManager("READY=1\n");
   if (reported_ && *reported_ == readiness.reason) return;

@@ -33,7 +33,8 @@ void Reload::report(const std::vector<std::string>& problems) {
 
 void Reload::reportRestart(const config::Values& next) {
   auto keys = parts_.started.needRestart(next);
-  // These options reload, but all peers must agree on whether encryption is enabled at all.
+  // A reload can change these options, but setting or removing one needs a restart, because all peers must agree on
+  // whether encryption is enabled.
   for (const char* key : {"tls.certificate", "gossip.secret_key"}) {
     if (next.registry().find(key) != nullptr && next.has(key) != parts_.started.has(key)) keys.emplace_back(key);
   }

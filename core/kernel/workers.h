@@ -11,8 +11,8 @@
 
 namespace sse::kernel {
 
-/// Thread pools for calls that would block an event loop. Plugins and pages have separate pools, so that /status stays
-/// available while an unresponsive DNS server blocks the plugins' threads. Owned by the node.
+/// Thread pools for calls that would block an event loop. One pool runs plugin calls, and another renders pages such as
+/// /status, which thus stay available while an unresponsive DNS server blocks the plugins' threads. Owned by the node.
 class Workers {
  public:
   /// `pages` is the maximum number of pages in progress at a time.
