@@ -18,7 +18,8 @@ Allowance::~Allowance() { allowanceOfThread() = outer_; }
 
 Allowance* Allowance::current() { return allowanceOfThread(); }
 
-/// RE2's compile time for a repetition is quadratic in its count.
+/// The charge has a quadratic term, because RE2's compile time for a repetition such as `.{1,999}` is quadratic in the
+/// repeat count.
 void Allowance::charge(std::size_t instructions) {
   constexpr std::size_t kOfAny = 32;
   constexpr std::size_t kCountsTwice = 512;

@@ -10,8 +10,8 @@ namespace sse::match {
 /// milliseconds to compile.
 ///
 /// While an Allowance exists, it is charged for every Expression that its thread compiles, including those of plugins.
-/// Compilation fails beyond kLimit, so never call Pattern::named in its scope. Declare it as a non-const local
-/// variable. [one thread]
+/// Compilation fails beyond kLimit. Never call Pattern::named in the scope of an Allowance, because that function
+/// assumes success. Declare an Allowance as a non-const local variable. [one thread]
 class Allowance {
  public:
   static constexpr std::size_t kLimit = 50'000;  ///< in RE2 instructions, each of which takes about 0.4 µs to compile

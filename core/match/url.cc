@@ -111,7 +111,8 @@ std::string pathOf(std::string_view text, bool special) {
   return path;
 }
 
-/// A partial path may start in the middle of a segment, so its leading dots must not be treated as `.` or `..`.
+/// A partial path may start in the middle of a segment, so its leading dots must not be treated as `.` or `..`. The
+/// temporary prefix `/-` prevents that.
 std::string piecePathOf(std::string_view text, bool special) {
   if (text.empty() || text.front() == '/') return pathOf(text, special);
   return pathOf("/-" + std::string(text), special).substr(2);

@@ -266,8 +266,8 @@ Result<Component> Component::compile(std::string_view pattern, const Config& con
   return component;
 }
 
-/// Checks the literal substrings first. Subscribers' patterns usually differ in them, and the search is cheap however
-/// complex the expression is.
+/// Checks the literal substrings before the regular expression. They usually differ between subscribers' patterns, so
+/// they rule out most patterns, and a substring search is cheap however complex the expression is.
 bool Component::matches(std::string_view text) const {
   if (!expression_) return text == fixed_;
   const auto is_there = [text](const std::string& each) { return text.find(each) != std::string_view::npos; };
