@@ -4,9 +4,9 @@
 
 namespace sse::net {
 
-/// Notices that an event loop has not run for a while: the process was stopped, its virtual machine was paused, or a
-/// single turn took that long. It works from the times at which turns start, so it reads no clock itself, and the loop
-/// must have a timer that fires much more often than every kMinPause.
+/// Detects that an event loop has not run for a while: the process was stopped, its virtual machine was paused, or a
+/// single loop iteration (a *turn*) took that long. It compares the start times of turns and reads no clock itself. The
+/// loop must have a timer that fires much more often than every kMinPause, or idle time would look like a pause.
 ///
 /// After a pause the loop is *catching up*: whatever it reads may have waited in a socket buffer or the accept queue.
 /// That ends with the first turn that finds nothing to do.
@@ -36,8 +36,9 @@ class PauseDetector {
 
   [[nodiscard]] bool isCatchingUp() const { return caught_up_at_ == Clock::time_point::max(); }
 
-  /// For input that the loop began to read at `received`, returns the time after which it counts as having waited
-  /// through a pause. That time is in the past if it already has. Otherwise only a pause in this turn can reach it.
+  /// Returns the time after which input that the loop began to read at `received` counts as delayed by a pause. If the
+  /// input was read before the loop had caught up with its last pause, the result is in the past. Otherwise, the result
+  /// is kMinPause after the start of this turn, which this turn reaches only if it is paused too.
   [[nodiscard]] Clock::time_point staleAt(Clock::time_point received) const {
     return received < caught_up_at_ ? Clock::time_point::min() : last_turn_ + kMinPause;
   }
