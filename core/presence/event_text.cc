@@ -7,7 +7,7 @@
 namespace sse::presence {
 namespace {
 
-// Quotes inside JSON strings are escaped, so no name can contain these two texts.
+// `parseMove` can search for these strings: quotes inside JSON strings are escaped, so no name can contain them.
 constexpr std::string_view kClientField = ",\"client\":";
 constexpr std::string_view kSinceField = ",\"since\":";
 

@@ -15,7 +15,7 @@ namespace sse::presence {
 
 /// `client-joined` or `client-left`.
 [[nodiscard]] std::string_view moveName(const Move& move);
-/// The data of that event.
+/// Returns the data of the `client-joined` or `client-left` event.
 [[nodiscard]] std::string moveData(const Move& move);
 
 struct ParsedMove {

@@ -44,8 +44,8 @@ struct Notice {
 /// node and used on the control thread.
 ///
 /// Notices can be lost. They are numbered, so a receiver detects a loss and requests the sender's full list. Each node
-/// sends a notice at least every kBeat, and is considered lost after kSilence without one. If the transport does not
-/// deliver this node's own notices either, the node logs a warning instead.
+/// sends a notice at least every kBeat, and is considered lost after kSilence without one. A node also receives its own
+/// notices. If those stop arriving too, it logs a warning and does not consider its peers lost.
 class Exchange {
  public:
   static constexpr Duration kBeat{2'000};

@@ -10,9 +10,10 @@
 
 namespace sse::presence {
 
-/// Tracks which linked peers have not sent their first list of clients yet. A starting node is not ready until they
-/// have: a peer's list arrives after its events, and a stream that opened in between would never learn of those
-/// clients, because a first list causes no join events. Transports with a shared server use Exchange for this.
+/// Tracks which linked peers have not sent their first list of clients yet. A starting node is not ready until all
+/// lists have arrived. A peer sends its list after its events, and a first list causes no join events, so a stream that
+/// opened before the list arrived would never learn of its clients. Transports with a shared server use Exchange
+/// instead.
 ///
 /// Owned by the node until it is ready; lives on the control thread.
 class FirstLists {

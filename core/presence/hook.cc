@@ -30,8 +30,8 @@ std::string signatureOf(std::string_view body, std::string_view secret) {
   return hex;
 }
 
-/// Returns true if the endpoint did not process the request. Any other failure may be caused by one of the request's
-/// changes.
+/// Returns true if the endpoint did not process the request, which is then retried without a time limit. Any other
+/// failure may be caused by one of the request's changes, so those changes are dropped after Hook::kTimeout.
 bool isOutage(const Result<HttpAnswer>& answer) { return !answer || answer->status == 429 || answer->status > 501; }
 
 }  // namespace
@@ -71,7 +71,8 @@ Hook::Hook(Host& host, const Presence& presence, std::unique_ptr<HttpClient> cli
 
 void Hook::moved(const Move& move, std::optional<Clock::time_point> known_from) {
   const auto& client = move.client;
-  // Nodes that were linked before this node became ready know every change that it knows.
+  // Compute Change::known_from. A peer that was linked less than kListWay ago may not know of the change. However, a
+  // peer that was linked before this node became ready knows of every change that this node does.
   const auto known = std::max(std::min(known_from.value_or(now()), now() - kListWay), ready_at_);
   const auto [place, occupied] = channels_.try_emplace(client.channel);
   auto& channel = place->second;
@@ -126,8 +127,9 @@ void Hook::forgetOld() {
   }
 }
 
-/// While two nodes are sending, an outdated change is skipped, because it could arrive after the other node's newer
-/// one.
+/// Returns true if this node must send `change`. After a node with a lower tag has joined, both nodes send for a while.
+/// A change that no longer matches the current state is then skipped, because it could arrive after the other node's
+/// newer change.
 bool Hook::isDue(const Change& change) const {
   if (change.done || presence_.hasSenior(change.known_from)) return false;
   if (!presence_.hasSenior(now())) return true;

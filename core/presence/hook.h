@@ -18,9 +18,10 @@ namespace sse::presence {
 /// Reports joins and leaves to an endpoint in Pusher's webhook format. Owned by the node and used on the control
 /// thread.
 ///
-/// Every node records every change, but sends only those that no linked node with a lower tag knows about, so there is
-/// normally one sender. If that node is lost, the next one sends the changes that it recorded during the last kMemory.
-/// If a node with a lower tag joins, the previous sender still sends the earlier changes.
+/// Every node records every change, but normally only the node with the lowest tag (its epoch) sends them. A node skips
+/// a change if a linked node with a lower tag also knows of it. If the sender is lost, the next node sends the changes
+/// that it recorded during the last kMemory. If a node with a lower tag joins, the previous sender still sends the
+/// earlier changes.
 class Hook final : public Watcher {
  public:
   static constexpr Duration kMemory{60'000};

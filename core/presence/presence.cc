@@ -417,7 +417,7 @@ void Presence::forget(const Tag& node, Clock::time_point heard) {
   const bool tells = !hasSenior(heard);
   forgotten_[node] = {heard, tells};
   if (tells) return tell(std::move(news));
-  // The responsible node may have skipped a leave because the client was still present on this node.
+  // Another node publishes these leaves, but it may have skipped a client that it still listed as present on this node.
   for (const auto& move : news) correctEvents(move, 0);
 }
 

@@ -104,8 +104,8 @@ class Watcher {
 /// node, and outlives the loops. Used on the control thread, except for the functions marked [any].
 ///
 /// Each node sends its clients to its peers over the transport, so all nodes have the same list. When a node has been
-/// unreachable for kGrace, its clients are removed. Of the linked nodes that knew it, the one with the lowest tag
-/// publishes their leaves, and publishes their joins if the lost node returns.
+/// unreachable for kGrace, its clients are removed. Among the nodes that were linked to the lost node, the one with the
+/// lowest tag (its epoch) publishes the leaves of those clients, and their joins if the lost node returns.
 ///
 /// A node withholds the event for a client that is also present on another node. If the client concurrently leaves that
 /// node, the event is published after all. For example, Ann closes her tabs on nodes A and B at the same time. Each
@@ -219,8 +219,8 @@ class Presence {
   void change(std::vector<Move> moves);
   void tell(std::vector<Move> moves);
   void sweepWithheldLater();
-  /// Publishes the client's current state if the peer's move raced with a withheld move. The peer had seen this node's
-  /// changes up to ticket `known`.
+  /// Publishes the client's current state if the peer's move raced with a withheld move. Tickets number this node's
+  /// changes, and the peer had seen them up to ticket `known`.
   void correctEvents(const Move& of_peer, std::uint64_t known);
 
   void take(const PresenceWanted& message) {

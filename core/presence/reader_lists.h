@@ -27,8 +27,8 @@ class ReaderLists {
 
   /// The reader was sent this complete list, of at most kMaxClients. Adds the reader if it is new.
   void replace(Reader reader, const std::vector<PresentClient>& clients);
-  /// The reader was sent a join or leave. With `may_be_dropped`, its client may discard the event as a duplicate, so
-  /// the reader becomes outdated if that would make a difference. Ignores unknown readers.
+  /// Records that the reader was sent a join or leave. `may_be_dropped` means that the subscriber may discard the event
+  /// as a duplicate. If such an event would change the list, the reader becomes outdated. Ignores unknown readers.
   void apply(Reader reader, const ParsedMove& move, bool may_be_dropped = false);
   /// The reader is outdated until the next `replace`, and its list is not tracked meanwhile. Adds it if it is new.
   void invalidate(Reader reader);
