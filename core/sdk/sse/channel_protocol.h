@@ -45,7 +45,8 @@ struct Tail {
   /// The log may have lost events before this number, for example in a failover; 0 if no loss is known. A node that
   /// starts later may not know about the loss, so store this number with the next Edit.
   std::uint64_t loss = 0;
-  /// Returns true if the log has skipped this number. A client that names it has received an event that was then lost.
+  /// Returns true if the log has skipped this number. A client that resumes from such a number has received an event
+  /// that the log has since lost.
   std::function<bool(std::uint64_t number)> is_skipped = [](std::uint64_t) { return false; };
 };
 
@@ -120,10 +121,10 @@ struct Reading {
   /// `ended`, `lost` or `gone`.
   Reply head = {};
   std::function<std::string(const Found& found)> more = {};
-  /// With `more`, makes the response an ordinary body of any length, to which the node adds nothing. It contains the
-  /// events up to the greatest `last`, which must be greater than its `after`. The Found with that event is `current`.
-  /// If the read ends earlier, the connection is aborted. An HTTP/1.0 client could not detect that, so for such a
-  /// client `then` is called instead, with no events.
+  /// With `more`, makes the response an ordinary body of any length, to which the node adds nothing. The body contains
+  /// the events up to the greatest Stretch::last, which must be greater than that Stretch's `after`. The Found with the
+  /// last event is `current`. If the read ends earlier, the connection is aborted. An HTTP/1.0 client could not
+  /// distinguish an abort from the end of the body, so for such a client `then` is called instead, with no events.
   bool bare = false;
 };
 

@@ -20,10 +20,10 @@ namespace sse {
 /// Converts the deprecated FillChanged and FloorsReceived into SyncChanged, PeerEvents and PeerCaught. Plugins do not
 /// need it: it sits between the bus and the journal, both in a node and in conformance::ClusterNode.
 ///
-/// A *fill*, the transfer of a peer's history, reports its lost ranges after its events, but a node needs them first.
-/// The adapter therefore buffers a fill until it ends. An interrupted fill is discarded, since the transport will
-/// request all of it again. If the buffer exceeds Journal::budget, its oldest events become a lost range. All other
-/// PeerEvents are forwarded immediately.
+/// A *fill* is the transfer of a peer's history. It reports its lost ranges after its events, but a node needs the
+/// ranges first. The adapter therefore buffers a fill until it ends. An interrupted fill is discarded, since the
+/// transport will request all of it again. If the buffer exceeds Journal::budget, its oldest events become a lost
+/// range. All other PeerEvents are forwarded immediately.
 ///
 /// Owned by the journal's owner and used on the control thread. The bus and the journal must outlive it.
 class FillAdapter {

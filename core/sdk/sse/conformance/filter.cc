@@ -93,7 +93,7 @@ long voluntarySwitches() {
   return usage.ru_nvcsw;
 }
 
-/// A single call may be delayed by a page fault, so a finding needs several in a row.
+/// A single call may be delayed by a page fault, so the check fails only if several calls in a row block or are slow.
 void checkFilterBlocking(Check& check, const Subject& subject) {
   constexpr int kRepeats = 5;
   Instance instance(check, subject);
@@ -154,8 +154,9 @@ void overwriteText(FilterCase& event) {
     std::ranges::fill(*text, kOverwritten);
 }
 
-/// Passes each case twice to a new instance. Returns the fingerprints of the results, and then the plugin's log. With
-/// `overwrites`, an event's text is overwritten after its call. It is never freed, so a kept view does not crash.
+/// Passes each case twice to a new instance. Returns the fingerprint of each result, plus a last element that is
+/// non-empty if the plugin has logged overwritten text. With `overwrites`, an event's text is overwritten after its
+/// call. The text stays allocated, so a filter that has kept a view reads wrong bytes instead of crashing.
 Fingerprints runWithBuffers(Check& check, const Subject& subject, const FilterCases& cases, bool overwrites) {
   FilterCases buffers = cases;
   buffers.insert(buffers.end(), cases.begin(), cases.end());
@@ -184,7 +185,8 @@ FilterCases smallFilterCases(const Subject& subject) {
   return cases;
 }
 
-/// A filter may depend on chance or on the time, so only a difference that repeats is a finding.
+/// Detects a filter that keeps views of events, by comparing its results with and without overwriting earlier events.
+/// Results may also depend on chance or on the time, so the check fails only if the difference is reproducible.
 void checkFilterViews(Check& check, const Subject& subject) {
   constexpr int kRepeats = 20;
   const auto cases = smallFilterCases(subject);
@@ -251,7 +253,8 @@ void checkFilterThreads(Check& check, const Subject& subject) {
   const auto varies = [](const auto& results) { return results.size() > 1; };
   const auto varying = std::ranges::find_if(concurrent, varies);
   if (varying == concurrent.end()) return;
-  // The results of a filter with state, such as a rate limit, also vary on one thread.
+  // Varying results do not prove a data race: those of a filter with state, such as a rate limit, also vary on one
+  // thread. Repeat the calls on one thread to find out.
   ResultSets sequential(cases.size());
   Instance alone(check, subject);
   if (!alone.run()) return;

@@ -43,7 +43,8 @@ std::vector<std::string> unusualData(const std::string& sample) {
                                repeatText("[", 20'000) + repeatText("]", 20'000),
                                repeatText("{\"a\":", 10'000) + "1" + repeatText("}", 10'000),
                                std::string(64 << 10, 'a')};
-  // Wherever a filter cuts these, it splits a character in one of them.
+  // Each multi-byte text is added twice, shifted by one byte. A filter that truncates at a fixed byte offset then
+  // splits a character in at least one of the two.
   for (const char* shift : {"", "a"}) {
     all.push_back(shift + repeatText("\xF0\x9F\x98\x80", 4'000));
     all.push_back(std::string(R"({"text":")") + shift + repeatText("\xC3\xA4", 2'000) + "\"}");

@@ -22,9 +22,9 @@ struct FilterCase {
   bool may_rewrite = true;
   bool sets_retry = false;
 
-  /// Points into this object and into `channel_views`, which it fills.
+  /// Returns a FilterEvent that points into this object and into `channel_views`, which this function fills.
   FilterEvent view(std::vector<std::string_view>& channel_views) const;
-  /// Describes the event for a finding.
+  /// Describes the event for the message of a failed check.
   [[nodiscard]] std::string describe() const;
 };
 

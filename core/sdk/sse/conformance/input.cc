@@ -42,7 +42,7 @@ void checkInputRetries(Check& check, const Subject& subject) {
   const char* const advice = "retry them until they succeed or fail with another code";
   InputCluster cluster(check, subject);
   if (cluster.startReadingNode() == nullptr) return;
-  // All publishes in flight fail while newer events wait in the source. Those must not overtake the retries.
+  // Fail all publishes in flight while newer events wait in the source. The newer events must not overtake the retries.
   cluster.policy = [](int) { return Response::Hold; };
   if (!cluster.produce(40) || !expectAttempt(check, cluster, 1)) return;
   cluster.runFor(kSettleTime);
@@ -66,7 +66,7 @@ void checkInputRejection(Check& check, const Subject& subject) {
   if (!cluster.produce(3) || !cluster.expectStored(2, what, advice)) return;
   cluster.runFor(kSettleTime);
   if (!cluster.produce(1) || !cluster.expectStored(3, what, advice)) return;
-  // A plugin may read an event again, for example after a reconnect.
+  // Allow a few attempts, because a plugin may read an event again, for example after a reconnect.
   check.expect(cluster.attemptsOf(2) <= 3, "no retries of a rejected event", "several", advice);
 }
 
@@ -74,7 +74,7 @@ void checkInputUnconfirmed(Check& check, const Subject& subject) {
   InputCluster cluster(check, subject);
   auto* const node = cluster.startReadingNode();
   if (node == nullptr) return;
-  // Later events are confirmed, which must not move the plugin's offset past the second one.
+  // Confirm every event except event 2. The later confirmations must not move the plugin's offset past event 2.
   cluster.policy = [](int number) { return number == 2 ? Response::Hold : Response::Accept; };
   if (!cluster.produce(5) || !expectAttempt(check, cluster, 2)) return;
   cluster.runFor(kSettleTime);
@@ -85,7 +85,8 @@ void checkInputUnconfirmed(Check& check, const Subject& subject) {
                        "acknowledge an event at the source only after `done` was called for it and all earlier ones");
 }
 
-/// A plugin may acknowledge periodically, so it gets a second chance with more time.
+/// A plugin may save its offset only periodically. If it publishes confirmed events again after the first restart, the
+/// check is repeated with a longer wait before the node stops.
 void checkInputProgress(Check& check, const Subject& subject) {
   InputCluster cluster(check, subject);
   auto* node = cluster.startReadingNode();
@@ -135,7 +136,8 @@ void checkInputTakeover(Check& check, const Subject& subject) {
     expectSourceOrder(check, cluster, "let only one node read a source, or each of its partitions");
 }
 
-/// A plugin may have only one publish in flight, so each outcome needs a node of its own.
+/// Checks that a stopped plugin ignores `response`. Some plugins keep only one publish in flight, which can receive
+/// only one response, so each call starts a new node.
 void expectLateCallbackIgnored(Check& check, const Subject& subject, Response response, bool destroys) {
   InputCluster cluster(check, subject);
   auto* const node = cluster.startReadingNode();

@@ -28,7 +28,8 @@ std::string lastProblemOf(Instance& node) {
 InputCluster::InputCluster(Check& check, const Subject& subject)
     : check_(check), subject_(subject), marker_("sse-plugin-check-" + randomLetters(10) + "-") {}
 
-/// An orderly stop lets the plugin release its lease or its partitions, which the next check would have to wait for.
+/// An orderly stop lets the plugin release its lease or its partitions. Otherwise the next check would have to wait for
+/// them to expire.
 InputCluster::~InputCluster() {
   policy = nullptr;
   while (!nodes_.empty()) stopNode(nodes_.front());
@@ -42,7 +43,8 @@ Instance* InputCluster::startNode() {
   return &node;
 }
 
-/// The probe is repeated, because a plugin may begin at the end of its source.
+/// Adds a probe event, with the number 0, to the source until the plugin publishes one. A single probe is not enough,
+/// because a plugin that begins at the end of its source may miss it.
 Instance* InputCluster::startReadingNode() {
   auto* const node = startNode();
   if (node == nullptr) return nullptr;
@@ -96,7 +98,7 @@ bool InputCluster::isProducerDone() {
   return true;
 }
 
-/// The time that the producer takes does not count, up to a minute.
+/// `limit` starts when the producer command has finished, an attempt is being held, or a minute has passed.
 bool InputCluster::await(const std::function<bool()>& done, Duration limit) {
   const auto producer_deadline = Clock::now() + std::chrono::minutes(1);
   Stopwatch stopwatch;

@@ -7,7 +7,8 @@
 namespace sse::conformance {
 namespace {
 
-/// A mark of the usual size. Transports may look at its step through EventView::isPiece.
+/// Returns a mark (the `idempotency` of an event in a run) of the usual size. `step` is 1 for a chunk and 2 for the end
+/// of the run. Transports may inspect the step through EventView::isPiece.
 std::string markWithStep(char step) {
   auto mark = randomLetters(16) + step;
   mark.resize(64, '\0');

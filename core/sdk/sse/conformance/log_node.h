@@ -32,7 +32,7 @@ class LogNode {
 
   /// Starts the transport and waits until it has read the log and is ready. Returns whether that succeeded.
   bool run();
-  /// Starts this node and `other`. From now on, each runs while the other waits, so destroy them together.
+  /// Starts this node and `other`. From now on, waiting on either node also runs the other, so destroy them together.
   bool runWith(LogNode& other);
   void stop() { instance_.stop(); }
   /// Runs the node until `done` returns true. Returns false after the timeout.
@@ -61,7 +61,7 @@ class LogNode {
   std::optional<std::uint64_t> beforeNewest(const std::string& channel, std::uint64_t until);
 
   [[nodiscard]] Instance& instance() { return instance_; }
-  /// The last LogChanged with the state Entered.
+  /// These two return the fields of the last LogChanged with the state Entered.
   [[nodiscard]] const Tag& log() const { return entered_.log; }
   [[nodiscard]] std::uint64_t enteredAfter() const { return entered_.after; }
   /// The delivered events, in their order.

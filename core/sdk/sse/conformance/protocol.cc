@@ -258,7 +258,7 @@ void checkOwning(Check& check, const Subject& subject) {
     auto other = channels;
     const auto good = send(check, protocol, channels, errand);
     const auto late = send(check, protocol, other, errand, true);
-    // A plugin's normal output may contain the byte kStale too.
+    // The byte kStale indicates a dangling view only if the plugin's output for the intact request lacks that byte.
     check.expect(late.status == good.status && (!hasStale(late, other) || hasStale(good, channels)),
                  "the same response after the request's buffer is freed", "another",
                  "capture copies instead of views or references to the request");

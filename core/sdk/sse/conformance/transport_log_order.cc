@@ -185,7 +185,7 @@ void checkSharedNotices(Check& check, const Subject& subject) {
   const auto has_notice = [&](const auto& arrived) {
     return std::ranges::find(*arrived, notice, &NoticeArrived::text) != arrived->end();
   };
-  // A single notice may be lost.
+  // A transport is allowed to lose a single notice, so resend the notice until it arrives.
   Clock::time_point resend_at;
   const bool arrived = a.await([&] {
     if (Clock::now() >= resend_at) {

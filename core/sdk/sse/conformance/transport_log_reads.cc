@@ -79,7 +79,8 @@ struct DeletionScenario {
 
   void expectRead(LogNode& node, const ChannelNames& channels, const std::string& what) const {
     auto found = node.read(channels, before.front().id.number - 1, after.front().id.number).events;
-    // With one channel left, both kinds have the same effect.
+    // If the deletion leaves an event with one channel, EventKind::Several and EventKind::Channel have the same effect,
+    // so accept either.
     auto expected = selectChannels(remaining(), channels);
     for (auto* events : {&found, &expected}) {
       for (auto& event : *events) event.kind = event.kind == EventKind::Several ? EventKind::Channel : event.kind;
@@ -96,7 +97,7 @@ struct DeletionScenario {
     expectRead(node, {kept}, "the events of another channel to remain");
     auto& check = node.instance().check();
     const auto newest_kept = std::ranges::find(before, "data: kept\n", &LogEvent::body)->id.number;
-    // A client that began to read before the deletion continues with a range that ends before it.
+    // A client that began to read before the deletion may still request a range that does not include the deletion.
     expectEvents(check, node.older(deleted, newest_kept, before.back().id.number), {},
                  "no deleted events in a range that ends before the deletion", "apply deletions beyond `until` too");
     const auto* const last = node.page({.channels = {kept, deleted}, .until = deletion.front().id.number, .last = 1});

@@ -156,7 +156,7 @@ void checkCopyRows(Check& check, const Subject& subject) {
   const auto prefix = randomLetters(12);
   auto rows = unusualRows(prefix);
   if (!copy.save(rows)) return;
-  // Together, these exceed a page of one megabyte or of a thousand rows.
+  // Save more than a megabyte and more than a thousand rows, so that reading them takes several pages.
   for (int save = 0; save < 6; ++save) {
     SavedRows more;
     for (int i = 0; i < 200; ++i) more[prefix + std::to_string(save * 200 + i)] = std::string(1'000, 'x');

@@ -27,7 +27,8 @@ void Connection::send(const Message& message, Clock::time_point end, Done done) 
   });
 }
 
-/// The target has no host, so that errors name every address: the caller knows only the URL.
+/// DialTarget::host stays empty, because the dialer's errors omit an address that equals it. Errors should name every
+/// address, since the caller knows only the URL.
 void Connection::connect(const Addresses& addresses, Clock::time_point end) {
   const DialTarget target{.port = server_.port,
                           .timeout = std::chrono::ceil<Duration>(end - host_.loop().now()),

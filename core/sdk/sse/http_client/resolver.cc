@@ -16,7 +16,7 @@ Resolver::Resolver(Host& host, std::string name, Names names)
     : host_(host), name_(std::move(name)), names_(std::move(names)) {}
 
 void Resolver::ask(std::weak_ptr<const void> asker, Found found) {
-  // A lookup that hangs can outlive the callers that wait for it.
+  // Remove callers that have been destroyed, so that they do not accumulate while a lookup hangs.
   std::erase_if(waiting_, [](const Waiting& each) { return each.asker.expired(); });
   waiting_.push_back({std::move(asker), std::move(found)});
   if (std::exchange(looking_, true)) return;
