@@ -12,7 +12,8 @@ using Outcome = channel::Submission::Outcome;
 
 constexpr const char* kOpenAgain = "channel: a new run has just started on it; retry the request";
 
-/// The entry must have a mark. An Edit can contain both an event and the End.
+/// Returns true if `entry`, which must have a mark, contains a publisher's event. That applies to a chunk, and to an
+/// Edit that both adds an event and ends its channel.
 bool hasPublishersEvent(const channel::Entry& entry) {
   if (entry.step() != channel::Step::End) return entry.step() == channel::Step::Piece;
   const auto mark = channel::parseMark(entry.idempotency());
@@ -39,7 +40,7 @@ Result<void> Appender::check(Source source) const {
   const auto state = shared_.state.load(std::memory_order_acquire);
   if (state == NodeState::Starting) return Error{Code::Unavailable, "node: starting"};
   if (state == NodeState::Leaving) return Error{Code::Unavailable, "node: shutting down; publish to another node"};
-  // The storage of an interrupted import is about to be emptied.
+  // An event accepted now could be lost, because storage has to be emptied after an interrupted import.
   if (shared_.has_incomplete_import) return Error{Code::Unavailable, "import: an import is running or was interrupted"};
   return {};
 }
@@ -114,7 +115,8 @@ void Appender::onStored(Submissions outcomes, Source source, Done done) {
   });
 }
 
-/// Recovery can be slow, and is unnecessary if this node has processed all of the channel's marks since the original.
+/// Recovering a channel from the event log can be slow. It is skipped if this node has processed all of the channel's
+/// marks since the original event was stored.
 void Appender::loadRunsSince(const Submissions& outcomes, std::function<void(bool known)> done) {
   catchUp([this, outcomes, done = std::move(done)](bool current) {
     auto& journal = shared_.journal;
@@ -141,7 +143,8 @@ void Appender::rejectKeysOfEarlierRuns(std::span<channel::Submission> outcomes) 
   }
 }
 
-/// The event log never sees an expired event, so it cannot recognize a retry. The journal knows the keys too.
+/// Reports an expired event as a duplicate if an earlier attempt was stored. An expired event is never sent to the
+/// event log, which normally detects duplicates, so its idempotency key is looked up in the journal instead.
 void Appender::findExpiredRetries(Submissions& outcomes) const {
   for (auto& each : outcomes) {
     if (!each.hasExpired()) continue;
@@ -155,9 +158,9 @@ void Appender::findExpiredRetries(Submissions& outcomes) const {
   }
 }
 
-/// Publishers treat "it has ended" as permanent, so this node first catches up in case it has not read the next run's
-/// Begin. Even then, the event is rejected for a retry instead of being appended, because later events of its batch are
-/// already in the log.
+/// Reports the outcomes. Publishers treat the error "it has ended" as permanent, so before a `POST` gets that error,
+/// this node catches up with the log in case a new run has begun. If one has, the publisher is asked to retry.
+/// Appending the event now would reorder it, because later events of its batch are already in the log.
 void Appender::answerFromLog(const Submissions& outcomes, Source source, Done done) {
   Submissions ended;
   std::vector<std::size_t> indexes;

@@ -96,8 +96,9 @@ class Appender {
   /// Returns false, and sets the error on every submission, if the node's state rejects `source`.
   bool admit(std::span<channel::Submission> submissions, Source source) const;
   void appendToLog(Submissions submissions, Source source, Done done);
-  /// Appends to an event log are collected during one iteration of the loop, so that the control thread wakes once and
-  /// the transport stores them together. This function sends them. Queries call it first, so that they overtake none.
+  /// Sends the queued appends to the event log. They are collected during one iteration of the loop, so that the
+  /// control thread wakes once and the transport stores them together. `recover` and `catchUp` flush first, so that
+  /// their queries do not overtake an earlier append.
   void flush();
   void findExpiredRetries(Submissions& outcomes) const;
   /// Rejects each duplicate whose original precedes the open run, because that run would silently lack the event.
@@ -122,7 +123,8 @@ class Appender {
 inline constexpr const char* kLogAway =
     "log: storage is unavailable, so the channel's state cannot be read; retry later";
 
-/// How often one request recovers its channel. A limit can evict the channel again before the request continues.
+/// Maximum number of calls to Appender::recover for one request. One call may not be enough, because a limit can evict
+/// the channel again before the request continues.
 inline constexpr int kMaxRecoveries = 4;
 /// Error message for a request whose channel is still unknown after kMaxRecoveries.
 inline constexpr const char* kEvictedRepeatedly =

@@ -20,9 +20,9 @@ Result<void> checkEdit(const Edit& edit, const channel::ChannelState& state, std
   return {};
 }
 
-/// Computes EditMark::follows, which must be the same in all versions that share an event log. For a single node's
-/// file, the keys sort in event order, so that a transaction changes only the last page of their index instead of one
-/// page per Edit.
+/// Computes EditMark::follows, the key by which an event log detects competing Edits. All versions that share a log
+/// must compute the same key. If the log is a single node's file, the bytes are swapped so that the keys sort in event
+/// order. A transaction then changes only the last page of the key index, instead of one page per Edit.
 std::uint64_t followsOf(const Shared& shared, const channel::ChannelState& state, bool bypasses_duplicates) {
   constexpr std::uint64_t kSpread = 0x9e3779b97f4a7c15;
   if (!state.run.begun()) return base::randomNumber();

@@ -20,8 +20,9 @@ namespace sse::publish {
 /// exceed Edit::kMostEdit. Returns Code::AlreadyExists if ChannelState::isTaken is true, or if `edit` adds an event to
 /// a channel that has ended.
 ///
-/// An event log stores only the first Edit that follows a given one; see EditMark::follows. Set `bypasses_duplicates`
-/// if that first Edit was rejected. The preceding Edit is then identified by its event number instead of its count.
+/// Of all Edits that follow the same Edit, an event log stores only the first and treats the others as duplicates; see
+/// EditMark::follows. If the journal has rejected the stored one, set `bypasses_duplicates`. The preceding Edit is then
+/// identified by its event number instead of its count, so the log does not see a duplicate.
 [[nodiscard]] Result<channel::EntryRef> entryOfEdit(const Shared& shared, std::string_view channel, const Edit& edit,
                                                     const channel::ChannelState& state,
                                                     bool bypasses_duplicates = false);

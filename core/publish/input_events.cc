@@ -11,7 +11,8 @@
 namespace sse::publish {
 namespace {
 
-/// Even together with the time that an event may wait for the log, this is well within an idempotency key's lifetime.
+/// For this long after an append, the next append need not catch up with the log first. Even together with the time
+/// that an event may wait for the log, this is well within an idempotency key's lifetime.
 constexpr Duration kCurrentFor{5'000};
 constexpr Duration kAfterPause{1'000};
 constexpr Duration kStaleAfter{3'000};
@@ -54,7 +55,8 @@ void InputEvents::publish(std::string_view owner, const Publication& event, std:
     stale_at_ = control.now() + kStaleAfter;
   }
   if (keepsValues()) {
-    // Time spent on many events, for example in a slow filter, is not a pause. Their retry would take just as long.
+    // Extend the deadline with each event, since it only serves to detect a suspended process. Otherwise a batch that
+    // takes long to collect, for example because of a slow filter, would expire on every retry.
     if (const auto now = Clock::now(); now <= stale_at_) stale_at_ = std::max(stale_at_, now + kStaleAfter);
   }
   submissions_.push_back({std::move(entry).value()});
@@ -97,7 +99,8 @@ void InputEvents::append(bool has_caught_up) {
                                                                     const channel::Submission& outcome) {
     if (outcome.accepted()) return answers[index](channel::identityText(outcome.identity));
     const auto refusal = refusalOf(outcome);
-    // If catching up took so long that the event expired, doing it again would make the retry expire too.
+    // Setting `failed_` makes the retry catch up with the log first. Avoid that if this event expired while catching
+    // up, because the retry would expire in the same way.
     if (refusal.code == Code::Unavailable && !(has_caught_up && outcome.hasExpired())) failed_ = true;
     answers[index](refusal);
   };

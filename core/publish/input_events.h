@@ -15,9 +15,10 @@ namespace sse::publish {
 /// as published once the event log has stored it or all connected peers have it. Owned by the node, which creates one
 /// only if it has an input plugin. Used on the control thread.
 ///
-/// An event log remembers an idempotency key for two minutes, but an outage can last longer. After a failure or an idle
-/// period, the journal therefore first catches up with the log, and the keys are then looked up in the journal. After
-/// an idle period without a failure, the wait for that is limited to one second.
+/// An event log remembers an idempotency key for two minutes, but an outage can last longer, and the log would then
+/// store a retried event twice. After a failure or an idle period, the journal therefore first catches up with the log,
+/// and the keys are then looked up in the journal. After an idle period without a failure, events wait at most one
+/// second for the journal to catch up.
 class InputEvents {
  public:
   struct Parts {
@@ -47,8 +48,9 @@ class InputEvents {
   /// Set from a filter's exception to the end of the loop iteration. The input retries that event, so the events after
   /// it must fail too, or they would overtake it.
   std::optional<Error> filter_failure_;
-  /// When all of `submissions_` expire, if the node keeps current values. During a pause of the process, another node
-  /// can take over the input and publish newer values. Events that are not values expire too, so they overtake none.
+  /// When all of `submissions_` expire, if the node keeps current values. While this process is suspended, another node
+  /// can take over the input and publish newer values, which these events must not replace. Events that are not values
+  /// expire too, because they would otherwise overtake the values that have to be retried.
   Clock::time_point stale_at_;
   Registration timeout_;
   Clock::time_point current_until_;  ///< until then, the log remembers the keys of all events that the journal lacks

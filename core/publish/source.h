@@ -66,7 +66,7 @@ inline constexpr std::array<Policy, 10> kPolicies{{
     // Presence: the last clients disconnect while the node is leaving.
     {false, Policy::Wait::Never, Policy::Counts::Nothing},
     {true, Policy::Wait::Never, Policy::Counts::Nothing},
-    // Import: the node is still starting. Waiting keeps it from evicting events that a peer has not read.
+    // Import: the node is still starting. Waiting for peers keeps the import from evicting events that they still need.
     {false, Policy::Wait::Always, Policy::Counts::Nothing},
 }};
 

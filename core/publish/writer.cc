@@ -48,7 +48,9 @@ channel::Basis::Found foundOf(const channel::Run& run) {
 /// How often an idle writer restarts its timeout.
 std::uint32_t refreshIntervalMs(const Writer::Config& config) { return config.timeout_ms / 3; }
 
-/// The newest mark may precede a pause by one refresh interval, and the client is due its whole timeout after a pause.
+/// Returns the writer timeout to store in marks. A request with `?end=pause` and no new bytes appends no mark if the
+/// newest one is less than a refresh interval old. Adding that interval gives the client its whole timeout after such a
+/// request.
 std::uint32_t storedTimeoutMs(const Writer::Config& config) {
   return config.timeout_ms + (config.pauses() ? refreshIntervalMs(config) : 0);
 }
@@ -98,7 +100,8 @@ Source Writer::lastSource() const {
 
 void Writer::begin() {
   if (!appender_.hasPeers()) return decide();
-  // This node may have acknowledged the previous body to a peer before adding it to the journal.
+  // The previous body may have gone to a peer, and this node may have acknowledged its marks before adding them to the
+  // journal. Wait until the journal has them.
   appender_.catchUp([self = shared_from_this()](bool known) { self->decideIfKnown(known); });
 }
 
@@ -148,7 +151,8 @@ bool Writer::mayLackMarks(const channel::ChannelState& found) const {
   if (!appender_.hasPeers()) return false;
   // A `POST` into a run can arrive from one peer before the run's Begin arrives from another.
   if (!found.run.begun() && found.plain) return true;
-  // A pause waits only briefly for peers, so the client's next request can overtake its marks.
+  // A request with `?end=pause` waits only briefly for peers, so the client's next request can reach this node before
+  // the previous request's marks do.
   return config_.from > stored_.bytes || (config_.resumes && found.run.deleted);
 }
 
@@ -233,8 +237,8 @@ void Writer::open(const channel::ChannelState& found, Step step) {
            .ttl_ms = config_.ttl_ms};
   auto mark = nextMark(step);
   mark.about = config_.about;
-  // An Open depends only on the previous body. If peers buffered it until a `POST` arrived, the next body could
-  // overtake it.
+  // Peers buffer a mark until they have the event `after`. For an Open, that is only the previous body's last event. If
+  // the Open also had to wait for a newer `POST`, the next body could overtake the Open.
   mark.after = step == Step::Open ? run.body.last_id : found.newest;
   mark.basis = {.found = foundOf(run), .renews = config_.renews, .read = found.head.number, .body = run.body.name};
   marks.push_back({channel::entryOf(config_.channel, mark)});
@@ -250,12 +254,14 @@ void Writer::opened(const channel::Submission& outcome) {
     if (outcome.accepted()) appendMark(nextMark(Step::Away), Source::Writer, nullptr);
     return;
   }
-  // A request that had the run and lost it must not take it back from a later retry.
+  // If an earlier mark of this request was accepted, the request has since lost the run, possibly to the client's own
+  // retry. It must not take the run back, so only a request that never had the run decides again.
   if (outcome.isLeftOut()) return reopened_ ? failSuperseded() : decide();
   if (!outcome.accepted()) return failAppend(outcome);
   const auto found = snapshot();
   if (found.run.writer != mark_.writer || !found.run.growing()) return failSuperseded();
-  // The log has failed over since the writer number was chosen, so other nodes may have rejected it.
+  // If the log has failed over since the writer number was chosen, other nodes may have seen writers that the log lost,
+  // and rejected this number. Open the run again with a higher one.
   reopened_ = found.may_miss_lost_writers;
   if (reopened_) return open(found, Step::Open);
   turn_ = found.turn;
@@ -264,7 +270,8 @@ void Writer::opened(const channel::Submission& outcome) {
   last_id_ = outcome.identity;
   mark_.to = stored_.bytes;
   state_ = State::Writing;
-  // If the event log went back to a snapshot while the mark waited, it can lack bytes before this request's offset.
+  // If the event log was rolled back to a snapshot while the mark was in flight, the stored body can now end before
+  // this request's offset.
   if (auto rejection = at_ > stored_.bytes ? rejectionBy(found) : std::nullopt) {
     conflict_ = rejection->conflict;
     return abort(std::move(rejection->error));
@@ -287,7 +294,8 @@ void Writer::onBodyEnd() {
 void Writer::work() {
   if (state_ != State::Checking && state_ != State::Repeating && state_ != State::Writing) return;
   if (!skipStored()) return abort(Error{Code::Conflict, kOtherBody});
-  // A pause may end before the stored offset, for example if it is a late duplicate.
+  // `level` means that no stored bytes are left to skip. The body of a request with `?end=pause` may also end before
+  // the stored offset, for example if the request is a late duplicate.
   const bool level = at_ >= stored_.bytes || body_ended_;
   if (level && state_ == State::Checking) {
     if (!config_.pauses() || !unread().empty()) return takeOver();
@@ -317,7 +325,8 @@ void Writer::finishIdlePause() {
   if (!is_current || !has_same_config || silent_ms >= refreshIntervalMs(config_)) return takeOver();
   stored_ = run.body;
   last_id_ = run.last_id;
-  // A poll acknowledges nothing new, but a retry may be the first request for which the client receives a response.
+  // A poll (a request without bytes) acknowledges nothing new, so it need not wait for peers. A retry does wait,
+  // because its response may be the first acknowledgement of these bytes that the client receives.
   const bool is_poll = at_ == config_.from && stored_.bytes > 0;
   is_poll ? finish({}) : succeed(stored_.last_id);
 }
@@ -385,7 +394,7 @@ bool Writer::reserveSlots() {
   return reserved;
 }
 
-/// Releases the reserved slots that `pieces` do not need.
+/// Appends `pieces`, which may be empty, and releases the reserved slots that they do not need.
 void Writer::appendLot(Submissions pieces) {
   const std::size_t slots = reservation_ == Reservation::Reserved ? slotsOf(pieces) : 0;
   if (reservation_ == Reservation::Reserved) {
@@ -405,7 +414,8 @@ void Writer::appendLot(Submissions pieces) {
 }
 
 bool Writer::filter(const BodyCutter::Cut& cut, Filters::Changes& changes) {
-  // Text must stay as it is: the journal trims a chunk that overlaps stored bytes by its offsets in the body.
+  // Filters must not rewrite plain text. If a chunk overlaps stored bytes, the journal trims it using offsets in the
+  // original body, which would not match the rewritten text.
   const bool is_text = config_.kind == BodyCutter::Kind::Text;
   const std::string_view channel = config_.channel;
   auto checked =
@@ -505,7 +515,7 @@ void Writer::close() {
   });
 }
 
-/// The reply waits for the Away. Otherwise the next request's Open could overtake it in the event log.
+/// Replies only once the Away mark is stored. Otherwise the next request's Open could reach the event log first.
 void Writer::pause() {
   state_ = State::Closing;
   appendMark(nextMark(Step::Away), Source::Writer, [this](const channel::Submission& outcome) {

@@ -89,9 +89,9 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     virtual void reply(const Reply& reply) = 0;
   };
   static constexpr std::size_t kFullBuffer = 64 << 10;
-  /// Maximum number of cuts before the writer yields to other work on its thread.
+  /// Maximum number of cuts (see BodyCutter::Cut) before the writer yields to other work on its thread.
   static constexpr std::size_t kSlice = 1024;
-  /// Lower bound of that limit, when many patterns may match the channel.
+  /// The writer yields sooner if many patterns may match the channel, but not before this many cuts.
   static constexpr std::size_t kMinSlice = 8;
 
   Writer(Appender& appender, Config config, std::unique_ptr<Client> client);
@@ -141,7 +141,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   // Writing the body.
   void work();
   [[nodiscard]] bool skipStored();
-  /// Handles a pause that has brought no new bytes.
+  /// Completes a request with `?end=pause` that contained no new bytes.
   void finishIdlePause();
   void consume(std::size_t size);
   /// Appends as much of the buffered input as possible. Returns false if it has to wait for the event log, for slots,
@@ -158,7 +158,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   // Finishing the request.
   void close();
   void pause();
-  /// Replies with success, after a brief wait for peers to receive `mark` unless `lastSource` has waited already.
+  /// Replies with success. First waits briefly for peers to receive `mark`, unless appends from `lastSource()` already
+  /// wait for peers or an event log.
   void succeed(const Identity& mark);
   void finish(const Result<void>& confirmed);
   void failAppend(const channel::Submission& outcome);
