@@ -38,8 +38,8 @@ class AppendNotifier {
     notified_.store(position, std::memory_order_relaxed);
     if (pending_.exchange(true, std::memory_order_acq_rel)) return;
     control_.post([this] {
-      // With a plain store, the load of `newest_` could be reordered before it, and miss the event of a loop that still
-      // saw `pending_` set.
+      // Clear the flag with an exchange, because the load of `newest_` below could be reordered before a plain store.
+      // The message could then miss the event of a loop that still saw `pending_` set and therefore posted nothing.
       pending_.exchange(false, std::memory_order_acq_rel);
       bus_.publish(EventsAppended{newest()});
     });

@@ -18,8 +18,9 @@ namespace sse::replica {
 /// and evicts everything up to event 900. Each node notices this, within a second if the log is busy, and appends an
 /// Edit that repeats the stream's state. The first of these Edits is accepted.
 ///
-/// An Edit that the nodes have rejected can make the log treat a valid one as a duplicate. If a channel is unchanged
-/// after such a conflict although the node has caught up, the next round uses another name (see publish::entryOfEdit).
+/// An Edit that the log has stored but the nodes have rejected can make the log treat a valid one as a duplicate. If a
+/// channel is unchanged after such a conflict although the node has caught up, the next round sets
+/// `bypasses_duplicates` (see publish::entryOfEdit).
 class EditKeeper {
  public:
   static constexpr std::size_t kMaxChannels = 256;  ///< maximum number of channels rewritten in one round

@@ -127,7 +127,8 @@ void LogAppends::settle(const EventsTaken::Outcome& outcome) {
 
 void LogAppends::finish(Batch& batch) {
   bytes_ -= batch.bytes;
-  // The offered events point into the entries until the transport lets go of them: so these are shared, not moved.
+  // Copy the submissions instead of moving them. The transport may still hold views into their entries, so the batch
+  // must keep the entries alive.
   batch.done(batch.submissions);
 }
 

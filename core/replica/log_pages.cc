@@ -90,7 +90,7 @@ void LogPages::beforeLast(std::vector<std::string> channels, std::size_t count, 
 }
 
 /// The log returns the number before its newest event, so 0 means either one event or none. The difference matters only
-/// if the journal is empty.
+/// if the journal is empty, in which case a second query checks whether the first event exists.
 void LogPages::newest(std::uint64_t head, std::function<void(std::optional<std::uint64_t> position)> done) {
   auto report = [this, head, done = std::move(done)](const Page& page) {
     if (page.failed) return done(std::nullopt);
@@ -120,7 +120,7 @@ void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)>
   auto on_page = [this, position, done = std::move(done)](const Page& page) {
     if (page.failed || !page.entries.empty()) return done(true);
     if (page.upto >= kNever) return done(false);
-    // The page may have consisted of deleted events, so the end of the log decides.
+    // The page may be empty only because its events were deleted, so compare `position` with the log's newest event.
     auto on_end = [position, done](const Page& end) { done(end.failed || end.upto + 1 >= position); };
     add({{{std::string(kEveryChannel)}, names_.base(), kNever}, {std::move(on_end)}, 1, kShortTimeout});
   };
@@ -187,7 +187,8 @@ void LogPages::sendWaiting() {
   while (!waiting_.empty() && in_flight_.size() < kMaxInFlight) {
     auto next = std::move(waiting_.front());
     waiting_.pop_front();
-    // Short timeouts include the time in the queue: an open stream can wait for its turn, but a request cannot.
+    // A read with a short timeout also fails if it has spent that long in the queue, because an HTTP request may be
+    // waiting for it. Reads for open streams use kTimeout, and can wait for their turn.
     if (next.timeout < kTimeout && control_.now() - next.added >= next.timeout) {
       failed_.add();
       for (const auto& done : next.done) done({.failed = true});

@@ -9,8 +9,8 @@ namespace {
 constexpr Duration kStoodStill{1000};
 constexpr Duration kCatchingUp{2000};
 constexpr Duration kAskLogEvery{1000};
-/// A log that responds more slowly is treated as unreachable. Otherwise, what writers have sent is stored before an
-/// End.
+/// A log that responds more slowly than this is treated as unreachable. A faster log is assumed to store the marks that
+/// writers have already sent before it stores this node's End.
 constexpr Duration kSlowAnswer{3000};
 
 }  // namespace
@@ -20,7 +20,7 @@ void LostWriters::tick(bool marks_wait) {
   const auto now = appender_.loop().now();
   const bool stood_still = now - std::exchange(ticked_, now) > kStoodStill;
   if (stood_still || !appender_.check(publish::Source::Lost)) unsure_until_ = now + kCatchingUp;
-  // takeOverdue() returns the runs that are skipped here again after a second.
+  // Dropping an End here is safe, because takeOverdue() returns it again after a second if the run is still overdue.
   const bool sure = now >= unsure_until_ && !marks_wait && in_flight_ == 0 && refused_.empty();
   for (auto& end : journal.runs().takeOverdue()) {
     if (sure) overdue_.push_back({std::move(end)});

@@ -10,7 +10,8 @@
 namespace sse::replica {
 namespace {
 
-/// Long enough for a reconnect. After that, publishers are better served by another node.
+/// How long a stopping node waits for pending publishes while the log is unavailable. It is long enough for a
+/// reconnect. After that, publishers are better served by another node.
 constexpr Duration kFlushWhileUnavailable{1'000};
 
 }  // namespace
@@ -69,7 +70,8 @@ void OrderedLog::onLogChanged(const LogChanged& message) {
     parts_.log.write(Level::Info, "log-entered", "event numbers are now assigned by the transport's event log",
                      {{"log", std::string(text(message.log))}, {"after", std::to_string(message.after)}});
     resumes_ahead_.leaveLog();
-    // The journal forgets all runs. Unless they are recovered, no node ends one whose writer never returns.
+    // `follow` makes the journal forget all runs, so recover the open runs that have readers. Otherwise no node would
+    // end such a run if its writer never returns.
     const auto awaited = parts_.journal.runs().awaited();
     parts_.journal.follow(message.log, message.after, base::microseconds(parts_.control.now()));
     for (const auto& channel : awaited) run_recovery_.addInBackground(channel);

@@ -104,10 +104,11 @@ class Replica {
   Gauge& waiting_;
   Counter& cut_;
   std::uint64_t cut_counted_ = 0;
-  Clock::time_point log_cut_at_;  // the earliest time for the next line
-  std::set<Tag> doubtful_;        // epochs of which the bus may have dropped events, until the next one comes
+  Clock::time_point log_cut_at_;  // earliest time for the next `runs-cut` log line
+  std::set<Tag> doubtful_;        // epochs whose events the bus may have dropped; see noteDropped
   bool spoiled_ = false;          // the bus has dropped a part of the sync that is running
-  // These two subscribe before the other parts do, which therefore find the events in the journal.
+  // `fills_` and `on_caught_` must subscribe to the bus before the members below do. A message's events are then
+  // already in the journal when those members receive the message.
   FillAdapter fills_;
   const Registration on_caught_;
   resume::OtherNodes others_;

@@ -11,7 +11,8 @@ namespace {
 /// How many positions ahead of the journal are remembered. One that does not fit is assumed to be lost if any skipped
 /// range begins below it, which can cause an unnecessary gap.
 constexpr std::size_t kMaxResumedAhead = 4'096;
-/// No node lags this far. The limit keeps an invented ID from using up the journal's positions: see leaveLog.
+/// A position further ahead of the journal than this is rejected, since no node lags that far. leaveLog advances the
+/// journal to the highest accepted position, so without a limit, an invented ID could use up all positions.
 constexpr std::uint64_t kMaxDistanceAhead = std::uint64_t{1} << 40U;
 
 }  // namespace
@@ -65,7 +66,8 @@ void ResumesAhead::onSkipped(const LogRangesSkipped& message) {
     const auto next = positions_.upper_bound(known);
     const bool is_lost = next != positions_.end() && *next < *before;
     if (!is_lost && highest_untracked_ <= known) continue;
-    // The journal drops the events up to a gap, so those that survived the crash must come first.
+    // Once the gap is appended, the journal ignores events with lower numbers. The gap therefore waits until the
+    // journal has the events before the skipped range, which survived the storage crash.
     waiting_gaps_.insert_or_assign(range.after, Identity{message.log, range.before});
     if (journal_.head() >= *after) appendGap();
   }

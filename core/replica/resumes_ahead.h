@@ -17,17 +17,18 @@
 
 namespace sse::replica {
 
-/// Handles clients that resume from a position of the event log that this node has not read yet. During an outage
-/// nobody can check such a position. If it turns out to be lost, the client's stream is already open, and only a gap
-/// for all streams reaches it. Owned by OrderedLog. [control], except for `check`.
+/// Handles clients that resume from a position of the event log that this node has not read yet. While the log is
+/// unavailable, such a position cannot be checked, so it is accepted. If the log turns out to have lost that position,
+/// the client's stream is already open, and the only way to notify it is to append a gap for all streams. Owned by
+/// OrderedLog. [control], except for `check`.
 class ResumesAhead {
  public:
   ResumesAhead(channel::Journal& journal, LogPages& pages, Bus& bus, const Loop& control, Metrics& metrics);
 
   /// Calls `done` with whether a client may resume from `position`, and if so, remembers the position. [any]
   void check(std::uint64_t position, std::function<void(bool reaches)> done);
-  /// Call this before the journal follows another log. Moves the journal past all streams, because a stream that stayed
-  /// ahead would miss the gap with which that log starts, and its first events.
+  /// Call this before the journal follows a new log. Advances the journal to the highest position from which a client
+  /// has resumed. A stream that stayed ahead of the journal would miss the new log's initial gap and first events.
   void leaveLog();
   /// Returns how many of the log's next `events` the journal must take before `appendGap` is called. Returns nothing if
   /// no gap is due among these events or right after them.

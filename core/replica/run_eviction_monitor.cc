@@ -28,7 +28,7 @@ void RunEvictionMonitor::onEvents(const PeerEvents& message) {
     if (step == channel::Step::End || event.kind == EventKind::DeleteChannel) {
       if (const auto run = beginnings_.find(event.channel); run != beginnings_.end()) beginnings_.erase(run);
     } else if (step == channel::Step::Begin) {
-      // A Durable Stream begins with an EditMark, and normally outlives its oldest events.
+      // Ignore Durable Streams, which begin with an EditMark. It is normal for the log to evict their oldest events.
       const bool is_run = std::holds_alternative<channel::WriterMark>(channel::parseMark(event.idempotency));
       const auto position = journal_.names().positionOf(event.id);
       if (is_run && position) beginnings_.insert_or_assign(std::string(event.channel), *position);

@@ -15,7 +15,7 @@ constexpr Duration kRecoveryRetryDelay{1000};
 void RunRecovery::Recovery::add(const channel::EntryRef& entry) {
   auto& run_state = found.run_state;
   after_loss = after_loss || entry->kind() == EventKind::Hole;
-  // One without a position stands for what this node alone has missed.
+  // A hole without a position stands for events that only this node has missed, so it is not a loss in the log.
   if (entry->kind() == EventKind::Hole && entry->position() != 0) found.log_loss = entry->identity().number;
   if (entry->kind() == EventKind::Hole && entry->position() == 0) run_state.run.needs_gap = true;
   if (entry->channel().empty()) return;
@@ -68,7 +68,8 @@ void RunRecovery::startBackground() {
   }
 }
 
-/// The journal has got these events already.
+/// Buffers new events for the recoveries in progress, and starts recovering channels whose marks the journal has
+/// skipped. The journal has already processed `message`.
 void RunRecovery::onEvents(const PeerEvents& message) {
   const auto& events = message.batch.events;
   if (message.hole) {
@@ -99,7 +100,8 @@ void RunRecovery::keep(std::string_view channel, const EventView& event) {
 
 void RunRecovery::readAfter(const std::string& channel, std::uint64_t after) {
   const auto read = [this, channel, after](const LogPages::Page& page) {
-    // If eviction has overtaken the recovery, the state so far would reject the marks that follow the evicted ones.
+    // If the log has evicted events that this recovery has not read yet, start again from an empty state. The state
+    // built so far expects the evicted marks next, and would reject those that follow them.
     auto& run_state = running_.at(channel).found.run_state;
     if (page.lost > after && !run_state.run.edited) run_state = {};
     onPage(channel, page);
@@ -113,7 +115,8 @@ void RunRecovery::onPage(const std::string& channel, const LogPages::Page& page)
   auto& found = recovery.found;
   found.lost = std::max(found.lost, page.lost);
   for (const auto& entry : page.entries) recovery.add(entry);
-  // No run begins in a channel with ordinary events, unless they came at the same time as its Begin.
+  // Stop reading early if the channel has only ordinary events, because no run can begin in such a channel. The
+  // exception is a Begin that raced with those events, so keep reading if the journal has skipped marks here.
   const bool ordinary = found.plain && !found.run_state.run.begun() && !journal_.runs().isSkipped(channel);
   if (page.upto < recovery.until && !ordinary) return readAfter(channel, page.upto);
   for (const auto& entry : recovery.meanwhile) recovery.add(entry);

@@ -11,7 +11,8 @@ namespace {
 constexpr Duration kEvery{1'000};
 constexpr Duration kInFlush{20};
 constexpr Duration kRetryInOutage{250};
-/// Changes are still accepted during a short outage, because they wait for the event log anyway.
+/// How long saving may fail because of an outage before the node rejects changes. During a shorter outage, changes are
+/// still accepted, because their publishes wait for the event log anyway.
 constexpr Duration kToleratedOutage{3'000};
 constexpr const char* kFailed = "values-unsaved";
 
@@ -67,7 +68,8 @@ void SavedValues::onState(const CopyState& state) {
     setLagging(true);
     return rewriter_.rewrite(*known_);
   }
-  // Saving from an earlier number would need removals that the table may have forgotten.
+  // Reload if the copy belongs to another log or has gone back to an earlier event number. Bringing an older copy up to
+  // date would need removals that the table may have forgotten.
   if (state.log != known_->log || state.isOlderThan(*known_, groups)) return reload();
   has_new_epoch_ = has_new_epoch_ || state.epoch != known_->epoch;
   known_ = state;
@@ -92,7 +94,8 @@ void SavedValues::save(CopyState state) {
   if (!unsaved || !range) return reload();
   noteSaved(range->first);
   if (unsaved->head <= range->first) return rest();
-  // A node that lags would replace rows by older ones. It must not reload either, since its changes are unsaved.
+  // If the copy has newer events than this node, wait until the node has caught up. Saving now would replace rows with
+  // older values, and reloading would discard the table's unsaved changes.
   if (unsaved->head < range->second) {
     noteWorking();
     return stepAfter(kEvery);
@@ -156,7 +159,8 @@ void SavedValues::flush(Duration limit, std::function<void()> done) {
   if (timer_.active()) step();
 }
 
-/// After a bulk load, the log may have dropped what is still to be saved.
+/// Ends the flush once `limit` passes without progress. A fixed deadline could lose values: after a bulk load, the log
+/// may already have evicted changes that are not saved yet.
 void SavedValues::limitFlush(Duration limit) {
   flush_.limit = parts_.control.after(limit, [this, limit, saved = saved_, pages = rewriter_.pagesDone()] {
     if (saved_ > saved || rewriter_.pagesDone() > pages) return limitFlush(limit);

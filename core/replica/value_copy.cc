@@ -14,7 +14,8 @@ namespace {
 
 constexpr Duration kTimeout{10'000};
 constexpr std::string_view kFormat = "1";
-/// The mark is part of the token, so that a node of version 0.2.0 keeps it on each save and drops it on each loss.
+/// A rewritten copy is marked by this prefix in CopyState::intact. A node of version 0.2.0 preserves that field on each
+/// save and replaces it on each loss, so it keeps and clears the prefix correctly without knowing about it.
 constexpr std::string_view kRewrittenPrefix = "full";
 /// A rewritten group is stored like a group that has this prefix and the number 0, which version 0.2.0 preserves.
 constexpr std::string_view kRewrittenGroup = "\t";

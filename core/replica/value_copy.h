@@ -40,7 +40,7 @@ struct CopyState {
   void raise(const std::vector<std::string>& groups, std::uint64_t from, std::uint64_t upto);
   /// Returns true if the copy was rewritten from a node's complete table, and no loss has been recorded since.
   [[nodiscard]] bool isRewritten() const;
-  /// Returns true if that applies to each of `groups`.
+  /// Returns true if `isRewritten()` is true and the rewrite has covered each of `groups`.
   [[nodiscard]] bool isRewritten(const std::vector<std::string>& groups) const;
   /// Ignores `intact`, `version` and `rewritten`.
   bool operator==(const CopyState& other) const {
@@ -48,8 +48,9 @@ struct CopyState {
   }
 };
 
-/// Returns the CopyState::intact of a copy that was rewritten from a table, given that of the copy that the table was
-/// loaded from. Other nodes can thus tell whether their own table has the same origin, and is therefore as complete.
+/// Returns the CopyState::intact to store when a copy is rewritten from a node's table. `intact` comes from the copy
+/// that the table was loaded from. Another node can compute the same token to check whether its own table has the same
+/// origin, and is therefore equally complete.
 [[nodiscard]] Tag rewrittenToken(const Tag& intact);
 
 /// Encodes a value as a row of a copy with this epoch. For a removal, returns a row that deletes the channel's row.

@@ -64,7 +64,8 @@ CopyState ValueLoader::fitted() {
   const auto first = names.nameOf(names.start()).number;
   const auto newest = head();
   auto next = state_;
-  // Detects a log that was restored from a backup older than the copy. Running nodes would have changed its tag.
+  // A copy that is ahead of the log means that the log was restored from an older backup. Only the first load checks
+  // this, because nodes that were running during the restore would have changed the log's tag.
   const auto is_ahead = [&](const auto& group) { return !has_loaded_ && group.second > newest.number; };
   if (next.log != newest.origin || std::ranges::any_of(next.saved, is_ahead)) {
     next.log = newest.origin;
@@ -131,7 +132,8 @@ void ValueLoader::onLost(std::uint64_t upto) {
   for (const auto& group : groups_) {
     if (next.saved[group] >= upto) continue;
     next.saved[group] = upto + std::min(margin_, kept);
-    // A new group has nothing to lose only until another node has saved or rewritten it.
+    // Skipping events is not a loss for a group that this load has just added to the copy, unless another node has
+    // saved or rewritten that group since.
     loses = loses || !added_.contains(group) || !is_own(group);
   }
   // A full log evicts events continuously, so each retry skips further ahead.

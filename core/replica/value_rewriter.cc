@@ -16,9 +16,11 @@ bool needsRewrite(const CopyState& state, const CopyState& known, const std::vec
   if (state.log != Tag() && state.log != known.log) return false;
   const bool is_older = state.isOlderThan(known, groups);
   if (!state.isRewritten()) return is_older || state.intact != known.intact;
-  // The rewrite came from a table like this one, but that node may have other groups or may have saved less.
+  // The copy was rewritten from a table with the same origin as this node's. It can still lack changes, because the
+  // node that rewrote it may have other groups or may have saved less.
   if (state.intact == rewrittenToken(known.intact)) return is_older || !state.isRewritten(groups);
-  // After any other rewrite, it is this table that may be incomplete.
+  // After any other rewrite, the copy takes precedence, because this node's table may be the incomplete one. The
+  // exception is the very copy that `known` describes, if it has since been rolled back.
   return is_older && state.intact == known.intact && state.epoch == known.epoch;
 }
 
@@ -46,7 +48,7 @@ void ValueRewriter::deleteRows(const std::vector<std::string>& channels, const S
   if (channels.empty()) return next();
   withState([this, channels, next](const CopyState& state) {
     std::vector<CopyRow> rows;
-    // The scan may have seen a row before its event reached the table.
+    // Check each channel again: the scan may have seen a new row before the row's event reached this node's table.
     for (const auto& channel : channels) {
       if (values_.lacksValue(channel)) rows.push_back({channel, {}});
     }
@@ -97,11 +99,13 @@ void ValueRewriter::withState(const WithState& next) {
     if (!replaced_epochs_.empty() && is_replaced) return parts_.done(Outcome::Superseded);
     auto state = *found;
     if (state.log == Tag()) {
-      // Rows cannot be written without a state record. This one names no group, so it claims nothing.
+      // Rows cannot be written without a state record, so create one. It lists no group, so it does not claim that any
+      // rows are complete.
       state.log = known_.log;
       state.intact = base::tagFromBits(parts_.random());
     } else if (state.intact == known_.intact && state.isRewritten()) {
-      // The copy was rolled back. If it kept the mark under a new epoch, it would pass for another node's rewrite.
+      // A rewritten copy was rolled back. Replace the token that marks it as rewritten. With that token and the new
+      // epoch of the next write, the incomplete copy would look like another node's finished rewrite.
       state.intact = base::tagFromBits(parts_.random());
     }
     const auto proceed = [this, state, next] { values_.isServing() ? next(state) : parts_.done(Outcome::Superseded); };

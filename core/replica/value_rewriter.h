@@ -66,8 +66,8 @@ class ValueRewriter {
   const Parts parts_;
   channel::CurrentValues& values_;
   CopyState known_;
-  std::set<Tag> replaced_epochs_;  ///< by the writes of the current rewrite
-  Tag written_token_{};            ///< CopyState::intact of its last write
+  std::set<Tag> replaced_epochs_;  ///< epochs that the writes of the current rewrite have replaced
+  Tag written_token_{};            ///< CopyState::intact of the last successful write
   std::uint64_t pages_done_ = 0;
   Registration retry_;
 };
