@@ -11,9 +11,9 @@ namespace sse::resume {
 
 /// A checkpoint that shares the unchanging part of its version vector with other checkpoints of the same node.
 ///
-/// A vector lists the node's own epoch first, and then the others, the most recently raised one last. Every restart in
-/// the cluster therefore leaves one more number near the beginning that never changes again. Only the saving depends on
-/// that order: any vector is restored exactly. An immutable value. [any]
+/// A vector lists the node's own epoch first, and then the others, the most recently advanced one last. The number of a
+/// stopped process never changes again, so such numbers collect near the beginning, one for each restart in the
+/// cluster. That order affects only how much memory is saved: any vector is restored exactly. An immutable value. [any]
 class CompactCheckpoint {
  public:
   /// Omits the `shared` numbers after the first one of the vector. `base` must begin with those numbers.

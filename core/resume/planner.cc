@@ -33,7 +33,8 @@ Plan startWithoutId(const ResumeRequest& request, const Channels& channels) {
     start.wants_all_kept = request.takes_gaps;
   } else if (request.last) {
     const auto newest = channels.newest(*request.last);
-    // An old event of one channel can outlive newer ones of another, so memory can count only as far as it is complete.
+    // Memory can keep an old event of one channel after evicting newer events of another. Its last N events are
+    // therefore the right ones only if they all follow completeAfter(). Otherwise the event log has to count.
     const auto counted = channels.isCountedByLog() ? std::max(newest.before, completeAfter(channels)) : newest.before;
     const bool more = channels.isCountedByLog() && (newest.events < *request.last || counted > newest.before);
     if (more && !request.log_says) return AskLog{*request.last};
@@ -63,8 +64,8 @@ Start startUnknown(std::string_view id, std::string_view reason, const Channels&
   auto start = startAfter(0, Start::Basis::Unknown, id, channels);
   reportGaps(start, channels, reason, [](std::size_t) { return true; });
   if (!channels.followsLog()) return start;
-  // Memory reaches back to a different position for each channel, and the log is not read here. Each further loss is
-  // therefore reported at its own position.
+  // This stream starts from memory without reading the log, and memory reaches back to a different position for each
+  // channel. A channel that reaches back less far than another gets a second gap, where its missing events end.
   const auto least = std::ranges::min(start.told);
   for (std::size_t i = 0; i < channels.size(); ++i) {
     if (start.told[i] > least) start.gaps.push_back({i, "history", channels.extent(i), start.told[i]});
@@ -305,7 +306,8 @@ Plan plan(const ResumeRequest& request, const Channels& channels, const Checkpoi
 }
 
 std::vector<Gap> lossesAfter(std::uint64_t after, const Channels& channels, Baseline& client) {
-  // Backfilled events are no loss to a client that is not sent any.
+  // `floor` includes evicted backfilled events (see channel::Arrivals), and `live_floor` does not. Their eviction is a
+  // loss only for a client that would have been sent them.
   const auto gone = [&](const channel::Extent& extent) {
     return client.past_until > after ? extent.floor : extent.live_floor;
   };

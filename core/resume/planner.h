@@ -147,8 +147,8 @@ struct AskLog {
   std::size_t last = 0;        ///< find the start of this many last events, since memory has fewer
   std::uint64_t position = 0;  ///< if above 0, check whether the log has reached this position, which this node has not
   std::vector<std::string> recover = {};  ///< channels to recover, since they may have a run unknown to this node
-  /// Whether it still has every event after this position. A client that takes no `gap` must learn of a loss from the
-  /// response headers, so its stream cannot start before that is known.
+  /// If set, check whether the log still has every event after this position. A client that cannot receive `gap` events
+  /// must learn of a loss from the response headers, so its stream cannot start before the result is known.
   std::optional<std::uint64_t> keeps_after = {};
 };
 

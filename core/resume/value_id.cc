@@ -37,7 +37,8 @@ channel::ValueCursor parseValueId(std::string_view id) {
   const auto head = numberBefore('-', id);
   const auto epoch = base::parseTag(id);
   if (!number || !clean || !head || !epoch || std::max(*number, *clean) > *head) return {};
-  // Values from an earlier epoch all have the number 0, so they are all sent again.
+  // Values from an earlier epoch all have the number 0, so that number does not show which of them the client has.
+  // Start at the beginning and send them all again.
   return {*epoch, *number == 0 ? 0 : channel::placeOf(*number), *clean, *head};
 }
 
