@@ -50,7 +50,7 @@ bool isPlaceholder(std::string_view secret) {
   return std::ranges::any_of(kPlaceholders, [&](std::string_view part) { return contains(lower, part); });
 }
 
-/// In a key of random bytes, a line break or a space is a byte like any other.
+/// Detects a key of random bytes, in which a line break or a trailing space is not a mistake.
 bool isBinary(std::string_view secret) {
   return std::ranges::any_of(secret, [](char c) {
     return std::iscntrl(static_cast<unsigned char>(c)) != 0 && kWhiteSpace.find(c) == std::string_view::npos;

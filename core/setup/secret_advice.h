@@ -21,8 +21,8 @@ inline constexpr std::array kSecretAdviceIds = {"secret-variable", "secret-place
 /// Checks every secret option of the core and of all plugins. [any]
 std::vector<SecretAdvice> adviceOnSecrets(const config::Values& values);
 
-/// The same for a node that has started with `started` and has reloaded `next`. A secret that cannot be reloaded is
-/// still in use with its old value, so the advice on that value remains. [any]
+/// Like adviceOnSecrets, for a node that has started with `started` and has reloaded `next`. A secret that cannot be
+/// reloaded is still in use with its old value, so the advice on that value remains. [any]
 std::vector<SecretAdvice> adviceOnReloadedSecrets(const config::Values& started, const config::Values& next);
 
 }  // namespace sse::setup
