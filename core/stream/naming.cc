@@ -49,7 +49,8 @@ std::string currentLine(const channel::Journal& journal, std::uint64_t after) {
   if (journal.names().followsLog()) {
     now.highest = {journal.names().nameOf(std::max(now.position, after))};
   } else {
-    // Other nodes know the number of this node's newest event, and not its position.
+    // For this node's own epoch, the checkpoint has the journal's position, which other nodes do not know. Report the
+    // number of this node's newest event instead.
     for (auto& id : now.highest) id.number = id.origin == journal.tag() ? journal.ownHead() : id.number;
   }
   return vectorLine("current", now.highest);

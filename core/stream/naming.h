@@ -12,8 +12,8 @@
 /// A stream with these comments is always served by the Pump. All functions: [any]
 namespace sse::stream {
 
-/// Returns a line such as `: channel news` for each channel of `entry` that the stream reads, and a line such as `:
-/// identity 42-0a1b2c3d`, as far as `options` requests them.
+/// Returns the comment lines that `options` requests for `entry`: one such as `: channel news` for each of its channels
+/// that the stream reads, and one such as `: identity 42-0a1b2c3d`.
 [[nodiscard]] std::string namingLines(const StreamOptions& options, const channel::Entry& entry);
 
 /// `: channel news`

@@ -20,7 +20,8 @@ std::string listLines(const Session& session, std::string_view channel, const st
   return named ? channelLine(channel) + event : event;
 }
 
-/// A stream that is still replaying could be wrong again at once, and lists must not pile up for a slow one.
+/// Returns true if a new client list may be sent now. While a stream replays history, old joins and leaves could make
+/// the list wrong again at once. While a stream has unsent output, lists would pile up.
 bool canTakeList(const Session& session) {
   const bool has_pending = session.extra() != nullptr && !session.extra()->pending.empty();
   return session.pace() != Pace::Catching && OwnLines::fit(session) && !has_pending;
@@ -68,9 +69,10 @@ void PresenceRepair::noteSent(const Session& session, const channel::Entry& move
   }
 }
 
-/// With `identities=true`, a client discards the events that it has received on an earlier stream, although the new
-/// `clients` event has replaced their effect. On the relay, its id does not cover all of them if it has visited
-/// several nodes. An event log has one order, so there it does.
+/// Returns true if the client may discard this join or leave as a duplicate. With `identities=true`, a client discards
+/// events that it has received on an earlier stream, even though the new `clients` event has replaced their effect. The
+/// relay can send such events again, because the Last-Event-ID of a client that has visited several nodes does not
+/// cover everything that it has received. An event log has a single order, so there the ID covers everything.
 bool PresenceRepair::mayBeDropped(const Session& session, const channel::Entry& move) const {
   const auto* extra = session.extra();
   if (extra == nullptr || !extra->identities || !session.resumed()) return false;

@@ -11,9 +11,9 @@
 
 namespace sse::stream {
 
-/// The streams of current values that search: they match many patterns for each value that they find. They take turns,
-/// in time slices between which the loop serves everyone else and the journal's lock is free. Other streams therefore
-/// never queue behind them. Owned by the Pump. [loop]
+/// Schedules the streams of current values whose reads are *searches*: reads that must try many pattern matches for
+/// each value that they find. These streams take turns in time slices. Between slices, the loop serves other streams
+/// and the journal's lock is free, so other streams never queue behind searches. Owned by the Pump. [loop]
 class SearchQueue {
  public:
   /// Identifies a stream, which may end while it waits.

@@ -88,7 +88,7 @@ void appendJsonWithoutQuotes(std::string& out, std::string_view text) {
 
 class ValueDocument final : public ValueReader {
  public:
-  /// Most responses are one batch, in which no channel appears twice.
+  /// Batches are large, so that most responses need only one. Within one batch, no channel appears twice.
   ValueDocument(channel::CurrentValues& values, const channel::ValueCursor& cursor)
       : ValueReader(values, cursor, {.batch_bytes = 256 << 10, .needs_places = false}) {}
 
@@ -100,7 +100,7 @@ class ValueDocument final : public ValueReader {
   enum class State : std::uint8_t { New, Begun, AfterValue, Whole, Broken };
   /// Where the rest of a body begins.
   enum class Line : std::uint8_t { BeforeData, InData, AfterData };
-  /// Bytes that are escaped at a time. Escaping can make them six times as many.
+  /// Number of input bytes to escape in one step. The escaped text can be up to six times as long.
   static constexpr std::size_t kEscapeStep = 2048;
 
   bool beginBatch(std::string& out, const Changes* changes) override {

@@ -39,8 +39,8 @@ class ValueReader : public Tap {
   [[nodiscard]] bool isSearching() const { return searched_ && !isInBatch(); }
   /// See CurrentValues::Changes::untracked.
   [[nodiscard]] bool isUntracked() const { return untracked_; }
-  /// Returns the entries that the reader keeps alive, or null. If the caller does not hold the result of an earlier
-  /// call, the rendered ones are released first.
+  /// Returns the entries that the reader keeps alive, or null. First releases the entries that have been rendered,
+  /// unless the caller still holds the result of an earlier call.
   [[nodiscard]] std::shared_ptr<const std::vector<channel::EntryRef>> heldEntries();
 
  protected:
