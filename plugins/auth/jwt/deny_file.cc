@@ -61,7 +61,9 @@ Result<DenyFile::Version> DenyFile::read(const std::stop_token& stop) {
 
 std::optional<Result<DenyFile::Version>> DenyFile::poll(const std::stop_token& stop) {
   unchanged_polls_ = stampOf(path_) == stamp_ ? unchanged_polls_ + 1 : 0;
-  // File times are coarse, so a second write can leave the stamp unchanged. Errors such as EMFILE end without a change.
+  // Two cases need another read although the stamp is unchanged. File times are coarse, so a second write can go
+  // unnoticed: read once more when the file has settled. An error such as EMFILE can clear while the file stays the
+  // same: retry periodically.
   const bool read_again =
       unchanged_polls_ == kSettlingPolls || (!problem_.empty() && unchanged_polls_ % kSettlingPolls == 0);
   if (unchanged_polls_ == 0 || read_again) {

@@ -33,7 +33,8 @@ bool DenyList::precedes(const Entry& mine, const DenyList& other, const Entry& t
 
 void DenyList::sortAndRemoveRedundant() {
   std::ranges::sort(entries_, [this](const Entry& a, const Entry& b) { return precedes(a, *this, b); });
-  // An application may append a row at each logout. Without this step, lookups would scan all rows of such a user.
+  // Remove each entry that a wider ban of the same user covers. An application may append a row at each logout, and
+  // lookups would otherwise scan all rows of such a user.
   const auto covers_next = [this](const Entry& kept, const Entry& next) {
     return kept.credential == next.credential && kept.until >= next.until && identityOf(kept) == identityOf(next);
   };
