@@ -21,8 +21,7 @@ struct Surroundings {
 /// Returns the address to advertise. `advertised` is the one advertised so far, which is empty at startup. The first
 /// rule that yields an address applies:
 /// 1. The source address for reaching the hosts, or else the members. If there are several, `advertised` is preferred,
-/// and
-///    then IPv4.
+///    and then IPv4.
 /// 2. An address of this machine that is listed among the hosts.
 /// 3. `advertised`, if there are remote hosts or members but no route to any of them, since the network may recover.
 /// 4. `advertised` if the machine still has it, else the first private address, the first other one, or 127.0.0.1.
