@@ -20,7 +20,7 @@ struct Check {
   /// valijson evaluates most checks. The other kinds replace keywords that it evaluates wrongly or in unbounded time.
   enum class Kind : std::uint8_t {
     Library,      ///< evaluates `fragment`
-    IntegerType,  ///< the same, but also accepts any whole number, such as 1.0 or 1e30
+    IntegerType,  ///< like Library, but also accepts any whole number, such as 1.0 or 1e30
     String,       ///< calls `accepts_string` if the value is a string
     Number,       ///< calls `accepts_number` if the value is a number
     UniqueItems,
@@ -28,10 +28,10 @@ struct Check {
   /// Which error to report if the check fails.
   enum class Report : std::uint8_t {
     Own,       ///< `problem`
-    Mismatch,  ///< the same; in an alternative, this suggests that the publisher meant another alternative
-    First,     ///< that of the first subschema that failed
-    Last,      ///< that of the last subschema that failed
-    Closest,   ///< that of the alternative that came closest to matching
+    Mismatch,  ///< `problem`; in a branch of anyOf or oneOf, it suggests that the publisher meant another branch
+    First,     ///< the error of the first subschema that failed
+    Last,      ///< the error of the last subschema that failed
+    Closest,   ///< the error of the branch that came closest to matching
   };
 
   Kind kind = Kind::Library;

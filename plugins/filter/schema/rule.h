@@ -18,8 +18,8 @@ struct Rule {
   std::vector<std::string> channels;
   std::vector<ChannelPattern> patterns;
   std::vector<std::string> events = {"message"};  ///< allowed event names; "*" allows all
-  std::vector<std::string> trusted_users;         ///< none is empty
-  std::vector<std::string> trusted_inputs;        ///< none is empty
+  std::vector<std::string> trusted_users;         ///< contains no empty string
+  std::vector<std::string> trusted_inputs;        ///< contains no empty string
   std::size_t max_bytes = 16UL * 1024;            ///< of the data, as published
   bool allow_id = false;
   bool allow_removal = false;

@@ -35,7 +35,8 @@ Result<void> readChannels(const Json& value, Rule& rule) {
   std::vector<std::string> names;
   if (auto listed = readNames(value, names); !listed) return listed;
   for (auto& name : names) {
-    // Permissions have this placeholder. Here it would match no channel, and leave all of them unguarded.
+    // {sub} is a placeholder in permissions, but not in rules. Here it would be matched literally, so the channels that
+    // the operator meant would stay unchecked.
     if (name.find("{sub}") != std::string::npos) return invalid(": {sub} cannot be used here; write * in its place");
     if (name.find('*') == std::string::npos) {
       rule.channels.push_back(std::move(name));
@@ -60,7 +61,8 @@ Result<void> readSchema(const Json& value, Rule& rule) {
 Result<void> readStamp(const Json& value, Rule& rule) {
   if (!isNonEmptyString(value)) return unexpectedValue("the name of a field", value);
   const auto& field = value.get_ref<const std::string&>();
-  // Someone who writes a path expects a nested field to be protected, and it would not be.
+  // Only top-level fields can be stamped. Reject a path, whose author would wrongly expect a nested field to be
+  // protected.
   if (field.find_first_of("./") != std::string::npos)
     return unexpectedValue("the name of a top-level field, without . or /", value);
   rule.stamp.emplace(field);

@@ -49,7 +49,7 @@ bool isSupportedDialect(const Json& value) {
          uri == "json-schema.org/draft/2019-09/schema" || uri == "json-schema.org/draft/2020-12/schema";
 }
 
-/// valijson stores the names in a schema as C strings.
+/// Detects U+0000 in any key or string. valijson stores the names in a schema as C strings, so it would truncate them.
 bool containsNul(const Json& value) {
   if (value.is_string()) return value.get_ref<const std::string&>().find('\0') != std::string::npos;
   if (value.is_array()) return std::any_of(value.begin(), value.end(), containsNul);
@@ -59,8 +59,8 @@ bool containsNul(const Json& value) {
   });
 }
 
-/// Compiles one schema. Subschemas wait in a queue, so a long chain of references needs no stack. Methods record the
-/// first error and continue, and the result is discarded.
+/// Compiles one schema. Subschemas wait in a queue, so a long chain of references needs no recursion. After an error,
+/// methods record it and continue; `run` then returns the first error and discards what was compiled.
 class SchemaCompiler {
  public:
   explicit SchemaCompiler(const Json& root) : root_(root) {}
@@ -264,7 +264,8 @@ class SchemaCompiler {
     add(std::move(conditional), Report::Last);
   }
 
-  /// Sorts the subschemas topologically. Those that remain are on a cycle, or lead to one.
+  /// Rejects subschemas that apply each other to the same value in a cycle. It sorts them topologically: any subschema
+  /// that cannot be sorted is on a cycle, or leads to one.
   void rejectEndlessRecursion() {
     std::vector<std::vector<std::size_t>> users(sources_.size());
     std::vector<std::size_t> pending(sources_.size());

@@ -26,7 +26,7 @@ class DocumentBuilder final : public nlohmann::json_sax<Json> {
   bool null() override { return add(nullptr); }
   bool boolean(bool value) override { return add(value); }
   bool number_integer(std::int64_t value) override { return add(value); }
-  /// valijson reads integers as signed, so it would see larger ones as negative.
+  /// Stores integers above the range of int64_t as doubles, because valijson would read them as negative.
   bool number_unsigned(std::uint64_t value) override {
     constexpr std::uint64_t kMaxSigned = std::numeric_limits<std::int64_t>::max();
     return value > kMaxSigned ? add(static_cast<double>(value)) : add(value);
@@ -103,7 +103,7 @@ class DocumentBuilder final : public nlohmann::json_sax<Json> {
 }  // namespace
 
 Result<Json> parseStrictly(std::string_view text, const ParseOptions& options) {
-  // The parser skips a byte order mark, and ignores everything after a NUL byte.
+  // Reject a byte order mark and NUL bytes here, because the parser would skip the former and stop at the latter.
   if (text.starts_with('\xEF')) return invalid(syntaxError(text, 0));
   if (const auto nul = text.find('\0'); nul != std::string_view::npos) return invalid(syntaxError(text, nul));
   Json document;

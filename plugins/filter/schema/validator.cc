@@ -48,8 +48,9 @@ struct Violation {
   std::size_t depth = 0;  ///< of the invalid field below the value
   bool mismatch = false;  ///< see Check::Report::Mismatch
 
-  /// Among alternatives, a higher rank is more likely to be the one that the publisher meant. A mismatch directly below
-  /// the value usually concerns the field that selects the alternative.
+  /// Ranks the failed branches of anyOf or oneOf: the higher the rank, the more likely the publisher meant that branch.
+  /// Deeper errors rank higher. A mismatch in the value or one of its direct fields ranks lowest, because it usually
+  /// concerns the field that selects the branch.
   [[nodiscard]] std::size_t rank() const { return mismatch && depth <= 1 ? depth : depth + 2; }
 };
 
@@ -71,8 +72,8 @@ class Evaluation {
     return violation;
   }
 
-  /// Called by valijson for a subschema of the current check. `key` is the field or index of `value` in the check's
-  /// value, if it is a part of that.
+  /// Called by valijson for a subschema of the current check. If `value` is a field or an item of the value being
+  /// checked, `key` is its name or index.
   bool descend(std::size_t subschema, const Value& value, std::optional<std::string_view> key) {
     if (key) spend(key->size() / kBlockBytes);
     auto& parent = *frame_;

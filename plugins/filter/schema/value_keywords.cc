@@ -13,7 +13,8 @@ namespace {
 
 using Checks = std::vector<Check>;
 
-/// Matching takes time proportional to the length of the text multiplied by this size.
+/// Maximum size of a compiled regular expression. Matching takes time proportional to the length of the text multiplied
+/// by that size.
 constexpr int kMaxProgramSize = 4096;
 
 constexpr std::array<std::string_view, 9> kAnnotations = {
@@ -63,7 +64,7 @@ Result<void> addEnum(const Json& values, Checks& checks) {
   auto check = libraryCheck({{"enum", values}}, ": expected " + expected, Check::Report::Mismatch);
   check.compares_containers =
       std::any_of(values.begin(), values.end(), [](const Json& value) { return value.is_structured(); });
-  // Each comparison copies both strings.
+  // valijson copies both strings for each comparison, so the cost grows with the size of the enum and of the value.
   check.steps = 1 + values.size() / 4 + text.size() / (check.compares_containers ? 8 : 1024);
   check.steps_per_block = 1 + values.size() / 16;
   checks.push_back(std::move(check));
@@ -85,7 +86,7 @@ Result<void> addLimit(const LimitKeyword& limit, const Json& value, Checks& chec
     checks.push_back(libraryCheck({{std::string(limit.keyword), value}}, problem));
     return {};
   }
-  // valijson stops counting at the first U+0000.
+  // Count the characters here, because valijson stops counting at the first U+0000.
   const auto accepts = [bound = value.get<std::size_t>(),
                         is_max = limit.keyword == "maxLength"](std::string_view utf8) {
     return is_max ? countCharacters(utf8) <= bound : countCharacters(utf8) >= bound;
@@ -94,7 +95,7 @@ Result<void> addLimit(const LimitKeyword& limit, const Json& value, Checks& chec
   return {};
 }
 
-/// valijson takes 2.5 for a multiple of 2, and does not take 19.99 for a multiple of 0.01.
+/// Replaces valijson's check, which accepts 2.5 as a multiple of 2 and rejects 19.99 as a multiple of 0.01.
 Result<void> addMultipleOf(const Json& value, Checks& checks) {
   if (!value.is_number() || value <= 0) return unexpectedValue("a number greater than 0", value);
   const auto accepts = [divisor = value.get<double>()](double number) {
@@ -108,7 +109,8 @@ Result<void> addMultipleOf(const Json& value, Checks& checks) {
   return {};
 }
 
-/// valijson uses std::regex, which needs exponential time for some patterns and overflows the stack on long strings.
+/// Matches with RE2, because valijson's std::regex needs exponential time for some patterns and overflows the stack on
+/// long strings.
 Result<void> addRegex(const std::string& pattern, const std::string& expected, Checks& checks) {
   const auto regex = std::make_shared<const RE2>(pattern, RE2::Quiet);
   if (!regex->ok())
@@ -153,7 +155,7 @@ Result<void> addRequired(const Json& names, Checks& checks) {
   return {};
 }
 
-/// valijson compares every pair of items.
+/// Replaces valijson's check, which compares every pair of items and so takes quadratic time.
 Result<void> addUniqueItems(const Json& value, Checks& checks) {
   if (!value.is_boolean()) return unexpectedValue("true or false", value);
   if (value == true) checks.push_back({.kind = Check::Kind::UniqueItems, .problem = ": expected unique items"});
