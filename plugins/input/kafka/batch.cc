@@ -58,7 +58,8 @@ void Batch::finish() {
 
 void Batch::repairValues() {
   if (values_ == nullptr) return;
-  // For each channel: its last record, and the event that this has to follow.
+  // For each channel whose last record may have been stored too early: that record, and the ID of the event after which
+  // it must be published again.
   std::unordered_map<std::string_view, std::pair<Entry*, std::string>> overtaken;
   for (Entry& entry : entries()) {
     if (entry.id.empty()) continue;
@@ -78,8 +79,9 @@ void Batch::repairValues() {
   }
 }
 
-/// An ID such as `12-0a1b2c3d` consists of a number and an epoch. Events of different epochs have no order, but a relay
-/// node only returns another node's ID for a duplicate, which can be of any age.
+/// An ID such as `12-0a1b2c3d` consists of a number and an epoch. IDs of different epochs cannot be compared. With the
+/// relay, however, an `id` from another node's epoch means that the publish was a duplicate. The original event can be
+/// of any age, so it may precede `other`.
 bool Batch::mayPrecede(const std::string& id, const std::string& other) const {
   const auto epoch_of = [](std::string_view each) { return each.substr(each.find('-') + 1); };
   const auto number_of = [](std::string_view each) {

@@ -39,7 +39,7 @@ class Batch {
 
   /// Requires that `publish` has not been called since the batch was last empty.
   void add(const Record& record);
-  /// Publishes the remaining records. The batch is empty at `on_idle`, unless it needs another call.
+  /// Publishes the remaining records. If the batch is not empty at `on_idle`, call `publish` again.
   void publish();
   /// Drops the records. Requires `!isPublishing()`.
   void clear();
@@ -63,7 +63,7 @@ class Batch {
   [[nodiscard]] std::span<Entry> entries() { return {entries_.data(), size_}; }
   void complete(Entry& entry, const Result<std::string>& id);
   void finish();
-  /// Marks the values that an older record has replaced to be published again.
+  /// Finds the records whose value an older record may have overwritten, and marks them to be published again.
   void repairValues();
   /// Whether the event `id` may have been stored before the event `other`.
   [[nodiscard]] bool mayPrecede(const std::string& id, const std::string& other) const;

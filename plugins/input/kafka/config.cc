@@ -39,7 +39,8 @@ std::vector<Property> defaultProperties(const Settings& settings) {
       {"socket.keepalive.enable", "true"},
       {"fetch.max.bytes", "16777216"},
       {"security.protocol", std::string(has_sasl ? "sasl_" : "") + (has_tls ? "ssl" : "plaintext")}};
-  // The tarball's OpenSSL only knows where Debian keeps the system trust store.
+  // The OpenSSL in the release tarball only knows where Debian keeps the system trust store. Unless the environment
+  // names a store, let librdkafka probe the usual locations.
   const bool has_trust_store = std::getenv("SSL_CERT_FILE") != nullptr || std::getenv("SSL_CERT_DIR") != nullptr;
   if (has_tls && !has_trust_store) properties.push_back({"ssl.ca.location", "probe"});
   for (const auto& [option, name] : {std::pair{"kafka.sasl", "sasl.mechanism"},
@@ -57,7 +58,7 @@ Result<Property> parseProperty(const std::string& text, const std::vector<Proper
   const auto equals = text.find('=');
   if (equals == std::string::npos) return invalid("expected name=value, got an entry without =");
   Property property{text.substr(0, equals), text.substr(equals + 1)};
-  // librdkafka accepts the properties of topics with this prefix too.
+  // librdkafka also accepts topic properties with the prefix "topic.", so reject that spelling too.
   const auto is_fixed = [&](const Property& each) {
     return property.name == each.name || property.name == "topic." + each.name;
   };

@@ -161,7 +161,8 @@ class Kafka final : public Input {
     return {};
   }
 
-  /// Connections may fail because the credentials were rotated. Files that are only half replaced are tried again.
+  /// Rereads the credential files every second while requests fail, because the credentials may have been rotated.
+  /// Errors are ignored: the files may be only partly replaced, and the next call reads them again.
   void watchCredentials() {
     if (reader_->isFailing()) (void)applyCredentials(settings_, password_->reread());
     timer_ = host_->loop().after(Duration(1'000), [this] { watchCredentials(); });

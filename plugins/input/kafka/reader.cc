@@ -40,7 +40,8 @@ Reader::Reader(Host& host, Config config, std::shared_ptr<Consumer> consumer)
   subscriptions_.push_back(bus.subscribe<LogChanged>([this](const LogChanged&) { has_log_ = true; }));
   subscriptions_.push_back(
       bus.subscribe<ReachChanged>([this](const ReachChanged& message) { is_cut_off_ = message.cut_off; }));
-  // A starting node would keep partitions from the nodes that can publish their records.
+  // Join the group only once the node is ready. A starting node cannot publish, so its partitions would stall although
+  // other nodes could read them.
   subscriptions_.push_back(bus.subscribe<NodeStateChanged>([this](const NodeStateChanged& message) {
     if (message.state == NodeStateChanged::State::Ready && !std::exchange(is_node_ready_, true)) join();
   }));
@@ -112,7 +113,7 @@ void Reader::handle(rd_kafka_event_t* event) {
   } else if (error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART ||
              error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) {
     monitor_.topicFailed(rd_kafka_event_error_string(event));
-  } else if (error != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {  // that would hide the error that names the cause
+  } else if (error != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {  // it would hide the more specific error
     monitor_.failed(explain(error, rd_kafka_event_error_string(event)));
   }
 }
@@ -216,7 +217,8 @@ void Reader::handle(const rd_kafka_message_t& message) {
   if (found == partitions_.end()) return;
   Partition& partition = found->second;
   if (is_out_of_range) {
-    // Compaction and transaction markers only leave holes between offsets, which never cause this error.
+    // Kafka no longer has the requested offset, so read the partition from its start. The holes that compaction and
+    // transaction markers leave between offsets never cause this error.
     if (partition.missing_from < 0) partition.missing_from = message.offset;
     partition.next = RD_KAFKA_OFFSET_BEGINNING;
     partition.end = -1;
@@ -248,7 +250,8 @@ void Reader::addRecord(Partition& partition, const rd_kafka_message_t& message) 
   batch_.add(record_);
 }
 
-/// A node that is cut off from its peers keeps publishing, but Kafka has the only other copy of those events.
+/// Allows the offsets read so far to be committed, unless the node is cut off from its peers. Such a node keeps
+/// publishing, but Kafka has the only other copy of those events, so another node must be able to read them again.
 void Reader::markSafe() {
   if (is_cut_off_) return;
   for (auto& [id, partition] : partitions_) {
@@ -278,8 +281,9 @@ void Reader::updateMetrics() {
   monitor_.setProgress(partitions_.size(), lag, (now_ms - batch_.oldestTimestamp(now_ms)) / 1000);
 }
 
-/// With a full queue, librdkafka stops fetching and no longer learns the partitions' ends. Version 2.0 also notices
-/// only once a second that the queue has room again, which would limit the throughput; any request wakes it.
+/// Requests the partitions' end offsets for the lag metric, because librdkafka stops fetching, and so stops updating
+/// them, while its queue is full. The request also wakes librdkafka 2.0, which otherwise notices only once a second
+/// that the queue has room again, and would limit the throughput.
 void Reader::queryEnds() {
   querying_ends_.emplace();
   const auto ends = std::make_shared<std::map<PartitionId, std::int64_t>>();

@@ -19,7 +19,7 @@ namespace sse::kafka {
 /// Reads this node's partitions one batch at a time: read, publish, commit. Owned by the plugin. [control]
 ///
 /// Invariants:
-/// - It commits an offset only if every earlier record is rejected, or published and not only on this node.
+/// - It commits an offset only if every earlier record is rejected, or is published and stored beyond this node.
 /// - It returns its partitions to the group only while no publish is in flight.
 /// - It publishes only while it has a *lease*: Kafka has accepted a commit that was sent less than half a session
 ///   timeout ago. No other node can own the partitions within that time, even if this process was suspended.
