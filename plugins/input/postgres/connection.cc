@@ -48,7 +48,8 @@ std::shared_ptr<PGconn> connectTo(const std::string& url) {
     values.push_back(value);
   }
   std::shared_ptr<PGconn> connection(PQconnectdbParams(names.data(), values.data(), 1), PQfinish);
-  // A SQL_ASCII database may contain any bytes, and one row with invalid UTF-8 would fail its whole page.
+  // A SQL_ASCII database may contain any bytes. Turn off the server's encoding check, because one row with invalid
+  // UTF-8 would otherwise fail the query for its whole page.
   if (encodingOf(connection.get()) == "SQL_ASCII") PQsetClientEncoding(connection.get(), "SQL_ASCII");
   return connection;
 }
@@ -113,7 +114,8 @@ void Connection::exchange() {
   if (PQconsumeInput(connection) == 0) return fail(PQerrorMessage(connection));
   if (!readResults()) return;
   if (!watch()) return fail(PQerrorMessage(connection));
-  // Before 15.20, libpq leaves the rest of a large TLS record in OpenSSL's buffer, where polling cannot detect it.
+  // Before 15.20, libpq leaves the rest of a large TLS record in OpenSSL's buffer, and the socket does not become
+  // readable for that data. While a query is pending, read again after a short delay.
   if (timeout_.active() && PQsslInUse(connection) != 0) {
     repoll_ = host_.loop().after(kRepollDelay, [this] { exchange(); });
   }

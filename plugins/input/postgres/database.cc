@@ -91,7 +91,8 @@ void Database::begin(bool notified) {
   reader_.begin(notified);
 }
 
-/// Recovery is reported after a delay, because a statement that the server rejects fails each new connection at once.
+/// Reports recovery once a connection has lasted for kReconnect. Connecting alone proves little: if the server rejects
+/// one of the statements, each new connection fails right after it opens.
 void Database::recovered() {
   if (std::exchange(problem_, {}).empty()) return;
   warnings_.clear();

@@ -49,7 +49,8 @@ class PagePublisher {
   void remember(const std::string& key, const std::string& event_id);
   /// The id of the row's event; empty if it is not remembered.
   [[nodiscard]] std::string recall(const std::string& key) const;
-  /// True if rows have to be offered again.
+  /// Marks a channel's last row to be published again if an earlier row was stored after it and replaced its value.
+  /// Returns true if any row has to be published again.
   bool reopenOvertakenValues();
   void end();
   /// Reports the rejected rows of the page in the metric and in /status, and at most once a minute in the log.

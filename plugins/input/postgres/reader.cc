@@ -157,7 +157,8 @@ void Reader::receive(const Rows& rows) {
   page_.begin(rows);
 }
 
-/// The lease is written only when necessary, because an open snapshot retains every version of its row.
+/// The lease is written only when necessary. Each write creates a version of its row, and PostgreSQL cannot vacuum
+/// those versions while an older snapshot is open.
 void Reader::save(const Lease& lease) {
   const bool renews = lease != lease_ || lease.hold != Lease::Hold::Firm || now() >= renewed_at_ + kRenew;
   const auto statement = statements_.save(hasRowsToDelete() ? settled_.pop() : Settled(), renews ? &lease : nullptr);

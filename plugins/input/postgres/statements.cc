@@ -7,8 +7,8 @@
 namespace sse::postgres {
 namespace {
 
-/// The table consists mostly of dead rows, so its statistics mislead the planner. Asynchronous commit is safe: if a
-/// server crash undoes a deletion, the rows are merely read again.
+/// Sequential scans and JIT are off because the table consists mostly of dead rows, so its statistics mislead the
+/// planner. Asynchronous commit is safe: if a server crash undoes a deletion, the rows are merely read again.
 constexpr std::string_view kBegin = R"(SET TRANSACTION ISOLATION LEVEL {isolation};
 SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL synchronous_commit = off;
 SET LOCAL statement_timeout = '30s';
@@ -44,8 +44,9 @@ SELECT to_regclass('sse_asleep') IS NULL AS old, roles,
   node, until, last < 0 AND abs(last + extract(epoch FROM clock_timestamp())) < 15 AS split
 FROM (SELECT string_agg(role, ', ' ORDER BY role) AS roles FROM open) named LEFT JOIN sse_offset ON true)";
 
-/// The report is the negated time in `last`, so that it needs no new column. `last` has no other meaning while `upto`
-/// shows no row. The row of a restored dump is left alone, because updating `written` would hide the restore.
+/// Records a split by storing the negated Unix time in `sse_offset.last`, which avoids a new column. `last` is
+/// otherwise unused while `upto` is the empty snapshot '1:1:'. A row from a restored dump is left alone: kTake detects
+/// a restore by `xmin` differing from `written`, and this update would make them equal.
 constexpr std::string_view kReportSplit = R"(UPDATE sse_offset
 SET last = -extract(epoch FROM clock_timestamp())::bigint, written = pg_current_xact_id()
 WHERE upto::text = '1:1:' AND xmin = written::xid)";
