@@ -100,7 +100,8 @@ bool isSame(const Creation& creation, const Stream& stream, bool ended) {
          ((fork && wanted.type.empty()) || stream.hasType(wanted.type));
 }
 
-/// `first`: the stream's Tail::first.
+/// Builds the response to a successful PUT. A fork is first registered with its source. `first` is the stream's
+/// Tail::first.
 Next created(const SharedCreation& creation, bool is_new, std::uint64_t first, const Stream& stream,
              HeaderLines headers) {
   auto answer = reply(is_new ? 201 : 200, std::move(headers));
@@ -186,7 +187,8 @@ Next inherit(Creation fork, const Stream& source, const Tail& tail) {
     stretch.last = std::min(stretch.last, stream.at);
     if (stretch.after < stretch.last) fork.inherited.push_back(std::move(stretch));
   }
-  // A source that was last written by 0.1.0 preview 3 has no stored depth.
+  // A source that was last written by 0.1.0 preview 3 has no stored depth, so the number of inherited ranges serves as
+  // a lower bound.
   stream.depth = std::max(source.depth + 1, fork.inherited.size());
   if (stream.depth > kMaxSources) return refusal(400, "Stream-Forked-From: forks can be nested at most 32 levels deep");
   if (stream.sub == 0) return createAs(std::make_shared<const Creation>(std::move(fork)), {}, true);

@@ -71,7 +71,8 @@ Next visit(const SharedSearch& search, std::size_t depth, std::size_t index) {
 
 using SharedFork = std::shared_ptr<const NewFork>;
 
-/// A slot that may be reusable, with the source's values for it from before its fork was checked.
+/// A slot that may be reusable. `fork` and `note` are read from the source before the slot's fork is checked. The slot
+/// is reused only if both are unchanged afterward.
 struct Vacancy {
   std::size_t place = 0;
   std::string fork;
@@ -135,7 +136,7 @@ Next reusePlace(const SharedFork& fork, Stream source, const Tail& tail, std::si
   return probePlace(fork, probed + 1, vacancy_at((source.next_place + probed) % source.forks));
 }
 
-/// `probed` is the number of slots checked so far.
+/// Assigns the fork a slot in its source, unless it already has one. `probed` is the number of slots checked so far.
 Change findPlace(const SharedFork& fork, std::size_t probed, std::optional<Vacancy> vacancy) {
   return {fork->source, {}, [fork, probed, vacancy = std::move(vacancy)](const Tail& tail) -> Next {
             auto source = Stream::of(tail);

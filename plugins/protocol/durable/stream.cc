@@ -71,7 +71,8 @@ bool needsParser(std::string_view body) {
 /// The number of possible log tags, which have eight base-32 digits.
 constexpr std::uint64_t kLogs = std::uint64_t{1} << 40U;
 
-/// The Yjs server of Durable Streams adds 1 to the second half of an offset to continue reading after it.
+/// Also accepts `code + 1`, because the Yjs server of Durable Streams adds 1 to the second half of an offset to
+/// continue reading after that offset.
 bool isCode(std::uint64_t given, std::uint64_t code) { return given == code || given == code + 1; }
 
 }  // namespace
@@ -83,7 +84,8 @@ std::optional<Offset> Offset::parse(std::string_view text) {
   return number && log ? std::optional(Offset{*number, *log}) : std::nullopt;
 }
 
-/// After a possible data loss, a log skips at least a million numbers. Codes repeat after 9 billion numbers.
+/// After a possible data loss, a log skips at least a million event numbers, so `loss` divided by a million is enough
+/// to distinguish losses. Codes repeat after 9 billion event numbers.
 std::uint64_t Era::code() const {
   std::uint64_t code = loss == 0 ? 0 : 1 + loss / 1'000'000 % 9000;
   for (const char c : log) code = code * 32 + static_cast<std::uint64_t>(c <= '9' ? c - '0' : c - 'a' + 10);
@@ -135,7 +137,8 @@ Stream streamOf(const json& kept) {
 std::optional<Stream> parseStream(const std::string& text) {
   const auto kept = json::parse(text, nullptr, false);
   if (!kept.is_object() || !kept.contains("type")) return std::nullopt;
-  // Only integers are stored. Converting a larger number to one would be undefined.
+  // The plugin stores only integers. The parser reads an oversized number as a float, and converting that float to an
+  // integer would be undefined behavior.
   if (std::ranges::any_of(kept, [](const json& member) { return member.is_number_float(); })) return std::nullopt;
   try {
     return streamOf(kept);
@@ -249,7 +252,7 @@ std::string stretchesText(const std::vector<Reading::Stretch>& stretches) {
   return textOf(all);
 }
 
-/// A stream may hold HTML, which must not run as a page of this node.
+/// The sandbox policy is needed because a stream may hold HTML, which must not run with this node's origin.
 Reply reply(int status, HeaderLines headers) {
   headers.reserve(headers.size() + kOfEachReply);
   headers.emplace_back("Access-Control-Expose-Headers", kExposed);

@@ -80,7 +80,8 @@ struct Stream : DurableConfig {
   /// another log or to an earlier stream with this name.
   [[nodiscard]] bool knows(const Offset& offset, const Tail& tail) const {
     if (tail.is_skipped(offset.number)) return false;
-    // It was issued after a failover that this log has not seen, so the master that stored it has been replaced.
+    // An offset beyond the end that encodes a different loss was issued after a failover that this log has not seen.
+    // The master that stored the offset's event has therefore been replaced.
     if (offset.number > last(tail) && !era.issued(offset)) return false;
     return era.follows(offset) && (offset.number <= at || offset.number >= tail.first);
   }
