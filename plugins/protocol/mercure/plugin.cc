@@ -624,7 +624,8 @@ class Mercure final : public Protocol {
     return *std::move(grants);
   }
 
-  /// The challenge points to the metadata on the host of the resource that the metadata names (RFC 9728 3.1).
+  /// Returns an error response whose challenge links to the hub's OAuth metadata. The link uses the host of the
+  /// audience URL, because metadata must be on the same host as the resource that it describes (RFC 9728 3.1).
   [[nodiscard]] Reply unauthorized(const ProtocolRequest& request, int status, std::string_view code,
                                    std::string text) const {
     const auto resource = audienceOf(request).front();
