@@ -7,7 +7,8 @@
 namespace sse::credentials {
 namespace {
 
-/// Only a node adds the `_file` twins to a plugin's settings. Other hosts, such as the conformance suite, do not.
+/// Returns the value of `file_option`, or an empty string if the settings lack that option. Only a node adds the
+/// `_file` options to a plugin's settings. Other hosts, such as the conformance suite, do not.
 std::string pathIn(const Settings& settings, const std::string& file_option) {
   try {
     return settings.string(file_option.c_str());

@@ -11,9 +11,9 @@
 
 namespace sse::credentials {
 
-/// The value of a secret option with which a plugin logs in to a server. If the value comes from the option's `_file`
-/// twin, it follows that file, so a password can be rotated without a reload. While the file is missing, empty or
-/// invalid, the last good value stays. A pipe is never read again.
+/// The value of a secret option with which a plugin logs in to a server. If the value comes from the corresponding
+/// `_file` option, that file is reread, so a password can be rotated without a reload. While the file is missing, empty
+/// or invalid, the last good value stays. A pipe is never read again.
 ///
 /// Owned by a plugin, which replaces it on a reload and destroys it when it stops. [control]
 class Credential {

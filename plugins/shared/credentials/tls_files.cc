@@ -5,7 +5,7 @@
 namespace sse::credentials {
 namespace {
 
-/// The host reports why a file cannot be read.
+/// Ignores errors, because Host::tlsClient reads the same file and reports why it cannot be read.
 std::string contentOrEmpty(const std::string& path) {
   auto content = readRegularFile(path);
   return content ? std::move(*content) : std::string();
@@ -24,7 +24,8 @@ TlsFiles::TlsFiles(Host& host, TlsClientSettings settings)
       settings_(std::move(settings)),
       rereader_(host, settings_.options, [this] { return loadIfChanged(); }) {}
 
-/// Loading a trust store is slow, and a plugin reconnects several times a second during an outage.
+/// Creates a new TLS client only if a file has changed, because loading a trust store is slow, and a plugin reconnects
+/// several times a second during an outage.
 Result<void> TlsFiles::loadIfChanged() {
   Contents contents{contentOrEmpty(settings_.ca_file), contentOrEmpty(settings_.client_certificate),
                     contentOrEmpty(settings_.client_key)};

@@ -10,8 +10,8 @@
 
 namespace sse::credentials {
 
-/// The CA file, client certificate and key with which a plugin connects to a server. It follows the files, and keeps
-/// the last set that was valid as a whole, so a certificate is not used before its key has been replaced too.
+/// The CA file, client certificate and key with which a plugin connects to a server. This class rereads the files, and
+/// keeps the last set that was valid as a whole, so a certificate is not used before its key has been replaced too.
 ///
 /// Owned by a plugin, which replaces it on a reload and destroys it when it stops. [control]
 class TlsFiles {

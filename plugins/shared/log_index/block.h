@@ -99,9 +99,9 @@ class Directory {
   [[nodiscard]] std::size_t blockSize() const { return block_size_; }
   [[nodiscard]] std::size_t memoryUsage() const;
 
-  /// Appends the slices that hold the locations of `hash` in `range`, and returns the range that they cover. That is
-  /// less than `range` if fewer slices already hold `limit` locations, counted from the end at which `direction`
-  /// starts.
+  /// Appends the slices that hold the locations of `hash` in `range`, and returns the range that they cover. The search
+  /// starts at the oldest event for Forward and at the newest for Backward. It may stop once the slices hold `limit`
+  /// locations, and the result is then smaller than `range`.
   Range select(Hash hash, Range range, Direction direction, std::size_t limit, std::vector<Slice>& slices) const;
 
  private:

@@ -48,8 +48,8 @@ class BlockBuilder {
   /// Encodes the events up to `upto`, which must be in `range()`. Call `dropUpTo` when the block is stored.
   [[nodiscard]] Block encode(std::uint64_t upto) const;
 
-  /// Appends the locations of `hash` in `range`, and returns the range that they cover. That is less than `range` if
-  /// there are more than `limit`, counted from the end at which `direction` starts.
+  /// Appends the locations of `hash` in `range`, and returns the range that they cover. If there are more than `limit`
+  /// locations, only the oldest (Forward) or newest (Backward) are appended, and the result is smaller than `range`.
   Range find(Hash hash, Range range, Direction direction, std::size_t limit, std::vector<Location>& locations) const;
   [[nodiscard]] Range range() const { return range_; }
   [[nodiscard]] std::size_t memoryUsage() const;

@@ -53,7 +53,8 @@ void LogIndex::trim(std::uint64_t lost) {
 std::optional<Block> LogIndex::nextBlock() const {
   const auto upto = tail_.completeUpTo();
   if (!upto) return std::nullopt;
-  // A later block may have arrived first. Ending where it starts avoids storing its events twice.
+  // A block for a later range may have been added already. End the new block where that one starts, so that no event is
+  // indexed twice.
   const auto later = blocks_.upper_bound(tail().after);
   return tail_.encode(later == blocks_.end() ? *upto : std::min(*upto, later->second.range().after));
 }
@@ -80,7 +81,7 @@ LogIndex::Blocks::iterator LogIndex::erase(Blocks::iterator block) {
   return blocks_.erase(block);
 }
 
-/// Removes from the start of the tail what blocks cover.
+/// Drops events from the start of the tail as long as stored blocks cover them.
 void LogIndex::shortenTail() {
   for (auto block = blocks_.upper_bound(tail().after);
        block != blocks_.end() && block->second.range().after <= tail().after; ++block)
