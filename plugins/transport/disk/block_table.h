@@ -25,8 +25,8 @@ class BlockTable {
   /// index, which causes its rebuild.
   [[nodiscard]] log_index::Candidates find(const log_index::Plan& plan);
 
-  /// The number before the oldest event, up to which no blocks are needed. It is greater than `lost` if the oldest
-  /// events were erased with their channels.
+  /// Returns the number before the oldest stored event. No blocks are needed up to this number. It is greater than
+  /// EventFile::lost if the oldest events were erased because their channels were deleted.
   [[nodiscard]] std::uint64_t emptyUpTo();
 
   /// The ends of all stored blocks, in ascending order.

@@ -7,7 +7,8 @@ log_index::Plan ChannelIndex::plan(std::span<const QueriedChannel> channels, log
   auto& range = query.range;
   query.hashes = {hasher_.channel({})};
   for (const auto& [hash, upto] : channels) {
-    // The plan stays on one side of the deletion.
+    // If the channel was deleted within the range, shorten the range to the part before or after the deletion,
+    // whichever is read first. The channel is searched only in the part after its deletion.
     if (upto > range.after && upto < range.upto) (forward ? range.upto : range.after) = upto;
     if (upto < range.upto) query.hashes.push_back(hash);
   }

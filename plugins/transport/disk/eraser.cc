@@ -48,7 +48,8 @@ bool Eraser::eraseSome(std::uint64_t lost) {
   if (leaveSome(erasure.channel, deletion)) return true;
   if (erasure.found >= kLargeChannel) StatementRun(add_erased_, deletion, erasure.channel).finish();
   StatementRun(done_, erasure.channel).finish();
-  // The files are scrubbed now, and again when retention has removed the deletion, which contains the channel's name.
+  // Request two scrubs of the files: one now, and one after retention has removed the deletion event, because that
+  // event contains the channel's name.
   StatementRun(request_scrub_, deletion).finish();
   erasure_.reset();
   return true;
@@ -94,7 +95,8 @@ void Eraser::leave(std::string_view channel, std::uint64_t number) {
 Eraser::Trimmed Eraser::trim(const Limits& limits, const EraseStep& step) {
   Trimmed trimmed{.more = true};
   auto target = limits.bytes;
-  // Each round deletes twice as many, which needs few statements and deletes few events unnecessarily.
+  // Each round deletes twice as many events as the previous one. A large excess then needs few statements, and a small
+  // excess deletes few events unnecessarily.
   for (std::size_t count = 1; count < step.events && Clock::now() < step.end; count *= 2) {
     const bool too_large = used() > target;
     if (too_large) target = limits.bytes - std::min(limits.bytes, limits.slack);
@@ -112,8 +114,9 @@ Eraser::Trimmed Eraser::trim(const Limits& limits, const EraseStep& step) {
 
 std::uint64_t Eraser::used() { return (selectNumber(pages_) - selectNumber(free_pages_)) * kPageBytes; }
 
-/// The last of the oldest `count` expired events. An event that is dated in the future was stored while the clock was
-/// wrong, and expires with the next one.
+/// Finds up to `count` of the oldest expired events, and returns the number of the last one, or 0. An event that is
+/// dated in the future was stored while the clock was wrong. It is skipped here, and deleted once a later event
+/// expires.
 std::uint64_t Eraser::lastExpired(const Limits& limits, std::size_t count) {
   constexpr int kMaxSkipped = 5000;
   const auto now = nowUs();

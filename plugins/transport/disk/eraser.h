@@ -52,11 +52,12 @@ class Eraser {
   [[nodiscard]] std::uint64_t used();
 
  private:
-  /// The progress in one deleted channel. After a restart it begins again, and passes over what is already erased.
+  /// The progress of erasing one deleted channel. It is not stored, so after a restart the erasure begins again and
+  /// skips the events that are already erased.
   struct Erasure {
     std::string channel;
     std::uint64_t searched_upto = 0;
-    std::vector<std::uint64_t> candidates;  ///< found up to there and not erased yet; the oldest is last
+    std::vector<std::uint64_t> candidates;  ///< found up to `searched_upto` and not erased yet; the oldest is last
     std::size_t found = 0;                  ///< all candidates so far
   };
 

@@ -117,7 +117,8 @@ void EventFile::setAside(const std::string& path) {
   std::filesystem::remove(path + "-shm", ignored);
 }
 
-/// Two connections that write or checkpoint at the same moment can damage the file (before SQLite 3.51.3).
+/// Locks the database against other nodes. Before SQLite 3.51.3, two connections that write or checkpoint at the same
+/// moment can damage the file.
 void EventFile::lock() {
   lock_ = ::open((config_.path + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (lock_ < 0) throw Failure{{Code::System, std::strerror(errno)}};
@@ -125,7 +126,8 @@ void EventFile::lock() {
     throw Failure{{Code::Unavailable, "another node uses it; stop that node, or set another disk.path"}};
 }
 
-/// A file that has filled its volume to the last byte can neither grow nor shrink.
+/// Frees space if the volume is nearly full. SQLite needs free space even to delete events, so a database that has
+/// filled its volume can neither grow nor shrink.
 void EventFile::makeUsable() {
   volume_.refresh();
   if (bytesTaken(config_.path) == 0 || volume_.free() > bytesTaken(config_.path + "-wal") + kMargin) return;
@@ -151,8 +153,9 @@ void EventFile::prepare() {
   createTables(*connection_, !known);
 }
 
-/// With many keys of inputs, the new index needs room in the WAL and in a temporary file. Without that room the node
-/// keeps the old index, which is only slower, and tries again at its next start.
+/// Replaces the key index of an older version. If input plugins have stored many idempotency keys, building the new
+/// index needs room in the WAL and in a temporary file. Without that room the node keeps the old index, which is only
+/// slower, and tries again at its next start.
 Result<void> EventFile::migrateKeys() {
   auto replaced = attempt([&] { replaceKeyIndex(*connection_); });
   if (replaced || replaced.error().code == Code::Conflict) return replaced;
@@ -186,8 +189,9 @@ void EventFile::load() {
   tables_->index_writer.load(last_);
 }
 
-/// After a power failure, numbers may have been assigned that are not in the file. They are never assigned again, and
-/// clients that resume from one of them, or from the last stored event, receive a gap.
+/// Records the boot ID in the file if commits are not always synced. A clean shutdown clears the ID, so finding the ID
+/// of another boot indicates a power failure. Event numbers may then have been assigned that are not in the file. They
+/// are skipped, and clients that resume from one of them, or from the last stored event, receive a gap.
 void EventFile::markRunning(const std::string& previous_boot) {
   const auto boot = config_.sync == Sync::Always ? std::string() : bootId();
   if (previous_boot == boot) return;  // nothing is written, so that a full disk can be read
@@ -207,7 +211,7 @@ void EventFile::syncNext(bool sync) {
   connection_->exec(sync ? "PRAGMA synchronous = FULL" : "PRAGMA synchronous = NORMAL");
 }
 
-/// Sets the size of the WAL at which a commit runs a checkpoint. The next transaction has to wait for that.
+/// Sets the size of the WAL at which a commit runs a checkpoint. The next transaction has to wait for the checkpoint.
 void EventFile::checkpointAfter(std::uint64_t pages) {
   scrubber_->checkpointAfter(std::min(pages, volume_.walBytes() / kPageBytes));
 }
@@ -229,7 +233,7 @@ void EventFile::insert(const EventView& event, std::uint64_t number, std::int64_
   tables_->keys.add(event, number);
 }
 
-/// Writes to a deleted file would be gone at the next start.
+/// Throws if the database file was deleted or moved, because further writes to it would be gone at the next start.
 void EventFile::requireFileExists() const {
   int moved = 0;
   sqlite3_file_control(connection_->getHandle(), "main", SQLITE_FCNTL_HAS_MOVED, &moved);
@@ -247,12 +251,14 @@ bool EventFile::trim(std::size_t bytes, std::size_t max_events) {
   lost_ = std::max(lost_, trimmed.upto);
   const auto used = eraser.used();
   headroom_ = std::min(limit - std::min(limit, used), kMaxSlack);
-  // Rows of `also` and keys of inputs can change many more pages than estimated, so the whole WAL must have room.
+  // Rows of the table `also` and idempotency keys of input plugins can change many more pages than estimated. Writes
+  // may therefore skip the space check only while the volume has room for a full-size WAL.
   if (!hasRoom(headroom_, used) || volume_.free() < kWalPages * kPageBytes + 4 * kMaxSlack) headroom_ = 0;
   return trimmed.more;
 }
 
-/// New data must fit into the WAL, and from there into the file. Otherwise nothing could be deleted any more.
+/// Returns true if `bytes` of new data fit into the WAL and, after a checkpoint, into the database file. Writing more
+/// could fill the volume, and then even deletions would fail.
 bool EventFile::hasRoom(std::size_t bytes, std::uint64_t used) const {
   const auto wanted = bytes + bytes / 4;
   const auto growth = used + wanted - std::min(used + wanted, bytesTaken(config_.path));
@@ -263,7 +269,8 @@ void EventFile::requireRoom(std::size_t bytes) {
   if (!hasRoom(bytes, tables_->eraser.used())) throw Failure{{Code::LimitReached, kFull}};
 }
 
-/// Measuring the database and its volume costs as much as storing dozens of events, so most writes skip it.
+/// Makes room for a write, or throws. Measuring the database and its volume costs as much as storing dozens of events,
+/// so a write that fits into `headroom_` skips the measurement.
 void EventFile::reserve(std::size_t bytes, std::size_t events) {
   // A row may leave almost half of its page empty, and even the smallest commit adds whole pages to the WAL.
   const auto worst_case = 2 * bytes + 2 * kPageBytes;
@@ -360,7 +367,8 @@ Result<bool> EventFile::runMaintenance() {
     const bool more_to_index = tables_->index_writer.step();
     const bool more_keys = tables_->keys.maintain({lost_, last_}, nowUs());
     const bool more_to_scrub = tables_->scrubs.step(lost_);
-    // This comes last, because smaller appends may still succeed, and their blocks and keys must not pile up in memory.
+    // Keep reporting an error until the rejected append would fit. This check comes last because it throws: smaller
+    // appends may still succeed, and without the steps above their blocks and keys would pile up in memory.
     if (rejected_bytes_ != kNone) requireRoom(rejected_bytes_);
     rejected_bytes_ = kNone;
     return *more_to_delete || more_to_index || more_keys || more_to_scrub;

@@ -31,7 +31,7 @@ class Collector {
   void add(const StatementRun& row) {
     if (const auto event = eventOf(row)) batch_.events.push_back(*event);
     last_ = row.number(Number);
-    // A deleted event takes as long to read as any other.
+    // Deleted events count toward the page's limits, because they take as long to read as any other.
     bytes_ += row.text(Key).size() + row.text(Body).size();
     ++rows_;
   }
@@ -123,7 +123,8 @@ struct EventReader::Database {
 
   /// Collects the events of `channels` through the index. Each plan needs a snapshot of its own.
   Extent collect(const std::vector<std::string>& channels, log_index::Query query, Collector& collector) {
-    // Other readers wait for this page, so it ends after so many erased or foreign events.
+    // Other readers wait while this page is read, so limit the candidates that it examines. Many of them may turn out
+    // to be erased or to belong to other channels.
     constexpr std::size_t kMaxCandidates = 65'536;
     if (query.range.empty()) return {query.range.upto, selectNumber(lost)};
     const ChannelNames names(channels.begin(), channels.end());
@@ -132,7 +133,8 @@ struct EventReader::Database {
     for (std::size_t candidates = 0; !query.range.empty() && candidates < kMaxCandidates;) {
       const SQLite::Transaction snapshot(connection);
       const auto found = find(queried, query);
-      // A gap is sent before the events of its page, so it cannot report a trim that happened between two of them.
+      // End the page if retention has deleted more events since the page's first event was read. Clients receive a
+      // page's gap before its events, so a page cannot report a loss between two of its events.
       const auto lost_now = selectNumber(lost);
       if (lost_now != page_lost && collector.last() > 0) break;
       page_lost = lost_now;

@@ -14,8 +14,9 @@ namespace {
 constexpr int kFormat = 1;
 constexpr int kApplication = 0x5353454C;  ///< "SSEL" identifies the database to `file` and to this program
 
-/// The events of a channel in `deleted` stay in `event` and `also` until they are erased in the background. Preview 2
-/// does not know that table, so the trigger erases them when it opens the file. This version disables triggers.
+/// The events of a channel in `deleted` stay in `event` and `also` until they are erased in the background. Version
+/// 0.1.0 preview 2 does not know the table `deleted`, so the trigger erases those events when that version opens the
+/// file. This version disables triggers.
 constexpr const char* kTables = R"(
   CREATE TABLE IF NOT EXISTS log (tag TEXT NOT NULL, lost INTEGER NOT NULL, running TEXT NOT NULL);
   CREATE TABLE IF NOT EXISTS event (number INTEGER PRIMARY KEY, time INTEGER NOT NULL, kind INTEGER NOT NULL,
@@ -60,7 +61,7 @@ bool recognize(SQLite::Database& database) {
 
 void createTables(SQLite::Database& database, bool is_new) {
   SQLite::Transaction transaction(database, SQLite::TransactionBehavior::IMMEDIATE);
-  // This comes first, so that the new tables and their blocks reuse its pages and the file does not grow.
+  // Drop the old index first, so that the new tables and index blocks reuse its pages and the file does not grow.
   database.exec("DROP INDEX IF EXISTS event_channel");
   database.exec(kTables);
   if (is_new) {

@@ -19,8 +19,8 @@ bool recognize(SQLite::Database& database);
 /// Creates the missing tables, and drops the SQL index by channel that version 0.2.0 and the previews maintain. Writes
 /// nothing if the schema is current.
 void createTables(SQLite::Database& database, bool is_new);
-/// Replaces the older versions' index of all keys with one of the keys of inputs, in one transaction. Either index
-/// serves the same queries, so the file stays usable if this fails.
+/// Replaces the SQL index of all idempotency keys, which older versions create, with an index of only the keys from
+/// input plugins. Uses one transaction. Either index serves the same queries, so the file stays usable if this fails.
 void replaceKeyIndex(SQLite::Database& database);
 
 /// The seed of the channel index's hash. It is not the epoch, which changes when a backup is restored.

@@ -37,7 +37,8 @@ std::optional<IdempotencyKeys::Match> IdempotencyKeys::find(const EventView& eve
   return match;
 }
 
-/// An input publishes its last events again when the node is back, however long the outage was.
+/// This lookup has no time limit, because an input plugin publishes its last events again after an outage of any
+/// length.
 std::optional<IdempotencyKeys::Match> IdempotencyKeys::findOfInput(const EventView& event) {
   const std::string first(keyNameOf(event.idempotency));
   const std::string last = first + std::string(event.idempotency.size(), '\xff');
@@ -56,7 +57,8 @@ bool IdempotencyKeys::maintain(log_index::Range kept, std::int64_t now) {
   return !unloaded_.empty();
 }
 
-/// Finds an expired event by binary search. Even if the clock was changed, all events before it are older than it is.
+/// Finds an expired event by binary search, and drops the keys up to that event. This is safe even if a clock change
+/// has left the timestamps unsorted, because all events with lower numbers were stored earlier.
 void IdempotencyKeys::expire(log_index::Range kept, std::int64_t now) {
   expired_upto_ = std::max(expired_upto_, kept.after);
   for (auto high = kept.upto; expired_upto_ < high;) {

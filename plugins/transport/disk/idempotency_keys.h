@@ -15,9 +15,9 @@ namespace sse::disk {
 
 /// Finds the stored event that has the same idempotency key as a new one.
 ///
-/// A publisher's key applies for two minutes. Memory holds only a hash and an event number for it, and the event's row
-/// decides, so the key of a deleted event no longer applies. After a restart, the keys are read from the log again. The
-/// keys of inputs never expire, and are found through an SQL index.
+/// A publisher's key applies for two minutes. Memory holds only the key's hash and event number. Each match is verified
+/// against the event's row, so the key of a deleted event no longer applies. After a restart, the keys are read from
+/// the log again. The keys of events from input plugins never expire, and are found through an SQL index.
 ///
 /// Owned by an EventFile. Throws as described at `Failure`. Times are microseconds since the Unix epoch.
 class IdempotencyKeys {
@@ -63,7 +63,8 @@ class IdempotencyKeys {
   SQLite::Statement key_of_{db_,
                             "SELECT key FROM event WHERE number = ? AND time > ? AND number >= "
                             "ifnull((SELECT deleted.number FROM deleted WHERE deleted.channel = event.channel), 0)"};
-  // The first condition is that of the index `event_input_key`. The plus sign keeps SQLite from scanning by number.
+  // The first condition repeats the WHERE clause of the partial index `event_input_key`, so that SQLite can use that
+  // index. The plus sign keeps SQLite from scanning by number.
   SQLite::Statement of_input_{db_,
                               "SELECT number, key FROM event WHERE substr(key, 1, 4) = x'FE696E70' "
                               "AND key BETWEEN ? AND ? AND +number >= "

@@ -10,7 +10,8 @@ namespace sse::disk {
 using log_index::LogIndex;
 
 void IndexWriter::load(std::uint64_t last) {
-  // If the newest events were removed by hand, their numbers will be assigned again.
+  // Delete index data beyond the newest event. It exists if an operator has removed the newest events, and would be
+  // wrong once their numbers are assigned again.
   forget({last, kMaxNumber});
   const log_index::Range kept{blocks_.emptyUpTo(), last};
   index_.trim(kept.after);

@@ -32,7 +32,8 @@ class KeyTable {
   }
 
  private:
-  /// Counts nodes from 1, starting at the last rehash. 0 and the links to removed nodes lead nowhere.
+  /// Refers to a node. Nodes are numbered from 1, and renumbered by each rehash. The link 0 and links to removed nodes
+  /// end a bucket's chain.
   using Link = std::uint32_t;
   struct Node {
     std::uint32_t hash = 0;

@@ -95,15 +95,16 @@ bool PageWiper::isPointerMap(std::uint32_t number) const {
   return number == (regular == lock_page ? regular + 1 : regular);
 }
 
-/// An overflow page starts with the number of the next one. That can look like a type only in a file of 128 GiB or
-/// more, where pages of that type are therefore skipped.
+/// Recognizes a b-tree page by `type`, its first byte. An overflow page starts with the number of the next page
+/// instead. In a file of 128 GiB or more, the high byte of a page number can equal a b-tree type. Pages of such an
+/// ambiguous type are skipped.
 bool PageWiper::isTreePage(std::uint32_t number, std::size_t type) const {
   if (isPointerMap(number)) return false;
   const bool is_type = type == kIndexInterior || type == kTableInterior || type == kIndexLeaf || type == kTableLeaf;
   return is_type && type << 24U > page_count_;
 }
 
-/// A page that is not well-formed stays unchanged. SQLite reports it when it reads it.
+/// A malformed page is left unchanged. SQLite reports the damage when it reads the page.
 void PageWiper::wipeTreePage(std::uint32_t number, std::string page) {
   const std::size_t header = number == 1 ? kFileHeaderBytes : 0;
   const std::size_t type = bigEndianAt(page, header, 1);
@@ -128,7 +129,7 @@ void PageWiper::wipeTreePage(std::uint32_t number, std::string page) {
     wipeOverflowTail(page, type, bigEndianAt(page, at, 2));
 }
 
-/// The last overflow page of a large row keeps whatever the page contained before, beyond the end of the row.
+/// Wipes the unused end of a large row's last overflow page, where SQLite leaves the page's previous contents.
 void PageWiper::wipeOverflowTail(const std::string& page, std::size_t type, std::size_t cell) {
   if (type == kIndexInterior) cell += 4;
   const auto payload = readVarint(page, cell);

@@ -27,7 +27,7 @@ class PageWiper {
   [[nodiscard]] bool isFree(std::uint32_t number) const { return number < free_.size() && free_[number]; }
   [[nodiscard]] std::size_t pagesWritten() const { return written_; }
 
-  /// An overflow page is not wiped by its own number, but together with the page that refers to it.
+  /// Wipes one page. An overflow page is skipped, because it is wiped together with the b-tree page that refers to it.
   void wipe(std::uint32_t number);
   /// Makes the writes durable.
   void sync();

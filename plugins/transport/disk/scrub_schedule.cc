@@ -8,7 +8,8 @@ namespace sse::disk {
 
 bool ScrubSchedule::step(std::uint64_t lost) {
   if (scrubber_.mayBegin() && selectNumber(due_, lost) != 0) {
-    // The row -1 stands for the requests of this pass, so that those that arrive later get a pass of their own.
+    // Replace the due requests with a single row, -1, which is the only row deleted when this pass finishes. Requests
+    // that arrive during the pass therefore remain, and get a pass of their own.
     SQLite::Transaction transaction(db_, SQLite::TransactionBehavior::IMMEDIATE);
     StatementRun(take_, lost).finish();
     db_.exec("INSERT INTO scrub VALUES (-1)");

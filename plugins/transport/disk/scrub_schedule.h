@@ -8,9 +8,9 @@
 
 namespace sse::disk {
 
-/// Runs the Scrubber on the event database when the table `scrub` requests it, which the Eraser fills. A request stays
-/// in the table until a whole pass has finished, so it survives a crash. Owned by an EventFile. No transaction may be
-/// open. Throws as described at `Failure`.
+/// Runs the Scrubber on the event database when a request is due. The Eraser adds requests to the table `scrub`. A
+/// request stays in the table until a whole pass has finished, so it survives a crash. Owned by an EventFile. No
+/// transaction may be open. Throws as described at `Failure`.
 class ScrubSchedule {
  public:
   ScrubSchedule(SQLite::Database& database, Scrubber& scrubber) : db_(database), scrubber_(scrubber) {}
@@ -18,7 +18,8 @@ class ScrubSchedule {
   /// Begins or continues a pass if one is due. The log has no events up to `lost`. Returns true if it should be called
   /// again soon.
   bool step(std::uint64_t lost);
-  /// Call this when a channel is deleted, because the next step may be far off if the disk fails.
+  /// Call this when a channel is deleted, so that `isPending` is true at once. `step` also updates the flag, but may
+  /// not run for a long time if the disk fails.
   void markPending() { pending_ = true; }
   /// Whether the files may still contain events of a deleted channel. Does not block.
   [[nodiscard]] bool isPending() const { return pending_; }

@@ -72,14 +72,14 @@ Scrubber::Progress Scrubber::advance(std::size_t max_pages) {
     const SQLite::Transaction lock(db_, SQLite::TransactionBehavior::IMMEDIATE);
     // If another program has written since the checkpoint, the file is not current.
     if (data_version() != version) return Progress::Blocked;
-    // SQLite would write the leftovers in its cached pages back to the file.
+    // Empty SQLite's page cache. Cached pages still contain the deleted data, and could be written back after the wipe.
     sqlite3_db_release_memory(db_.getHandle());
     PageWiper wiper(db_.getHandle());
     const bool more = wipeSome(wiper, max_pages);
     if (wiper.pagesWritten() > 0 || !more) wiper.sync();
     if (more) return Progress::More;
   }
-  // The lock had kept the first page in the cache.
+  // Empty the cache again, because SQLite kept the first page cached while the transaction above was open.
   sqlite3_db_release_memory(db_.getHandle());
   return checkpoint(SQLITE_CHECKPOINT_TRUNCATE) ? Progress::Finished : Progress::Blocked;
 }

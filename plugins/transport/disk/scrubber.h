@@ -47,13 +47,14 @@ class Scrubber {
 
  private:
   struct Pass {
-    /// Free pages come last, because a page can be freed without being written.
+    /// Pages in use are wiped first, and free pages last. SQLite can free a page without writing it, so in the opposite
+    /// order a page that is freed during the pass could be missed.
     bool wipes_free_pages = false;
     std::uint32_t wiped_upto = 0;
     std::set<std::uint32_t> written;  ///< since the last step
     std::size_t page_size = 0;        ///< 0 before the first step
     std::string wal_salt;             ///< changes when SQLite starts the WAL over
-    int wal_frames = 0;               ///< with that salt, whose pages were added to `written`
+    int wal_frames = 0;               ///< how many frames of the current WAL were added to `written`
     Clock::duration spent{};
   };
 

@@ -32,11 +32,13 @@ void ValueFile::open() {
   database_->exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = 4194304");
   database_->exec("CREATE TABLE IF NOT EXISTS value (channel TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID");
   scrubber_ = std::make_unique<Scrubber>(*database_);
-  // The last process may have been killed before its pass. The file is small enough to scrub at every start.
+  // The previous process may have been killed before it scrubbed its removed values. The file is small enough to scrub
+  // at every start.
   needs_new_pass_ = true;
 }
 
-/// Called only when all rows were read or saved, because a damaged file must stay unchanged.
+/// Enables scrubbing if a pass is due or running. Requests call this only after all rows were read or saved
+/// successfully, because scrubbing must not change a damaged file.
 void ValueFile::updateNeedsScrub() { needs_scrub_ = needs_new_pass_ || scrubber_->isRunning(); }
 
 /// Opens the database if necessary and runs `work`. A damaged file is not replaced, because lost values, unlike lost
