@@ -51,7 +51,7 @@ void Chain::onAcknowledged(const std::vector<Message>& answers) {
   for (const auto& answer : answers) {
     const auto said = readAcknowledgement(answer);
     if (said.number == 0) return std::exchange(done_, nullptr)(said.problem);
-    // A new leader may acknowledge a message a second time.
+    // Count only the next expected acknowledgement, because a new leader may acknowledge a message a second time.
     if (said.number + awaited_ == last_sent_ + 1) --awaited_;
   }
   if (awaited_ > 0) return;

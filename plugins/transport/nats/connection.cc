@@ -529,7 +529,7 @@ bool Line::isClosed() const { return natsConnection_IsClosed(connection_); }
 std::string Line::problem() const {
   const char* text = nullptr;
   const auto status = natsConnection_GetLastError(connection_, &text);
-  // With any other status the library still has the text of an earlier error.
+  // Use the text only for errors that the server has sent. With any other status, the text belongs to an earlier error.
   const bool said_by_server = status == NATS_ERR || status == NATS_CONNECTION_AUTH_FAILED;
   return said_by_server && text != nullptr ? text : natsStatus_GetText(status);
 }

@@ -26,7 +26,8 @@ void Feed::enter(const Tag& log, std::uint64_t after) {
 }
 
 std::uint64_t Feed::restart(std::uint64_t stream_end) {
-  // The newest message may be a deletion that the server is still applying.
+  // Exclude the newest message: it may be a deletion that the server is still applying, which can move the new
+  // consumer.
   trusted_upto_ = stream_end > 0 ? stream_end - 1 : 0;
   jump_ = 0;
   is_jump_taken_ = false;
@@ -68,7 +69,8 @@ std::optional<std::uint64_t> Feed::takeJump() {
 Result<void> Feed::confirmJump() {
   trusted_upto_ = std::exchange(jump_, 0);
   is_jump_taken_ = false;
-  // The missing messages may have expired just before the check, so an older first number cannot rule out a loss.
+  // Request the log's first number again. The missing messages may have expired just before the caller checked them,
+  // and the cached `first_` would not show that loss.
   checked_ = 0;
   return sort();
 }

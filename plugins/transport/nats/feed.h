@@ -40,13 +40,14 @@ class Feed {
   [[nodiscard]] bool wantsFirst() const { return wants_first_; }
   Result<void> setFirst(std::uint64_t first);
 
-  /// When any channel is deleted, NATS 2.9 moves a consumer that is behind ahead to the deletion. A later deletion can
-  /// replace that message before it is delivered. So if numbers are missing just before any new message, this returns
-  /// that message's number, once. No further events come until the caller has checked that the missing messages no
-  /// longer exist and has called `confirmJump`.
+  /// Detects a *jump*, in which the consumer may have skipped messages. When any channel is deleted, NATS 2.9 advances
+  /// a lagging consumer to the deletion message. A later deletion can replace that message before it is delivered, so
+  /// missing numbers before any new message may be a jump. This function returns the new message's number, once. The
+  /// feed produces no more events until the caller has checked that the missing messages no longer exist, and has
+  /// called `confirmJump`.
   [[nodiscard]] std::optional<std::uint64_t> takeJump();
   Result<void> confirmJump();
-  /// How many of the waiting messages need that check.
+  /// How many of the waiting messages follow a jump, and so need a call of `confirmJump`.
   [[nodiscard]] std::size_t countJumps() const;
 
   /// Reports the undelivered messages before `first`, the log's current first number, as lost. Use it when the consumer

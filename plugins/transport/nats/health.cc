@@ -55,8 +55,9 @@ bool Health::answered(Time now, bool led) {
 bool Health::isOverdue(Time now) const {
   const bool is_consumer_late = now > silent_since_ + kSilence || now > followed_by_;
   if (requested_at_ == kNever) return is_consumer_late;
-  // The response and the heartbeats may be queued after the data that is arriving. A new connection to the same server
-  // would be no faster. In a cluster, another server may be, and data does not prove that this one has a leader.
+  // While a single server keeps sending data, allow it more time: the response and the heartbeats may be queued after
+  // that data, and a new connection would be no faster. A cluster gets no extra time, because another server may be
+  // faster, and data does not prove that this server has a leader.
   if (!replicated_ && now <= data_at_ + kSilence) return now > requested_at_ + kMaxBacklog;
   return is_consumer_late || now > requested_at_ + (replicated_ ? kAnswer : kBusy);
 }

@@ -334,7 +334,8 @@ Result<Found> readFound(const Message& answer) {
     setHeaders(message, base64::decode(found.value("hdrs", std::string())));
     return Found{found.at("seq").get<std::uint64_t>(), std::move(message)};
   };
-  // A server that has not loaded the stream cannot know whether the message exists.
+  // Report a missing stream as Unavailable instead of NotFound, because a server that has not loaded the stream cannot
+  // know whether the message exists.
   return reading(answer, parse, Code::Unavailable);
 }
 

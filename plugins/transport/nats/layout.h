@@ -7,7 +7,8 @@
 
 namespace sse::nats {
 
-/// How a stream is named and numbered, depending on whether it uses packs. A value type.
+/// How a stream is named and numbered, depending on whether it uses *packs*, which store several chunks of a run in one
+/// message. A value type.
 ///
 /// NATS gives each message a sequence number. With packs, the number of a message's last event is 256 times that, which
 /// leaves room for the earlier chunks. For example, if message 3 has two chunks, they are the events 767 and 768.

@@ -76,11 +76,13 @@ Login::~Login() { warnings_.clear(); }
 
 /// Changes nothing on failure.
 Result<void> Login::configure(const Settings& settings) {
-  // A reload must not replace working credentials with an incomplete file. At startup, the server reports a bad seed.
+  // On a reload, require a complete seed, so that a partly written file cannot replace working credentials. At startup
+  // the seed's marker is enough, and the server reports a bad seed.
   const auto creds = settings.string("nats.credentials");
   const bool is_valid = secrets_ ? checkCreds(creds).ok() : creds.find(kSeedMarker) != std::string::npos;
   if (!creds.empty() && !is_valid) return invalid(std::string("nats.credentials: ") + kNotCreds);
-  // New servers need a restart, so their scheme does not turn TLS on for the present ones. It does keep TLS on.
+  // A change to nats.servers needs a restart, so a tls:// server that a reload adds must not enable TLS for the current
+  // servers. If TLS is already enabled, such a server keeps it enabled.
   const bool has_files = settings.has("nats.ca_file") || settings.has("nats.client_certificate");
   if (access_.tls || has_files || (tls_ && hasTlsServer(settings))) {
     auto files = credentials::TlsFiles::load(host_, {.options = "nats",
@@ -88,7 +90,7 @@ Result<void> Login::configure(const Settings& settings) {
                                                      .client_certificate = settings.string("nats.client_certificate"),
                                                      .client_key = settings.string("nats.client_key")});
     if (!files) return files.error();
-    // Otherwise the library would silently use the system trust store.
+    // Reject a CA file whose contents were not read, because the library would silently use the system trust store.
     if (settings.has("nats.ca_file") && (*files)->contents().ca.empty())
       return invalid("nats.ca_file: expected a regular file of at most 16MiB");
     tls_ = std::move(*files);
@@ -127,14 +129,16 @@ Access Login::forNewConnection() {
   return access;
 }
 
-/// Operators wait for this message, and a reconnect for another reason can use new credentials before any test has.
+/// Logs `credential-accepted`, which operators wait for during a rotation. `onTested` usually logs it, but an unrelated
+/// reconnect can use the new credentials before their test has succeeded.
 void Login::onConnected() {
   const auto before = std::exchange(accepted_, in_use_);
   if (!before.empty() && before != in_use_)
     host_.log().write(Level::Info, "credential-accepted", "NATS has accepted the new credentials");
 }
 
-/// The servers are tried in turn, so that one that has lost contact with the others is not tried again too soon.
+/// The list of avoided servers grows until one of them fails again, and then starts over. The servers are thus tried in
+/// turn, and one that has lost contact with its cluster is not retried too soon.
 void Login::avoid(const std::string& server) {
   if (std::ranges::count(access_.avoided, server) > 0) access_.avoided.clear();
   access_.avoided.push_back(server);

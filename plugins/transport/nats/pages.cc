@@ -317,7 +317,8 @@ void Pages::count(std::uint64_t ticket, const Page& page) {
   startRange(open, state.after - std::min(state.after - state.floor, size));
 }
 
-/// An older range can hold any number of wanted events. Once it has yielded enough, the search bisects the remainder.
+/// An older range can hold far more events than needed, and only its newest ones are wanted. Once enough have been
+/// found, the search therefore skips ahead to the second half of the unread messages.
 void Pages::continueRange(Open& open, std::uint64_t upto) {
   auto& state = open.count;
   const auto needed = open.wanted.last - state.total;
@@ -350,7 +351,8 @@ void Pages::askEnd(const OlderEventsWanted& wanted) {
               });
 }
 
-/// Skips messages that are not events, because the node would wait for them in vain.
+/// Searches backward from `last`, and skips messages that are not events. The feed never delivers such a message to the
+/// node, so the node would wait for its number in vain.
 void Pages::findEvent(std::uint64_t ticket, std::uint64_t first, std::uint64_t last) {
   if (last < first || !open_.contains(ticket)) return report({.ticket = ticket});
   asking_.ask(asking_.api("STREAM.MSG.GET"), messageAt(last), [=, this](const Message& answer) {

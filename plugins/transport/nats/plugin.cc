@@ -323,8 +323,10 @@ void Nats::acknowledged(std::uint64_t ticket, const Message& answer) {
   outbox_->stored(ticket, idOf(said.number), false);
 }
 
-/// The feed has passed this number without the event: either it was deleted at once, or the stream was replaced. A
-/// stream that was restored, or recreated from its saved configuration, still has the old epoch.
+/// Handles an acknowledgement for a number that the feed has already passed without delivering the event. Either the
+/// event was deleted at once, or the stream was replaced and is reusing numbers. The epoch cannot distinguish these
+/// cases, because a stream that was restored, or recreated from its saved configuration, keeps its epoch. So the
+/// message is requested: if it exists, the stream was replaced.
 void Nats::confirm(std::uint64_t ticket, std::uint64_t number) {
   ask("STREAM.MSG.GET", messageAt(number), [this, ticket, number](const Message& response) {
     const auto stored = readFound(response);
@@ -353,7 +355,8 @@ void Nats::recognise(std::uint64_t ticket, std::uint64_t number) {
       outbox_->refused(ticket, {Code::Conflict, "the idempotency key was already used for a different event"},
                        host_->loop().now());
     } else if (!first && first.error().code != Code::NotFound) {
-      // The original event may differ, so the publish is retried until it can be compared.
+      // The original event cannot be read now and may have different content, so retry the publish until the two can be
+      // compared.
       outbox_->refused(ticket, {Code::Unavailable, first.error().text}, host_->loop().now());
       checkStream();
     } else {
@@ -435,7 +438,9 @@ void Nats::findMissing(std::uint64_t overdue) {
   });
 }
 
-/// A new consumer delivers what the old one has skipped. It also needs no check for each range of deleted messages.
+/// Checks whether the consumer has skipped messages before `target` that still exist (see Feed::takeJump). If so, a new
+/// consumer is created to deliver them. A new consumer is also used if many jumps are waiting, because it needs no
+/// check for messages that were deleted before its creation.
 void Nats::checkJump(std::uint64_t target) {
   const auto request = nextOf(config_.name + ".>", feed_->last().number + 1);
   ask("STREAM.MSG.GET", request, [this, target](const Message& response) {
@@ -515,7 +520,8 @@ void Nats::tick() {
 /// Reconnects once all sent events have been acknowledged, so that no publish fails. New publishes wait meanwhile.
 void Nats::reconnectIfIdle() {
   if (outbox_->findSent([](const EventView&) { return true; }) == 0) return reconnect(Duration(0));
-  // Acknowledgements do not wake this thread, but the response to a request does.
+  // Acknowledgements do not wake this thread, so send a request whose response does. The acknowledgements that have
+  // arrived by then are processed with it.
   ask("STREAM.INFO", "", [](const Message&) {});
 }
 
@@ -575,7 +581,8 @@ void Nats::askStream() {
     const auto stream = readStream(answer);
     if (stream && stream->led) return found(*stream);
     const auto now = host_->loop().now();
-    // Servers that have lost their leader also respond, so a retry may reach one that has not.
+    // This response came from a server without a leader. Retry for a while, because the next response may come from a
+    // server that has one.
     if (stream && runningTime() < health_.heard() + kElection) return void(ask_again_at_ = now);
     if (stream) return fail(kNoQuorum);
     stream.error().code == Code::NotFound ? makeStream(kReplicas) : fail(stream.error().text);

@@ -34,7 +34,7 @@ void RequestWindow::sendWaiting() {
   }
   if (in_flight_ == 0) size_ = std::min(size_, kInitial);
   if (waiting_.empty() || timeout_.active()) return;
-  // Servers do not respond while they elect a leader.
+  // Servers do not respond while they elect a leader. Without a timeout, those lost requests would block the window.
   timeout_ = direct_.loop.after(kTimeout, [this] {
     forgetInFlight();
     sendWaiting();

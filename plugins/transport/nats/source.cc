@@ -84,8 +84,9 @@ void Source::arrived(std::vector<Message> messages) {
     if (!place) continue;
     if (place->sent != ++sent_) return end();
     if (sent_ == 1) onFirstMessage();
-    // When any channel is deleted, NATS 2.9 moves unfiltered consumers ahead to the deletion. That is a new message,
-    // so it lies beyond `until_`. The next fetch asks what really comes next.
+    // When any channel is deleted, NATS 2.9 advances unfiltered consumers to the deletion message, which is new and so
+    // lies beyond `until_`. After such a jump, end the fetch without advancing `from_`. The next fetch then requests
+    // the message that really comes next.
     if (!filtered_ && place->number > std::max(from_, until_)) return end();
     if (isAll() || message.subject() == subject_) {
       add(place->number, std::move(message));

@@ -15,7 +15,7 @@ namespace sse::nats {
 ///
 /// The limit is twice `latest.budget` plus 16 MiB, which leaves room for headers and removal markers. It is raised when
 /// the budget is raised or the stream is nearly full. It is never lowered, because the server would then discard
-/// values. A stream without a limit keeps none.
+/// values. A stream that has no limit is never given one.
 class ValueCapacity {
  public:
   ValueCapacity(Host& host, std::string stream);

@@ -92,7 +92,8 @@ void ValueStream::ask(const std::string& what, const std::string& body, Connecti
 
 void ValueStream::answer(CopyAnswered answer) {
   chain_.reset();
-  // The node takes a conflict as proof that another node can save. That node's chain may have failed like this one's.
+  // If storage was full and no node has saved since, report that error instead of a conflict. The node would treat a
+  // conflict as proof that another node can save, although the other node's chain may also have run out of room.
   if (!answer.outcome && answer.outcome.error().code == Code::Conflict && no_room_) answer.outcome = *no_room_;
   answer.ticket = std::exchange(ticket_, 0);
   if (answer.ticket != 0) host_.bus().publish(std::move(answer));
@@ -204,7 +205,8 @@ void ValueStream::yieldToClaim(std::uint64_t last, std::uint64_t claimed) {
   const auto now = host_.loop().now();
   if (blocked_.at != last) blocked_ = {last, now};
   if (now < blocked_.since + kAbandoned) return answer({.outcome = busy()});
-  // The first filler is acknowledged, because the chain may have been abandoned for lack of room.
+  // The chain is abandoned, so fill its claimed numbers. It may have failed because storage is full. To detect that,
+  // send the first filler as a chain of its own, which waits for the server's acknowledgement.
   const auto filler = asking_.stream + ".filler";
   beginChain(last, [=, this](std::uint64_t filled) {
     fillClaim(*connection_, filler, filled, claimed);
@@ -237,8 +239,9 @@ void ValueStream::readOldest(std::uint64_t state) {
   });
 }
 
-/// Reads what other nodes have stored since this node's save. Reading the oldest messages can take longer than the time
-/// between their saves, so a chain that had to follow this node's own save could fail every time.
+/// Reads what other nodes have stored since this node's save, so that the compaction's chain can start after their
+/// messages. Other nodes may save while this node reads the oldest messages, so a chain that had to start directly
+/// after this node's save could fail every time.
 void ValueStream::readRecent(std::uint64_t state, Clock::time_point deadline) {
   if (recent_->failed()) return answer({.outcome = unreadable()});
   if (recent_->has(kEnd)) return compactIfSameStream(state);
@@ -248,7 +251,8 @@ void ValueStream::readRecent(std::uint64_t state, Clock::time_point deadline) {
   });
 }
 
-/// In a recreated stream, the floor would hide values that this node has not read.
+/// Skips the compaction if the stream was recreated, because the new floor would hide values that this node has not
+/// read.
 void ValueStream::compactIfSameStream(std::uint64_t state) {
   ask("STREAM.INFO", "", [this, state](const Message& info) {
     const auto stream = readStream(info);
