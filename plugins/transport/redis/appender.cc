@@ -15,7 +15,8 @@ constexpr std::size_t kMaxCallEvents = 256;  ///< Redis does nothing else during
 constexpr std::size_t kMaxCallBytes = std::size_t{256} * 1024;
 constexpr int kMaxCalls = 2;      ///< in flight; later publishes are grouped, which costs Redis less
 constexpr Duration kExpiry{200};  ///< between checks for publishes that have waited too long
-/// A batch has a fixed cost, so small ones start this far apart while requests arrive faster than they are stored.
+/// The minimum interval between small batches while publishes arrive faster than they are stored. Each batch has a
+/// fixed cost, and waiting makes the next one larger.
 constexpr Duration kBatchInterval{2};
 constexpr std::size_t kSmallBatch = 256;
 
@@ -205,7 +206,8 @@ void Appender::onError(const Tickets& tickets, const Error& error) {
 
 void Appender::arrived(const StoredEvent& entry) {
   if (!entry.by.starts_with(self_)) return;
-  // A pack names only the ticket of its last chunk.
+  // A batch lists the tickets of all its events, so numbering starts at its first event. A pack lists only the ticket
+  // of its last chunk, which has the entry's own number.
   auto number = entry.is_batch ? entry.firstNumber() : entry.event.id.number;
   forEachTicket(entry.by.substr(self_.size()), entry.count,
                 [&](std::uint64_t ticket) { outbox_.accept(ticket, {log_, number++}, false); });

@@ -74,7 +74,8 @@ class Appender {
   std::size_t offers_ = 0;  ///< since the last batch was sent
   Registration pause_;      ///< active while the next batch must wait
   Registration expiry_;
-  /// No further call is sent meanwhile. Redis could reject the first one and accept it, which would reorder the input.
+  /// A call in flight contains an event from an input plugin, so no further call is sent. Otherwise Redis could reject
+  /// the first call and accept the second, which would reorder the input's events.
   bool has_input_in_flight_ = false;
   Lifetime alive_;
 };

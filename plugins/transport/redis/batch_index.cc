@@ -15,7 +15,7 @@ BatchRead readOf(const log_index::Candidates& found, log_index::Direction direct
   std::vector<std::uint64_t> numbers;
   numbers.reserve(found.locations.size());
   for (const auto& location : found.locations) {
-    // Only `?last=N` reads backward.
+    // Only `?last=N` reads backward, so a backward read can skip the events that `?last=N` does not count.
     if (direction == log_index::Direction::Forward || location.counted) numbers.push_back(location.number);
   }
   return {.range = found.range, .direction = direction, .numbers = std::move(numbers)};
@@ -88,7 +88,7 @@ void BatchIndex::callIndex(const std::vector<std::string>& words, Step then) {
 void BatchIndex::list() {
   callIndex({"list"}, [this](const redisReply& names) {
     listed_ = true;
-    // Most readers want recent events.
+    // Load the newest blocks first, because most readers want recent events.
     for (const auto* const name : itemsOf(names)) {
       if (const auto after = parseNumber<std::uint64_t>(textOf(*name))) unloaded_.push_front(*after);
     }

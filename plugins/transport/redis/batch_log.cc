@@ -18,7 +18,7 @@ bool wantsAllChannels(const OlderEventsWanted& wanted) {
   return std::ranges::find(wanted.channels, kEveryChannel) != wanted.channels.end();
 }
 
-/// Removes the events of other channels, which a scan or a shared hash brings along.
+/// Removes the events of other channels. A page contains them after a scan, or if two channels have the same hash.
 void keepWanted(const OlderEventsWanted& wanted, std::vector<EventView>& events) {
   if (events.empty() || wantsAllChannels(wanted)) return;
   std::vector<std::string_view> channels(wanted.channels.begin(), wanted.channels.end());
@@ -71,7 +71,8 @@ void BatchLog::maintain(std::uint64_t evicted, bool has_pending_deletions) {
   if (has_pending_deletions) eraser_->start();
 }
 
-/// A request for the last event of all channels asks for the end of the log, which the stream itself shows.
+/// A request for the last event of all channels only asks where the log ends. The entries of the Redis stream show
+/// that, so no batch needs to be read.
 bool BatchLog::serves(const OlderEventsWanted& wanted) const {
   if (wanted.until <= boundary_) return false;
   return wanted.last > 0 ? !wantsAllChannels(wanted) : std::max(wanted.after, index_->evicted()) >= boundary_;

@@ -34,7 +34,8 @@ std::vector<EventView> decodeItems(const redisReply& items, const Tag& log, log_
   return events;
 }
 
-/// Removes the channels in `deletions` from the events before their deletion, and the events that have none left.
+/// Removes each channel in `deletions` from the events that precede its deletion. Drops events that have no channel
+/// left.
 void hideDeleted(const redisReply& deletions, std::vector<EventView>& events, PageStorage& storage) {
   std::unordered_map<std::string_view, std::uint64_t> deleted;
   for (const auto* const each : itemsOf(deletions)) deleted[textAt(*each, 0)] = unsignedAt(*each, 1);

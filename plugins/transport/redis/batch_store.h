@@ -20,7 +20,8 @@ struct BatchRead {
   log_index::Direction direction = log_index::Direction::Forward;
   /// The wanted events in the order of `direction`. Without a list, all batches in `range` are scanned.
   std::optional<std::vector<std::uint64_t>> numbers = {};
-  /// The end of a client's whole request, which decides whether a failover concerns it. 0 for other readers.
+  /// The last event number of the client's whole request, of which `range` may be only a part. The script uses it to
+  /// detect that a failover has lost requested events. It is 0 for other reads.
   std::uint64_t request_end = 0;
   bool hide_deleted = false;  ///< also leave out deleted channels that have not been erased yet
   bool only_small = false;    ///< see BatchPage::too_large

@@ -16,7 +16,7 @@ constexpr std::size_t kFirstReadCount = 16;
 constexpr std::size_t kMaxReadCount = 1'000;
 constexpr std::size_t kReadBytes = 1 << 20;  ///< the approximate size of a reply
 constexpr const char* kWaitMs = "1000";      ///< for an event; after FLUSHALL nothing else ends the wait
-/// Appended to a number, it makes the highest ID that this event can have.
+/// A stream ID is `<event number>-<time>`. This suffix gives the highest possible ID for an event number.
 constexpr const char* kAnyTime = "-18446744073709551615";
 /// A read has a fixed cost, so the feed pauses while small batches arrive faster than it reads them.
 constexpr Duration kReadPause{2};
@@ -31,7 +31,7 @@ const redisReply* entriesOf(const redisReply& streams, std::string_view key) {
   return nullptr;
 }
 
-/// Parses the entries, and stops once their batches are enough for one reply.
+/// Parses the entries, and stops once their batches add up to kReadBytes, which limits the reply that fetches them.
 std::vector<StoredEvent> parseEntries(const redisReply* entries) {
   std::vector<StoredEvent> parsed;
   if (entries == nullptr) return parsed;
@@ -43,7 +43,8 @@ std::vector<StoredEvent> parseEntries(const redisReply* entries) {
   return parsed;
 }
 
-/// The field `tag` of the log's metadata also names features that stop older versions.
+/// Whether `tag`, a field of the log's metadata, contains the epoch `log`. The field may also have the prefix
+/// `batches+` or the suffix `+packs`, which make older versions stop reading.
 bool namesEpoch(std::string_view tag, const Tag& log) {
   constexpr std::string_view kBatches = "batches+";
   return tag.substr(tag.starts_with(kBatches) ? kBatches.size() : 0).starts_with(text(log));
@@ -124,7 +125,8 @@ void Feed::onEntries(const Read& replies, const redisReply& head) {
   if (entries.empty() || entries.front().firstNumber() <= std::max(reached_, replies->lost) + 1) {
     return readBatches(replies);
   }
-  // An operator may have trimmed the log since the last poll. An empty page reports that.
+  // Numbers are missing that `lost` does not explain, so an operator may have trimmed the log since the last poll.
+  // Request an empty page, because the page script detects such trimming and returns the newest evicted number.
   const auto format = std::to_string(kFormat);
   const std::string_view no_events[] = {format, text(log_), "0", "0", "1", "0"};
   session_->call(Script::Page, no_events, inThisRound([this, replies](const Reply& page) {
@@ -155,7 +157,8 @@ void Feed::readBatches(const Read& replies) {
 }
 
 void Feed::finishRead(const Read& replies) {
-  // Notices come first, so that a stream that starts in between receives a join twice rather than never.
+  // Publish the notices before the events. A client stream that starts between the two then receives a presence join
+  // twice instead of missing it.
   if (const auto* const notices = entriesOf(**replies->streams, config_.notices)) notices_.receive(*notices);
   const auto entries = replies->entries.size();
   const bool has_read_all = entries < count_;
@@ -170,7 +173,7 @@ void Feed::finishRead(const Read& replies) {
     pause_ = host_.loop().after(kReadPause, [this] { read(); });
     return;
   }
-  // The journal receives the events first, and publishers their responses.
+  // Defer the next read, so that the journal first receives these events and publishers receive their responses.
   host_.loop().post([this, round, alive = alive_.watch()] {
     if (!alive.expired() && round == round_) read();
   });

@@ -27,7 +27,7 @@ class Feed {
     /// Called before these events are published. The log has no others up to `upto`.
     std::function<void(const PeerEvents& events, std::uint64_t upto)> read;
     std::function<void(std::uint64_t upto)> delivered;  ///< the events up to this number have been published
-    std::function<void()> current;                      ///< so has everything that the log had at `follow`
+    std::function<void()> current;                      ///< the feed has caught up after `follow`
     std::function<void()> changed;  ///< the log's epoch or layout has changed, and the feed waits for `follow`
   };
 
@@ -37,7 +37,8 @@ class Feed {
 
   /// Switches to another log, whose events are wanted after number `after`.
   void enter(const Tag& log, std::uint64_t after);
-  /// Continues via `session` from where it stopped. Up to `upto`, it does not wait for new events.
+  /// Continues reading via `session` from where the feed stopped. Reads do not block for new events until the feed has
+  /// caught up with the number `upto`.
   void follow(std::shared_ptr<Session> session, Layout layout, std::uint64_t upto);
 
   [[nodiscard]] const Tag& log() const { return log_; }

@@ -10,8 +10,8 @@ constexpr Duration kFormerMasterTimeout{1'500};
 
 }  // namespace
 
-/// After a failover, both servers record where the old replication history ended for them. A former master that had
-/// got further needs a full resynchronization, which erases that record.
+/// After a failover, both servers record where the old replication history ended for them. If the former master had
+/// writes that the new one lacks, it needs a full resynchronization, which erases that record.
 bool hasInheritedAllWrites(const ServerInfo& master, const ServerInfo& replica) {
   const auto& inherited = master.previous_history;
   const auto ends_in_time = [&inherited](const ReplicationHistory& history) {

@@ -32,8 +32,8 @@ class Sentinels {
   Sentinels& operator=(const Sentinels&) = delete;
 
   /// Calls `done` once, possibly before returning, unless another call cancels this query first. `known` is the master
-  /// in use, if any. It wins a tie. As the query is not urgent then, it also waits for sentinels that were late before.
-  /// [control]
+  /// in use, if any. That master wins a tied vote. While a master is in use, the query is not urgent, so it also waits
+  /// for sentinels that were late before. [control]
   void ask(const Endpoint& known, Done done);
 
  private:

@@ -22,8 +22,8 @@ struct Place {
   std::string address;           ///< an IP address of `endpoint`
   std::string tls_name = {};     ///< the name that its certificate must contain; empty: the endpoint's host
   std::string cluster_run = {};  ///< in a Redis Cluster, the run ID of the slot's master; otherwise empty
-  /// The run IDs of servers from which the master lacks no write, separated by spaces. If one of them had the log
-  /// before, it has moved without loss.
+  /// The run IDs of servers whose writes the master has all received, separated by spaces. If one of them was the log's
+  /// previous master, the log has moved without loss.
   std::string predecessors = {};
   /// In a Redis Cluster, keys of the log may have been lost in a slot migration.
   bool may_lack_keys = false;

@@ -3,7 +3,7 @@
 namespace sse::redis {
 namespace {
 
-constexpr const char* kMaxNotices = "1000";     ///< that a slow node can still read
+constexpr const char* kMaxNotices = "1000";     ///< approximate number of entries kept for slow nodes
 constexpr const char* kLifetimeSeconds = "60";  ///< of the stream, after its last entry
 constexpr Duration kRenewalInterval{10'000};
 

@@ -19,7 +19,7 @@ class Notices {
   Notices(const Notices&) = delete;
   Notices& operator=(const Notices&) = delete;
 
-  /// Whether this node wants to read any.
+  /// Whether this node wants to receive presence notices or lookups.
   [[nodiscard]] bool wanted() const { return forPresence() || host_.bus().wanted(LookupArrived::kTopic); }
   /// Whether Feed must read the stream. Without presence, the Redis user needs no permission for it.
   [[nodiscard]] bool isRead() const { return readable_ || forPresence(); }

@@ -20,8 +20,9 @@ std::string rangesOf(const std::vector<std::uint64_t>& tickets) {
   return ranges;
 }
 
-/// Whether an event deletes a channel or removes a value. The events of an input do not count, because they must not
-/// overtake an earlier event that the input will retry.
+/// Whether an event deletes a channel or removes a value. Redis may accept such an event at its memory limit while it
+/// rejects others. Events from input plugins are excluded, because they must not overtake an earlier event that the
+/// input will retry.
 bool isRemoval(const EventView& event) {
   if (event.kind == EventKind::DeleteChannel) return true;
   return event.kind == EventKind::Channel && event.body.starts_with("event: sse-cluster-removed\n") &&
@@ -43,7 +44,8 @@ bool OutgoingBatch::add(std::uint64_t ticket, const EventView& event) {
   return true;
 }
 
-/// At the memory limit, a removal must not overtake a rejected event of its channel.
+/// The flag `m` lets Redis store a removal at its memory limit. It is omitted if the batch has an earlier event of the
+/// same channel, because Redis would reject that event and the removal would overtake it.
 void OutgoingBatch::addRemoval(const EventView& event) {
   const bool deletes = event.kind == EventKind::DeleteChannel;
   std::string flags = deletes ? "d" : "";

@@ -35,7 +35,7 @@ class OutgoingBatch {
   std::function<bool(std::string_view channel)> may_contain_;
   BatchEncoder encoder_;
   std::vector<std::uint64_t> tickets_;
-  std::vector<std::string_view> channels_;  ///< of the events that are no removals
+  std::vector<std::string_view> channels_;  ///< of the events that are not removals
   std::vector<std::string> removals_;       ///< three arguments for each
   std::unordered_set<std::string_view> key_names_;
   std::vector<std::pair<std::string_view, std::string>> keys_;

@@ -16,9 +16,10 @@ namespace sse::redis {
 /// Reads older events for clients, a few pages at a time. Redis does nothing else while it reads a page, and publishes
 /// must not wait for thousands of clients that reconnect together.
 ///
-/// Each new run may request its channel's first page, which usually has only the broadcasts. Two such requests per
-/// round trip would be too few, so first pages have their own lane with many requests in flight. Redis returns only
-/// small pages there, and the others are requested again in the other lane. Owned by the plugin. [control]
+/// Each new run may request its channel's first page, which usually has only the broadcasts. The main queue (`full_`)
+/// allows two requests in flight, which is too few for that. First pages can therefore use a second queue (`small_`)
+/// with many requests in flight. If such a page turns out to be large, Redis does not return it, and the request moves
+/// to the main queue. Owned by the plugin. [control]
 class Pages {
  public:
   explicit Pages(Host& host) : host_(host) {}

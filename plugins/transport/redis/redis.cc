@@ -28,7 +28,8 @@ namespace {
 
 /// How many events a starting node reads. The `history.*` options decide which of them it keeps.
 constexpr const char* kStartupEvents = "200000";
-/// A number that no log reaches. The log then seems to lack events, and gets a new epoch.
+/// A number that no log reaches. The node reports it as its newest event to force a new epoch, because the poll script
+/// then concludes that the log has lost events.
 constexpr const char* kUnreachedNumber = "9007199254740991";
 constexpr const char* kUnlimitedAge = "9007199254740991";  ///< in ms
 constexpr const char* kCredentialRejected = "credential-rejected";
@@ -180,7 +181,8 @@ void Redis::connected() {
 /// Polls the log's status once a second, which also evicts old events.
 void Redis::tick() {
   timer_ = host_->loop().after(kPollInterval, [this] { tick(); });
-  // Replies arrive in order, so a poll is only delayed as long as earlier replies are still arriving.
+  // Replies arrive in order. While earlier replies are still arriving, an unanswered poll is only queued after them,
+  // and does not indicate a broken connection.
   if (session_->takeActivity()) unanswered_polls_ = 0;
   if (unanswered_polls_ >= kMaxUnansweredPolls)
     return session_->fail({Code::Timeout, "no response for several seconds"});
@@ -194,7 +196,8 @@ void Redis::tick() {
   poll();
 }
 
-/// This also reveals a wrong password while the old one still works, instead of at the next reconnect.
+/// Logs in with the reloaded credentials on the open connections. A wrong password is thus reported while the old one
+/// still works, instead of at the next reconnect.
 void Redis::reauthenticate() {
   const bool has_warned = std::exchange(login_, Login::Current) == Login::Rejected;
   session_->reauthenticate([this, has_warned](const Result<Reply>& reply) {
@@ -219,9 +222,10 @@ void Redis::poll() {
   ++polls_in_flight_;
   const bool returned = returned_epoch_ != Tag{};
   const bool switches = config_->batches && host_->loop().now() - std::max(connected_at_, rejected_at_) >= kSwitchDelay;
-  // A log that replaces one without batches may still be in use by older nodes.
+  // If the previous log had no batches, older nodes may still be running, so its replacement must start without them.
   const bool starts_with_batches = config_->batches && (feed_->log() == Tag{} || feed_->layout().hasBatches());
-  // The proof of a handover is used only once, because a paused node's session can outlast further failovers.
+  // Send the proof of a lossless handover only until a poll has written. If this process is paused, its session can
+  // outlast further failovers, which the proof does not cover.
   const auto predecessors = has_written_ ? std::string() : session_->predecessors();
   const std::string words[] = {std::to_string(kFormat),
                                std::string(text(returned ? returned_epoch_ : feed_->log())),
@@ -250,7 +254,7 @@ void Redis::poll() {
 
 void Redis::onStatus(const LogStatus& found) {
   report(found);
-  // The script reports a full server, but completes its own writes.
+  // If the server is out of memory, the poll script reports OOM but still completes its own writes.
   const bool has_written = found.problem.empty() || found.problem.starts_with("OOM");
   has_written_ = has_written_ || has_written;
   if (has_written) gap_after_.reset();
@@ -258,10 +262,12 @@ void Redis::onStatus(const LogStatus& found) {
     onRejected(errorOf(found.problem));
     if (!session_) return;
   }
-  // Otherwise each tick would start one more chain of polls, and publishes would wait for all of them.
+  // Continue evicting at once, unless another poll is in flight. Without that condition, each tick would start one more
+  // chain of polls, and publishes would wait for all of them.
   if (found.more && polls_in_flight_ == 0) poll();
   const bool same = found.tag == feed_->log();
-  // A log that returns after another one may lack any of its events.
+  // If an epoch that this node has left reappears, its log may lack any of its events. The next poll gives it a new
+  // epoch.
   returned_epoch_ = former_epochs_.contains(found.tag) ? found.tag : Tag{};
   if (returned_epoch_ != Tag{}) return has_written ? poll() : void();
   if (!same || !following_) host_->bus().publish(LogRangesSkipped{found.tag, found.skipped});
@@ -281,7 +287,7 @@ void Redis::report(const LogStatus& found) {
   gauges_.has_batches->set(found.layout.hasBatches() ? 1 : 0);
   gauges_.pending_deletions->set(found.pending_deletions);
 
-  // Right after an upgrade, the last older node may just have stopped.
+  // Do not warn soon after connecting: during an upgrade, the last older node may have stopped only seconds ago.
   constexpr const char* kId = "redis-batch-waits";
   const bool waits = config_->batches && found.has_older_node && host_->loop().now() - connected_at_ > 2 * kSwitchDelay;
   if (std::exchange(waits_for_upgrade_, waits) == waits) return;
@@ -310,7 +316,8 @@ void Redis::follow(const LogStatus& found, bool is_new_log) {
   if (is_usable) openAppender();
 }
 
-/// Clients receive a gap, and then the events since the log's new epoch began.
+/// Switches the feed to the epoch in `found`. If the node followed another epoch before, clients receive a gap, and
+/// then the events since the new epoch began.
 void Redis::enter(const LogStatus& found) {
   const bool again = feed_->log() != Tag{};
   const auto oldest = std::max(found.first, found.lost);
@@ -372,7 +379,8 @@ void Redis::onRejected(const Error& error) {
   rejected_at_ = host_->loop().now();
   warn(error.text);
   if (!has_written_) appender_->close(error.text);
-  // Its replicas may follow another master by now. Sentinels are queried continuously anyway.
+  // A master without replicas may have been replaced, so try another configured server. That is unnecessary with
+  // sentinels, which are queried on every tick.
   if (!lacks_replicas || rejected_at_ - left_server_at_ < kMinTimeAtServer || !resolver_->leave()) return;
   left_server_at_ = rejected_at_;
   session_->fail(error);
@@ -395,7 +403,7 @@ void Redis::markHealthy() {
   host_->log().write(Level::Info, "redis-back", "Redis is available again", {{"server", session_->endpoint().text()}});
 }
 
-/// Writes to a master that has been replaced are lost.
+/// Ends the session if the sentinels report another master, because writes to a replaced master are lost.
 void Redis::checkMaster() {
   resolver_->check([this](const Endpoint& master) {
     if (session_) session_->fail({Code::Unavailable, "the sentinels report a different master: " + master.text()});

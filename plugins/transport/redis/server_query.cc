@@ -52,14 +52,14 @@ void ServerQuery::sendNextCommand() {
 void ServerQuery::onBroken(const Error& error) {
   if (is_finished_) return;
   if (error_.text.empty()) error_ = error;
-  // Another name can only help if the certificate was rejected.
+  // Retry this address with another TLS name only if its certificate may have been rejected.
   if (error.code != Code::Unauthenticated) {
     std::erase_if(untried_, [this](const Place& place) { return place.address == response_.place.address; });
   }
   timer_ = host_.loop().after(Duration(0), [this] { tryNextPlace(); });
 }
 
-/// Deferred, because the connection or the constructor may be on the stack.
+/// Defers the callback, which may destroy this object, because the connection or the constructor may be on the stack.
 void ServerQuery::finish(Result<Response> result) {
   is_finished_ = true;
   timer_.cancel();

@@ -162,7 +162,8 @@ void Session::verifyHandover() {
   });
 }
 
-/// A master changes its replication ID when it gets its first replica, which may be shortly before a failover.
+/// Records the master's replication ID for the Handover once a second. Reading it once is not enough: a master changes
+/// the ID when it gets its first replica, which may be shortly before a failover.
 void Session::watchHistory() {
   command({"INFO", "replication"}, [this](const Result<Reply>& reply) {
     if (!reply) return;
@@ -194,8 +195,9 @@ void Session::renewLease() {
   });
 }
 
-/// The feed stops at once, because its reads are not scripts, and it could mistake a batch on another shard for a lost
-/// one. The session then ends as after a redirect, so publishes that the server rejects are retried.
+/// Closes the feed's connection at once. The feed reads with plain commands, which do not check the lease, so it could
+/// mistake a batch that has moved to another shard for a lost one. The session then waits for outstanding replies, as
+/// after a redirect, so publishes that the server rejects are retried.
 void Session::expireLease() {
   feed_->fail({Code::Timeout, "no response for several seconds, so the node checks the cluster again"});
 }
@@ -204,7 +206,8 @@ void Session::call(Script script, std::span<const std::string_view> words, Conne
   std::vector<std::string_view> all{"EVALSHA", scripts_[static_cast<std::size_t>(script)], "2", config_.log,
                                     config_.head};
   if (isInCluster()) {
-    // Redis redirects a command during a migration only if a declared key is missing, and this one always is.
+    // Declare the guard key, which never exists. During a slot migration, Redis redirects a command only if one of its
+    // declared keys is missing.
     all[2] = "3";
     all.push_back(config_.guard);
   }
@@ -251,7 +254,8 @@ bool Session::takeFeedSilence() {
 void Session::fail(const Error& error) {
   if (!events_.broken) return;
   const bool is_redirected = isInCluster() ? error.code == Code::Unavailable : error.text.starts_with("READONLY");
-  // A master that becomes a replica closes the connections that are blocked in a read.
+  // A closed feed may also indicate a failover: a master that becomes a replica closes the connections that are blocked
+  // in a read.
   const bool may_have_moved = is_redirected || !feed_->isOpen();
   if (!may_have_moved || !commands_->isBusy()) return end(error);
   if (ending_) return;

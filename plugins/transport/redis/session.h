@@ -59,9 +59,10 @@ void logIn(Connection& connection, const RedisConfig& config, std::function<void
 /// In a Redis Cluster, a redirect is an error like any other, after which the plugin looks for the slot's master again.
 /// The session never sends ASKING, so the target of a migration serves it only when it has all keys.
 ///
-/// A cancelled migration leaves keys on its target and causes no more redirects, so a session must notice it while it
-/// is open. The session therefore holds a lease, which it renews every second unless the slot is being migrated. When
-/// the lease expires, the session ends and the server rejects its scripts, including those delayed by the network.
+/// A cancelled migration leaves keys on its target and causes no more redirects, so a session must detect a migration
+/// while that migration is still in progress. The session therefore holds a lease, which it renews every second unless
+/// the slot is being migrated. When the lease expires, the session ends and the server rejects its scripts, including
+/// those delayed by the network.
 class Session {
  public:
   struct Events {

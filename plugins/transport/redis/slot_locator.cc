@@ -29,9 +29,10 @@ Error withServerName(const ServerQuery::Response& response, const Error& error) 
   return {error.code, response.place.endpoint.text() + ": " + error.text + advice};
 }
 
-/// Whether `master` has received every write that `other` accepted while that was the slot's master.
+/// Whether `master` has received every write that `other` accepted while `other` was the slot's master.
 bool hasAllWritesOf(const ServerInfo& master, const ServerQuery::Response& other) {
-  // A server that is still a master can have lost its keys only in a migration.
+  // If `other` is still a master, there was no failover, so the log can only have moved in a slot migration. That
+  // migration is complete if `other` has no keys of the log left.
   if (other.info.role == "master") return logKeysOf(other) == LogKeys::None;
   return hasInheritedAllWrites(master, other.info);
 }
@@ -68,7 +69,8 @@ void SlotLocator::confirm(MasterResolver::Done done) {
   });
 }
 
-/// Managed services often announce IP addresses, while their certificates contain only the configuration endpoint.
+/// Queries one server. Its certificate may also name its announced host name or the configured host, because managed
+/// services often announce IP addresses, while their certificates contain only the configuration endpoint.
 void SlotLocator::query(const ClusterMember& member, ServerQuery::NextCommand next_command, ServerQuery::Done done) {
   std::vector<std::string> names{member.endpoint.host};
   for (const auto& name : {member.hostname, seed_host_}) {
@@ -89,7 +91,8 @@ void SlotLocator::readTopology() {
         pending_.clear();
         return survey([](const ClusterMember& member) { return member.is_master; }, [this] { chooseMaster(); });
       }
-      // This explains more than a server that is down.
+      // Replace any earlier error, because an error from a server that responds is more useful than a failure to
+      // connect.
       topology_error_ = withServerName(*response, used.error());
     }
     if (!topology_error_) topology_error_ = response.error();
@@ -111,7 +114,8 @@ Result<void> SlotLocator::useTopology(const Response& response) {
   lists_all_masters_ = response.replies.size() == 1;
   auto members = lists_all_masters_ ? clusterMembersOf(**topology, source.host, config_.credentials->usesTls())
                                     : slotServersOf(**topology, source.host);
-  // A remembered address may have been assigned to another server since, which is common in Kubernetes.
+  // Reject a topology that has no known member, unless it comes from a configured server. A remembered address may
+  // since have been assigned to a server of another cluster, which is common in Kubernetes.
   const auto is_known = [this](const ClusterMember& member) {
     return std::ranges::count(members_, member.id, &ClusterMember::id) > 0;
   };
@@ -124,7 +128,8 @@ Result<void> SlotLocator::useTopology(const Response& response) {
   return {};
 }
 
-/// CLUSTER SLOTS can omit a master that has just handed over its slots, but only that server can prove the handover.
+/// Keeps the previously used master in `members`. CLUSTER SLOTS can omit a master that has just handed over its slots,
+/// but only that server can prove that the handover lost no write.
 void SlotLocator::keepFormerMaster(std::vector<ClusterMember>& members) const {
   const auto former = std::ranges::find(members_, used_.id, &ClusterMember::id);
   if (former == members_.end() || std::ranges::count(members, used_.id, &ClusterMember::id) > 0) return;
@@ -173,7 +178,7 @@ void SlotLocator::chooseMaster() {
   for (const auto& [member, response] : reports_) {
     if (response) reached_.insert(member.id);
   }
-  // After a failover, the former master is among the replicas.
+  // Also query the replicas. After a failover, the former master is among them, and can prove that no write was lost.
   const auto may_be_former_master = [this, shard = found->member.shard](const ClusterMember& member) {
     return !member.is_master && (member.shard == shard || member.id == used_.id);
   };
@@ -216,7 +221,8 @@ bool SlotLocator::isCompleteHandover(const Response& master) const {
   return !has_migrated || (target != earlier_masters_.end() && target->second == found_.run);
 }
 
-/// A cancelled migration does not show which master was its target, so all of them must have been searched for keys.
+/// Returns true unless every master has been searched for keys of the log. A cancelled migration does not show which
+/// master was its target, so any of them may hold such keys.
 bool SlotLocator::mayHaveMissedKeys() const {
   const auto is_unsearched = [this](const auto& master) {
     const auto* const response = responseOf(master.second);

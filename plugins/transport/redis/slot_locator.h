@@ -87,7 +87,7 @@ class SlotLocator {
   bool saw_migration_ = false;     ///< of the log's slot, since the node was last connected
   Process used_;                   ///< the master to which the node was last connected
   Process found_;                  ///< the master that the last search has chosen
-  std::set<std::string> reached_;  ///< the node IDs of the masters that have responded to it
+  std::set<std::string> reached_;  ///< the node IDs of the masters that responded in the last search
 
   // The state of the current search.
   MasterResolver::Done done_;

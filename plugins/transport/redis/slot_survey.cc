@@ -63,7 +63,7 @@ bool isMigrating(const ServerQuery::Response& response) {
 LogKeys logKeysOf(const ServerQuery::Response& response) {
   if (const auto scanned = scannedKeys(response); scanned != LogKeys::Unknown) return scanned;
   if (const auto counted = countedKeys(response); counted != LogKeys::Unknown) return counted;
-  // A master that considers the slot its own is not scanned.
+  // A master that considers the slot its own is not scanned, so assume that it has keys.
   return guardReply(response) || isMigrating(response) ? LogKeys::Some : LogKeys::Unknown;
 }
 

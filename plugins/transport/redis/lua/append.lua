@@ -12,8 +12,8 @@ if state.tag ~= tag then return redis.error_reply('OTHERLOG expected ' .. (state
 if boundary then return redis.error_reply('OTHERLOG the log has switched to batches') end
 local time, largest, numbers, at = now(), tonumber(ARGV[3]), {}, 4
 
--- Whether the event at `ARGV[from]` deletes an existing channel or removes a saved value. Events of inputs, which have
--- the field `key`, do not count: they must not overtake an earlier event that the input will retry.
+-- Whether the event at `ARGV[from]` deletes an existing channel or removes a saved value. Events from input plugins,
+-- which have the field `key`, are excluded: they must not overtake an earlier event that the input will retry.
 local removalStart = '^event: sse%-cluster%-removed\n'
 local function freesMemory(from)
   local kind, channel, body = ARGV[from + 3], ARGV[from + 4], from + 2 + ARGV[from]
@@ -25,8 +25,9 @@ local function freesMemory(from)
   return redis.call('HEXISTS', string.sub(log, 1, -4) .. 'values', channel) == 1
 end
 
--- Returns the error text if Redis is out of memory and some of the events would free memory. The script can then write
--- all the same, because Redis checks the limit only until a script's first write, and never for HDEL.
+-- Returns the error text if Redis is out of memory and some of the events would free memory. In that case it also runs
+-- an HDEL that deletes nothing, which lets the script store those events: Redis checks the memory limit only until a
+-- script's first write, and never for HDEL.
 local function admitAtMemoryLimit()
   local from = at
   while from < #ARGV and not freesMemory(from) do from = from + 3 + ARGV[from] end

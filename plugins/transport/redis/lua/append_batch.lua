@@ -25,8 +25,8 @@ local function isStored(number)
   return channel and tonumber(redis.call('ZSCORE', keyOf('deletions', ''), channel) or 0) <= number
 end
 
--- A retry must not bring back an event that was deleted since. Only a mark, which is longer than a plain key, applies
--- again, because its run may start over.
+-- A retry counts as a duplicate even if its event has been deleted, so that the event does not come back. A deleted run
+-- mark is stored again, because its run may start over. Marks are recognized by their longer `value`.
 local function noteDuplicate(key, number, isSame)
   local value = ARGV[firstKey + 2 * key - 1]
   local index = struct.unpack('<I2', value)
@@ -46,7 +46,7 @@ local function findKeys(hash, names)
   end
 end
 
--- Before the log had batches, each key was a string of its own.
+-- Finds idempotency keys from before the switch to batches, when each was stored as a separate Redis string.
 local function findKeysOfEntries(names)
   local function hex(text) return (string.gsub(text, '.', function(c) return string.format('%02x', c:byte()) end)) end
   local prefix, keys = keyOf('key', ''), {}
@@ -64,8 +64,8 @@ local function freesMemory(channel, flags)
   return redis.call('HEXISTS', string.sub(log, 1, -4) .. 'values', channel) == 1
 end
 
--- If Redis is out of memory, only events that free memory are accepted. The script can write them all the same, because
--- Redis checks the limit only until a script's first write, and never for HDEL.
+-- If Redis is out of memory, only events that free memory are accepted. The final HDEL deletes nothing, but lets the
+-- script store them: Redis checks the memory limit only until a script's first write, and never for HDEL.
 local function admitAtMemoryLimit()
   local probe = redis.pcall('HSET', head, 'last', digits(last))
   if type(probe) ~= 'table' or not string.find(probe.err, '^OOM') then return end
@@ -87,7 +87,8 @@ local function storeKeys(first)
   state.keys_new = redis.call('HINCRBY', head, 'keys_new', digits(size))
 end
 
--- Readers skip the channel's events from now on. A node erases those in batches, and the poll script the older ones.
+-- Hides the channel's events from readers. Later, a node's Eraser erases the events that are in batches, and the poll
+-- script erases those from before the switch to batches.
 local function deleteChannel(channel, number)
   redis.call('ZADD', keyOf('deletions', ''), digits(number), channel)
   if retireList(channel, number) then redis.call('SADD', keyOf('retired', ''), channel) end
@@ -120,7 +121,7 @@ for at = 8, firstKey - 1, 3 do
 end
 redis.call('HSET', head, 'last', digits(last), 'bytes', digits(bytes))
 
--- Trimming a little more than necessary spares the next few calls.
+-- Trim a little more than necessary, so that the next few calls do not have to trim.
 local largest = roomForEvents(tonumber(ARGV[3]))
 if bytes > largest then trim(maxWork / 4 + 8 * #batch, 0, largest - math.min(largest / 128, 262144)) end
 return last

@@ -23,7 +23,7 @@ local channel, erased = ARGV[4], {}
 
 local function eraseRecord(batch, number)
   local offset, size = extentOf(batch, number)
-  -- SETRANGE would extend a damaged string.
+  -- Skip a record that ends beyond its batch. The batch is damaged, and SETRANGE would extend it.
   if not offset or offset + size > redis.call('STRLEN', batch.key) then return end
   local names, others, found = namesAt(batch.key, offset, size), {}, false
   for name in eachName(names) do
@@ -53,7 +53,8 @@ local function compacted(text)
   return table.concat(offsets) .. table.concat(kept)
 end
 
--- Zeros free no memory. Rewriting a batch is expensive, so that waits until half of it is erased.
+-- Adds `size` to the batch's count of erased bytes. Overwriting records with zeros frees no memory, so the batch must
+-- be rewritten without them. Rewriting is expensive, and is done only once half of the batch is erased.
 local function release(key, size)
   local length, total = redis.call('STRLEN', key), size + struct.unpack('<I4', bytesAt(key, 0, 4))
   if 2 * total < length then return redis.call('SETRANGE', key, '0', struct.pack('<I4', total)) end

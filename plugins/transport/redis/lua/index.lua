@@ -21,8 +21,9 @@ if operation == 'read' then
   return reply
 end
 
--- Accepted events must be indexed at maxmemory too. Redis checks the limit only until a script's first write, and never
--- for HDEL. With the flag `allow-oom` instead, a server that cannot write would also reject the reads above.
+-- Accepted events must be indexed at maxmemory too. This HDEL deletes nothing, but permits the writes below: Redis
+-- checks the limit only until a script's first write, and never for HDEL. With the flag `allow-oom` instead, a server
+-- that cannot write would also reject the reads above.
 redis.call('HDEL', head, '')
 if operation == 'drop' then
   dropBlock(ARGV[4])
@@ -30,7 +31,7 @@ elseif tonumber(ARGV[5]) > last or redis.call('EXISTS', log) == 0 then
   return 0
 else
   if redis.call('SET', keyOf('block', ARGV[4]), ARGV[6], 'NX') then bytes = bytes + memoryOf(#ARGV[6]) end
-  -- An existing block is missing from the list if that was lost.
+  -- Add the block to `blocks` even if it already existed, because that sorted set may have been lost.
   redis.call('ZADD', blocks, 'NX', ARGV[5], ARGV[4])
 end
 redis.call('HSET', head, 'bytes', digits(bytes))

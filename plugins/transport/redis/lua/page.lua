@@ -11,7 +11,8 @@ local after, upto, most, only_small = tonumber(ARGV[3]), tonumber(ARGV[4]), tonu
 local scans_all = false
 for i = 7, #ARGV do scans_all = scans_all or ARGV[i] == '\1' end
 
--- Many small pages are requested at once. After one has met a large record, the others do not read it as well.
+-- Many small pages are requested at once. The first to read a large record sets this short-lived key. The others then
+-- return "not small" immediately, instead of each reading that record.
 local large_seen = keyOf('large', '')
 if only_small and redis.call('EXISTS', large_seen) == 1 then return {} end
 

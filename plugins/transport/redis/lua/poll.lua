@@ -23,8 +23,8 @@ local function try(step)
   if done then return end
   problem = type(why) == 'table' and why.err or tostring(why)
   if not string.find(problem, '^OOM') then return end
-  -- These writes are small, and a node needs them before it can delete anything. Redis checks the memory limit only
-  -- until a script's first write, and never for HDEL.
+  -- Run the step despite the memory limit: its writes are small, and a node needs them before it can delete anything.
+  -- The HDEL permits them, because Redis checks the limit only until a script's first write, and never for HDEL.
   redis.call('HDEL', head, '')
   step()
 end
@@ -44,14 +44,17 @@ if not state.tag or (bytes > 0 and redis.call('EXISTS', log) == 0) then
   if ARGV[13] == '1' then switchToBatches(0) end
 end
 
--- A master writes its signature to `own` and `signed`, but replicates only `signed`, so they differ after a failover.
--- They are equal if the replica had a full sync since, so the node also reports whether the server has been a replica.
+-- Detect a failover. A master *signs* the log by writing its run ID, the epoch, the last number and the time to the
+-- fields `own` and `signed`. Only `signed` is replicated, so the two differ on a promoted replica. A full sync copies
+-- both fields, however, so the node also reports whether the server has been a replica.
 local signer, signed_tag, signed_last, signed_at = string.match(state.signed or '', '^(%S*) (%S*) (%d+) (%d+)$')
 local took_over = signer and (state.own ~= state.signed or (signer ~= run and ARGV[9] == '1'))
--- The node lists the servers that have handed over all their writes. That counts as a restart.
+-- The node lists the servers that have handed over all their writes. If the last signer is one of them, no event was
+-- lost, so the change of master is treated as a restart instead of a failover.
 local handed_over = signer and signer ~= run and string.find(ARGV[11] or '', signer, 1, true)
 if handed_over then took_over = false end
--- Keys that a migration may have lost count as a failover. Each node reports them, and the first one adds the hole.
+-- If a slot migration may have lost keys, treat it as a failover. Every node reports the same migration, so add a hole
+-- only if the log has none after the reported number yet.
 if tonumber(ARGV[14] or '') and state.tag == tag then
   took_over = took_over or tonumber(string.match(skipped, '%-(%d+) ') or -1) < tonumber(ARGV[14])
 end
@@ -64,9 +67,10 @@ local function sign()
 end
 
 -- Skips event numbers after a failover or restart: the server may lack the newest events, whose numbers must not be
--- reused. A second replica or an earlier start may also have continued from the same data. To get past its numbers, the
--- range grows with the age of the data, faster than a log does. A log with batches grows faster, and this server may
--- have missed the switch to batches.
+-- reused. Another replica, or an earlier run of this server, may also have assigned numbers starting from the same
+-- data. To skip those too, the range grows with the age of the last signature, faster than a log assigns numbers. A log
+-- with batches assigns them faster, so its range is larger. The larger range also applies if the node would start a new
+-- log with batches, because this server may have missed the switch to batches.
 local function skip(mark, least)
   local perMs, mostMs = 100, 30 * 24 * 3600 * 1000
   local age = signed_at and math.max(now() - signed_at, 0) or 0
@@ -106,9 +110,9 @@ try(function()
   if not same or math.abs(now() - signed_at) >= tonumber(ARGV[10]) then sign() end
 end)
 
--- Older versions do not announce themselves, but each of their polls rewrites `oldest` unless it has their own
--- spelling. This script writes it with a leading zero, so a missing zero shows that an older node is running. They
--- cannot do that while Redis rejects writes, so the switch waits then too.
+-- Detect nodes of older versions, which do not announce themselves. This script writes `oldest` with a leading zero,
+-- and each poll of an older version rewrites it without one. A missing zero therefore shows that an older node is
+-- running. This detection does not work while Redis rejects writes, so the switch to batches also waits then.
 local has_older_node = false
 try(function()
   if boundary then return end
@@ -136,7 +140,8 @@ try(function()
   if boundary then more = cleanUp(tonumber(state.lost), oldest) or more end
 end)
 
--- Report only restarts, as an event marks each failover. No client of this epoch has a number from an earlier range.
+-- Report only the ranges that restarts have skipped, because each failover is already marked by a `hole` event. Omit
+-- ranges from before this epoch, because no client of this epoch has a number in them.
 local after_restarts = {}
 for from, to in string.gmatch(skipped, '(%d+):(%d+) ') do
   if tonumber(to) > tonumber(state.since) then

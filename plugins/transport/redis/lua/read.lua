@@ -35,7 +35,7 @@ local function scan()
   while batch and batch.last > after and batch.first <= upto do
     local text, count = redis.call('GET', batch.key) or '', batch.last - batch.first + 1
     addItem(batch.last, count, text)
-    -- The node makes a hole of each event in a missing batch.
+    -- A missing batch also counts as work, because the node creates a hole for each of its events.
     work = work + math.max(#text, 16 * count) + channelWork
     if work >= allowance then return stopAt(batch.first, batch.last) end
     if backward then batch = batchUpTo(batch.first - 1) else batch = batchFrom(batch.last + 1) end
@@ -51,7 +51,7 @@ local function readListed()
       local offset, size = extentOf(batch, number)
       if only_small and work + (size or 0) > 65536 then return false end
       local record = offset and bytesAt(batch.key, offset, size)
-      -- An empty batch of one event is a hole.
+      -- Return an unreadable record as a batch with one event and no bytes, which the node decodes as a hole.
       if record and #record == size then addItem(number, 0, record) else addItem(number, 1, '') end
       if work >= maxWork then
         stopAt(number, number)

@@ -67,8 +67,9 @@ local function lostNumber()
   return lost < left and left < oldest and oldest - 1 or lost
 end
 
--- A node that lived through a failover may have the last events of the old master, but not those before them. Returns
--- where a page from `after` to `upto` must end, and true if its events were lost.
+-- Returns where a page from `after` to `upto` must end, and true if its events were lost. If `upto` is among the
+-- numbers that a failover has skipped, the node received that event from the old master. The node may still lack the
+-- events just before it, which this server does not have either.
 local function limitAtFailover(after, upto)
   read('skipped')
   for from, to in string.gmatch(state.skipped or '', '(%d+)-(%d+) ') do
@@ -113,9 +114,9 @@ local function recordAt(number)
   return record, size
 end
 
--- Returns the channels of a record that have not been deleted since it was stored. A deletion starts a new list for its
--- channel, so the record is deleted there if that list begins with a higher number. A deletion in a batch
--- starts no list, and adds the channel to the set `retired` instead.
+-- Returns the channels of a record that have not been deleted since it was stored. Each channel has a list of its event
+-- numbers, and a deletion starts a new list. So the record is deleted in a channel whose list begins with a higher
+-- number. A deletion in a batch starts no list, and adds the channel to the set `retired` instead.
 local listStarts = {}
 local function remainingChannels(record, number)
   local names = {}

@@ -3,7 +3,8 @@
 
 local function keyBytes() return (state.keys_new or 0) + (state.keys_old or 0) end
 
--- Idempotency keys count toward the size limit. They cannot be evicted early, so they displace at most half of the log.
+-- Returns how much of the size limit `largest` is left for events. Idempotency keys count toward the limit, but cannot
+-- be evicted early. They are charged at most half of the limit, so that they never displace all events.
 local function roomForEvents(largest) return largest - math.min(keyBytes(), largest / 2) end
 
 -- The idempotency keys of batches are in two hashes. When the new one has been in use for a key's lifetime, all keys in
@@ -43,7 +44,8 @@ local function noteOrphans(oldest)
   if boundary and tonumber(state.oldest or oldest) < oldest then redis.call('HSETNX', head, 'orphans', state.oldest) end
 end
 
--- Returns the next number above `number` at which a batch can start without following another one.
+-- Returns the next number above `number` at which a series of consecutive batches can start: after the switch to
+-- batches, or after a range of skipped numbers.
 local function nextStart(number)
   local found = number <= boundary and boundary + 1 or math.huge
   for to in string.gmatch(redis.call('HGET', head, 'skipped') or '', '(%d+) ') do
@@ -122,13 +124,13 @@ local function trim(allowance, oldest, largest)
   if not upto then return false end
   redis.call('XTRIM', log, 'MINID', digits(upto + 1))
   trimLists(counts, upto)
-  -- Only the poll script adds the leading zero, by which it detects older nodes.
+  -- Keep the leading zero of `oldest`, but never add one: poll.lua detects nodes of older versions by its absence.
   local zero = string.match(state.oldest or '', '^0') or ''
   redis.call('HSET', head, 'lost', digits(upto), 'bytes', digits(bytes), 'oldest', zero .. digits(left))
   return more
 end
 
--- Removes events of deleted channels. An event with several channels is removed with the last of them.
+-- Removes events of deleted channels. An event with several channels is removed once all of them are deleted.
 local function erase(allowance)
   local limit, queue = work + allowance, keyOf('deleted', '')
   local deletion = redis.call('LINDEX', queue, '0')

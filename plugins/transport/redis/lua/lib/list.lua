@@ -44,5 +44,6 @@ local function listedNumbers(first, bound, direction)
   end
 end
 
--- A pack has the number of its last event, so one with a number this much higher may begin with wanted events.
+-- How far to read beyond the last wanted number. A pack is stored under the number of its last event, so a pack with a
+-- higher number may begin with wanted events.
 local beyond = state.format == '1' and 0 or mostPieces - 1
