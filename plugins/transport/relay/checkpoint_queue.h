@@ -11,7 +11,8 @@ namespace sse::relay {
 /// The checkpoints that a link still has to send, in order. Owned by a Feed; lives on the control thread.
 ///
 /// A new peer receives thousands of checkpoints, and their version vectors repeat the numbers of all epochs that have
-/// ended. Those follow the first number, so the queue omits what a vector has in common there with the previous one.
+/// ended. These repeated entries come directly after a vector's first entry. To save memory, the queue omits the
+/// entries from the second one on for as long as they equal those of the previous vector.
 class CheckpointQueue {
  public:
   void push(const Checkpoint& checkpoint);

@@ -29,7 +29,7 @@ void Handover::update() {
 }
 
 void Handover::logOutcome() const {
-  // Nobody expects the values of a single node to survive it.
+  // Log nothing for a node that never had a peer, because its values are not expected to outlive it.
   if (!hub_.draining() || !hasValuesToHandOver() || (!had_peer_ && !isPeerAbsent())) return;
   const Outbound* partial = nullptr;
   for (const Outbound* link : successors()) {

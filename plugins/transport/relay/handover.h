@@ -37,7 +37,7 @@ class Handover {
   const Links& links_;
   const Progress& progress_;
   bool had_peer_ = false;
-  bool complete_ = false;  ///< stays true if that successor stops later, because it then hands the values over itself
+  bool complete_ = false;  ///< stays true if the successor stops later, since it then does its own handover
   ValueHandoverChanged published_;
   std::uint64_t published_steps_ = 0;  ///< sum of Outbound::steps of the successors that were still copying
 };

@@ -83,12 +83,13 @@ void Inbound::mergeValues(const ValuePage& page) {
   values_.after = page.next;
   if (page.more) return wantValues();
   values_.running = false;
-  // The next request acknowledges this page.
+  // A stopping peer waits for this last page to be acknowledged. Only the next request does that, so send one now.
   if (std::exchange(values_.urgent, false)) wantValues();
   if (!std::exchange(values_.has_ended, true)) owner_.onCaught(Scope::Own, {});
 }
 
-/// A starting node delays its readiness for as long as parts of a sync arrive.
+/// Reports progress with an empty PeerEvents, because a starting node delays its readiness while parts of a sync
+/// arrive.
 void Inbound::extendStartup() {
   if (hub_.starting()) hub_.host.bus().publish(PeerEvents{theirs_.name, {}, {}, true});
 }
@@ -124,7 +125,8 @@ bool Inbound::take(Frame& frame, const std::shared_ptr<const void>& storage) {
 
 void Inbound::takePresence(Present present) {
   auto& change = present.change;
-  // A whole list replaces the peer's clients, so the node must not see a part of it.
+  // A whole list replaces all of the peer's clients, but may span several frames. Collect them until the last frame,
+  // which has the ticket, so that the node never sees a partial list.
   if (partial_list_ && !change.whole) {
     std::ranges::move(change.here, std::back_inserter(partial_list_->here));
     std::ranges::move(change.gone, std::back_inserter(partial_list_->gone));

@@ -165,7 +165,7 @@ void Member::reportLag() {
 }
 
 void Member::broken(const std::string& reason, bool refused) {
-  // The address led back to this node, and no other process has responded there since.
+  // Do not report a failure if the address led back to this node and no other process has responded there since.
   if (reported_->state == LinkChanged::State::Self && theirs_.tag == hub_.host.node().tag) {
     state_ = State::Self;
     since_ = hub_.host.loop().now();
@@ -218,7 +218,8 @@ void Member::report(LinkChanged::State state, const std::string& reason) {
   };
   if (reported_ && facts(now) == facts(*reported_)) return;
   reported_ = now;
-  // In this order, a link whose copy is unfinished never shows as `connected`.
+  // Report a running copy of the peer's values before the link's state. A link whose copy is unfinished then never
+  // shows as `connected`.
   if (state == LinkChanged::State::Connected) reportValueCopy();
   hub_.host.bus().publish(std::move(now));
   reportValueCopy();

@@ -136,8 +136,8 @@ void Progress::tellAcknowledged() {
   hub_.host.bus().publish(PeersAcknowledged{least});
 }
 
-/// A peer's checkpoints arrive only on an inbound link. If a reading peer has none, its events are unknown, and the
-/// report is empty.
+/// A peer's checkpoints arrive only on an inbound link. If a peer reads from this node but has no such link, this node
+/// cannot know which events the peer holds, so the report is empty.
 void Progress::tellHeld() {
   if (!hub_.host.bus().wanted(PeersHold::kTopic)) return;
   auto held = hub_.host.journal().checkpoint().highest;
@@ -156,7 +156,8 @@ void Progress::tellHeld() {
   hub_.host.bus().publish(PeersHold{std::move(held)});
 }
 
-/// Once a disconnected peer is no longer awaited, it receives only the remaining history when it returns.
+/// Reports to the journal how far the peers have read, so that it keeps their unread events. Once a disconnected peer
+/// is no longer awaited (see Member::awaited), it receives only the remaining history when it returns.
 void Progress::tellFed() {
   const auto now = hub_.host.loop().now();
   auto least = hub_.host.journal().head();

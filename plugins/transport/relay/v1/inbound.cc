@@ -75,8 +75,8 @@ void Inbound::takeFloors(Floors floors) {
   }
 }
 
-/// The number for the peer's own epoch comes from its Hello, which has an event number as other nodes know it. The
-/// checkpoint has the peer's journal position instead.
+/// Completes the Want. The number reached in the peer's own epoch is taken from its Hello, not from the checkpoint: the
+/// Hello has an event number, as other nodes know it, whereas the checkpoint has a position in the peer's journal.
 void Inbound::takeFilled(Filled filled) {
   Caught caught{true, {{peer().tag, peer().head}}};
   if (copy_) {
