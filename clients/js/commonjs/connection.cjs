@@ -207,7 +207,10 @@ class Connection {
       });
     });
   }
-  /** Six buffered streams would leave the browser no connection for a poll, so only the scout keeps its stream open. */
+  /**
+   * Closes the stream and polls, while another connection (`route.scout`) tests for a buffering proxy. If all
+   * connections kept their streams open, six of them would leave the browser no connection for a poll.
+   */
   #pollOnce() {
     this.#abortStream();
     this.#poll(0, (head, body) => this.#parsePoll(head, body) ? this.#readPoll(head, body) : this.#stream());

@@ -98,8 +98,8 @@ class Endpoint {
   }
   /**
    * Returns the time until which `token` is considered valid after the node has accepted it: at most until a JSON Web
-   * Token expires. If the token appears to have expired already, this device's clock is ahead, and the difference is
-   * used as the interval.
+   * Token expires. If the token appears to have expired already, this device's clock is ahead, and the token is
+   * considered valid for as long as it appears to have been expired.
    * @param {string} token
    * @param {number} sentAt When the request was sent. A page that hangs may read the response much later.
    */

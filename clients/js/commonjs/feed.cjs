@@ -255,8 +255,8 @@ class Feed {
     if (report.type === "current") this.#onCaughtUp(report.vector);
   }
   /**
-   * A stream without an ID sends past events only for runs. This delivers those that the page had received before it
-   * was reloaded.
+   * A stream without an ID sends past events only for runs. This method delivers the events that the page had received
+   * before it was reloaded.
    * @param {Report} report
    * @param {Position} replay
    */
@@ -296,8 +296,8 @@ class Feed {
     this.#group = import_group.Group.join(this.endpoint.platform, this.#groupNames[0], this);
   }
   /**
-   * If waiting has not helped, the offer may name events that no node has any more. Reopening the stream produces a new
-   * offer.
+   * Waits for the feed's node to catch up with the leader's offer. If an earlier wait has not helped, the offer may
+   * name events that no node has any more, so the leader is asked to reopen the stream and make a new offer.
    */
   #lag() {
     if (this.#setbacks.lags > 0) this.#group.wishSoon({ reopen: true });

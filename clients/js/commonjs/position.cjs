@@ -76,9 +76,9 @@ class Position {
     if (!this.isAheadOf(id)) this.id = id;
   }
   /**
-   * Records the events that precede the subscription's start, which a lagging node may still send. Later vectors are
-   * ignored: they include chunks of a run that this node has omitted, and that another node may send in place of its
-   * own.
+   * Records the events that precede the subscription's start, which a lagging node may still send. Vectors after the
+   * first `current` are ignored. They also cover chunks of a run that the reporting node has omitted. Another node may
+   * deliver those chunks, and they must not be dropped as duplicates then.
    * @param {'had' | 'current'} comment
    * @param {Vector} vector
    */

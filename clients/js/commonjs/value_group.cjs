@@ -69,7 +69,7 @@ class ValueGroup {
     return [...this.#feeds].some((feed) => feed.endpoint.route.isMultiplexed);
   }
   /**
-   * A large snapshot is not downloaded again for the sake of other channels.
+   * A group with a large snapshot accepts no new channels, because adding one would download all values again.
    * @param {ValueFeed} feed
    */
   hasRoomFor(feed) {

@@ -43,13 +43,16 @@ class Follower {
   #closed = new AbortController();
   #isChecking = false;
   #isCheckDue = false;
-  /** Until a node has responded, an ended run may be much older than the messages. */
+  /** True until the first check succeeds. An ended run that this check finds may be much older than the messages. */
   #isFirstCheck = true;
   /** @type {Map<string, boolean>} Runs that were announced but not found yet, and whether each is overdue. */
   #expected = /* @__PURE__ */ new Map();
   /** @type {'current' | 'unverified' | 'stale'} Unverified at first, because the Back button restores old messages. */
   #freshness = "unverified";
-  /** The current response has hidden later prompts, or has replaced a response that the page never displayed. */
+  /**
+   * Whether to load the saved messages when the current response ends. This is needed if displaying the response has
+   * hidden later prompts, or if it has replaced a response that the page never displayed.
+   */
   #loadsAfterResponse = false;
   /**
    * @param {ChatSession} session
@@ -114,7 +117,10 @@ class Follower {
   get #isClosed() {
     return this.#closed.signal.aborted;
   }
-  /** `chat.messages` of `useChat` belongs to one render, but an updater receives the current list. */
+  /**
+   * `chat.messages` of `useChat` is a snapshot from one render and may be outdated. A function that is passed to
+   * `setMessages` receives the current list.
+   */
   get #messages() {
     let current = (0, import_refs.unref)(this.#chat.messages) ?? [];
     this.#chat.setMessages?.((messages) => current = messages);
@@ -135,7 +141,7 @@ class Follower {
     if (this.#expected.size > kMaxExpectedRuns) this.#expected.delete([...this.#expected.keys()][0]);
     this.check();
   }
-  /** The lost announcement may be for a run that has not begun yet. */
+  /** A lost announcement may be for a run that has not begun yet, so keep polling for a run of unknown name. */
   #onGap() {
     this.#freshness = "stale";
     this.#expected.set(kUnknownRun, true);
@@ -200,8 +206,8 @@ class Follower {
     }
   }
   /**
-   * A response that ended before the chat was mounted is displayed only if the messages still wait for it. It may have
-   * been saved, or even deleted since.
+   * A response that ended before the chat was mounted is displayed only if its prompt still lacks a response in the
+   * messages. The response may have been saved, or even deleted since. Returns true if it is skipped.
    * @param {ResponseReader} reader
    * @param {RunStatus} status
    * @param {() => boolean} isObsolete
@@ -269,7 +275,8 @@ class Follower {
     this.#start((signal) => this.#session.streamFor(reader, signal), extendsLast);
   }
   /**
-   * A run that does not name `previous` may be an older one from a lagging node. Checks again when the nodes agree.
+   * Called if the name of the new run does not refer to `previous`. The new run may then be an older one that a lagging
+   * node has reported, so this checks again once the nodes have had time to catch up.
    * @param {string} previous
    */
   async #verifyOrder(previous) {
@@ -298,7 +305,7 @@ class Follower {
     if ((0, import_messages.isNewResponse)(messages.at(-1), displayed)) this.#chat.clearError?.();
   }
   /**
-   * @param {boolean} [isRequired] Otherwise a failure is only logged. For example, a new chat may have nothing to load.
+   * @param {boolean} [isRequired] If false, a failure is only logged, because a new chat may have nothing to load.
    * @returns {Promise<UIMessage[] | undefined>}
    */
   async #loadSaved(isRequired) {

@@ -185,7 +185,7 @@ class ResponseReader {
     }
   }
   /**
-   * Polls until a node reports this run. A stream cannot wait for it: it would replay the previous run and then end.
+   * Polls until a node reports this run. A stream that is opened earlier would replay the previous run and then end.
    * @returns {Promise<RunStatus | undefined>} Undefined if the run has disappeared.
    */
   async #waitForRun() {

@@ -209,7 +209,8 @@ class ChatSession {
   }
   /**
    * Every tab that displays a response runs `sendAutomaticallyWhen`. The tab that requested the response continues it
-   * at once. The others do so only if it does not, one after the other. `writeAnswer` rejects any remaining duplicates.
+   * at once. The other tabs wait for a random time, and continue the response only if no tab has done so. `writeAnswer`
+   * rejects any remaining duplicates.
    * @param {ResponseReader} reader
    * @param {string} lockName Held by a tab of this browser whose continuation may not have begun yet.
    */

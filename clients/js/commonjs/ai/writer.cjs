@@ -80,7 +80,7 @@ class ResponseEncoder {
   #bytes = 0;
   #run;
   #maxBytes;
-  /** So many characters of JSON fit in a line, because each takes at most three bytes, even when escaped again. */
+  /** How many characters of JSON always fit in a line. Each takes at most three bytes, even when escaped again. */
   #safeLength;
   #summary;
   #number = 0;

@@ -41,7 +41,7 @@ class Nodes {
   #token;
   #fetch;
   #pool = new import_connection_pool.ConnectionPool();
-  /** Limits the concurrency of `request`. Publishes have their own, so that a stop never waits behind them. */
+  /** Limits the concurrency of `request`. Publishes have a separate limit, so a stop never waits behind them. */
   #ordering;
   /**
    * @param {string[]} urls
@@ -67,7 +67,7 @@ class Nodes {
   get count() {
     return this.#addresses.length;
   }
-  /** @param {string} node It has failed. Another request may have left it already. */
+  /** @param {string} node A node that has failed. Another request may already have switched to the next one. */
   leave(node) {
     if (node === this.current) this.#index = (this.#index + 1) % this.count;
   }

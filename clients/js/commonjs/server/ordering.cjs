@@ -143,7 +143,7 @@ function mergeable(calls) {
 class Turn {
   /** The next call for these channels must not start before this time. */
   holdUntil = 0;
-  /** @type {{ until: number, offsetMs: number }[]} Each abandoned attempt's hold, and the clock offset it assumed. */
+  /** @type {{ until: number, offsetMs: number }[]} When each abandoned attempt expires, and its clock offset. */
   abandoned = [];
   /** @type {number | undefined} When the retry timeout of the current request began, once it has had a slot. */
   since;

@@ -206,7 +206,8 @@ class Upload {
     this.#failures += 1;
   }
   /**
-   * The node has another run and does not know this one. With the relay, it may only lag behind the other nodes.
+   * The node has another run and does not know this one. With the relay, the node may just be lagging, so the error is
+   * temporary at first.
    * @param {number} status
    * @param {string} code
    */
