@@ -68,7 +68,7 @@ struct Shared {
   InflightLimiter inflight = {};
   Filters filters = {};
   /// Calls `done`, on any thread, when the journal has everything that peers have sent so far. `timeout` limits the
-  /// wait for buffered marks. Must be set before PeerProgress::isReported becomes true.
+  /// wait for run events that arrived out of order. Must be set before PeerProgress::isReported becomes true.
   std::function<void(std::function<void()> done, Duration timeout)> await_arrivals = {};
   /// Source of the random bits in run numbers and writer numbers.
   std::function<std::uint64_t()> random = base::randomNumber;

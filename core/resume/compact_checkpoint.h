@@ -11,12 +11,13 @@ namespace sse::resume {
 
 /// A checkpoint that shares the unchanging part of its version vector with other checkpoints of the same node.
 ///
-/// A vector lists the node's own epoch first, and then the others, the most recently advanced one last. The number of a
-/// stopped process never changes again, so such numbers collect near the beginning, one for each restart in the
-/// cluster. That order affects only how much memory is saved: any vector is restored exactly. An immutable value. [any]
+/// The vector holds the highest event number of each epoch: the node's own epoch first, then the others from least to
+/// most recently updated. Each restart in the cluster leaves an entry that never changes again, so these entries
+/// collect near the front, where they can be shared. A vector in another order saves less memory, but is still restored
+/// exactly. An immutable value. [any]
 class CompactCheckpoint {
  public:
-  /// Omits the `shared` numbers after the first one of the vector. `base` must begin with those numbers.
+  /// Stores `whole` without the vector entries at indexes 1 to `shared`. `base` must begin with those entries.
   CompactCheckpoint(const Checkpoint& whole, std::shared_ptr<const std::vector<Identity>> base, std::size_t shared);
 
   [[nodiscard]] std::uint64_t position() const { return rest_.position; }
@@ -39,7 +40,7 @@ class CheckpointCompactor {
  private:
   std::shared_ptr<const std::vector<Identity>> base_;
   std::vector<Identity> previous_;  ///< the previous checkpoint's vector, without its first number
-  std::size_t wasted_ = 0;          ///< the numbers that were stored although a newer base would have had them
+  std::size_t wasted_ = 0;          ///< count of copied entries that an up-to-date `base_` would have shared
 };
 
 }  // namespace sse::resume

@@ -7,9 +7,10 @@
 
 namespace sse::channel {
 
-/// The journal positions of one channel's rejected marks. A reader may still encounter these marks, either on a page of
-/// the event log or because they were accepted at first and revoked later. Owned by the channel's RunState;
-/// MarkIntake has one more for the marks of all channels together. Not thread-safe.
+/// The journal positions of one channel's rejected marks. A mark is metadata that states an event's role in a run (see
+/// mark.h). A reader may still encounter a rejected mark, either on a page of the event log or because it was accepted
+/// at first and revoked later. Owned by the channel's RunState; MarkIntake has another instance for the marks of all
+/// channels together. Not thread-safe.
 ///
 /// Consecutive rejected marks are stored as one range. For example, the 256 chunks that a writer had in flight when it
 /// moved to another node need only one range.

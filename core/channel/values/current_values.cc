@@ -65,8 +65,8 @@ bool CurrentValues::isServing() const {
   return parts_.value_intake.state == State::Serving;
 }
 
-/// The table's floor can be ahead of the journal, because another node may have saved the values up to a number in the
-/// event log that belongs to no event.
+/// Returns the number up to which the table is current. After a load, the table's floor can exceed the journal's newest
+/// event number: the event log can skip numbers, and another node may have saved the values at a skipped one.
 std::uint64_t CurrentValues::head() const {
   if (!parts_.names.followsLog()) return parts_.value_intake.changes();
   return std::max(parts_.names.nameOf(parts_.store.head()).number, parts_.values.floor());
@@ -160,7 +160,8 @@ std::vector<Identity> CurrentValues::takenIn() const {
 
 ValueQuery CurrentValues::query(std::uint64_t after) const {
   const base::Lock lock(parts_.mutex);
-  // Request the first table in full, because its values may be older than any loss that the peers remember.
+  // Request all values until one peer's table has been merged. Before that, takenIn() may include old events that this
+  // node never received, because the peers no longer remember evicting them and so did not report them as lost.
   return {after, groups().digest(), merged_.empty() ? std::vector<Identity>() : takenIn()};
 }
 

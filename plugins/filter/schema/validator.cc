@@ -27,7 +27,7 @@ struct Validator::Program {
     std::unique_ptr<valijson::Schema> parsed;  ///< from the check's fragment, if it has one
   };
   std::vector<std::vector<Step>> subschemas;
-  std::size_t steps = 0;  ///< to run each check once
+  std::size_t steps = 0;  ///< cost of running every check once, in the units of Evaluation::spend
 };
 
 namespace {
@@ -46,7 +46,7 @@ struct TooComplex {};
 struct Violation {
   std::string text;       ///< relative to the value
   std::size_t depth = 0;  ///< of the invalid field below the value
-  bool mismatch = false;  ///< see Check::Report::Mismatch
+  bool mismatch = false;  ///< the error suggests that the publisher meant another branch of anyOf or oneOf
 
   /// Ranks the failed branches of anyOf or oneOf: the higher the rank, the more likely the publisher meant that branch.
   /// Deeper errors rank higher. A mismatch in the value or one of its direct fields ranks lowest, because it usually

@@ -64,7 +64,7 @@ class Reader {
   bool notified_ = false;
   bool leaving_ = false;
   bool holds_ = false;
-  bool cut_off_ = false;  ///< from the last ReachChanged
+  bool cut_off_ = false;  ///< this node is cut off from its peers, so published rows stay in the table
   Lease lease_;           ///< as last written to the database
   Cursor cursor_;
   std::string server_;  ///< the server that `cursor_` belongs to

@@ -178,8 +178,8 @@ void Session::becomeReady() {
   events_.ready();
 }
 
-/// The server checks each renewal against the previous lease. SlotLocator::confirm covers the time before the
-/// first one.
+/// The server rejects a renewal during a slot migration, or if the previous lease has expired. A migration that was
+/// cancelled before the session's first lease goes unnoticed here, so SlotLocator::confirm checks for that case.
 void Session::renewLease() {
   const std::string_view time[] = {"TIME"};
   call(Script::Command, time, [this, sent_at = host_.loop().now()](const Result<Reply>& reply) {

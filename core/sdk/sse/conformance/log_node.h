@@ -57,7 +57,7 @@ class LogNode {
   std::vector<Entry> older(const std::string& channel, std::uint64_t after, std::uint64_t until) {
     return read({channel}, after, until).events;
   }
-  /// Returns the number before the newest event of `channel` or broadcast, up to `until`.
+  /// Finds the newest event up to `until` that is on `channel` or is a broadcast. Returns the position just before it.
   std::optional<std::uint64_t> beforeNewest(const std::string& channel, std::uint64_t until);
 
   [[nodiscard]] Instance& instance() { return instance_; }
