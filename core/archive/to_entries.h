@@ -45,7 +45,8 @@ class EntryConverter {
   /// record.
   void finish(Entries& out);
 
-  /// The number of events that were left out because they predate their channel's `latest` group, which rejects them.
+  /// Returns how many events were skipped because their channel now has `latest` enabled and they cannot be current
+  /// values, such as chunks of runs and events with several channels.
   [[nodiscard]] std::uint64_t incompatibleEvents() const { return incompatible_events_; }
 
  private:

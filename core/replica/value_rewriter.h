@@ -12,17 +12,18 @@
 
 namespace sse::replica {
 
-/// Returns true if the saved copy in `state` may lack changes that a table of `groups` has, given that `known` was the
-/// last state consistent with that table. Returns false for the copy of another event log, which always takes
-/// precedence.
+/// Returns true if the copy of the current values in storage may lack changes that this node's in-memory table has.
+/// `state` is the copy's current metadata, `known` is its metadata when it was last consistent with the table, and
+/// `groups` are the table's channel groups. Returns false if the copy belongs to another event log, because such a copy
+/// always takes precedence.
 [[nodiscard]] bool needsRewrite(const CopyState& state, const CopyState& known, const std::vector<std::string>& groups);
 
 /// Replaces an incomplete saved copy with this node's complete table of current values. Owned by SavedValues. [control]
 ///
 /// A rewrite has three steps: it deletes the rows of channels that have no value, writes the values that had been saved
 /// before, and marks this node's groups as rewritten in the state record. Newer changes are then saved in the ordinary
-/// way. Other nodes with a complete table rewrite any further groups that they have. Every write starts a new epoch, so
-/// all nodes end up with the same values even if the rewrite is interrupted.
+/// way. Other nodes with a complete table rewrite any further groups that they have. Every write changes
+/// CopyState::epoch, which makes all nodes reload the copy, so they agree even if the rewrite is interrupted.
 ///
 /// Each write is conditional on the state that was read just before it. It is sent only if the table has followed the
 /// same event log without a gap, up to every event that the copy contains. An older table can thus never replace newer
@@ -43,7 +44,8 @@ class ValueRewriter {
   };
   explicit ValueRewriter(Parts parts);
 
-  /// `known` is the last state that was consistent with the table. The table has every removal after its saved numbers.
+  /// Starts a rewrite. `known` is the copy's metadata when it was last consistent with the table. The table must still
+  /// record every removal of a value that happened after the event numbers in `known.saved`.
   void rewrite(const CopyState& known);
   /// Counts the pages that were read or written, so that a caller can see progress.
   [[nodiscard]] std::uint64_t pagesDone() const { return pages_done_; }

@@ -47,7 +47,8 @@ class ValueReader : public Tap {
   using Changes = channel::CurrentValues::Changes;
   struct Format {
     std::size_t batch_bytes;
-    bool needs_places;  ///< if false, `beginValue` may receive 0 as the place
+    /// True if `beginValue` uses `place`, the value's position in the table's order of changes. If false, it may be 0.
+    bool needs_places;
   };
 
   ValueReader(channel::CurrentValues& values, const channel::ValueCursor& cursor, Format format)
@@ -75,7 +76,7 @@ class ValueReader : public Tap {
   channel::CurrentValues& values_;
   const Format format_;
   std::shared_ptr<std::vector<channel::EntryRef>> rest_;  ///< the part of the batch that did not fit its first chunk
-  std::vector<std::uint64_t> places_;                     ///< of `rest_`, if the format needs them
+  std::vector<std::uint64_t> places_;                     ///< Value::place of each entry in `rest_`, if needed
   std::size_t next_ = 0;                                  ///< index in `rest_`
   std::optional<std::string_view> body_;                  ///< what is left of a value that has been begun
   bool current_ = false;

@@ -69,8 +69,8 @@ struct WriterMark {
   std::string_view about = {};  ///< Begin and Open only: JSON object that describes the writer
   std::int64_t ended_ms = 0;    ///< End only: Unix time of the End, or 0 if not recorded
   Basis basis = {};
-  /// True for an End requested with `?end=lost`. Unlike a timeout, it cannot be revoked, so `ending` is Stopped and the
-  /// rules treat it as such. Readers still see the reason `lost`.
+  /// True for an End requested with `?end=lost`. With the relay, a later mark can reopen a run that timed out
+  /// (Ending::Lost). A requested End must be final, so its `ending` is Stopped, but readers see the reason `lost`.
   bool failed = false;
 
   /// Identifies the body. All requests that send the same body under one Idempotency-Key share this name.

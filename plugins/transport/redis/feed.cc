@@ -15,7 +15,8 @@ namespace {
 constexpr std::size_t kFirstReadCount = 16;
 constexpr std::size_t kMaxReadCount = 1'000;
 constexpr std::size_t kReadBytes = 1 << 20;  ///< the approximate size of a reply
-constexpr const char* kWaitMs = "1000";      ///< for an event; after FLUSHALL nothing else ends the wait
+/// Timeout of a blocking XREAD. FLUSHALL does not unblock the read, so the feed needs it to detect a deleted log.
+constexpr const char* kWaitMs = "1000";
 /// A stream ID is `<event number>-<time>`. This suffix gives the highest possible ID for an event number.
 constexpr const char* kAnyTime = "-18446744073709551615";
 /// A read has a fixed cost, so the feed pauses while small batches arrive faster than it reads them.

@@ -18,8 +18,8 @@
 
 namespace sse::redis {
 
-/// Follows the log, and publishes every event on the bus in the order of their numbers. It also reads the notices, if
-/// they are wanted. Owned by the plugin. [control]
+/// Follows the log, and publishes every event on the bus in the order of their numbers. If this node needs presence
+/// updates or lookups from its peers, it also reads their Redis stream; see Notices. Owned by the plugin. [control]
 class Feed {
  public:
   struct Callbacks {

@@ -25,8 +25,9 @@ class OutgoingBatch {
   [[nodiscard]] bool isFull() const;
   [[nodiscard]] const std::vector<std::uint64_t>& tickets() const { return tickets_; }
 
-  /// Appends the script's arguments from the number of events on. They point into this object. `node` is how the field
-  /// `by` starts; the tickets follow as ranges, such as "17-20,22-22".
+  /// Appends the arguments of append_batch.lua to `words`, except for the first three. They point into this object.
+  /// One of them is stored as the field `by`, which identifies the publishes. It consists of the prefix `node` and the
+  /// events' tickets (values of this node's publish counter) as ranges, such as "17-20,22-22".
   void appendArguments(std::string_view node, std::vector<std::string_view>& words);
 
  private:

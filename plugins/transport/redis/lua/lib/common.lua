@@ -43,11 +43,14 @@ local function sizeOf(texts, from, to)
   return size
 end
 
--- Estimates the memory of a batch or a block of this length, including its key and its stream entry or index entry.
+-- Estimates the memory of a Redis string of `length` bytes that holds a batch of events or a block of the channel
+-- index. It includes the key, and the entry that refers to it in the log's stream or in the sorted set `blocks`.
 local function memoryOf(length) return 160 + length + math.floor(length / 8) end
 
--- `countOf` returns how many event numbers a record covers. A pack or a batch has the number of its last event.
+-- The maximum number of chunks in a *pack*, which is one record that holds several chunks of a run.
 local mostPieces = 256
+
+-- Returns how many event numbers a record covers. A pack or a batch is stored under the number of its last event.
 local function countOf(texts, from)
   return (texts[from] == 'pack' or texts[from] == 'batch') and tonumber(texts[from + 3]) or 1
 end
