@@ -9,8 +9,9 @@
 
 namespace sse::channel {
 
-/// Finds a channel's policy: that of the first matching group in `Limits::groups`, or else the node's default. Each log
-/// caches its group until the limits change. Owned by Retention, and used under the journal's lock.
+/// Finds a channel's Policy, which includes its history limits: that of the first matching channel group in
+/// `Limits::groups`, or else the node's default. Each log caches its group until the limits change. Owned by Retention,
+/// and used under the journal's lock.
 class Policies {
  public:
   explicit Policies(const Limits& limits) { take(limits); }

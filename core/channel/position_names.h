@@ -33,7 +33,7 @@ class PositionNames {
   /// Returns the position at which the current log's numbering begins, or 0 if this node numbers events itself. [any]
   [[nodiscard]] std::uint64_t base() const { return newest_.load(std::memory_order_acquire)->base; }
   /// True once the journal takes its event numbers from a transport's log, which begins with the first `follow`. Until
-  /// then it is false even if the transport has a log: see publish::Shared::hasLog. [any]
+  /// then it is false even if the transport has a log: use publish::Shared::hasLog to test for that. [any]
   [[nodiscard]] bool followsLog() const { return base() != 0; }
   /// Returns the position up to which the log's events were never in this journal, or 0 without an event log. [any]
   [[nodiscard]] std::uint64_t start() const { return newest_.load(std::memory_order_acquire)->start; }

@@ -16,7 +16,7 @@ struct Ranking {
   std::string prefix;  ///< only channels whose names start with this are ranked
 };
 
-/// The first `max` channels, the busiest first. [worker]
+/// Returns the `max` highest-ranked channels, the busiest first. [worker]
 [[nodiscard]] std::vector<Listed> busiest(const Listing& listing, const Ranking& ranking, std::size_t max);
 
 }  // namespace sse::channel

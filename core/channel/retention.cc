@@ -101,8 +101,9 @@ bool Retention::prepareView(std::string_view pattern, const VersionVector& arriv
   return true;
 }
 
-/// Evicts one slice of the oldest idle view if there are too many. Returns false if there is nothing to evict. A
-/// recently used view is spared, because a request may be waiting for it.
+/// If too many views have no readers, evicts a bounded number of entries from the oldest, and removes it once it is
+/// empty. Returns false if there is nothing to evict. A recently used view is spared, because a request may be waiting
+/// for it.
 bool Retention::shrinkIdleViews(std::int64_t now_us) {
   StoredLog* view = store_.idle.oldestView();
   if (store_.idle.views() < limits_.idle_views || view->idle.last_used + kAwaitedViewUs > now_us) return false;
@@ -415,9 +416,9 @@ void Retention::forgetRun(StoredLog& log) {
   log.growth.reset();
 }
 
-/// Returns the run's next deadline: when its writer times out or, once it has ended, when its events or its name
-/// expire. The deadline is earlier if events of the previous run remain. Those are evicted after a short delay, so that
-/// readers and peers that keep up still receive them.
+/// Returns the run's next deadline: when its writer times out or, once it has ended, when its events expire or, after
+/// that, the record that it has ended. The deadline is earlier if events of the previous run remain. Those are evicted
+/// after a short delay, so that readers and peers that keep up still receive them.
 std::int64_t Retention::runDueAt(const StoredLog& log) const {
   const Run& run = *log.run();
   const std::int64_t timeout = run.timeout_ms;

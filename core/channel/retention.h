@@ -47,9 +47,9 @@ class AgeOrder {
   std::set<std::pair<std::int64_t, StoredLog*>> order_;
 };
 
-/// Orders the channels that have lost events by their latest loss, using increasing stamps. Each peer link remembers
-/// the last stamp it has seen, and examines only later ones. A channel gets a new stamp only if a link has seen its
-/// current one, so an eviction costs one comparison as long as all peers keep up. Owned by Retention.
+/// Orders the channels that have lost events by their latest loss, using sequence numbers called *stamps*. Each peer
+/// link remembers the last stamp it has seen, and examines only later ones. A channel gets a new stamp only if a link
+/// has seen its current one, so an eviction costs one comparison as long as all peers keep up. Owned by Retention.
 class LossOrder {
  public:
   /// Records that `log` has lost an event that was published at `published_at`.
@@ -79,6 +79,9 @@ class LossOrder {
 /// channels. Entries that live readers or connected peers have not read yet may exceed the history limits, up to the
 /// limits `backlog_*` and `burst`. Owned by the journal; the caller of each function holds the journal's lock.
 ///
+/// A `log` is a channel log in memory, and a *view* is the log of a pattern (see patterns/views.h). Begin, End and the
+/// other marks of a run are defined in runs/mark.h.
+///
 /// When the budget is exceeded, the oldest entry of all is evicted. However, while runs use more than half of the
 /// budget, ended runs are evicted first.
 class Retention {
@@ -92,14 +95,15 @@ class Retention {
   }
   [[nodiscard]] const Limits& limits() const { return limits_; }
   [[nodiscard]] const Policy& policyOf(const StoredLog& log) const { return policies_.of(log); }
-  /// Sets the time to `now_us`, unless it was later already.
+  /// Advances the clock that `latest` returns to `now_us`. The clock never moves backward.
   void advance(std::int64_t now_us) { latest_us_ = std::max(latest_us_, now_us); }
   [[nodiscard]] std::int64_t latest() const { return latest_us_; }
 
   /// Finds or creates the log of `channel`. Returns null if `limits.channels` is reached and every channel is in use.
   StoredLog* findOrMake(std::string_view channel, std::int64_t now_us);
-  /// Implements Journal::prepareView, and also returns true if there is no room for the view. `arrived` is passed to
-  /// ViewFill. Before creating a view, it evicts idle views in excess of Limits::idle_views.
+  /// Creates the view of `pattern` if necessary, and does a bounded part of the work of filling it with existing
+  /// events. Returns true if the view is complete or there is no room for it. `arrived` is this node's version vector.
+  /// Before creating a view, it evicts idle views in excess of Limits::idle_views.
   bool prepareView(std::string_view pattern, const VersionVector& arrived, std::int64_t now_us);
   /// Evicts entries that exceed the limits of `log` or of the whole journal. Call it after adding an entry to `log`.
   void enforce(StoredLog& log);
@@ -118,7 +122,8 @@ class Retention {
   bool noteLoss(StoredLog& log, const Entry& loss, std::int64_t now_us);
   /// Records that `log` and its views do not retain the event at `position`. Readers fetch it from the event log.
   void noteSkipped(StoredLog& log, std::uint64_t position);
-  /// Records the newest entry as lost in `view`, whose pattern was not evaluated and might have matched.
+  /// Records the journal's newest entry as lost in `view`. Call it if the view's pattern might have matched, but was
+  /// not evaluated because the time budget for slow patterns was used up.
   void noteUntried(StoredLog& view, const Entry& entry);
   /// Updates the run counters and the deadline of `log`. Call it after any change to its RunState, except for a chunk.
   void updateRunState(StoredLog& log);
@@ -137,10 +142,10 @@ class Retention {
   VersionVector lost_anywhere;
   /// For each epoch, the highest number in a lost range reported by a peer. These events never had a position here.
   VersionVector never_came;
-  /// A change of `lost_anywhere` is recorded here as a loss of the broadcast log.
+  /// The channels that have lost events. A change of `lost_anywhere` is recorded as a loss in Store::broadcasts.
   LossOrder loss_order;
   RunCounts runs;
-  OpenRunFilter open_runs;  ///< the runs in RunCounts::written
+  OpenRunFilter open_runs;  ///< channels with a run in progress, except for runs that consist of Edits
   /// End entries for runs whose writers have timed out. `sweep` adds one every second until the run has ended.
   std::vector<EntryRef> overdue;
   /// Writer timeouts start no earlier than this time.
@@ -156,7 +161,7 @@ class Retention {
   [[nodiscard]] std::uint64_t ownLost() const { return own_lost_; }
   /// Returns the position of the newest event, from any node, that is missing from the journal.
   [[nodiscard]] std::uint64_t anyLost() const { return std::max(any_lost_, deleted_.newest()); }
-  /// Like anyLost, but ignores the entries in `deletedEntries`.
+  /// Like anyLost, but ignores entries that a channel deletion removed and whose IDs `deletedEntries` still has.
   [[nodiscard]] std::uint64_t lostWithoutRecord() const { return any_lost_; }
   [[nodiscard]] const DeletedEntries& deletedEntries() const { return deleted_; }
   /// Evicted channels may have had events up to this position.
@@ -198,9 +203,9 @@ class Retention {
   std::set<StoredLog*> swollen_;  ///< channels that exceed their history limits until readers and peers catch up
   Losses losses_;
   std::uint64_t aged_ = 0;  ///< entries up to this position have expired or are in channels with runs
-  std::map<std::uint64_t, StoredLog*> ended_;   ///< by LocalRunState::end_order
+  std::map<std::uint64_t, StoredLog*> ended_;   ///< channels with an ended run, keyed by the End's position + 1
   std::uint64_t emptied_ = 0;                   ///< runs in `ended_` up to this key have only their End left
-  std::map<std::uint64_t, StoredLog*> edited_;  ///< by LocalRunState::edit_order
+  std::map<std::uint64_t, StoredLog*> edited_;  ///< channels with Edits, keyed by the newest Edit's position
   std::map<const StoredLog*, ViewFill> fills_;  ///< views that are still being filled with older events
 
  public:

@@ -25,8 +25,8 @@
 
 namespace sse::channel {
 
-/// An LRU list of the channels that have no readers. The list is intrusive, so an update only changes a few pointers.
-/// Owned by the Store and guarded by the journal's lock.
+/// An LRU list of the channels and *views* (the logs of patterns; see patterns/views.h) that have no readers. The list
+/// is intrusive, so an update only changes a few pointers. Owned by the Store and guarded by the journal's lock.
 class IdleOrder {
  public:
   /// Makes `log` the most recently used, as of `now_us`.
@@ -81,7 +81,7 @@ struct Arrival {
   Identity identity;
   std::int64_t now_us = 0;
   bool from_sync = false;  ///< history that arrived late, or the `gap` that follows it; see Arrivals
-  bool hidden = false;     ///< see Entry::hidden
+  bool hidden = false;     ///< the entry's mark was rejected here, so it is kept only for peers
 };
 
 /// Holds the node's entries by position and its channels by name. An entry is an event, a deletion or a lost range. The
@@ -126,23 +126,24 @@ class Store {
 
   // Entries.
 
-  /// Assigns the next position to the entry and adds it to `log`. For `recent_bytes`, see StoredLog::push.
+  /// Assigns the next position to the entry and adds it to `log`. `recent_bytes` is how far a live reader of the log
+  /// may fall behind; see StoredLog::push.
   void append(Entry& entry, StoredLog& log, const Arrival& arrival, std::size_t recent_bytes);
   /// Adds the newest entry to another log. An entry stays in the store until all of its logs have removed it.
   void addTo(Entry& entry, StoredLog& log, std::size_t recent_bytes);
   /// Adds an entry to the front of another log.
   void addBefore(Entry& entry, StoredLog& log, std::size_t recent_bytes);
-  /// Moves the head by one without an entry, and returns that position.
+  /// Consumes the next position without adding an entry, and returns that position.
   std::uint64_t skip() { return ++head_; }
   /// Advances the head so that the next entry gets `position`, but never moves it back. Used for event logs that skip
   /// numbers.
   void skipTo(std::uint64_t position) { head_ = std::max(head_, position - 1); }
-  /// Removes the oldest entry of `log`. If a reader could miss it (`missed`), raises the log's floor to its position.
-  /// The entry stays valid until `takeRemoved`.
+  /// Removes the oldest entry of `log`. If a reader could miss it (`missed`), its position becomes the log's *floor*,
+  /// up to which events count as evicted. The entry stays valid until `takeRemoved`.
   const Entry& removeOldest(StoredLog& log, bool missed);
   /// Removes an entry from `log` if it is there, without raising the log's floor.
   void takeOut(Entry& entry, StoredLog& log);
-  /// Hands over what was removed since the last call, so that the caller can free it without the lock.
+  /// Returns the entries removed since the last call, so that the caller can free them after releasing the lock.
   [[nodiscard]] std::vector<EntryRef> takeRemoved() { return std::exchange(removed_, {}); }
 
   /// The newest position.

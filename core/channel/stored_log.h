@@ -16,7 +16,7 @@ namespace sse::channel {
 
 class StoredLog;
 
-/// A channel's links in IdleOrder.
+/// A channel's links in IdleOrder (store.h), the LRU list of channels without readers.
 struct IdleLink {
   StoredLog* older = nullptr;
   StoredLog* newer = nullptr;
@@ -37,13 +37,13 @@ struct KnownGroup {
 
 /// A channel's record in LossOrder, which lists the channels that have lost events.
 struct LossMark {
-  std::uint64_t stamp = 0;                ///< 0 if the channel has lost nothing
+  std::uint64_t stamp = 0;                ///< sort key in LossOrder; 0 if the channel has lost nothing
   std::int64_t published_at = INT64_MIN;  ///< publish time of the newest lost event
   std::int64_t unplaced_at = INT64_MIN;   ///< likewise, for events lost before this node received its history
   std::int64_t of_run_at = INT64_MIN;     ///< likewise, for events of a run that this node never received
 };
 
-/// Sets of loops, one bit each.
+/// Bit masks with one bit for each event loop.
 struct LoopBits {
   std::uint64_t readers = 0;   ///< loops with readers of this channel
   std::uint64_t notified = 0;  ///< those of `readers` that were notified of new entries and have not read them all
@@ -54,10 +54,10 @@ struct LogExtra {
   VersionVector lost;  ///< for each epoch, the newest event that this node dropped or never received
   LossMark loss;
   KnownViews views;
-  std::int64_t due = 0;          ///< the log's deadline in AgeOrder, or 0 if it is not scheduled
-  std::int64_t doubt_until = 0;  ///< see Runs::noteDoubt and Runs::noteRewind
-  std::uint64_t left_out = 0;    ///< for a view: position of the newest event that it lacks but its channel retains
-  // Only the log itself writes these.
+  std::int64_t due = 0;          ///< when the log is next checked for expiry, or 0 if it is not scheduled
+  std::int64_t doubt_until = 0;  ///< a run that begins before this time starts with a gap; see Runs::noteDoubt
+  std::uint64_t left_out = 0;    ///< in a pattern's log: newest position that it lacks but a channel retains
+  // Only StoredLog writes these positions. See its functions `fullFloor`, `silentFloor` and `ordersFloor`.
   std::uint64_t backfill_floor = 0;
   std::uint64_t silent_floor = 0;
   std::uint64_t orders_floor = 0;
@@ -82,7 +82,7 @@ class StoredLog final : public Log {
   [[nodiscard]] std::uint32_t countBefore(std::int64_t time_us) const;
   /// The newest entry, or null.
   [[nodiscard]] const Entry* newest() const { return count_ > 0 ? at(count_ - 1) : nullptr; }
-  /// Index of the oldest entry that is recent: see `push`.
+  /// Returns the index of the oldest entry that a live reader may still have unread without being too slow; see `push`.
   [[nodiscard]] std::uint32_t recent() const { return recent_; }
   [[nodiscard]] Extent extent() const;
 
@@ -118,7 +118,7 @@ class StoredLog final : public Log {
 
   LoopBits loops;
   IdleLink idle;
-  std::unique_ptr<LocalRunState> growth;  ///< null if the channel has had no mark
+  std::unique_ptr<LocalRunState> growth;  ///< state of the channel's run; null if the channel has had no mark
   mutable KnownGroup group;
   bool plain = false;      ///< the channel has had an ordinary event since its creation or last deletion
   bool recovered = false;  ///< the channel's earlier state has been recovered from the event log

@@ -8,7 +8,8 @@ namespace {
 
 constexpr std::int64_t kReportIntervalUs = 1'000'000;
 
-/// Creates the run's `lost` End, which is accepted only if no event restarts the writer timeout in the meantime.
+/// Creates the mark that ends a run as `lost` because its writer has timed out. The mark is accepted only if no event
+/// restarts the timeout in the meantime.
 EntryRef lostEnd(const StoredLog& log) {
   const Run& run = *log.run();
   return entryOf(log.name(), WriterMark{.step = Step::End,
@@ -43,7 +44,7 @@ std::size_t Retention::Sweep::sweepSwollen(std::size_t max) {
   return done;
 }
 
-/// An event that a disconnected peer has not received is kept as long as ordinary history.
+/// Removes expired ephemeral events. One that a disconnected peer has not received is kept as long as ordinary history.
 std::size_t Retention::Sweep::sweepEphemeral(std::size_t max) {
   std::size_t done = 0;
   for (; done < max; ++done) {
@@ -99,7 +100,8 @@ std::size_t Retention::Sweep::sweepByPolicy(std::size_t max) {
   return done;
 }
 
-/// The End is kept as long as the channel itself, so that a node that starts later receives it.
+/// Evicts the expired events of a run and detects a writer timeout. The run's last event, its End, is kept as long as
+/// the channel itself, so that a node that starts later receives it.
 std::size_t Retention::Sweep::sweepRun(StoredLog& log, std::size_t max) {
   const Run& run = *log.run();
   const bool spent =

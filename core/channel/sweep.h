@@ -32,9 +32,10 @@ class Retention::Sweep {
   const std::int64_t now_us_;
 };
 
-/// A channel without readers keeps its floor at least this long, regardless of the history settings.
+/// A channel without readers is kept at least this long, regardless of the history settings, so that the node still
+/// knows up to which position its events were evicted.
 inline constexpr std::int64_t kMinIdleUs = 60'000'000;
-/// An ended channel is kept at least this long, unless its writer has set a TTL.
+/// The events of an ended run are kept at least this long, unless its writer has set a TTL.
 inline constexpr std::int64_t kMinTtlMs = 600'000;
 
 /// Returns true for an event that was sent to a single live stream at least a minute ago. A stream can miss it only if

@@ -9,10 +9,11 @@
 
 namespace sse::channel {
 
-/// Tracks which loops have new entries to read, and in which channels. Owned by the journal. Callers must hold the
-/// journal's lock.
+/// Tracks which event loops have new entries to read, and in which channels. Owned by the journal. Callers must hold
+/// the journal's lock.
 ///
-/// Invariant: once a loop's reader bit is set in a log, the loop is notified of every later entry of that log.
+/// Invariant: once a loop is registered as a reader of a channel log (LoopBits::readers), the loop is notified of every
+/// later entry of that log.
 class WakeList {
  public:
   static constexpr unsigned kMaxLoops = 64;

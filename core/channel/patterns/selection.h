@@ -21,7 +21,7 @@ class Selection final : public ChannelSet {
   /// If the time budget is used up, a slow pattern is assumed to match every channel that starts with the pattern's
   /// literal prefix. That is safe because subscribing to a pattern requires permission on all of those channels.
   [[nodiscard]] bool has(std::string_view channel) const override;
-  /// Like `has`, but returns nullopt instead of assuming a match. All calls share the budget of one MatchTime step.
+  /// Like `has`, but returns nullopt instead of assuming a match. Unlike `has`, it never renews the time budget.
   [[nodiscard]] std::optional<bool> tryHas(std::string_view channel) const;
   [[nodiscard]] bool hasByName(std::string_view channel) const;
   [[nodiscard]] bool hasPatterns() const { return !patterns_.empty(); }

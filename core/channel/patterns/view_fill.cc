@@ -64,7 +64,7 @@ bool ViewFill::addNewest(Store& store, const Config& config) {
     next_.insert(std::move(newest));
     return true;
   }
-  const bool is_added = view_.size() > 0 && view_.at(0) == &entry;  // through another of its channels
+  const bool is_added = view_.size() > 0 && view_.at(0) == &entry;  // an event can have several channels
   if (belongsInViews(entry) && !is_added) {
     if (view_.size() >= config.policy.events || view_.bytes() >= config.policy.bytes) {
       left_out_ = position;

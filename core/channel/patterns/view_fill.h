@@ -12,13 +12,14 @@
 
 namespace sse::channel {
 
-/// Fills a new view with existing events: the newest from all matching channels, up to the limits of a single channel.
-/// The view treats older events as lost. The work is done in slices, between which the journal may change. Owned by
-/// Retention until it is done; the caller of each function holds the journal's lock.
+/// Fills a new *view*, which is the channel log of a pattern (see views.h), with existing events: the newest from all
+/// matching channels, up to the limits of a single channel. The view treats older events as lost. The work is done in
+/// slices, between which the journal may change. Owned by Retention until it is done; the caller of each function holds
+/// the journal's lock.
 ///
 /// It first finds the matching channels, then merges their events from newest to oldest. For example, a view has room
-/// for 3 events, `news/a` has events 1 and 7, and `news/b` has 2, 5 and 6. The view gets 7, 6 and 5, and its floor is
-/// 2.
+/// for 3 events, `news/a` has events 1 and 7, and `news/b` has 2, 5 and 6. The view gets 7, 6 and 5, and its floor, the
+/// position up to which it lacks events, is 2.
 class ViewFill {
  public:
   /// `view` must be empty, and receives the events after `head` as they arrive. `arrived` holds the highest event
@@ -28,7 +29,7 @@ class ViewFill {
 
   struct Config {
     Policy policy;
-    std::size_t recent_bytes;  ///< as for StoredLog::push
+    std::size_t recent_bytes;  ///< size of the backlog allowed to a live reader; see StoredLog::push
   };
   /// Examines about `kSlice` channels or events. Returns true if the view is complete.
   bool advance(Store& store, const Config& config);
@@ -50,7 +51,7 @@ class ViewFill {
   std::multimap<std::uint64_t, std::string> next_;
   std::uint64_t gone_ = 0;        ///< the channels have lost events up to this position
   std::uint64_t left_out_ = 0;    ///< position of the newest event for which the view has no room
-  std::vector<Identity> before_;  ///< for each epoch, the number before its oldest event in the view
+  std::vector<Identity> before_;  ///< for each epoch, the event number just before its oldest event in the view
 };
 
 }  // namespace sse::channel

@@ -30,9 +30,10 @@ class Views {
   /// The pattern of a log that was added.
   [[nodiscard]] const match::Pattern& patternOf(const StoredLog& log) const { return all_.at(&log).pattern; }
   /// Returns an upper bound on the number of patterns that one channel must be matched against. A pattern with a
-  /// user-supplied regular expression counts as many, so that each part of a batch stays within MatchTime's budget.
+  /// user-supplied regular expression counts as 200 patterns. The result determines how many events of a batch are
+  /// appended at a time, so that matching them stays within MatchTime's budget.
   [[nodiscard]] std::size_t crowd() const;
-  /// See MatchTime::enterStep.
+  /// Renews the time budget for slow patterns if `now_us` differs from the previous call. See MatchTime.
   void enterStep(std::int64_t now_us) { time_.enterStep(now_us); }
   /// Returns the views whose patterns match the channel. If `untried` is given, MatchTime's budget applies: skipped
   /// views are appended to `untried`, and are tried again on the next call.

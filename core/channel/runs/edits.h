@@ -12,6 +12,8 @@ namespace sse::channel {
 /// The state that results from the Edits of one channel. An Edit is a conditional change that a protocol plugin makes
 /// to a channel. Owned by the channel's RunState. Not thread-safe, and performs no I/O.
 ///
+/// An Edit can append an event and set *values*, which are named strings that are stored with the channel.
+///
 /// Each Edit records how far its node had read, and is accepted only if the channel has not changed since. For example,
 /// two nodes have read the event log up to event 40 and each creates an Edit. The Edit stored as event 41 is accepted,
 /// and the one stored as event 42 is rejected.

@@ -13,9 +13,10 @@
 ///   Piece 70 to 80, writer 1   was still in flight, and is rejected
 ///   Piece 70 to 95, writer 2   accepted
 ///
-/// A mark is accepted only if the state on which it was decided still holds. For example, a Begin is decided at event
-/// 40 but stored as event 90. A retry of the request began a run at event 55, so the late Begin is rejected. Likewise,
-/// a `lost` End is rejected if the run has been active since the event that the End names.
+/// A mark is accepted only if the state that its node saw still holds. For example, a node creates a Begin after
+/// reading event 40, but it is stored as event 90. A retry of the request began a run at event 55, so the late Begin is
+/// rejected. Likewise, a `lost` End, which reports a writer timeout, is rejected if the run has been active since the
+/// event in the End's `after` field.
 ///
 /// After a failover, some nodes have applied marks that the log no longer has. The next writer's number and the next
 /// chunk's offset bring all nodes back to the same state; see docs/internals/journal.md.
@@ -26,7 +27,8 @@
 namespace sse::channel {
 
 /// Returns true if `mark` is accepted as the next mark of the channel whose state is `run`. `after_loss` is true if the
-/// event log has lost events since Run::placed, for which readers receive a gap.
+/// event log has lost events since the last mark that stated the length of the request body (Run::placed). Readers
+/// receive a gap for that loss.
 [[nodiscard]] bool isAcceptedInLog(const Run& run, const WriterMark& mark, bool after_loss);
 
 /// Updates `run` with a mark that `isAcceptedInLog` has accepted. Returns true if readers must receive a gap before the

@@ -15,7 +15,8 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little, "marks are copied as they lie in memory");
 
-/// A mark as it is stored. What its numbers mean depends on the kind of mark: docs/internals/journal.md has the table.
+/// A mark as it is stored. What the field `numbers` holds depends on the kind of mark: docs/internals/journal.md has
+/// the table.
 struct StoredMark {
   enum class Edit : std::uint8_t { No, Values, Event };
 

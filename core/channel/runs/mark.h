@@ -14,6 +14,9 @@
 /// with a beginning and an end, such as one LLM response. The mark is stored in EventView::idempotency, so a node that
 /// does not support marks treats the event as an ordinary one. docs/internals/journal.md describes the binary format.
 /// All functions: [any]
+///
+/// A *writer* is one `PUT` request that streams into a run, and a *body* is the request body that it sends. A retry
+/// with the same Idempotency-Key is a new writer of the same body. A `lost` End reports that the writer has timed out.
 namespace sse::channel {
 
 class EntryRef;
@@ -48,7 +51,7 @@ struct Basis {
   Found found = Found::Unsaid;  ///< Begin only
   bool renews = false;          ///< Begin only: the request had `?new=true`, so any ended run may precede it
   std::uint64_t read = 0;       ///< Begin only: number of the last event that the node had read
-  std::uint64_t body = 0;       ///< name of the channel's newest body, or 0 if there was none
+  std::uint64_t body = 0;       ///< WriterMark::bodyName of the channel's newest body, or 0 if there was none
   std::uint64_t bytes = 0;      ///< End only: length of the channel's newest body
 };
 
@@ -64,7 +67,7 @@ struct WriterMark {
   std::uint64_t to = 0;      ///< byte offset in the body at which the chunk ends
   std::uint64_t digest = 0;  ///< digest of the body up to offset `to`; see `digestOn`
   std::uint32_t timeout_ms = 0;
-  std::uint32_t ttl_ms = 0;     ///< retention of the ended run; 0 means as long as the channel's history
+  std::uint32_t ttl_ms = 0;     ///< retention of the ended run; 0 selects the default (see `ttlOf` in sweep.h)
   Identity after = {};          ///< event of the channel that must precede this mark; number 0 if none
   std::string_view about = {};  ///< Begin and Open only: JSON object that describes the writer
   std::int64_t ended_ms = 0;    ///< End only: Unix time of the End, or 0 if not recorded

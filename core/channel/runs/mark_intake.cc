@@ -66,7 +66,7 @@ Admitted MarkIntake::admit(const EntryRef& entry, const Arrival& arrival) {
   return admitted;
 }
 
-/// `position` is 0 without an event log.
+/// Does the work of `admit`. `position` is the journal position that the event log assigns, or 0 without an event log.
 Admitted MarkIntake::validate(const EntryRef& entry, std::uint64_t position, const Arrival& arrival) {
   const Mark mark = parseMark(entry->idempotency());
   if (const auto* pause = std::get_if<PauseMark>(&mark)) {
@@ -117,9 +117,9 @@ Admitted MarkIntake::admitFromLog(StoredLog& log, const Mark& mark, const Stampe
   return Admitted::Yes;
 }
 
-/// Records the newest loss that affects all channels in the run's own log. This is needed because a new reader receives
-/// a run from its Begin, but not the broadcasts from before it subscribed. If the loss cannot be added to the log,
-/// readers fall back to the event log.
+/// Records the newest loss that affects all channels in the channel log of the run. This is needed because a new reader
+/// receives a run from its Begin, but not the entries for all channels (Store::broadcasts) from before it subscribed.
+/// If the loss cannot be added to the log, readers fall back to the event log.
 void MarkIntake::keepLossIn(StoredLog& log) {
   const Run& run = log.growth->run;
   const bool goes_on = run.begun() && (!run.ended() || run.last > store_.head());
@@ -220,7 +220,7 @@ void MarkIntake::addGap(StoredLog& log, std::int64_t now_us) {
   link_(*Entry::make(Loss{log.name(), place, 0, true}), {place, now_us});
 }
 
-/// Called for an accepted mark.
+/// Adds an accepted mark to the store, and updates the run's activity time, deadline and counters.
 void MarkIntake::append(StoredLog& log, Entry& entry, const Arrival& arrival) {
   LocalRunState& run_state = *log.growth;
   link_(entry, arrival);
@@ -243,7 +243,8 @@ void MarkIntake::keepAlive(StoredLog& log, const Entry& entry, const Arrival& ar
   LocalRunState& run_state = *log.growth;
   Run& run = run_state.run;
   // An event that is clearly older than the run's latest activity was delayed by a network partition, and must not
-  // become Run::touched_id. Otherwise, a `lost` End that its node created during the partition could be accepted here.
+  // restart the writer timeout. Otherwise, a `lost` End that its node created during the partition could be accepted
+  // here.
   if (!names_.followsLog() && entry.publishedAt() + kUnsureAgeUs < run_state.newest_published_us) return;
   run_state.newest_published_us = std::max(run_state.newest_published_us, entry.publishedAt());
   const bool revives = !names_.followsLog() && run.ending == Ending::Lost && run.body.complete;

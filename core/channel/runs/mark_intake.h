@@ -17,9 +17,9 @@ namespace sse::channel {
 /// The result of offering an event to the journal.
 enum class Admitted : std::uint8_t { Yes, NoRoom, Rejected };
 
-/// The part of Intake that handles events with a mark (see mark.h). It validates each mark against the channel's run
-/// and applies the verdict. Owned by Intake. Callers must hold the journal's lock. A parameter named `log` is a
-/// channel's in-memory history, not the transport's event log.
+/// Adds events with a mark (see mark.h) to the journal. It accepts or rejects each mark, depending on the state of the
+/// channel's run. Owned by Intake. Callers must hold the journal's lock. A parameter named `log` is a channel's
+/// in-memory history, not the transport's event log.
 ///
 /// With an event log, a mark cannot be validated without the marks before it. A node that started reading in the middle
 /// of a run therefore skips that channel's marks until it has recovered the channel (Runs::recover). The channel's
@@ -59,8 +59,8 @@ class MarkIntake {
   [[nodiscard]] bool anyCame() const { return any_came_; }
   /// Returns the position most recently passed to `noteLossAnywhere`.
   [[nodiscard]] std::uint64_t lossAnywhere() const { return loss_anywhere_; }
-  /// With an event log, returns the position of the newest loss, which is before every mark if there has been none.
-  /// Recovery can find a loss in the log that is older than this node's journal.
+  /// With an event log, returns the newest position at which events of any channel may have been lost, or a position
+  /// before every mark if there is none. It can predate this node's journal, because recovery reads older events.
   [[nodiscard]] std::uint64_t lossInLog() const {
     return std::max(loss_anywhere_, names_.base() + retention_.log_loss);
   }

@@ -8,9 +8,9 @@
 namespace sse::channel {
 
 /// The journal positions of one channel's rejected marks. A mark is metadata that states an event's role in a run (see
-/// mark.h). A reader may still encounter a rejected mark, either on a page of the event log or because it was accepted
-/// at first and revoked later. Owned by the channel's RunState; MarkIntake has another instance for the marks of all
-/// channels together. Not thread-safe.
+/// mark.h). A reader may still encounter a rejected mark, either when it reads older events from the event log or
+/// because it was accepted at first and revoked later. Owned by the channel's RunState; MarkIntake has another instance
+/// for the marks of all channels together. Not thread-safe.
 ///
 /// Consecutive rejected marks are stored as one range. For example, the 256 chunks that a writer had in flight when it
 /// moved to another node need only one range.

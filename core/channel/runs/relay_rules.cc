@@ -7,8 +7,8 @@ namespace {
 
 using Verdict = RelayRules::Verdict;
 
-/// A new run clears a channel's broken state only after this time. Until then, readers of the conflicting body may
-/// still reconnect to this node.
+/// A new run resets RelayRules::isBroken only if the last conflict is at least this old. Until then, readers of the
+/// conflicting body may still reconnect to this node.
 constexpr std::int64_t kBrokenUs = 600'000'000;
 
 /// Returns true if the run has ended permanently. A `lost` ending can still be undone.
@@ -30,7 +30,7 @@ Verdict validateNewestBody(const Run& run, const WriterMark& mark) {
   if (body.complete) return {};
   if (isOver(run)) return {.gap = mark.completesBody()};
   if (!mark.hasPlace()) return {.accepted = true};
-  // Two requests have sent different bytes under one key.
+  // Detect two requests that have sent different bytes under one Idempotency-Key.
   const bool differs =
       mark.to == body.bytes ? mark.digest != body.digest : mark.completesBody() && mark.to < body.bytes;
   if (mark.step == Step::Piece && mark.to <= body.bytes) return {.gap = differs};

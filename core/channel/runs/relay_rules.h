@@ -13,6 +13,8 @@ namespace sse::channel {
 /// reconcile it with what they have, or send their readers a gap. Each channel has one instance, owned by its RunState.
 /// Not thread-safe, and performs no I/O.
 ///
+/// A *body* is the request body that a writer sends. Its *rank* is its run number, followed by its writer number.
+///
 /// 1. A body continues by byte offset, whichever writer sends it. Suppose a writer moves to node b, which has 60 bytes.
 ///    Its old chunk 60 to 80 arrives late and is accepted. The new chunk 60 to 95 is accepted from byte 80 on. A chunk
 ///    that starts at byte 100 is accepted after a gap.

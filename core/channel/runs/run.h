@@ -12,8 +12,8 @@ namespace sse::channel {
 
 /// How much a channel has stored of one request body. Several consecutive requests may have contributed to the body.
 struct Body {
-  std::uint64_t name = 0;  ///< see WriterMark::bodyName
-  std::uint64_t key = 0;   ///< see WriterMark::key
+  std::uint64_t name = 0;  ///< identifies the body: `key` or, if that is 0, the number of its writer
+  std::uint64_t key = 0;   ///< hash of the request's Idempotency-Key, or 0 if it has none
   std::uint64_t bytes = 0;
   std::uint64_t digest = kEmptyDigest;
   std::uint64_t events = 0;
@@ -31,19 +31,22 @@ struct Stamped {
 
 /// The state of a channel's newest run: the events from a Begin to its End, such as one LLM response. A copyable value
 /// without locking. It validates nothing; log_rules.h, RelayRules and Edits update it for the marks that they accept.
+///
+/// mark.h defines writers, bodies and the kinds of marks, such as Begin, Open and End.
 struct Run {
   enum class Writer : std::uint8_t { None, Here, Away };
   static constexpr std::size_t kMaxBodies = 16;
 
-  std::uint64_t id = 0;  ///< see WriterMark::run
+  /// The run's number; later runs of a channel have higher numbers, unless they consist of Edits.
+  std::uint64_t id = 0;
   bool deleted = false;  ///< the channel was deleted, so marks of this run that are still in flight are rejected
   bool edited = false;   ///< the run consists of Edits and has no writers
   Ending ending = Ending::None;
-  bool failed = false;  ///< see WriterMark::failed
+  bool failed = false;  ///< the run was ended with `?end=lost`: `ending` is Stopped, but clients see `lost`
   EntryRef end;         ///< the End entry, retained even after the journal has evicted it
 
   Writer state = Writer::None;
-  /// The newest writer. `count`, `timeout_ms`, `ttl_ms` and `about` are copied from its marks.
+  /// The number of the newest writer. `count`, `timeout_ms`, `ttl_ms` and `about` are copied from its marks.
   std::uint64_t writer = 0;
   std::uint64_t count = 0;
   std::uint32_t timeout_ms = 0;

@@ -27,7 +27,8 @@ struct RunState {
   RejectedRanges discontinuities;  ///< marks that need a gap before them or, if rejected, in their place
 
   /// Validates the next mark from the event log, and either applies it or records it as rejected. Returns true if the
-  /// mark is accepted. `after_loss` is passed to `isAcceptedInLog`, and `max_ranges` to RejectedRanges::add.
+  /// mark is accepted. `after_loss` is true if the event log has lost events since the last mark that stated the length
+  /// of the request body. `max_ranges` limits the size of `left_out` and `discontinuities`.
   bool addFromLog(const Mark& mark, const Stamped& stamped, bool after_loss, std::size_t max_ranges);
   /// Records an event without a mark. Returns true if the event restarts the writer timeout, which it does when a run
   /// is in progress and has no writer.
@@ -39,12 +40,12 @@ struct RunState {
 /// A RunState plus what only this node knows about the channel. Owned by the channel's StoredLog and guarded by the
 /// journal's lock.
 struct LocalRunState : RunState {
-  /// Run::writer while the run is in progress, and 0 otherwise. A writer reads it without the lock to detect that it
-  /// has been replaced or that its run has ended.
+  /// The number of the newest writer while the run is in progress, and 0 otherwise. A writer reads it without the lock
+  /// to detect that it has been replaced or that its run has ended.
   std::shared_ptr<std::atomic<std::uint64_t>> turn = std::make_shared<std::atomic<std::uint64_t>>(0);
-  std::int64_t active_us = 0;                    ///< arrival time of the event Run::touched_id
+  std::int64_t active_us = 0;                    ///< arrival time of the event that last restarted the writer timeout
   std::int64_t newest_published_us = INT64_MIN;  ///< latest publish time of any event that kept the run alive
-  std::int64_t pause_us = 0;                     ///< time until which Edits are asked to pause
+  std::int64_t pause_us = 0;                     ///< requests should delay their Edits until this time; see PauseMark
   std::uint64_t gap_position = 0;                ///< position of the newest gap sent to all readers of the run
   bool counts_as_growing = false;                ///< the run is included in RunCounts as in progress
   bool counts_as_written = false;                ///< the run is included in RunCounts::written
@@ -54,7 +55,7 @@ struct LocalRunState : RunState {
 
   // The following fields apply when this node has not read the event log from its beginning.
   std::uint64_t unknown_upto = 0;  ///< the channel may have unread marks up to this position; 0 if all are known
-  bool follows_unknown = false;    ///< the unread part contains a run, whose bodies a writer needs to know
+  bool follows_unknown = false;    ///< the unread part has a run, so a writer must recover the channel first
   bool skips = false;              ///< new marks cannot be validated, and are skipped until recovery
 
   /// Records that the channel's past is now fully known.

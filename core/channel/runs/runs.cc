@@ -17,8 +17,8 @@ namespace {
 constexpr std::uint32_t kMaxSearched = 4096;
 /// A writer whose node has crashed is expected to restart its body on another node within this time.
 constexpr std::int64_t kDoubtUs = 60'000'000;
-/// Dropped Edits with less time than this left to live count as expired. The event log's age limit evicts an Edit at
-/// about the time when its channel expires.
+/// A channel whose Edits the event log has evicted counts as expired if it has less than this time left to live. The
+/// event log's age limit evicts an Edit at about the time when its channel expires.
 constexpr std::int64_t kMinKeptMs = 2000;
 
 /// Returns false if the entry precedes the query's start position in every log that contains it.
@@ -51,7 +51,8 @@ Headroom headroomOf(const Retention& retention) {
   return retention.runs.state_bytes >= budget / 8 * 7 ? Headroom::Reserve : Headroom::Plenty;
 }
 
-/// Edits written by 0.1.0 preview 3 have no expiry time, so theirs is derived from the run's TTL.
+/// Collects the values and the remaining lifetime of a channel whose Edits the event log has evicted. Edits written by
+/// 0.1.0 preview 3 have no expiry time, so theirs is derived from the run's TTL.
 DroppedEdits droppedOf(const StoredLog& log, std::int64_t now_us, std::int64_t unix_ms) {
   constexpr std::size_t kAroundValue = 12;
   const LocalRunState& run_state = *log.growth;

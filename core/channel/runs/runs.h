@@ -15,7 +15,7 @@
 
 namespace sse::channel {
 
-/// How much of `grow.state_budget` is still available.
+/// How much of `grow.state_budget`, the memory limit for the state of runs, is still available.
 enum class Headroom : std::uint8_t {
   Plenty,
   /// An eighth or less remains. It is reserved for runs that end with their request, so that these can still begin when
@@ -31,16 +31,17 @@ struct ChannelState {
   bool unknown = false;  ///< the event log may hold state that this node lacks; recover the channel first
   Identity newest;       ///< ID of the channel's newest event; number 0 if none is retained
   Identity head;         ///< event ID of the journal's newest position
-  std::shared_ptr<const std::atomic<std::uint64_t>> turn;  ///< see LocalRunState::turn
-  std::uint64_t first_edit = 0;                            ///< see Edits::first
-  std::uint64_t newest_edit = 0;                           ///< see Edits::changed
-  std::uint64_t newest_edited_event = 0;                   ///< see Edits::newestEvent
-  std::size_t value_bytes = 0;                             ///< see Edits::valueBytes
-  std::uint64_t log_loss = 0;                              ///< see Retention::log_loss
+  /// The number of the newest writer, or 0 if no run is in progress. It keeps changing after the snapshot is taken.
+  std::shared_ptr<const std::atomic<std::uint64_t>> turn;
+  std::uint64_t first_edit = 0;           ///< event number of the Edit that created the channel
+  std::uint64_t newest_edit = 0;          ///< event number of the newest Edit or deletion
+  std::uint64_t newest_edited_event = 0;  ///< event number of the newest Edit that carried an event
+  std::size_t value_bytes = 0;            ///< approximate memory of the values that Edits have set
+  std::uint64_t log_loss = 0;             ///< event number of the event log's newest loss report, or 0
   /// The event log may have lost writers of the run that other nodes have seen; see Run::nextWriter.
   bool may_miss_lost_writers = false;
   Headroom headroom = Headroom::Plenty;
-  std::int64_t pause_us = 0;   ///< see LocalRunState::pause_us
+  std::int64_t pause_us = 0;   ///< requests should delay their Edits until this time; see PauseMark
   std::int64_t active_us = 0;  ///< while a run is in progress: when its latest activity reached this node
 
   /// Returns true if this node cannot apply Edits to the channel. That is the case if publishers have written to it or,
@@ -53,7 +54,7 @@ struct RecoveredState {
   RunState run_state;
   bool plain = false;          ///< the channel has events without a mark
   std::uint64_t lost = 0;      ///< the event log has evicted everything up to this position
-  std::uint64_t log_loss = 0;  ///< like Retention::log_loss, but only among the events that were read
+  std::uint64_t log_loss = 0;  ///< number of the newest event read that reports a possible loss, or 0
 };
 
 /// A channel that consists of Edits, all of which the event log has evicted.
@@ -81,6 +82,8 @@ struct Placement {
 /// The journal's interface to the state of runs, for both writers and readers. Owned by the journal. Every function
 /// takes the journal's lock as needed and may be called from any thread. A `Log` parameter is a channel's in-memory
 /// history, not the transport's event log.
+///
+/// mark.h defines writers, bodies, the values of Edits, and the kinds of marks, such as Begin and End.
 class Runs {
  public:
   explicit Runs(Parts& parts) : parts_(parts) {}
@@ -116,7 +119,7 @@ class Runs {
   [[nodiscard]] std::vector<std::string> awaited() const;
   /// Returns true if the marks of `channel` are being skipped until it is recovered.
   [[nodiscard]] bool isSkipped(std::string_view channel) const;
-  /// Returns Retention::log_loss.
+  /// Returns the number of the newest event with which the event log reports a possible loss, or 0 if none is known.
   [[nodiscard]] std::uint64_t logLoss() const;
   /// Returns the position up to which the event log is known to have evicted everything.
   [[nodiscard]] std::uint64_t logBegins() const;
@@ -126,7 +129,7 @@ class Runs {
   /// were all evicted. Channels that have expired or are about to expire are forgotten instead of returned. `unix_ms`
   /// is the current Unix time.
   [[nodiscard]] std::vector<DroppedEdits> findDropped(std::uint64_t position, std::size_t most, std::int64_t unix_ms);
-  /// Returns Limits::left_out_ranges, which recovery needs to build a RunState.
+  /// Returns how many ranges of rejected marks are remembered per channel. Recovery needs this to build a RunState.
   [[nodiscard]] std::size_t maxRejectedRanges() const;
   /// Replaces this node's state of `channel` with the state recovered from the event log, unless the node already knows
   /// more of the run than the log still has. Call it on the thread that appends the event log's events to the journal.
@@ -136,9 +139,10 @@ class Runs {
   /// starts with a gap.
   void noteRewind(std::string_view channel, std::int64_t now_us);
   enum class Older : std::uint8_t { Shown, ShownAfterGap, Hidden, Forgotten };
-  /// Decides whether an entry read from the event log is delivered to the client of `query`. Older::Forgotten means
-  /// that the verdict on its mark is no longer known; see RejectedRanges::forgotten. Older::ShownAfterGap corresponds
-  /// to Entry::discontinuous. A rejected mark that needs a gap in its place is also Older::Forgotten.
+  /// Decides whether an entry read from the event log is delivered to the client of `query`. Older::ShownAfterGap means
+  /// that the entry may not continue the text before it. Older::Forgotten means that the client needs a gap instead of
+  /// the entry: either it is no longer known whether its mark was accepted, or the mark was rejected and requires a
+  /// gap.
   [[nodiscard]] Older judgeOlder(const Entry& entry, const Query& query) const;
 
   // Functions for the relay.
@@ -147,8 +151,8 @@ class Runs {
   ///
   /// If this node delivers the chunk that the client's ID names, the client resumes after it. Otherwise it resumes
   /// after the furthest chunk that its previous node had. That position is certain only if this node has everything the
-  /// other node had, and has not diverged from it since that chunk. No position is certain while RelayRules::isBroken
-  /// is true.
+  /// other node had, and has not diverged from it since that chunk. No position is certain while nodes may be
+  /// delivering conflicting bodies (RelayRules::isBroken).
   [[nodiscard]] Placement place(const Log* log, const Received& client) const;
   /// Returns true if a reader that starts at the beginning of the run would miss events that never reached this node.
   /// For example, this node has restarted after its peers evicted the whole run.

@@ -13,7 +13,8 @@ using State = ValueIntake::State;
 
 constexpr std::size_t kPageValues = 1000;
 constexpr std::size_t kPageBytes = 1 << 20;
-/// A read counts as a search if it takes at least kMinSearchSteps steps, plus kStepsPerValue for each value found.
+/// A read sets Changes::searched only if it examines at least kMinSearchSteps names or patterns, plus kStepsPerValue
+/// for each value found.
 constexpr std::size_t kMinSearchSteps = 128;
 constexpr std::size_t kStepsPerValue = 8;
 
@@ -65,8 +66,9 @@ bool CurrentValues::isServing() const {
   return parts_.value_intake.state == State::Serving;
 }
 
-/// Returns the number up to which the table is current. After a load, the table's floor can exceed the journal's newest
-/// event number: the event log can skip numbers, and another node may have saved the values at a skipped one.
+/// Returns the change number (see value.h) up to which the table is current. After a load, the `floor` given to
+/// `endLoad` can exceed the journal's newest event number: the event log can skip numbers, and another node may have
+/// saved the values at a skipped one.
 std::uint64_t CurrentValues::head() const {
   if (!parts_.names.followsLog()) return parts_.value_intake.changes();
   return std::max(parts_.names.nameOf(parts_.store.head()).number, parts_.values.floor());

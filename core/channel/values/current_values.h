@@ -17,6 +17,9 @@ namespace sse::channel {
 /// The thread-safe interface to the ValueTable, used by streams, by the relay to synchronize with peers, and by the
 /// code that saves values next to an event log. Owned by the journal. Functions may be called from any thread, and hold
 /// the journal's lock only for a bounded step.
+///
+/// A *removal* records that a channel's value was removed. The *saved copy* is the copy of the values that a persistent
+/// transport stores. A *load* rebuilds the table from that copy and the event log.
 class CurrentValues final : public ValueSync {
  public:
   CurrentValues(Parts& parts, const std::function<void(unsigned loop)>& wake);
@@ -33,7 +36,7 @@ class CurrentValues final : public ValueSync {
     std::size_t bytes = 0;  ///< memory used by the values, excluding removals
     std::size_t budget = 0;
     std::uint64_t unsaved = 0;  ///< how far the saved copy lags behind the event log, in event numbers
-    std::uint64_t walked = 0;   ///< see ValueViews::walked
+    std::uint64_t walked = 0;   ///< times that a pattern fell back from an index to scanning the table
     ValueIntake::Counts counts;
   };
   [[nodiscard]] Totals totals() const;
@@ -49,7 +52,7 @@ class CurrentValues final : public ValueSync {
 
   struct Changes {
     bool reset = false;         ///< the reader must discard everything it has before it applies `values`
-    std::vector<Value> values;  ///< values and removals, ordered by Value::place
+    std::vector<Value> values;  ///< values and removals, oldest change first
     bool current = false;       ///< after applying `values`, the reader has exactly this node's values
     bool searched = false;      ///< the read matched many patterns and found little; see `maySearch`
     bool untracked = false;     ///< the next change may be announced only through `anyChange`
@@ -64,7 +67,7 @@ class CurrentValues final : public ValueSync {
   [[nodiscard]] bool maySearch() const { return Clock::now() >= search_paused_until_.load(std::memory_order_relaxed); }
   static constexpr Duration kSearchSlice{4};
   static constexpr Duration kSearchPause{1};
-  /// See ValueViews::anyChange.
+  /// Returns a channel log without entries that wakes its event loops whenever any value changes.
   [[nodiscard]] const Log* anyChange() const { return any_change_; }
 
   // Functions for the relay. See ValueSync.
@@ -97,8 +100,9 @@ class CurrentValues final : public ValueSync {
   [[nodiscard]] std::optional<Unsaved> unsavedAfter(std::uint64_t saved);
   /// While this is false, publishes that would change a value are rejected.
   void setCanSave(bool can_save);
-  /// Returns the next values after `place`, without removals, and advances `place`. Start with 0. Returns nullopt after
-  /// the last value. A page has at most 1,000 values and about 1 MiB, and may be empty.
+  /// Returns the next values after `place`, a position in the table's order of changes, without removals, and advances
+  /// `place`. Start with 0. Returns nullopt after the last value. A page has at most 1,000 values and about 1 MiB, and
+  /// may be empty.
   [[nodiscard]] std::optional<std::vector<EntryRef>> valuesAfter(std::uint64_t& place) const;
   /// Returns true if the channel belongs to a `latest` group and has no value.
   [[nodiscard]] bool lacksValue(std::string_view channel) const;

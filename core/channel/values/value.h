@@ -34,7 +34,7 @@ struct ValueCursor {
   std::uint64_t place = 0;  ///< the reader has every change up to this place
   std::uint64_t clean = 0;  ///< the reader holds no value that was removed up to this change number
   std::uint64_t head = 0;   ///< newest change number on the node that the reader last read from
-  std::uint64_t load = 0;   ///< which load of this node's table the reader has seen; 0 if it has not read here
+  std::uint64_t load = 0;   ///< this node's count of table loads at the last read; 0 before the first read here
 };
 
 /// Returns the SSE event name of `entry`, or an empty string if it has none.

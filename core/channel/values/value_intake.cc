@@ -15,7 +15,7 @@ namespace {
 bool hasReservedName(const Entry& entry) { return isReservedForValues(eventNameOf(entry)); }
 
 /// Returns why a `latest` group rejects the entry, or null if it is allowed. A value must be the same for all readers.
-/// An End is allowed, because its run may have begun before the group was configured.
+/// The end of a run is allowed, because the run may have begun before the group was configured.
 const char* faultOf(const Entry& entry) {
   if (entry.kind() == EventKind::Restricted) return "a restricted event";
   if (entry.kind() == EventKind::Several) return "an event for several channels";
@@ -29,7 +29,7 @@ std::int64_t costOf(const Entry& entry) {
   return isRemoval(entry) ? 0 : static_cast<std::int64_t>(ValueTable::bytesOf(entry));
 }
 
-/// The timestamp is big-endian.
+/// Returns the stamp, which is stored in big-endian order after the idempotency key.
 std::uint64_t stampIn(std::string_view idempotency) {
   std::uint64_t stamp = 0;
   for (const char byte : idempotency.substr(kIdempotencyKeySize)) stamp = stamp << 8U | static_cast<std::uint8_t>(byte);

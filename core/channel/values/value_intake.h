@@ -15,6 +15,9 @@ namespace sse::channel {
 /// Applies events to the ValueTable. It decides which events are current values, which of two competing values wins,
 /// and when a removal is forgotten. Owned by the journal. Callers must hold the journal's lock.
 ///
+/// A *removal* records that a channel's value was removed. The *saved copy* is the copy of the values that a persistent
+/// transport stores.
+///
 /// With an event log, the higher event number wins. With the relay, the higher stamp wins, and the higher epoch breaks
 /// a tie. A stamp is the Unix time in microseconds, raised above every stamp that the node has seen. An event published
 /// in reaction to a value therefore replaces that value regardless of clock skew. An event from a node on which the
@@ -69,7 +72,7 @@ class ValueIntake {
   /// Returns true if more remain to be forgotten.
   bool sweep(std::int64_t now_us, std::size_t most);
 
-  /// Returns the newest change number. Only meaningful without an event log.
+  /// Returns how many changes have been applied to the table. Only meaningful without an event log.
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
   [[nodiscard]] const std::map<Tag, Forgotten>& forgotten() const { return forgotten_; }
   [[nodiscard]] const Counts& counts() const { return counts_; }
@@ -90,7 +93,7 @@ class ValueIntake {
   const bool on_;
   std::uint64_t highest_stamp_ = 0;
   std::uint64_t changes_ = 0;
-  std::uint64_t earlier_ = 0;  ///< the last place assigned by `addEarlier`
+  std::uint64_t earlier_ = 0;  ///< the last Value::place that `addEarlier` assigned
   std::map<Tag, Forgotten> forgotten_;
   Counts counts_;
 };

@@ -12,13 +12,13 @@
 
 namespace sse::channel {
 
-/// Stores the current value of each channel, independently of the history. Each change gets a new place in a single
-/// order, and the channel's previous value is dropped. A snapshot, a resume, a slow reader and live delivery therefore
-/// all use the same operation: read the values after a cursor.
+/// Stores the current value of each channel, independently of the history. Each change gets a new *place*, which is a
+/// position in the order of all changes (see value.h), and the channel's previous value is dropped. A snapshot, a
+/// resume, a slow reader and live delivery therefore all use the same operation: read the values after a cursor.
 ///
 /// For example, `a` is set at 1, `b` is set at 2, `a` is set again at 3, and `b` is removed at 4. A reader at 1
-/// receives `a` from 3 and the removal of `b` from 4. Once that removal is forgotten, the floor is 4, and a reader at 1
-/// must be reset.
+/// receives `a` from 3 and the removal of `b` from 4. Once that removal is forgotten, `floor()` is 4, and a reader at 1
+/// must discard its values and start over.
 ///
 /// The table only stores values; ValueIntake decides which value wins. Owned by the journal. Callers must hold the
 /// journal's lock.
@@ -53,8 +53,8 @@ class ValueTable {
   [[nodiscard]] std::uint64_t floor() const { return floor_; }
   void setFloor(std::uint64_t floor);
 
-  /// Appends to `out` the changes after `cursor` in the `wanted` views, up to about `max_bytes`, and advances
-  /// `cursor.place`. Stops early if `time` runs out. Returns true if no changes remain.
+  /// Appends to `out` the changes after `cursor` in the `wanted` channels and patterns, up to about `max_bytes`, and
+  /// advances `cursor.place`. Stops early if `time` runs out. Returns true if no changes remain.
   bool read(std::span<ValueView* const> wanted, ValueCursor& cursor, std::size_t max_bytes, SearchTime& time,
             std::vector<Value>& out);
 

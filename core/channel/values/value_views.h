@@ -23,7 +23,7 @@ struct ValueView {
   /// table instead.
   enum class Search : std::uint8_t { Undecided, Indexing, ByIndex, ByWalk };
 
-  /// The floor of `log`, by which an event loop recognizes the log of a view.
+  /// A sentinel for `log.floor()`, which lets an event loop distinguish the log of a view from an ordinary channel log.
   static constexpr std::uint64_t kLogFloor = UINT64_MAX;
 
   ValueView(std::string_view name, std::uint64_t table_floor) : log(std::string(name), kLogFloor), floor(table_floor) {}
@@ -54,7 +54,7 @@ class ValueViews {
  public:
   static constexpr std::size_t kMaxInIndex = 16'384;
   static constexpr std::size_t kMaxTotal = 524'288;  ///< total index entries of all views, about 32 MiB
-  static constexpr std::size_t kMaxCrowd = 2048;     ///< see `crowd`
+  static constexpr std::size_t kMaxCrowd = 2048;     ///< limit on the patterns that one change is matched against
   /// This many patterns per prefix are tracked even beyond kMaxCrowd, so that one reader with many patterns cannot make
   /// the patterns of all other prefixes untracked.
   static constexpr std::size_t kAlwaysTracked = 16;
@@ -74,8 +74,8 @@ class ValueViews {
   /// Returns a log that wakes its loops whenever any value changes. Loops with untracked views read it. Needs no lock.
   [[nodiscard]] const Log* anyChange() const { return &any_change_; }
 
-  /// Updates the views that contain `value` and wakes their readers. `before` is the place of the channel's previous
-  /// value, or 0 if it had none.
+  /// Updates the views that contain `value` and wakes their readers. `before` is the position of the channel's previous
+  /// value in the order of changes (Value::place), or 0 if it had none.
   void noteChanged(const Value& value, std::uint64_t before);
   void noteForgotten(const Value& removal);
   /// Drops all indexes, sets the floor of every view and wakes all readers. Call it when the table's contents have been
@@ -102,7 +102,7 @@ class ValueViews {
   WakeList& wakes_;
   std::map<std::string_view, std::unique_ptr<ValueView>> all_;
   std::unordered_map<const Log*, ValueView*> by_log_;
-  Views patterns_;  ///< of the tracked views
+  Views patterns_;  ///< finds the tracked views whose patterns match a channel
   std::unordered_map<std::string, std::size_t> tracked_by_prefix_;
   std::unordered_set<const ValueView*> untracked_;
   StoredLog any_change_{"", ValueView::kLogFloor};
