@@ -18,8 +18,8 @@ constexpr Duration kToleratedOutage{30'000};
 /// How long status 429 is retried. This is longer than a node keeps the abandoned scan of an interrupted command.
 constexpr Duration kToleratedLimit{90'000};
 constexpr int kMaxConnectionFailures = 3;
-/// How often a page is requested while the wrong nodes respond. This is enough to reach the node that has the scan
-/// behind a load balancer that picks one of 30 nodes at random.
+/// Maximum number of requests for one page. Only the node that began a scan can continue it. The limit suffices to
+/// reach that node behind a load balancer that picks one of 30 nodes at random.
 constexpr int kMaxOtherNodes = 500;
 
 std::string readWholeBody(std::istream& body) {

@@ -20,7 +20,7 @@ class AdminClient {
   struct Response {
     int status = 0;
     std::string body;
-    std::string problem;  ///< the status and the error's detail, as text for people
+    std::string problem;  ///< the status and the error's detail, as a human-readable message
   };
   /// One page of `GET /export` or `GET /export/channels`. docs/http.md describes the fields.
   struct Page {
@@ -37,7 +37,7 @@ class AdminClient {
 
   /// Returns the first response that is not a temporary failure, whatever its status.
   Result<Response> send(const std::string& method, const std::string& route);
-  /// Passes each page of a scan to `consume`, and stops at the first error.
+  /// Performs a *scan*: fetches all pages of `route` and passes each to `consume`. Stops at the first error.
   Result<void> scan(const std::string& route, const std::function<Result<void>(const Page&)>& consume);
 
  private:
@@ -50,7 +50,7 @@ class AdminClient {
   std::ostream& errors_;
   const std::function<bool()> stopped_;
   std::unique_ptr<Poco::Net::HTTPClientSession> session_;  ///< null: the next request opens a new connection
-  Poco::Net::HTTPResponse head_;                           ///< of the last response
+  Poco::Net::HTTPResponse head_;                           ///< status and headers of the last response
 };
 
 /// Percent-encodes `text` as the value of a query parameter, or as one segment of a path. [any]

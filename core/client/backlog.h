@@ -40,7 +40,7 @@ class Backlog {
  private:
   std::string bytes_;
   std::string cut_;          ///< an incomplete UTF-8 character
-  std::uint64_t first_ = 0;  ///< offset of `bytes_`
+  std::uint64_t first_ = 0;  ///< offset in the body at which `bytes_` starts
   std::uint64_t confirmed_ = 0;
   bool finished_ = false;
 };

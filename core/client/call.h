@@ -12,9 +12,9 @@
 
 namespace sse::client {
 
-/// A non-blocking connection for sequential HTTP requests. Unlike a Connector session, it detects a response or a
-/// disconnect while the request body is still being written. The owner polls `wait()`, and calls `step` when the socket
-/// is ready and also several times per second.
+/// A non-blocking connection for sequential HTTP requests. Unlike the blocking sessions of client::Connector, it
+/// detects a response or a disconnect while the request body is still being written. The owner polls `wait()`, and
+/// calls `step` when the socket is ready and also several times per second.
 ///
 /// Owned by the command and used only by its thread.
 class Call {

@@ -10,7 +10,7 @@
 namespace sse::client {
 namespace {
 
-/// Channel names, each with whether it is a Durable Stream.
+/// Maps each channel name to whether the channel is a Durable Stream.
 using FoundChannels = std::map<std::string, bool>;
 
 constexpr const char* kDeletionScope =
@@ -46,7 +46,7 @@ std::string streamRoute(const std::string& name) { return "/v1/stream/" + percen
 Result<void> deleteChannel(AdminClient& node, const std::string& name, bool is_durable) {
   if (is_durable) {
     // Status 410 also means deleted: the Durable Streams plugin returns it while it keeps the events for the stream's
-    // forks.
+    // forks, which are other streams that share its events.
     const auto response = node.send("DELETE", streamRoute(name));
     if (!response) return response.error();
     if (response->status < 300 || response->status == 410) return {};

@@ -31,9 +31,9 @@ using Flags = std::map<std::string, std::string>;
 constexpr std::array kStreamFlags{"stream", "format",          "new",     "no-end", "writer-timeout",
                                   "ttl",    "idempotency-key", "fallback"};
 constexpr std::size_t kPiece = 65536;
-/// The node's offset is requested after sending this many bytes, if not sooner.
+/// After sending at most this many bytes, the writer asks the node how much of the body it has stored.
 constexpr std::uint64_t kAskEvery = std::uint64_t{1} << 20U;
-/// Reading the input pauses while this many bytes are unconfirmed.
+/// Reading the input pauses while this many bytes have not been confirmed as stored.
 constexpr std::uint64_t kMaxUnconfirmed = std::uint64_t{32} << 20U;
 constexpr Duration kTick = 100ms;
 constexpr Duration kShortestRound = 250ms;
@@ -57,7 +57,7 @@ std::string refusalOf(const HttpAnswer& answer) {
   return problemText(head, answer.body) + (answer.status == 405 ? "; the node may be too old to support --stream" : "");
 }
 
-/// Waits until one of `fds` is ready, for a tick at most.
+/// Waits until one of `fds` is ready, for at most kTick.
 void awaitAny(std::span<pollfd> fds) { ::poll(fds.data(), fds.size(), static_cast<int>(kTick.count())); }
 
 /// Cycles through all addresses of all nodes. Host names are resolved again in each round.
@@ -82,7 +82,7 @@ class NodeRing {
     return std::make_unique<Call>(target, addresses_.front());
   }
 
-  /// Moves to the next address. True if a new round begins.
+  /// Moves to the next address. Returns true if it has wrapped around to the first node.
   bool advance() {
     if (!addresses_.empty()) addresses_.erase(addresses_.begin());
     if (!addresses_.empty()) return false;
@@ -102,7 +102,7 @@ class NodeRing {
 /// which the PUT alone could not detect.
 class StreamWriter {
  public:
-  /// `child`: the program that writes `input`, or null.
+  /// `child` is the program that writes to `input`, or null if there is none.
   StreamWriter(const StreamCommand& command, int input, Child* child, std::ostream& err,
                const std::function<bool()>& stopped)
       : command_(command),
@@ -335,7 +335,7 @@ class StreamWriter {
   NodeRing ring_;
   Backlog backlog_;
   std::string piece_;
-  std::string unreadable_;          ///< why the input failed
+  std::string unreadable_;          ///< the error from reading the input, or empty
   std::set<std::string> reported_;  ///< failures printed to `err_` since `worked_at_`
   Clock::time_point worked_at_ = Clock::now();
   Clock::time_point moved_at_;  ///< when input last arrived or the confirmed offset advanced
