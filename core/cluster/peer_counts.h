@@ -14,8 +14,9 @@
 
 namespace sse::cluster {
 
-/// Requests the counts of all linked nodes. Owned by the cluster. `ask` may be called from any thread, and everything
-/// else runs on the control thread. At most kLimit requests are pending at a time.
+/// Requests statistics, such as the numbers of subscribers and channels, from all linked nodes. Owned by the cluster.
+/// `ask` may be called from any thread, and everything else runs on the control thread. At most kLimit requests are
+/// pending at a time.
 class PeerCounts {
  public:
   static constexpr std::size_t kLimit = 64;
@@ -28,7 +29,8 @@ class PeerCounts {
   PeerCounts(Bus& bus, Loop& loop, std::function<std::size_t()> linked);
 
   /// Calls `done` when all linked nodes have responded, or after kTimeout. If kLimit requests are already pending,
-  /// `done` receives an empty list. Only the first PeerCountsWanted::kMostChannels of `channels` are requested. [any]
+  /// `done` receives an empty list. The nodes also count the subscribers of each of `channels`, up to the first
+  /// PeerCountsWanted::kMostChannels. [any]
   void ask(std::vector<std::string> channels, Done done);
 
  private:

@@ -19,13 +19,13 @@ class ValueFlush {
   ValueFlush(const ValueFlush&) = delete;
   ValueFlush& operator=(const ValueFlush&) = delete;
 
-  /// Calls `done` once, asynchronously: when no handover is pending, or when it has made no progress for
-  /// `stall_timeout`. [control]
+  /// Calls `done` once, asynchronously: when the values no longer need to be copied to a peer, or when the copy has
+  /// made no progress for `stall_timeout`. [control]
   void begin(Duration stall_timeout, std::function<void()> done);
   /// Stops waiting without calling `done`. [control]
   void cancel();
 
-  /// The transport's latest report. [control]
+  /// Returns the transport's latest report on the progress of the copy. [control]
   [[nodiscard]] const ValueHandoverChanged& state() const { return state_; }
 
  private:
