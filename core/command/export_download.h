@@ -14,13 +14,13 @@
 
 namespace sse::command {
 
-/// `sse-cluster export`: downloads an export file, and verifies each line before it is written. The trailer is written
-/// last, and only if the export is acceptable, so import rejects whatever a failed export left on standard output.
-/// Owned by the command and used by its one thread.
+/// `sse-cluster export`: downloads an export file, and verifies each line before it is written. The trailer, which
+/// marks the file as complete, is written only if all checks pass, so import rejects whatever a failed export left on
+/// standard output. Owned by the command and used by its one thread.
 class ExportDownload {
  public:
   struct Options {
-    std::string path;  ///< see OutputFile
+    std::string path;  ///< the output file, or `-` for standard output
     bool skip_open_runs = false;
     bool skip_durable_streams = false;
     bool accept_incomplete_values = false;
@@ -29,7 +29,7 @@ class ExportDownload {
   /// Progress and a summary go to `errors`.
   ExportDownload(Options options, std::ostream& errors);
 
-  /// Call it once.
+  /// Downloads the export from `node` and writes the file. Call it only once.
   Result<void> run(client::AdminClient& node);
 
  private:

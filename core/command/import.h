@@ -12,8 +12,8 @@
 
 namespace sse::command {
 
-/// The user's side of `sse-cluster import` and `start --import`: flags, progress, interruption and the final report.
-/// Owned by main, which must have blocked SIGINT and SIGTERM. [main]
+/// The command-line interface of `sse-cluster import` and `start --import`: flags, progress, interruption and the final
+/// report. Owned by main, which must have blocked SIGINT and SIGTERM. [main]
 class Import {
  public:
   /// Each function shows one line to the user.

@@ -23,7 +23,8 @@ Result<std::string> addressOf(const config::Values& values, Port port);
 /// plugin options. Fails with InvalidArgument for the first configuration error. [main]
 Result<std::string> ownAddress(const config::CommandLine& line, Port port);
 
-/// What `sse-cluster dev` prints. Programs read the URL from its line "Ready. The node is at URL". [any]
+/// Returns the startup message of `sse-cluster dev`, with example commands. Programs read the URL from its line "Ready.
+/// The node is at URL". [any]
 std::string linesToTry(const config::Values& values, std::uint16_t http_port);
 
 }  // namespace sse::command

@@ -39,14 +39,14 @@ bool endsWithAnyOf(std::string_view text, std::initializer_list<std::string_view
   return std::ranges::any_of(endings, [text](std::string_view ending) { return text.ends_with(ending); });
 }
 
-/// Returns the text for one occurrence of the example's name, between `before` and `after`. Names such as "file" are
-/// also ordinary words, so only the places where a plugin's name can appear are changed.
+/// Returns the replacement for one occurrence of the example's name, between `before` and `after`. Names such as "file"
+/// are also ordinary words, so only the places where a plugin's name can appear are changed.
 std::string renamedOccurrence(const PluginExample& example, const std::string& name, std::string_view before,
                               std::string_view after) {
   const std::string kind(example.kind);
   auto identifier = boost::replace_all_copy(name, "-", "_");
   const char next = after.empty() ? '\n' : after.front();
-  if (endsWithAnyOf(before, {"\"sse_", "`sse_"}) && next == '_') return identifier;  // a metric
+  if (endsWithAnyOf(before, {"\"sse_", "`sse_"}) && next == '_') return identifier;  // part of a metric name
   const bool whole_word = !isIdentifierCharacter(next) && (before.empty() || !isIdentifierCharacter(before.back()));
   if (!whole_word) return std::string(example.name);
   // The suffix keeps the namespace from being a keyword or a function of the C library.
