@@ -39,7 +39,7 @@ class Fields {
     if (values_[field] && outcome_) outcome_ = memberError(name, "specified more than once");
     values_[field] = std::move(value);
   }
-  /// `data` points into `kept`.
+  /// Validates the collected fields and returns the body, whose `data` points into `kept`.
   Result<PublishBody> finish(std::string_view charset, std::string& kept);
 
  private:

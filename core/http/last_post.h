@@ -9,9 +9,9 @@
 
 namespace sse::http {
 
-/// Caches the most recent POST request head to avoid parsing it again. Publishers typically repeat the same headers,
-/// changing only the path and `Content-Length`. A head that differs in any other way must go through HeadParser. Owned
-/// by a server and used on its loop.
+/// Caches the most recent POST request head (request line and headers) to avoid parsing it again. Publishers typically
+/// repeat the same headers, changing only the path and `Content-Length`. A head that differs in any other way must go
+/// through HeadParser. Owned by a server and used on its loop.
 ///
 /// Invariant: when `recognise` matches a head, its result is the same as HeadParser's.
 class LastPost {
@@ -24,7 +24,8 @@ class LastPost {
   [[nodiscard]] std::size_t recognise(std::string_view bytes, Head& into) const;
 
  private:
-  /// Offsets are relative to the space after the request target, and exclude the digits of `Content-Length`.
+  /// The location of one header. Offsets are relative to the space after the request target, and exclude the digits of
+  /// `Content-Length`.
   struct Line {
     std::size_t name_at;
     std::size_t name_size;
@@ -35,7 +36,7 @@ class LastPost {
   std::string before_;  ///< from the end of the target to the length's digits; empty if nothing is cached
   std::string behind_;  ///< everything after the length's digits
   std::vector<Line> lines_;
-  HeadFields fields_;  ///< its string views are not used
+  HeadFields fields_;  ///< parsed fields of the cached head; `recognise` replaces their string views
 };
 
 }  // namespace sse::http

@@ -27,7 +27,7 @@ struct PublishBody {
   std::optional<std::uint64_t> retry_ms;  ///< at most 2^53
   bool has_client = false;
   bool has_been_to = false;
-  std::string_view been_to_span;     ///< the raw JSON value of any type, or empty if absent
+  std::string_view been_to_span;     ///< raw JSON of `been_to`, which original nodes send; empty if absent
   std::vector<std::string> ignored;  ///< names of the first unknown members, truncated if too long
 
   /// Parses `digits` into `retry_ms`. The error describes the expected format.
