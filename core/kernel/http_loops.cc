@@ -19,7 +19,8 @@ unsigned threadCount(const config::Values& values) {
 stream::StreamSettings streamSettings(const config::Values& values, Tag tag, Metrics& metrics) {
   auto settings =
       stream::StreamSettings::from(Settings(values.settingsJson("stream")), values.duration("history.max_age").count());
-  // A read error is ignored, because the dictionary was readable a moment ago, when the configuration was validated.
+  // A read error is ignored, because the compression dictionary was readable a moment ago, when the configuration was
+  // validated.
   const auto examples = stream::readDictionary(values.string("stream.dictionary"));
   const auto readers = static_cast<std::uint32_t>(values.integer("stream.compression_readers"));
   settings.packer = std::make_shared<stream::Packer>(examples ? *examples : "", tag, readers, metrics);

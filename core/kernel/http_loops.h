@@ -98,13 +98,14 @@ class HttpLoops {
   /// Applies the reloadable stream settings. [control]
   void setStreams(const config::Values& values);
   /// Closes all streams over `drain.window`, then closes the connections and calls `done` on the control thread.
-  /// `ending` is called on the loops with each resume position, before that position is sent to clients. [control]
+  /// `ending` is called on the loops with each journal position from which clients will resume, before it is sent to
+  /// them. [control]
   void drain(const std::function<void(std::uint64_t position)>& ending, std::function<void()> done);
   /// Calls `done` on the control thread after one more iteration of each loop. [control]
   void afterTurns(std::function<void()> done);
 
  private:
-  /// A function for all loops to call once; when the last has done so, `done` runs on the control thread.
+  /// Returns a function that each loop must call once. After the last call, `done` runs on the control thread.
   std::function<void()> whenAll(std::function<void()> done);
 
   Loop& control_;

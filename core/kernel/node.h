@@ -75,12 +75,13 @@ class Node {
   /// Like `start`, but opens no port and does not contact peers. The node only follows its transport's event log, so
   /// that an import can write to it. Code::InvalidArgument if the transport has no event log. [main]
   Result<void> startOffline();
-  /// For a started node with Parts::imports. The result must not be used after `stop`. [main]
+  /// Returns the interface through which an import writes to this node, which must have been started with
+  /// Parts::imports. The result must not be used after `stop`. [main]
   [[nodiscard]] archive::ImportTarget importTarget();
   /// Lets a node with Parts::imports become ready. [main]
   void finishImport();
   /// Begins to leave the cluster. Calls `gone` on the control thread when all streams have ended and the peers have
-  /// what was published here, or when `drain.flush` is over. [any]
+  /// received this node's events and current values, or the wait for them has timed out (see Drain). [any]
   void drain(std::function<void()> gone);
   /// Applies a new, validated configuration, or logs why it was rejected. Options that need a restart keep their old
   /// values. [any]
@@ -121,9 +122,9 @@ class Node {
   void onImportGate(bool is_closed);
   void apply(const config::Values& values, const std::shared_ptr<const net::TlsContext>& tls);
 
-  /// How this node learns who is present at its peers. At most one of the two exists.
+  /// The component that obtains the peers' presence lists. At most one of the two exists.
   struct PresenceSync {
-    std::unique_ptr<presence::Exchange> exchange;     ///< with a transport that carries notices
+    std::unique_ptr<presence::Exchange> exchange;     ///< if the transport carries presence through a shared server
     std::optional<presence::FirstLists> first_lists;  ///< with any other transport, until the node is ready
   };
 
@@ -141,13 +142,13 @@ class Node {
   const std::unique_ptr<Logger> log_;
   const std::unique_ptr<Logger> bus_log_;
   const std::unique_ptr<Logger> cluster_log_;
-  const std::shared_ptr<WarningBoard> warnings_;  ///< shared with the log, which writes to it
+  const std::shared_ptr<WarningBoard> warnings_;  ///< warnings for /status; shared with the log, which adds to them
   NodeInfo info_;
   NameClaim name_claim_;
   ControlThread control_;
   bus::MessageBus bus_;
   HttpPorts ports_;
-  api::Node api_shared_;  ///< filled by `api_`; the replica reads the node's state from it
+  api::Node api_shared_;  ///< state that all loops share; filled by `api_`, and also read by `replica_`
   replica::Replica replica_;
   Imports imports_{{replica_.appender(), [this](bool is_closed) { onImportGate(is_closed); }}, parts_.imports};
   cluster::Cluster cluster_;
@@ -159,7 +160,7 @@ class Node {
   StatusReport status_;
   Drain drain_;
   Reload reload_;
-  std::string asking_for_presence_;  ///< what requires presence, or empty if nothing does
+  std::string asking_for_presence_;  ///< the option or protocol that requires presence, or empty if none does
   PresenceSync presence_sync_;
   std::unique_ptr<publish::InputEvents> inputs_;  ///< only with an input plugin
   Webhooks webhooks_;                             ///< only with presence.hook.url

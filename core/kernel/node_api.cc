@@ -83,7 +83,7 @@ void NodeApi::setPublishLimits(const config::Values& values) {
 
 void NodeApi::upgrade(std::string protocol, std::string address, std::string received, net::Connected socket) {
   // Accept no peers while an import is incomplete. A peer would copy the imported values, and would not know that they
-  // are incomplete if the import's markers have expired.
+  // are incomplete if the events that mark the import as unfinished have expired.
   if (parts_.publishing.has_incomplete_import) return;
   const auto connection = std::make_shared<Upgraded>();
   connection->protocol = std::move(protocol);

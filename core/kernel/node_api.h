@@ -38,7 +38,7 @@ class NodeApi {
     Loop& control;  ///< the control thread's loop
     observe::LogSink& logs;
     observe::MetricRegistry& metrics;
-    std::function<void(std::function<void()> work)> offload;  ///< renders a page on a worker thread
+    std::function<void(std::function<void()> work)> offload;  ///< runs work, such as rendering /status, on a worker
     std::function<std::string()> status;                      ///< returns the /status document without its channels
     std::function<std::string()> not_ready;                   ///< why the node is not ready, or empty if it is
   };

@@ -19,8 +19,8 @@
 namespace sse::kernel {
 
 /// Checks whether the node is ready, which requires both its plugins and its cluster to be ready. Stores the reason for
-/// /readyz, and reports each change to the log, /status and the service manager. Owned by the node and used on the
-/// control thread.
+/// /readyz, and reports each change to the log, /status and the service manager (systemd). Owned by the node and used
+/// on the control thread.
 class ReadinessCheck {
  public:
   /// Called each time that the node becomes ready. [control]
@@ -34,7 +34,7 @@ class ReadinessCheck {
     Logger& log;
     WarningBoard& warnings;
     Metrics& metrics;
-    Duration patience;  ///< how long after startup a node that has never been ready waits to report the reason
+    Duration patience;  ///< grace period after startup, during which a node that has never been ready logs no warning
     OnReady on_ready = nullptr;
   };
 

@@ -56,7 +56,7 @@ class Reload {
   void warn(const char* id, const std::string& key, const std::string& text);
 
   const Parts parts_;
-  std::shared_ptr<const config::Values> taken_;  ///< from the last successful reload; null before the first
+  std::shared_ptr<const config::Values> taken_;  ///< the last successfully reloaded configuration, or null
   Gauge& refused_;
   Gauge& restart_required_;
 };

@@ -30,7 +30,7 @@ class StatusReport {
     const Counter& published;
     const Counter& delivered;
     Metrics& metrics;
-    std::function<std::optional<Identity>()> log = {};  ///< see StatusFacts::log
+    std::function<std::optional<Identity>()> log = {};  ///< returns the newest ID read from the event log, if any
   };
 
   explicit StatusReport(Parts parts)
