@@ -11,9 +11,10 @@
 
 namespace sse::access {
 
-/// Limits each publisher's open `PUT` requests. A publisher may have `limits.writers_per_identity` of them, and their
-/// unfinished lines may use half of `limits.unfinished_lines`, a budget that all publishers share. Another instance
-/// limits unusually large or slow request bodies by client address.
+/// Limits each publisher's *writers*: the open `PUT` requests that write runs. A publisher may have
+/// `limits.writers_per_identity` of them. A writer buffers each line of its body until the line is complete. All
+/// publishers share `limits.unfinished_lines` bytes for these buffers, and one publisher may use half of that. Another
+/// instance limits unusually large or slow request bodies by client address.
 ///
 /// Shared by all loops and guarded by one mutex. It must outlive its Place objects.
 class WriterQuota {
@@ -43,8 +44,8 @@ class WriterQuota {
 
   /// Changes the limits. Existing writers keep what they have reserved. [any]
   void set(const Limits& limits);
-  /// Reserves a slot for one more writer of `who`, a name created by RateLimit. Returns null if that publisher has
-  /// reached its limit. [any]
+  /// Reserves a slot for one more writer of `who`, which is an identity or address as encoded by RateLimit. Returns
+  /// null if that publisher has reached its limit. [any]
   [[nodiscard]] std::unique_ptr<Place> enter(const std::string& who);
 
  private:
