@@ -55,7 +55,7 @@ Decision Authorizer::ask(const Request& request, const access::Credentials& cred
 }
 
 access::AuthChain::Answer Authorizer::answerTo(Ticket question) {
-  // A capture of two words is stored inside the std::function. A larger one would cost an allocation per publish.
+  // Capture at most two machine words, which std::function stores inline. More would cost an allocation per publish.
   return [this, question](Decision decision) {
     // Post to the loop, because a plugin that returns Later may call back before the request has been saved.
     parts_.loop.post([this, question, decision = access::AuthChain::settled(std::move(decision))]() mutable {

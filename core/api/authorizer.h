@@ -77,8 +77,8 @@ class Authorizer {
     return false;
   }
 
-  /// Calls `next(request, decision)` with the result of AuthChain::identify for `token`, possibly in a later loop
-  /// iteration. [loop]
+  /// Asks the auth plugins whose token `token` is, and calls `next(request, decision)` with the result, possibly in a
+  /// later loop iteration. [loop]
   template <typename Next>
   void identify(const Request& request, Action action, std::string_view token, Next next) {
     const auto ticket = parts_.waiting.ticket();
@@ -124,7 +124,8 @@ class Authorizer {
     stream::RevokedCredentials credentials;
   };
 
-  /// Returns the plugins' decision. If the verdict is Later, `answered` will be called with `question`.
+  /// Returns the plugins' decision. If a plugin decides asynchronously, the verdict is Later, and `answered` will
+  /// receive the final decision together with the ticket `question`.
   Decision ask(const Request& request, const access::Credentials& credentials, const Access& access, Ticket question);
   Decision identify(Action action, std::string_view token, Ticket question);
   /// Creates the callback through which a plugin that returned Later delivers its decision. [loop]

@@ -15,22 +15,23 @@ bool contains(std::string_view text, std::string_view word) {
   return false;
 }
 
-/// Detects the `subscribe` and `probe` commands of every version, whether they connect directly or through a proxy.
-/// Unlike other clients, they send neither User-Agent nor Accept-Encoding.
+/// Detects every version of the commands `sse-cluster subscribe` and `sse-cluster probe`, whether they connect directly
+/// or through a proxy. Unlike other clients, they send neither User-Agent nor Accept-Encoding.
 bool isCommand(const http::Head& head) {
   if (head.count("User-Agent") + head.count("Accept-Encoding") > 0) return false;
   return http::sameWithoutCase(head.header("Connection"), "close") || head.count("X-Forwarded-For") > 0;
 }
 
 /// React Native has no `EventSource`. The packages that implement it with XMLHttpRequest (react-native-sse,
-/// react-native-event-source, eventsource-polyfill) ignore an unterminated SSE block. All of them send these two
-/// headers. Other clients may send just one, as fetch-event-source does in a Laravel page.
+/// react-native-event-source, eventsource-polyfill) ignore SSE fields that are not followed by an empty line. All of
+/// them send these two headers. Other clients may send just one, as fetch-event-source does in a Laravel page.
 bool isPolyfill(const http::Head& head) {
   return http::sameWithoutCase(head.header("X-Requested-With"), "XMLHttpRequest") &&
          contains(head.header("Cache-Control"), "no-cache");
 }
 
-/// htmx 4 reads streams with `fetch`, and accepts an ID only from a terminated SSE block. htmx 2 uses `EventSource`.
+/// htmx 4 reads streams with `fetch`, and accepts an ID only once an empty line has followed it. htmx 2 uses
+/// `EventSource`.
 bool isHtmx(const http::Head& head) { return head.count("HX-Request") > 0; }
 
 }  // namespace

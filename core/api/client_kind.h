@@ -14,7 +14,8 @@ namespace sse::api {
 /// Infers the kind of a subscribing client from its request headers. [any]
 [[nodiscard]] stream::ClientKind clientKind(const http::Head& head);
 
-/// Returns true if the request comes from Datastar; see stream::StreamOptions::datastar. [any]
+/// Returns true if the request comes from the Datastar web framework, whose SSE client needs special handling (see
+/// stream::StreamOptions::datastar). [any]
 [[nodiscard]] bool isDatastar(const http::Head& head);
 
 /// Whether the query has `ending=sdk`. [any]

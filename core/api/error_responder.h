@@ -51,7 +51,7 @@ class ErrorResponder {
     const User before_;
   };
 
-  /// Responds with a problem document. [loop]
+  /// Responds with a problem document, which is an error in the format `application/problem+json`. [loop]
   void problem(const Request& request, const http::ProblemCode& code, std::string_view detail,
                std::span<const http::Header> headers = {}) const;
   /// Responds with a 429 or 503 problem document that asks the client to retry after `seconds`. [loop]

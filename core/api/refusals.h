@@ -41,7 +41,7 @@ class Refusals {
   static constexpr Duration kKept{300'000};             ///< how long a reason stays listed after its last request
   static constexpr std::size_t kMaxReasons = 63;        ///< further reasons are combined in one additional row
   static constexpr std::size_t kMaxText = 200;          ///< reasons and paths are truncated to this many bytes
-  static constexpr std::size_t kMaxForAllUsers = 1000;  ///< row limit for all identities, and again for all client IDs
+  static constexpr std::size_t kMaxForAllUsers = 1000;  ///< total row limit for identities; client IDs have their own
   static constexpr std::size_t kMaxPerUser = 10;        ///< row limit for one identity or client ID
 
   struct Row {
@@ -66,7 +66,8 @@ class Refusals {
   [[nodiscard]] std::vector<Row> of(std::string_view user) const;
 
  private:
-  /// Keeps the latest rejections for each name. When it is full, it evicts the least recently rejected name.
+  /// Keeps the latest rejections for each name, which is an identity or a client ID. When it is full, it evicts the
+  /// least recently rejected name.
   class ByName {
    public:
     void add(std::string_view name, Row row);
@@ -84,7 +85,8 @@ class Refusals {
 
   /// The caller holds the lock.
   void keepForUser(const Refusal& refusal, Clock::time_point now);
-  /// Finds or creates the row for `kind`. If there are too many rows, returns the shared row for other reasons.
+  /// Finds or creates the row for the grouping key `kind`. If there are too many rows, returns the shared row for other
+  /// reasons.
   Row& rowOf(std::string kind, Clock::time_point now);
   static void write(Logger& log, const Row& row);
 

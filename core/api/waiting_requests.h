@@ -75,7 +75,7 @@ class WaitingRequests {
     if (request.connection.hungUp()) return call();
     on_hang_up_[request.connection.id()] = std::move(call);
   }
-  /// See server::Handler::onHangUp. [loop]
+  /// Runs the `whenHungUp` callback of a connection whose client has disconnected. Repeated calls do nothing. [loop]
   void onHangUp(const server::ConnectionId& id) {
     if (const auto waiting = on_hang_up_.extract(id)) waiting.mapped()();
   }

@@ -16,12 +16,14 @@
 
 namespace sse::api {
 
-/// Looks up a user on all nodes, and responds to the lookups of other nodes. Owned by the running node, and outlives
-/// the node's threads. It is used on the control thread, but its searches run on the event loops.
+/// Finds a user's open streams and rejected requests on all nodes, and responds to the lookups of other nodes. Owned by
+/// the running node, and outlives the node's threads. It is used on the control thread, but its searches run on the
+/// event loops.
 ///
-/// A request has the form `{"asker": epoch, "ticket": 7, "user": "ann"}`. In a response, `from` (the responder's epoch)
-/// and `row` replace `user`. Each node responds twice: immediately with its name, and later with its result. This lets
-/// nodes that share only an event log find out which nodes to wait for.
+/// A request has the form `{"asker": epoch, "ticket": 7, "user": "ann"}`, where `ticket` numbers the requesting node's
+/// lookups. In a response, `from` (the responder's epoch) and `row` (its name, state and results) replace `user`. Each
+/// node responds twice: immediately with its name, and later with its result. This lets nodes that share only an event
+/// log find out which nodes to wait for.
 class Lookups {
  public:
   static constexpr Duration kRollCall{500};  ///< time for nodes to report that they are searching
@@ -46,7 +48,7 @@ class Lookups {
 
  private:
   struct Question {
-    std::map<std::string, nlohmann::json> rows;  ///< by epoch
+    std::map<std::string, nlohmann::json> rows;  ///< each node's latest response, by epoch
     bool echoed = false;                         ///< the transport has delivered this request, or a response to it
     bool called = false;                         ///< kRollCall has elapsed
     Done done;
@@ -70,7 +72,7 @@ class Lookups {
 
   const Parts parts_;
   const std::string epoch_;
-  std::map<std::uint64_t, Question> open_;          ///< pending lookups by ticket; each holds a PageMaker slot
+  std::map<std::uint64_t, Question> open_;          ///< pending lookups by ticket; PageMaker limits their number
   std::map<std::string, Clock::time_point> heard_;  ///< time of the last response, by node name
   std::uint64_t last_ticket_ = 0;
   std::size_t searches_ = 0;

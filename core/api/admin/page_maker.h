@@ -16,14 +16,15 @@ namespace sse::api {
 /// Headers for responses with private data. They disable caching and content type sniffing.
 inline constexpr http::Header kPrivateLines[] = {{"Cache-Control", "no-store"}, {"X-Content-Type-Options", "nosniff"}};
 
-/// Renders expensive pages on worker threads while their requests wait, so that no event loop is blocked. Rejects a
-/// request if too many pages are in progress. Owned by an event loop's Api, and used only on that loop.
+/// Renders expensive pages, such as `/status` and `/metrics`, on worker threads while their requests wait, so that no
+/// event loop is blocked. Rejects a request if too many pages are in progress. Owned by an event loop's Api, and used
+/// only on that loop.
 class PageMaker {
  public:
   /// Dependencies, which must outlive this object.
   struct Parts {
     base::Places& places;        ///< slots for pages in progress
-    base::Places& admin_places;  ///< separate slots for admin.port, so that other clients cannot lock it out
+    base::Places& admin_places;  ///< reserved for admin.port, so that other clients cannot lock operators out
     const std::function<void(std::function<void()> work)>& offload;  ///< runs `work` on a worker
     Counter& refused;
     WaitingRequests& waiting;

@@ -218,7 +218,7 @@ void PagesHandler::channelPage(const Request& request) {
     if (!pattern) return request.connection.problem(http::kInvalidParameter, "match: " + pattern.error().text);
     name = pattern->name();
   }
-  // A pattern requires permission on all channels, as the channel list does.
+  // A request for a pattern requires the `admin` permission on all channels, as `GET /channels` does.
   const std::span channels(&request.channel, *match ? 0 : 1);
   parts_.authorizer.authorizeOperator(request, channels,
                                       [this, name, count](const Request& asked) { sendChannel(asked, name, count); });

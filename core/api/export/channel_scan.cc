@@ -53,8 +53,8 @@ void ChannelScan::addEntry(const channel::Entry& entry) {
 
 void ChannelScan::addChannel(const channel::StoredLog& log) {
   if (ChannelPattern::isName(log.name())) {
-    // This log is a pattern's view, which can keep events that their own channel has evicted. Skip events for several
-    // channels: they stay in the view after one of those channels is deleted, so they may name a channel without data.
+    // This log collects the events that match a pattern, and can retain events that their own channel has evicted. Skip
+    // events with several channels: they stay here after one of those is deleted, so they may name an empty channel.
     for (std::uint32_t i = 0; i < log.size(); ++i) {
       if (log.at(i)->moreChannels().empty()) addEntry(*log.at(i));
     }

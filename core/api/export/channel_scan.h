@@ -14,8 +14,9 @@
 namespace sse::api {
 
 /// Lists the channels that match a pattern and have data anywhere: in the event log, in this node's memory, which can
-/// outlast the log, or as a current value. Each line is `{"channel":NAME,"durable":BOOLEAN}`. Steps do not remember
-/// each other's names, so a channel can be listed several times, and is a Durable Stream if any of its lines says so.
+/// outlast the log, or as a current value. Each output line is `{"channel":NAME,"durable":BOOLEAN}`. The scan does not
+/// remember the names that it has already written, so a channel can be listed several times, and is a Durable Stream if
+/// any of its lines says so.
 class ChannelScan final : public Scan {
  public:
   ChannelScan(channel::Journal& journal, ChannelPattern pattern);

@@ -41,7 +41,7 @@ void ExportHandler::readPage(const Request& request, const Decision& caller,
                              std::optional<ChannelPattern> pattern) const {
   const auto cursor = http::param(request.head.query, "cursor");
   if (!cursor) return parts_.errors.problem(request, http::kInvalidParameter, cursor.error().text);
-  // HEAD would start a scan or use up a page, and return none of it.
+  // Respond to HEAD without reading. Otherwise, it would start a scan or consume a page that the client never receives.
   if (request.head.method == http::Method::Head) {
     return request.connection.respond(200, "application/x-ndjson", "", kPrivateLines);
   }

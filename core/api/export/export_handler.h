@@ -11,11 +11,12 @@
 
 namespace sse::api {
 
-/// The routes that read all of storage, one page per request. Each request is authorized, so a cursor grants nothing by
-/// itself. Owned by the loop's Api, lives on its loop.
+/// Handles the export routes, which read all stored data and return one page of results per request. Every request is
+/// authorized, so a pagination cursor grants no access by itself. Owned by an event loop's Api, and used only on that
+/// loop.
 class ExportHandler {
  public:
-  /// Its dependencies, which outlive it.
+  /// Dependencies, which must outlive this object.
   struct Parts {
     const ErrorResponder& errors;
     Authorizer& authorizer;
@@ -26,7 +27,8 @@ class ExportHandler {
   };
   explicit ExportHandler(const Parts& parts) : parts_(parts) {}
 
-  /// `GET /export`. It includes restricted events, so it requires `admin` and `subscribe` on all channels. [loop]
+  /// `GET /export`. Requires the `admin` and `subscribe` permissions on all channels, because the export includes
+  /// restricted events, which only authorized subscribers may read. [loop]
   void exportAll(const Request& request) const;
   /// `GET /export/channels`. It reveals only names, and requires `admin` on all channels that can match. [loop]
   void listChannels(const Request& request) const;

@@ -119,7 +119,8 @@ void ExportScan::writeDeletion(const channel::Entry& entry, std::string& out) {
   if (const auto record = archive::recordOf(entry)) out += archive::lineOf(*record);
 }
 
-/// The log keeps an expired stream until somebody requests it, so the newest Edit decides whether it still exists.
+/// Updates the set of existing Durable Streams. The event log keeps an expired stream until somebody requests it, so
+/// the expiry time in the newest Edit decides whether the stream still exists.
 void ExportScan::countStream(const channel::Entry& edit) {
   const auto mark = channel::parseMark(edit.idempotency());
   auto values = channel::valuesIn(std::get<channel::EditMark>(mark).values);

@@ -15,7 +15,7 @@
 
 namespace sse::api {
 
-/// Produces an export file: the history up to the head at the start, and then the current values.
+/// Produces an export file: the history that exists when the scan starts, and then the current values.
 ///
 /// An event log hides a channel's events as soon as the channel is deleted, so a deletion during the scan would leave
 /// only the first part of that channel in the file. The scan therefore also reads what was appended meanwhile, and
@@ -53,11 +53,11 @@ class ExportScan final : public Scan {
   std::optional<HistorySnapshot> snapshot_;         ///< set with `log_`, but only without an event log
   std::optional<RunFilter> runs_{journal_.runs()};  ///< always set; replaced after an eviction
   std::uint64_t first_written_ = 0;            ///< position of the first record of the history; 0 until there is one
-  std::uint64_t history_end_ = 0;              ///< the journal's head at the start
-  std::optional<std::uint64_t> evicted_;       ///< positions of the history lost to eviction; set by the first gap
+  std::uint64_t history_end_ = 0;              ///< the journal's newest position when the scan started
+  std::optional<std::uint64_t> evicted_;       ///< number of unread positions evicted; set by the first gap record
   bool ends_with_gap_ = false;                 ///< no history has been written since the last eviction
   std::unordered_set<std::uint64_t> streams_;  ///< hashes of the names of the Durable Streams in the log
-  std::vector<channel::EntryRef> values_;      ///< still to be written, newest first
+  std::vector<channel::EntryRef> values_;      ///< current values still to be written, newest first
 };
 
 }  // namespace sse::api

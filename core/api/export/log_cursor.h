@@ -10,10 +10,10 @@ namespace sse::api {
 /// How far a Scan has read the event log. Without an event log, it is always at its end. Owned by the Scan.
 class LogCursor {
  public:
-  /// Starts at the beginning of the log, and ends at the journal's present head.
+  /// Starts at the beginning of the event log. The end is the journal's newest position at the time of this call.
   explicit LogCursor(const channel::Journal& journal);
 
-  /// Moves the end to the journal's present head.
+  /// Moves the end to the journal's newest position.
   void extend();
   [[nodiscard]] bool atEnd() const { return position_ >= until_; }
   [[nodiscard]] Scan::Need need() const;
@@ -26,7 +26,7 @@ class LogCursor {
 
  private:
   const channel::Journal& journal_;
-  const std::uint64_t base_;  ///< see PositionNames::base
+  const std::uint64_t base_;  ///< journal position at which the event log's numbering begins; 0 without a log
   std::uint64_t oldest_;      ///< the log has no events up to this position
   std::uint64_t position_;
   std::uint64_t until_ = 0;

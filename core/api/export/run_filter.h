@@ -30,7 +30,8 @@ class RunFilter {
 
   /// Returns true if the channel's readers receive `entry`. Pass all entries except Edits, in the order of the log.
   [[nodiscard]] bool accepts(const channel::EntryRef& entry);
-  /// Returns true if `entry`, which was just accepted, does not continue the text of its channel's earlier entries.
+  /// Returns true if text is missing between the channel's earlier entries and `entry`, which `accepts` has just
+  /// passed.
   [[nodiscard]] bool needsGapBefore(const channel::Entry& entry) const { return entry.position() == discontinuity_; }
 
  private:
@@ -45,7 +46,7 @@ class RunFilter {
 
   const channel::Runs& runs_;
   std::map<std::string, Channel, std::less<>> channels_;
-  std::deque<std::pair<std::string, std::uint64_t>> closed_;  ///< names with Channel::closed_at, oldest first
+  std::deque<std::pair<std::string, std::uint64_t>> closed_;  ///< channel name and `closed_at`, oldest first
   std::uint64_t last_loss_ = 0;                               ///< position of the newest lost range
   std::uint64_t discontinuity_ = 0;                           ///< position of the newest entry that needs a gap
 };

@@ -32,9 +32,9 @@ class Scan {
   struct Status {
     bool finished = false;
     unsigned percent = 0;             ///< how much of the history has been read
-    std::size_t durable_streams = 0;  ///< how many have been left out; final once the scan has finished
-    /// Set if retention has evicted unread events: their share of the history, rounded up. It is 0 if all of them were
-    /// published after the scan started.
+    std::size_t durable_streams = 0;  ///< number of Durable Streams omitted; final once the scan has finished
+    /// Set if retention has evicted unread events: their percentage of the history, rounded up. It is 0 if all of them
+    /// were published after the scan started.
     std::optional<unsigned> evicted_percent = {};
   };
 

@@ -16,10 +16,12 @@
 namespace sse::api {
 
 /// The exports and channel searches in progress on this node. A client fetches one page per request, and a scan
-/// advances only during such a request, so a slow client makes nothing accumulate. The steps run on a worker.
+/// advances only during such a request, so no output accumulates for a slow client. The scanning itself runs on a
+/// worker thread.
 ///
-/// A cursor is `EPOCH.SCAN.PAGE`, and is valid for one successful request. Owned by the running node, and outlives its
-/// threads. Lives on the control thread.
+/// The client requests the next page with a cursor of the form `EPOCH.SCAN_ID.PAGE_NUMBER`, which is valid for one
+/// successful request. This object is owned by the running node, outlives the node's threads, and is used on the
+/// control thread.
 class Scans {
  public:
   static constexpr std::size_t kMaxScans = 4;
@@ -41,12 +43,12 @@ class Scans {
     Duration idle_timeout = kIdleTimeout;
   };
   struct Query {
-    std::optional<ChannelPattern> pattern;  ///< list the matching channels; nullopt: export everything
-    std::string cursor;                     ///< empty: start a scan
+    std::optional<ChannelPattern> pattern;  ///< the channels to list, or nullopt for a full export
+    std::string cursor;                     ///< empty to start a new scan
   };
   struct Page {
     std::string text;
-    std::string cursor;  ///< of the next page; empty: this is the last one
+    std::string cursor;  ///< cursor for the next page; empty if this is the last page
     Scan::Status status;
     bool values_incomplete = false;  ///< this node has warned that its current values may be stale or missing
   };
@@ -62,10 +64,10 @@ class Scans {
  private:
   struct Session {
     std::shared_ptr<Scan> scan;  ///< shared with the worker during a step
-    std::string pattern;         ///< what the client was authorized for; empty for an export
+    std::string pattern;         ///< channel pattern that the client was authorized for; empty for an export
     base::Places::Place place;   ///< reserves room in the workers' queue
-    std::uint64_t pages = 0;     ///< how many have been returned
-    std::string text = {};       ///< of the next page
+    std::uint64_t pages = 0;     ///< number of pages returned so far
+    std::string text = {};       ///< output collected for the next page
     Done done = {};              ///< set while a request is in progress
     Clock::time_point deadline = {};
     Registration idle = {};

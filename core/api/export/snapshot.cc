@@ -51,7 +51,7 @@ HistorySnapshot::HistorySnapshot(const channel::Journal& journal) {
   total_ = items_.size();
 }
 
-/// The journal's lock is held for a whole channel, so nothing is evicted from the middle of what is collected.
+/// The caller holds the journal's lock throughout, so none of the channel's events can be evicted during the copy.
 void HistorySnapshot::addChannel(const channel::StoredLog& log, std::uint64_t head) {
   if (isInternalChannel(log.name())) return;
   if (log.run() != nullptr && log.run()->edited) {

@@ -14,22 +14,23 @@ namespace sse::api {
 /// The history in a node's memory at one moment, for a transport without an event log.
 ///
 /// A busy channel evicts its events within milliseconds, so a scan of the journal itself would miss some in the middle.
-/// The snapshot keeps references instead, and releases each when it is taken. It therefore delays the release of at
-/// most `history.budget` bytes. Owned by a Scan, and used by one thread at a time.
+/// The snapshot holds references to the entries instead, and gives up each one in `take`. It therefore delays the
+/// release of at most `history.budget` bytes. Owned by a Scan, and used by one thread at a time.
 class HistorySnapshot {
  public:
-  /// Collects what readers would receive, up to the journal's present head. [worker]
+  /// Collects the entries that readers would receive, up to the journal's newest position. [worker]
   explicit HistorySnapshot(const channel::Journal& journal);
 
   [[nodiscard]] bool empty() const { return items_.empty(); }
-  /// Removes and returns the oldest entry. An event for several channels names only those that still had it.
+  /// Removes and returns the oldest entry. If the event was published to several channels, the result lists only those
+  /// that still retained it when the snapshot was created.
   [[nodiscard]] channel::EntryRef take();
   [[nodiscard]] unsigned percent() const;
   /// The number of channels that were left out because a protocol plugin manages them.
   [[nodiscard]] std::size_t durableStreams() const { return durable_streams_; }
 
  private:
-  /// An entry in one of its channels.
+  /// An entry together with one of its channels. An event with several channels has one Item for each.
   struct Item {
     channel::EntryRef entry;
     std::string_view channel;  ///< points into `entry`
@@ -45,7 +46,7 @@ class HistorySnapshot {
   void addBroadcasts(const channel::Journal& journal, std::uint64_t head);
   void addGapsForEvictions();
 
-  std::deque<Item> items_;           ///< by position
+  std::deque<Item> items_;           ///< sorted by position
   std::vector<Eviction> evictions_;  ///< empty after the constructor
   std::size_t total_ = 0;
   std::size_t durable_streams_ = 0;
@@ -55,7 +56,8 @@ class HistorySnapshot {
 /// loaded. [worker]
 [[nodiscard]] Result<std::vector<channel::EntryRef>> snapshotOfValues(channel::Journal& journal);
 
-/// Returns true for a channel of the node's own, such as one for presence. No request can name it. [any]
+/// Returns true for an internal channel, such as one that carries presence events. Its name begins with a control
+/// character, so no request can refer to it. [any]
 [[nodiscard]] inline bool isInternalChannel(std::string_view name) {
   return !name.empty() && static_cast<unsigned char>(name.front()) < ' ';
 }

@@ -42,7 +42,7 @@ void forbidEmbedding(HeaderLines& headers) {
   headers.emplace_back("X-Frame-Options", "SAMEORIGIN");
 }
 
-/// Returns the body of a plugin's problem document, with the node's code if the plugin has set none.
+/// Returns the body of a plugin's problem document, and adds a default `code` field if the plugin has set none.
 std::string withProblemCode(const Reply& reply, bool filtered) {
   const bool rejected = filtered && reply.status == http::kEventRejected.status;
   const auto code = rejected ? http::kEventRejected : http::ProblemCode(reply.status);
@@ -69,20 +69,20 @@ struct ChangeHandler::Task {
   Clock::time_point until;
   Clock::time_point asks_at;   ///< earliest time at which the request may ask for a pause
   Decision decision = {};      ///< result of the latest permission check
-  std::string recovered = {};  ///< the channel most recently recovered from the event log
+  std::string recovered = {};  ///< the last channel whose state was loaded from the event log
   std::uint64_t seen = 0;      ///< journal position when the channel's state was last read
   int steps = 0;               ///< steps since the request last yielded
-  bool is_private = false;     ///< see `isPrivate`
-  int failed = 0;              ///< number of failed Edits and ineffective recoveries
+  bool is_private = false;     ///< pages of other origins must not embed the response
+  int failed = 0;              ///< failed Edits, plus retries because the channel's state was evicted
   bool inspected = false;      ///< the request has read a channel's state, with permission
   bool current = false;        ///< the node has all events stored before the request arrived
   bool paused = false;         ///< the request has paused, or has asked others to pause
   bool counted = false;        ///< the request has been charged to the rate limits
 
-  std::optional<std::uint64_t> preceding = {};  ///< ChannelState::newest_edit at the last attempt to edit
-  Clock::time_point preceding_since = {};       ///< time of the first attempt with that value
-  Duration backoff = {};                        ///< delay before the next attempt with that value
-  bool blocked = false;                         ///< attempts with that value have failed for kBlocked
+  std::optional<std::uint64_t> preceding = {};  ///< number of the channel's newest Edit at the last attempt
+  Clock::time_point preceding_since = {};       ///< when `preceding` last changed
+  Duration backoff = {};                        ///< delay before the next attempt; reset when `preceding` changes
+  bool blocked = false;                         ///< Edits have failed for kBlocked although `preceding` is unchanged
 
   std::shared_ptr<access::WriterQuota> bodies = {};  ///< shared because a task may outlive its handler
   std::unique_ptr<access::WriterQuota::Place> body = {};
@@ -204,7 +204,8 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
   const auto state = runs.state(change.channel);
   const auto name = change.channel;
   if (state.unknown) {
-    // A limit may evict a recovered channel before the request resumes. Count that as a failure, to bound the retries.
+    // The state must be loaded from the event log, and may be evicted again before the request resumes. Count each
+    // repeated load as a failure, to bound the retries.
     if (std::exchange(task->recovered, name) == name) ++task->failed;
     parts_.appender.recover(name, later(request, task, std::move(change)));
     return {};

@@ -16,12 +16,13 @@
 
 namespace sse::api {
 
-/// Executes the steps with which a ChannelProtocol handles a request. Owned by an event loop's Api, and used only on
-/// that loop.
+/// Executes the steps with which a ChannelProtocol handles a request. The steps are defined in sse/channel_protocol.h:
+/// a Change inspects a channel and chooses the next step, an Edit modifies the channel, a Reading reads its events, and
+/// a Reply ends the request. Owned by an event loop's Api, and used only on that loop.
 ///
 /// An Edit is stored as a mark that records how far its node had read. It takes effect only if the channel has had no
-/// other Edit since then. Otherwise, its Change decides again. Each loop has at most one Edit per channel in flight to
-/// the event log.
+/// other Edit since then. Otherwise, the Edit has lost a conflict, and Change::decide is called again. Each loop has at
+/// most one Edit per channel in flight to the event log.
 ///
 /// A node with high latency to the event log would lose every conflict with a busy node that is closer. A request that
 /// has been losing for a while therefore appends a PauseMark. Every other request then waits once, for a few of the
@@ -42,7 +43,8 @@ class ChangeHandler {
   };
   explicit ChangeHandler(const Parts& parts);
 
-  /// `first` calls the plugin. `caller` is the auth plugins' decision on the request's token. [loop]
+  /// Handles a request. `first` calls the plugin and returns the first step. `caller` is the auth plugins' decision on
+  /// the request's token. [loop]
   void answer(const Request& request, const Decision& caller, const std::function<Next()>& first);
 
   /// How long a request is retried while its Edits conflict with others.

@@ -15,19 +15,20 @@ namespace sse::api {
 /// it, because the clients of such a protocol expect to read back the bytes that they wrote. Owned by the request's
 /// task in ChangeHandler, and used on its loop.
 ///
-/// A fork shows the content of its source under a new channel name without copying it, so that content is in no Edit.
-/// A request that is authorized to read one channel and then creates another is therefore reported as a fork.
+/// A *fork* is a new channel that exposes the content of a source channel without copying it, so no Edit carries that
+/// content. A request that is authorized to read one channel and then creates another is therefore reported to the
+/// filters as a fork.
 class EditFilter {
  public:
-  /// `identity` is that of the request's token, and applies until the request is authorized to write.
+  /// `identity` comes from the request's token. Filters see it until a permission to write supplies another identity.
   EditFilter(const publish::Filters& filters, std::string identity)
       : filters_(filters), identity_(std::move(identity)) {}
 
   /// Call it for each permission that the request is granted.
   void onAuthorized(Action action, std::string_view channel, const Decision& decision);
 
-  /// Returns the errors of publish::Filters. If an Edit is attempted again after a concurrent change to its channel,
-  /// the filters are called again only if its content differs.
+  /// Runs the filters on `edit`, and returns their error if it does not pass. If an Edit is attempted again after a
+  /// concurrent change to its channel, the filters are called again only if its content differs.
   [[nodiscard]] Result<void> check(std::string_view channel, const Edit& edit);
 
   /// Returns true if `check` has failed.
@@ -38,7 +39,7 @@ class EditFilter {
 
   const publish::Filters& filters_;
   std::string identity_;
-  std::string source_;    ///< the channel that the request may read; empty: none
+  std::string source_;    ///< channel that the request may read, and thus fork; empty if there is none
   std::string accepted_;  ///< digest of the last Edit that passed
   bool rejected_ = false;
 };

@@ -9,7 +9,9 @@
 
 namespace sse::api {
 
-/// Selects the events of a Reading from the entries of its channels. Owned by the Reading's stream. It does no I/O.
+/// Selects the events of a Reading from journal entries. A Reading is a protocol plugin's request for one or more
+/// *stretches*, each a range of event numbers in one channel (see sse/channel_protocol.h). Owned by the Reading's
+/// stream. It does no I/O.
 ///
 /// It detects losses exactly, because each event records the number of its channel's previous event. For example, a
 /// reader has event 7, and the event log has evicted all events up to 900. If the next event is 950 and its predecessor
@@ -24,7 +26,7 @@ class EventSelector {
   /// Returns true if no more events will be selected.
   [[nodiscard]] bool isOver() const { return found.ended || found.lost || found.gone; }
 
-  Found found;            ///< the caller may remove events from it
+  Found found;            ///< the result so far; the caller may remove events from it
   std::size_t bytes = 0;  ///< total size of the events selected so far, plus one byte per event
 
  private:

@@ -30,7 +30,7 @@ class ProtocolHandler {
   ProtocolHandler(const Parts& parts, const ChangeHandler::Parts& changes)
       : parts_(parts), changes_(changes), limited_expressions_(changes.node.counters->limited_expressions) {}
 
-  /// `protocol` has claimed the request's path. [loop]
+  /// Handles a request for a path that belongs to the plugin `protocol`. [loop]
   void handle(const Request& request, const Protocols::Entry& protocol);
 
  private:

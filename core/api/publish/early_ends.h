@@ -16,8 +16,8 @@ namespace sse::api {
 /// and ends it.
 ///
 /// The client has already received 202, so a failed append is retried for as long as the run is in progress. Each
-/// request holds a slot in the writer quota, which limits their number. Owned by an event loop's GrowHandler, and used
-/// on that loop.
+/// waiting request counts against `limits.writers_per_identity`. Owned by an event loop's GrowHandler, and used on that
+/// loop.
 class EarlyEnds {
  public:
   static constexpr Duration kBeginTimeout{30'000};
@@ -40,13 +40,13 @@ class EarlyEnds {
   struct Pending {
     enum class State : std::uint8_t { Waiting, Appending, Stored };
     End end;
-    Clock::time_point deadline;  ///< for the run to begin
+    Clock::time_point deadline;  ///< the run must begin by this time
     Clock::time_point retry_at = {};
     State state = State::Waiting;
   };
 
   void tick();
-  /// Appends the End if its run is in progress. Returns false if the request is finished.
+  /// Appends the entry that ends the run, if the run is in progress. Returns false if the request is finished.
   bool advance(Pending& pending);
   void append(Pending& pending, const channel::ChannelState& found);
   /// Returns true if the deadline has passed and the journal has every run that began before it.

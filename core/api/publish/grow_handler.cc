@@ -27,7 +27,7 @@ constexpr Duration kWriterTick{100};
 constexpr std::size_t kLongestShownName = 128;  ///< in bytes; the relay limits a mark to 1,024 bytes
 constexpr const char* kNotBegun = "channel: it has no run to end; start a run with PUT";
 
-/// Returns the value for channel::WriterMark::key.
+/// Returns a nonzero hash of the request's Idempotency-Key, channel and publisher, or 0 if the request has no key.
 std::uint64_t keyOf(const Request& request, const Decision& publisher) {
   const auto key = request.head.header("Idempotency-Key");
   if (key.empty()) return 0;
@@ -36,7 +36,7 @@ std::uint64_t keyOf(const Request& request, const Decision& publisher) {
   return number | 1U;
 }
 
-/// Reads the parameter `name` into `ms`, if the query has it.
+/// Parses the query parameter `name`, if present, into `ms`. It must be a duration between 1 second and `most`.
 Result<void> readTime(std::string_view query, const std::string& name, const char* most, std::uint32_t& ms) {
   const auto given = http::param(query, name);
   if (!given) return given.error();
@@ -53,7 +53,7 @@ Result<void> readWriterQuery(std::string_view query, publish::Writer::Config& co
   const auto renews = http::flag(query, "new");
   if (!renews) return renews.error();
   config.renews = *renews;
-  // An invalid value is reported in `ignored`, because earlier releases accept it.
+  // An invalid `resume` is reported as an ignored parameter instead of an error, because earlier releases accept it.
   const auto resumes = http::flag(query, "resume");
   config.resumes = resumes && *resumes;
   const auto ends = http::param(query, "end");
@@ -64,7 +64,7 @@ Result<void> readWriterQuery(std::string_view query, publish::Writer::Config& co
   return readTime(query, "ttl", "1d", config.ttl_ms);
 }
 
-/// Call it after `readWriterQuery`.
+/// Reads the request's headers into `config`. Call it after `readWriterQuery`, because `end=pause` requires a key.
 Result<void> readWriterHeaders(const Request& request, const Decision& publisher, publish::Writer::Config& config) {
   const auto kind = bodyKindOf(request.head.header("Content-Type"));
   if (!kind) return kind.error();
@@ -97,8 +97,8 @@ std::string truncatedDetail(std::string_view text) {
   return std::string(text);
 }
 
-/// The `detail` is truncated, or dropped if it does not pass the filters. It never makes the request fail, because
-/// ending the run matters more than explaining why.
+/// The `detail` parameter explains why a run has failed. It is truncated, or dropped if it does not pass the filters.
+/// It never makes the request fail, because ending the run matters more than explaining why.
 publish::EndRequest endRequestOf(const Request& request, const Decision& publisher, channel::Ending ending,
                                  const publish::Filters& filters) {
   const auto given = http::param(request.head.query, "detail");
@@ -113,7 +113,7 @@ publish::EndRequest endRequestOf(const Request& request, const Decision& publish
   return {ending, keyOf(request, publisher), std::move(detail)};
 }
 
-/// Returns the value for channel::WriterMark::about.
+/// Returns the JSON object that describes a writer. It is stored in the writer's first mark.
 std::string aboutWriter(std::string_view node, std::string_view address, std::string_view identity,
                         const Result<std::string>& run, bool pauses) {
   nlohmann::json about{{"node", node.substr(0, kLongestShownName)},
@@ -137,7 +137,7 @@ std::string_view writerStateOf(const channel::ChannelState& found, std::uint64_t
   return run.state == channel::Run::Writer::Here && !is_silent ? "connected" : "away";
 }
 
-/// `end` must carry a WriterMark, not the mark of an Edit.
+/// Returns the Idempotency-Key hash of the request that ended the run. `end` must carry a WriterMark, not an EditMark.
 std::uint64_t keyOfEnd(const channel::Entry& end) {
   return std::get<channel::WriterMark>(channel::parseMark(end.idempotency())).key;
 }
@@ -306,7 +306,7 @@ bool GrowHandler::end(const Request& request) {
   if (!request.body.empty() && !found.run.begun() && !found.unknown && !may_lag) return false;
   parts_.publisher.flush();
   if (!parts_.publishes.mayBegin(request)) return true;
-  // Subscribers see the `detail` of a `lost` End, so the `end` permission is not enough for it.
+  // With `end=lost`, subscribers see the text of the `detail` parameter, so the `end` permission is not enough.
   const auto action = request.body.empty() && ending != channel::Ending::Lost ? Action::End : Action::Publish;
   parts_.authorizer.authorize(
       request, {action, {&request.channel, 1}}, [this, ending](const Request& asked, const Decision& publisher) {
@@ -317,7 +317,8 @@ bool GrowHandler::end(const Request& request) {
   return true;
 }
 
-/// Catches up before ending the run, because another node may have just started the run or added a body to it.
+/// Catches up with the event log or the peers before ending the run, because another node may have just started the run
+/// or added a body to it.
 void GrowHandler::endWhenCurrent(const Request& request, const channel::ChannelState& found, const Decision& publisher,
                                  channel::Ending ending) {
   const bool waits =

@@ -19,7 +19,8 @@
 
 namespace sse::api {
 
-/// Handles the HTTP requests that write, inspect and end runs, and owns the writers of its event loop. Owned by the
+/// Handles the HTTP requests that write, inspect and end runs, and owns the writers of its event loop. A *writer* is
+/// one `PUT` request, whose *body* becomes the events of a run. The *End* is the entry that ends a run. Owned by the
 /// loop's Api, and used on that loop.
 class GrowHandler {
  public:
@@ -78,7 +79,8 @@ class GrowHandler {
   void appendAndRespond(const Request& request, const std::vector<channel::EntryRef>& entries);
   /// Responds to a retry of the request that ended the run. `end` is the ID of the run's End.
   void confirmEnd(const Request& request, const Identity& end);
-  /// Handles a request to end a named run that is not the channel's current run. See EarlyEnds.
+  /// Handles a request to end a named run that is not the channel's current run. A request to abort the run, without a
+  /// final event, waits in EarlyEnds for the run to begin. Any other request is rejected.
   void endEarly(const Request& request, const Decision& publisher, std::string run, publish::EndRequest end_request);
   /// Acquires a slot in the writer quota of `name`. If none is free, responds with 429 and returns null.
   [[nodiscard]] std::unique_ptr<access::WriterQuota::Place> enterQuota(const Request& request,

@@ -85,7 +85,8 @@ bool PublishHandler::mayBegin(const Request& request) const {
   return nodeAccepts(request) && (!request.head.encoded || isPlain(request));
 }
 
-/// This check is repeated after authorization, because an event appended after the node has left would be lost.
+/// This check is repeated after authorization, because an event appended after the node has left the cluster would be
+/// lost.
 bool PublishHandler::nodeAccepts(const Request& request) const {
   if (parts_.appender.isServing()) return true;
   const auto open = parts_.appender.check(publish::Source::Post);

@@ -44,7 +44,7 @@ class PublishHandler {
     const publish::Appender& appender;
     access::PublishRates& rates;
     const Guarantees& transport;
-    const access::AddressSet& original_nodes;  ///< addresses from which `been_to` is trusted
+    const access::AddressSet& original_nodes;  ///< addresses trusted to forward events as original nodes
     const net::Networks& trusted_proxies;
     const Loop& loop;
   };
@@ -71,7 +71,8 @@ class PublishHandler {
   }
   /// Returns the name under which limits track the publisher, based on its identity or else its address. [loop]
   [[nodiscard]] std::string nameOf(const Request& request, const Decision& publisher) const;
-  /// Like `takes`, but charges `events` to `limits.publish_rate` only. [loop]
+  /// Charges `events` to the publisher's rate limit only. If it is reached, rejects the request and returns
+  /// false. [loop]
   [[nodiscard]] bool underRate(const Request& request, const Decision& publisher, std::uint64_t events) const;
   /// Responds to a request whose event did not pass the filters. [loop]
   void rejectFiltered(const Request& request, const Error& error) const;

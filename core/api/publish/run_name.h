@@ -7,7 +7,7 @@
 #include "sse/result.h"
 
 /// Run names. A writer can name its run with `?run=`, so that a request to end that name cannot end a different run.
-/// The name is stored in channel::WriterMark::about. All functions: [any]
+/// The name is stored in the JSON object that describes the writer (channel::WriterMark::about). All functions: [any]
 namespace sse::api {
 
 /// Returns the `run` parameter of `query`, or an empty string if it is absent. Returns Code::InvalidArgument unless the

@@ -24,8 +24,8 @@ class Upload final : public server::BodyReader, public publish::Writer::Client {
     server::HttpServer& server;
     const Loop& loop;
   };
-  /// `connection` must already be held (see server::Exchange::hold). `rate_name` identifies the publisher for
-  /// `limits.publish_rate`. `place` is the writer's quota slot, which is released when the reply is sent.
+  /// `connection` must come from server::Exchange::hold, which defers the response. `rate_name` identifies the
+  /// publisher for `limits.publish_rate`. `place` is the writer's quota slot, which is released when the reply is sent.
   Upload(const Parts& parts, const server::ConnectionId& connection, std::string channel, std::string rate_name,
          std::unique_ptr<access::WriterQuota::Place> place)
       : parts_(parts),

@@ -32,7 +32,8 @@ std::string parameterOf(const http::Head& head) {
   return {};
 }
 
-/// Splits a list of IDs. Returns nothing unless all parts are in our format, because a publisher's ID may hold commas.
+/// Splits a list of IDs. Returns nothing unless all parts are IDs in the format that nodes assign, because a
+/// publisher's ID may hold commas.
 std::vector<std::string> listed(std::string_view text) {
   std::vector<std::string> ids;
   while (true) {

@@ -16,11 +16,13 @@ inline constexpr std::size_t kMaxLastId = resume::kMaxLastEventId;
 /// truncated to kMaxLastId + 1 bytes. [any]
 [[nodiscard]] std::vector<std::string> lastEventIds(const http::Head& head);
 
-/// Validates `last` and the percent-encoding of the ID parameters. Returns an error message, or an empty string. Such
-/// errors are reported because a stream that started at the wrong position would appear to have lost events. [any]
+/// Validates the query parameter `last`, and the percent-encoding of `last_event_id` and its aliases. Returns an error
+/// message, or an empty string. Such errors are reported because a stream that started at the wrong position would
+/// appear to have lost events. [any]
 [[nodiscard]] std::string queryProblem(std::string_view query);
 
-/// Reads the requested start of the stream from its IDs and `last`. The query must have passed queryProblem. [any]
+/// Reads the requested start of the stream from the last event IDs and the query parameter `last`. The query must have
+/// passed queryProblem. [any]
 [[nodiscard]] resume::ResumeRequest resumeRequestOf(const http::Head& head);
 
 }  // namespace sse::api

@@ -13,7 +13,8 @@
 namespace sse::api {
 namespace {
 
-/// Returns the rest of the first line in `block` that begins with `name`, or nullopt if there is no such line.
+/// Returns the rest of the first line in the SSE text `block` that begins with `name`, or nullopt if there is no such
+/// line.
 std::optional<std::string_view> lineOf(std::string_view block, std::string_view name) {
   for (std::size_t at = 0; at < block.size(); at = std::min(block.find('\n', at), block.size()) + 1) {
     const auto rest = block.substr(at);
@@ -29,7 +30,7 @@ std::optional<std::string_view> vectorOf(std::string_view lines, std::string_vie
   return text;
 }
 
-/// The channels that the comments of `block` name, each as a JSON string.
+/// Returns the names in the `: channel` comments of the SSE event `block`, each as a JSON string.
 std::vector<std::string> channelsNamedIn(std::string_view block) {
   std::vector<std::string> names;
   while (const auto name = lineOf(block, ": channel ")) {
@@ -39,7 +40,7 @@ std::vector<std::string> channelsNamedIn(std::string_view block) {
   return names;
 }
 
-/// The event of `block` as a JSON object.
+/// Converts the SSE event `block`, whose event type is `name`, to a JSON object.
 std::string polledEvent(std::string_view block, std::string_view name) {
   std::string text = "{";
   const auto channels = channelsNamedIn(block);
@@ -84,8 +85,9 @@ class EventsPoll final : public Poll {
     if (name == "token-expiring") return;
     if (!events_.empty()) events_ += ',';
     events_ += polledEvent(block, name);
-    // With the relay, a client from another node can receive a `lost` End, or an End after a gap, for the second time.
-    // The client must not resume from such an End, whose old ID would move it backward in its other channels.
+    // With the relay, a client from another node can receive an End with the reason `lost`, or an End after a gap, for
+    // the second time. The client must not resume from such an End, whose old ID would move it backward in its other
+    // channels.
     has_gap_ = has_gap_ || name == "gap";
     const auto outcome = lineOf(block, ": ended ");
     at_end_ = outcome && *outcome != "lost" && !has_gap_;

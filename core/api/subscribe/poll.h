@@ -57,15 +57,17 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   /// Approximate limit on the size of the events in one response.
   static constexpr std::size_t kMaxBytes = 1 << 20;
   /// Delay for a response that may contain only duplicates. With the relay, a node cannot tell how much of an evicted
-  /// run a client has received from another node, so it sends the gap and the run's End again. Without the delay, a
-  /// client behind a load balancer would poll in a tight loop. The delay applies even without `wait`, because the
-  /// browser client omits that parameter after an End.
+  /// run a client has received from another node, so it sends the gap and the run's final event, its *End*, again.
+  /// Without the delay, a client behind a load balancer would poll in a tight loop. The delay applies even without
+  /// `wait`, because the browser client omits that parameter after an End.
   static constexpr Duration kRepeatDelay{500};
 
  protected:
-  /// Implements Tap::render.
+  /// Receives the stream's next entries. `current` is true if the journal has no more. Returns the bytes that the
+  /// stream outputs for them, or nullopt for the default SSE encoding.
   virtual std::optional<std::string> collect(std::span<const channel::EntryRef> entries, bool current) = 0;
-  /// Returns true if the response is ready to be sent. The arguments are those of Tap::isOver.
+  /// Returns true if the response is ready to be sent. The stream has output everything up to `cursor`, and `current`
+  /// is true if the journal has no more.
   virtual bool isComplete(std::uint64_t cursor, bool current) = 0;
   /// Receives the stream's output, in order.
   virtual void take(std::string_view /*bytes*/) {}
@@ -78,7 +80,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
     return bytes >= kMaxBytes || (current && (bytes > 0 || wait_ == Duration()));
   }
   [[nodiscard]] const stream::Streamer& streamer() const { return parts_.streamer; }
-  /// See resume::Baseline::ahead.
+  /// Returns true if the client may have events that have not reached this node yet.
   [[nodiscard]] bool isAhead() const { return ahead_; }
 
  private:
@@ -100,14 +102,15 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   Clock::time_point repeats_wait_until_;
   std::optional<std::uint64_t> first_cursor_;
   bool has_advanced_ = false;  ///< the stream has moved past `first_cursor_`
-  bool awaits_page_ = false;   ///< the stream is behind, and its last round had no entries
+  bool awaits_page_ = false;   ///< the stream is behind, but its last read returned no entries
   bool has_timed_out_ = false;
   std::function<void()> end_stream_;  ///< closes the stream, whose last lines report its position
   Registration timeout_timer_;
 };
 
 /// Creates the Poll for `GET /events`, which responds with the stream's events and gaps and the ID to resume from.
-/// `ignored` lists the parameters to report as ignored. `identities` is the stream option of that name. [loop]
+/// `ignored` lists the parameters to report as ignored. `identities` is true for `?identities=true`, which adds the
+/// version vector of the events that the client already had. [loop]
 std::shared_ptr<Poll> eventsPoll(const Poll::Parts& parts, Duration wait, std::vector<std::string> ignored,
                                  bool identities);
 

@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* kGone = "stream: not open on this node";
 
-/// Parses the stream's location from the request body, `{"stream": "…"}`.
+/// Parses the stream's location (node, loop and slot) from the request body, `{"stream": "…"}`.
 Result<channel::StreamPlace> placeIn(const Request& request) {
   if (http::mediaType(request.head.header("Content-Type")) != http::MediaType::Json) {
     return Error{Code::Unsupported, "content-type: expected application/json"};

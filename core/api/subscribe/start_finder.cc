@@ -12,7 +12,7 @@
 namespace sse::api {
 namespace {
 
-/// A client's ID is echoed only if one of our streams could have sent it.
+/// Returns true if a client's Last-Event-ID may be sent back to it, which requires an ID that a node could have sent.
 bool showable(std::string_view id) {
   return id.size() <= 128 && std::ranges::all_of(id, [](char c) { return c >= 0x20 && c <= 0x7e; });
 }

@@ -29,11 +29,11 @@ class StartFinder {
   /// There is nothing to stream, now or later.
   struct Nothing {};
   using Answer = std::variant<stream::Start, Question, Nothing>;
-  /// `joined` holds the stream's channels, `client` is the requested client ID or empty, and `rights` is
-  /// stream::StreamOptions::rights.
+  /// `joined` holds the stream's channels, `client` is the requested client ID or empty, and `rights` holds the
+  /// channels whose restricted events the client may receive, or is null.
   ///
-  /// If the result is a Question, abandon the channels and call `ask`. When that completes, join them again and call
-  /// this function with the updated request, unless its `failure` is set. [loop]
+  /// If the result is a Question, leave the channels (Streamer::abandon) and call `ask`. When that completes, join them
+  /// again and call this function with the updated request, unless its `failure` is set. [loop]
   [[nodiscard]] Answer find(const stream::Joined& joined, std::string_view client,
                             const resume::ResumeRequest& resume_request, const ChannelSet* rights) const;
 

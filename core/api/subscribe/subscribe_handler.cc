@@ -158,7 +158,7 @@ Result<std::vector<std::string>> SubscribeHandler::channelsOf(const Request& req
 }
 
 void SubscribeHandler::authorize(const Request& request, Wanted&& wanted) {
-  // Most streams name their one channel in the path.
+  // Most requests name a single channel in the path. Avoid building a list of names for them.
   const bool named = !wanted.protocol && !request.channel.empty();
   const auto asked_for = named ? std::vector<std::string>() : askedFor(wanted.channels);
   const std::vector<std::string_view> names(asked_for.begin(), asked_for.end());

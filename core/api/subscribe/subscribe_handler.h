@@ -42,7 +42,8 @@ class SubscribeHandler {
 
   /// Opens a stream on the request's connection, which then belongs to the streamer. [loop]
   void subscribe(const Request& request);
-  /// Additional settings for a stream that has a stream::Tap.
+  /// Additional settings for a stream that has a *tap*: a hook that controls what the stream sends and when it ends
+  /// (see stream/tap.h).
   struct Tapped {
     std::shared_ptr<Poll> poll;        ///< the tap, if the request gets a single response
     std::string type;                  ///< Content-Type of the response; empty for the default
@@ -73,7 +74,8 @@ class SubscribeHandler {
   void authorize(const Request& request, Wanted&& wanted);
   void check(const Request& request, Wanted&& wanted, const Decision& decision);
   void open(const Request& request, Wanted&& wanted, const Decision& decision);
-  /// Continues with `check` once the journal has built the views for the request's patterns.
+  /// Continues with `check` once the journal has built a *view* for each of the request's patterns: a log of the events
+  /// of all matching channels.
   void awaitViews(const Request& request, const Wanted& wanted, const Decision& decision);
   /// Repeats `check` for a request that has waited with `ticket`, making sure that its decision is still valid.
   void checkAgain(const Request& request, Wanted wanted, const Decision& decision, WaitingRequests::Ticket ticket);
@@ -82,7 +84,7 @@ class SubscribeHandler {
            const StartFinder::Question& question);
   void begin(const Request& request, Wanted&& wanted, const Decision& decision, const stream::Joined& joined,
              stream::Start&& start);
-  /// Replaces all steps after `check` for a stream of current values.
+  /// Opens a stream of current values. For such a stream, `check` calls this function instead of `open`.
   void checkValues(const Request& request, Wanted&& wanted, const Decision& decision);
 
   [[nodiscard]] Result<void> makePoll(const Request& request, Wanted& wanted) const;

@@ -12,10 +12,10 @@
 
 namespace sse::api {
 
-/// Queues requests whose patterns have no view in the journal yet. Finding a pattern's events can be slow, so the
-/// requests are processed round-robin in time slices, between which the loop serves other clients. Requests with long
-/// channel lists also wait here, because they are expensive to parse. Owned by an event loop's Api, and used only on
-/// that loop.
+/// Queues requests whose patterns have no view in the journal yet. A *view* is a log of the events of all channels that
+/// match a pattern. Finding a pattern's events can be slow, so the requests are processed round-robin in time slices,
+/// between which the loop serves other clients. Requests with long channel lists also wait here, because they are
+/// expensive to parse. Owned by an event loop's Api, and used only on that loop.
 class ViewQueue {
  public:
   static constexpr Duration kSlice{4};
