@@ -18,8 +18,8 @@ class ExportFile {
  public:
   /// What the file requires of the cluster that imports it.
   struct Needs {
-    std::uint64_t history_bytes = 0;  ///< the names and data of all events
-    std::uint64_t value_bytes = 0;    ///< the names and data of all values
+    std::uint64_t history_bytes = 0;  ///< total size of the names and data of all events
+    std::uint64_t value_bytes = 0;    ///< total size of the event names and data of all current values
     std::uint64_t records = 0;
     bool several_channels = false;
     bool restricted = false;
@@ -50,7 +50,7 @@ class ExportFile {
   std::string name_;
   Stream stream_;
   Header header_;
-  std::string trailer_;  ///< empty until the first reading has finished
+  std::string trailer_;  ///< the file's last line, with its checksum; empty until the file has been read once
   Inventory inventory_;
   Needs needs_;
 };

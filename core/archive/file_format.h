@@ -45,7 +45,8 @@ class Decoder {
 
   /// Valid after the first line.
   [[nodiscard]] const Header& header() const { return header_; }
-  /// The trailer, or an empty string before it. Files with the same trailer have the same content.
+  /// Returns the trailer, or an empty string if it has not been read. Files with the same trailer have the same
+  /// content.
   [[nodiscard]] const std::string& trailer() const { return trailer_; }
 
  private:

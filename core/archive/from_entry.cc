@@ -52,7 +52,7 @@ Record endOf(const channel::Entry& entry, const channel::WriterMark& mark) {
   auto record = emptyRecordOf(Record::Type::RunEnd, entry);
   record.ending = mark.failed ? channel::Ending::Lost : mark.ending;
   record.ended_ms = mark.ended_ms;
-  // The detail is stored only in the event that readers receive.
+  // The text that explains the ending is stored only in the event's data, not in its mark.
   const auto data = nlohmann::json::parse(channel::dataOf(entry.body()), nullptr, false);
   if (const auto detail = data.find("detail"); detail != data.end() && detail->is_string()) {
     record.data = detail->get<std::string>();

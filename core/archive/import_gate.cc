@@ -15,8 +15,8 @@ channel::EntryRef importCompletion() {
 void ImportGate::watch(Bus& bus) {
   subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { onEvents(message); }));
   subscriptions_.push_back(bus.subscribe<LogChanged>([this](const LogChanged& message) {
-    // After Entered, the transport delivers the newest events again, including any marker that is still stored. If no
-    // marker has arrived by Current, the event log holds no incomplete import.
+    // Entered means that the node starts reading an event log. The transport then delivers the newest events, including
+    // any marker that is still stored, and reports Current. If no marker has arrived by then, no import is incomplete.
     if (message.state == LogChanged::State::Current && !has_marker_) open();
     if (message.state != LogChanged::State::Entered) return;
     has_marker_ = false;

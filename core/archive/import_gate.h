@@ -16,8 +16,9 @@ namespace sse::archive {
 /// The channel that exists while an import is incomplete. No client can name it, because of the control character.
 inline constexpr std::string_view kImportChannel = "\x03import";
 
-/// An import writes this marker with each batch of events, so the newest events of an interrupted import always include
-/// one. It is addressed to one client, which keeps it away from pattern subscriptions. [any]
+/// Creates a *marker*: an event in kImportChannel that signals an incomplete import. An import writes one with each
+/// batch of events, so the newest events of an interrupted import always include one. It is addressed to one client,
+/// which keeps it away from pattern subscriptions. [any]
 [[nodiscard]] channel::EntryRef importMarker();
 /// The last entry of an import, which deletes all its markers. [any]
 [[nodiscard]] channel::EntryRef importCompletion();
@@ -51,7 +52,7 @@ class ImportGate {
   publish::Appender& appender_;
   const std::function<void(bool is_closed)> changed_;
   bool is_closed_ = false;
-  bool has_marker_ = false;  ///< a marker has arrived since the node entered the current event log
+  bool has_marker_ = false;  ///< a marker has arrived since the node began to read the current event log
   Identity completion_;      ///< ID of the entry that completed the latest import
   Registration renewal_;
   std::vector<Registration> subscriptions_;

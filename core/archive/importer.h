@@ -18,7 +18,7 @@ namespace sse::archive {
 
 /// What an import needs from a node that has started but does not serve yet. `waiting_for` runs on the control thread.
 struct ImportTarget {
-  publish::Appender& appender;  ///< the control thread's
+  publish::Appender& appender;  ///< the control thread's appender
   Guarantees guarantees;
   /// Returns what the node is still waiting for before it knows the cluster's content, or an empty string.
   std::function<std::string()> waiting_for;
@@ -40,7 +40,7 @@ class Importer {
   struct Report {
     /// Events written, including the chunks of runs and the values that the history did not already set.
     std::uint64_t events = 0;
-    std::uint64_t incompatible_events = 0;  ///< see EntryConverter::incompatibleEvents
+    std::uint64_t incompatible_events = 0;  ///< events skipped because their channel accepts only current values
     bool has_evicted = false;               ///< the target's limits have evicted some of the imported events
   };
 
@@ -72,7 +72,7 @@ class Importer {
   const Settings settings_;
   Report report_;
   std::uint64_t records_ = 0;
-  std::uint64_t first_position_ = 0;  ///< of the first marker
+  std::uint64_t first_position_ = 0;  ///< journal position of the import's first marker
   publish::Submissions batch_;
   std::size_t batch_bytes_ = 0;
   std::unordered_set<std::string> runs_started_;  ///< the channels in which `batch_` starts a run

@@ -10,11 +10,11 @@
 namespace sse::archive {
 
 /// Determines which records of a file an import writes. That is known only at the end of the file, because a later
-/// record can cancel earlier ones. A channel's records are cancelled up to:
-///   - its deletion;
-///   - the end of a run that has expired, or that lacks its start or has a gap;
-///   - the end of a run that an ordinary event follows, which shows that the cluster had forgotten the run;
-///   - the end of the file, if its run is still open.
+/// record can *cancel* earlier ones, which excludes them from the import. A channel's records are cancelled up to:
+/// - its deletion;
+/// - the end of a run that has expired, or that lacks its start or has a gap;
+/// - the end of a run that an ordinary event follows, which shows that the cluster had forgotten the run;
+/// - the end of the file, if its run is still open.
 ///
 /// It needs memory for each channel with a run or a deletion, but not for each event. Used by one thread at a time.
 class Inventory {
@@ -48,10 +48,10 @@ class Inventory {
   struct Channel {
     std::uint64_t cancelled_upto = 0;
     bool is_open = false;
-    std::uint64_t start = 0;  ///< number of the open run's start; 0 if that is missing, or a gap has followed it
+    std::uint64_t start = 0;  ///< record number of the open run's start; 0 if missing or followed by a gap
     std::uint32_t ttl_ms = 0;
-    std::uint64_t end = 0;         ///< number of the newest run's end, if that run is complete and has not expired
-    std::uint64_t last_chunk = 0;  ///< number of the open run's newest chunk
+    std::uint64_t end = 0;         ///< record number of the newest run's end, if that run is complete and unexpired
+    std::uint64_t last_chunk = 0;  ///< record number of the open run's newest chunk
   };
 
   void addEvent(const Record& event);
@@ -59,7 +59,7 @@ class Inventory {
 
   const std::int64_t now_ms_;
   std::uint64_t number_ = 0;
-  std::uint64_t last_gap_ = 0;  ///< number of the last gap in all channels
+  std::uint64_t last_gap_ = 0;  ///< number of the last Gap record that applies to all channels
   std::unordered_map<std::string, Channel> channels_;
   Counts counts_;
 };

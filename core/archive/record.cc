@@ -24,7 +24,8 @@ constexpr std::string_view kFormatName = "sse-cluster-export";
 constexpr std::uint64_t kFormatVersion = 1;
 constexpr std::array<std::string_view, 7> kTypeNames{"event",    "run-start", "run-chunk", "run-end",
                                                      "deletion", "gap",       "value"};
-/// The relay carries marks of up to 1,024 bytes, of which the fixed fields take 99.
+/// Size limit for Record::about, which is stored in a mark. The relay carries marks of up to 1,024 bytes, of which the
+/// fixed fields use 99.
 constexpr std::size_t kMaxAboutBytes = 900;
 /// Later than any real date, and small enough to be converted to microseconds.
 constexpr std::uint64_t kMaxUnixMs = std::uint64_t{1} << 50U;

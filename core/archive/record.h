@@ -26,16 +26,17 @@ struct Record {
   };
 
   Type type = Type::Event;
-  /// Exactly one, except that an Event may have several, and that an Event or a Gap for all channels has none.
+  /// The record's channel. An Event may have several. The list is empty for an Event or a Gap that applies to all
+  /// channels.
   std::vector<std::string> channels = {};
-  std::string client = {};  ///< Event only: the one client that receives it; empty: all
-  bool restricted = false;  ///< Event only: see EventKind::Restricted
-  std::string id = {};      ///< the publisher's own event ID; empty: none
+  std::string client = {};  ///< Event only: the recipient's client ID, or empty for all subscribers
+  bool restricted = false;  ///< Event only: readers need a permission on one of its channels
+  std::string id = {};      ///< the publisher's own event ID, or empty
   std::string event = {};
-  std::optional<std::string> data = {};  ///< for a RunEnd, the detail of an ending other than `done`
+  std::optional<std::string> data = {};  ///< event data; for a RunEnd, why the run did not finish normally
   std::optional<std::uint64_t> retry_ms = {};
-  std::string about = {};                          ///< RunStart only: see WriterMark::about
-  std::uint32_t ttl_ms = 0;                        ///< RunStart only: see WriterMark::ttl_ms
+  std::string about = {};                          ///< RunStart only: JSON object that describes the run's writer
+  std::uint32_t ttl_ms = 0;                        ///< RunStart only: retention after the end; 0 for the default
   channel::Ending ending = channel::Ending::None;  ///< RunEnd only: the ending that readers saw
   std::int64_t ended_ms = 0;                       ///< RunEnd only: Unix time, or 0 if unknown
 
@@ -45,8 +46,8 @@ struct Record {
 /// The first line of an export file.
 struct Header {
   std::int64_t created_ms = 0;                 ///< Unix time
-  std::string node_version = {};               ///< of the node that was exported; only for people
-  std::vector<std::string> value_groups = {};  ///< see channel::ValueGroups::names
+  std::string node_version = {};               ///< version of the exporting node; informational only
+  std::vector<std::string> value_groups = {};  ///< patterns of the channel groups that keep current values
 
   bool operator==(const Header&) const = default;
 };

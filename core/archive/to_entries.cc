@@ -17,7 +17,7 @@ namespace {
 using channel::Ending;
 using channel::Step;
 
-/// No node may declare the writer lost while the import is running.
+/// The writer timeout of imported runs. It is long so that no node times out a run while the import is writing it.
 constexpr std::uint32_t kWriterTimeoutMs = 86'400'000;
 
 channel::EntryRef entryOfEvent(const Record& record) {
@@ -39,8 +39,8 @@ void makeEnd(channel::WriterMark& mark, const Record& end) {
   mark.ended_ms = end.ended_ms;
   mark.ending = end.ending == Ending::Done ? Ending::Done : Ending::Stopped;
   if (end.ending == Ending::Done) return;
-  // Store a `lost` ending in its final form (see WriterMark::failed). An ordinary `lost` End can be revoked when the
-  // writer returns, but an imported run has no writer that could return.
+  // Store a `lost` ending as Stopped with the flag `failed`, which is final but which readers still see as `lost`. An
+  // ordinary `lost` End can be revoked when the writer returns, but an imported run has no writer that could return.
   mark.failed = end.ending == Ending::Lost;
   mark.basis = {.body = mark.bodyName(), .bytes = mark.to};
   mark.writer = 0;

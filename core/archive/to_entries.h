@@ -27,10 +27,11 @@ class EntryConverter {
  public:
   struct Settings {
     bool keeps_ids = false;  ///< keep the publishers' own event IDs
-    bool has_gaps = true;    ///< false saves the memory that converting gaps needs
+    bool has_gaps = true;    ///< the file has Gap records; false saves the memory needed to convert them
     /// Returns true if the channel is in a group with `latest`.
     std::function<bool(std::string_view channel)> has_value;
-    /// Time since the export. It is added to the end time of runs without a `ttl`, so that they do not age in the file.
+    /// Time since the export. It is added to the end time of runs without a `ttl`, so that the time spent in the file
+    /// does not count toward their retention.
     std::int64_t file_age_ms = 0;
   };
   using Entries = std::vector<channel::EntryRef>;
@@ -62,11 +63,13 @@ class EntryConverter {
   std::uint64_t last_run_ = 0;
   std::uint64_t incompatible_events_ = 0;
   std::uint64_t kept_ids_ = 0;
-  std::unordered_map<std::string, channel::WriterMark> open_runs_;  ///< the newest mark of each
+  std::unordered_map<std::string, channel::WriterMark> open_runs_;  ///< the newest mark of each open run, by channel
   /// A hash of each value that the history has set, until the file's value for that channel has been read.
   std::unordered_map<std::string, std::size_t> value_hashes_;
-  std::unordered_set<std::string> written_since_gap_;               ///< the empty name stands for broadcasts
-  std::unordered_map<std::string, std::uint64_t> kept_ids_at_gap_;  ///< `kept_ids_` at each channel's last gap
+  /// Channels that have had events since their last gap. The empty name stands for broadcasts.
+  std::unordered_set<std::string> written_since_gap_;
+  /// For each channel, how many events with a publisher's ID had been written (`kept_ids_`) at its last gap.
+  std::unordered_map<std::string, std::uint64_t> kept_ids_at_gap_;
 };
 
 }  // namespace sse::archive
