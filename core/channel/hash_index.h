@@ -17,7 +17,7 @@ template <typename Item>
 class HashIndex {
  public:
   [[nodiscard]] std::size_t size() const { return size_; }
-  /// Items keep their homes as long as this number stays the same.
+  /// Returns the number of slots. Items keep their homes as long as this number stays the same.
   [[nodiscard]] std::size_t homes() const { return slots_.size(); }
 
   void prefetch(std::uint64_t hash) const { __builtin_prefetch(&slots_[wrapped(hash)]); }

@@ -21,8 +21,9 @@ bool hasRight(const Entry& entry, const ChannelSet* rights) {
   return found;
 }
 
-/// Returns true if `entry` was clearly published before a loss of `log` that has no position (see History::lostLater).
-/// Publish times are only estimates, so the result is false if the event numbers show that no lost event is newer.
+/// Returns true if `entry` was clearly published before an event of `log` that was lost before this node copied the
+/// history. Publish times are only estimates, so the result is false if the event numbers show that no lost event is
+/// newer.
 bool isOlderThanLoss(const Entry& entry, const StoredLog& log) {
   if (log.extra().loss.unplaced_at <= entry.publishedAt() + kOrderToleranceUs) return false;
   const auto may_be_later = [&id = entry.identity()](const Identity& lost) {

@@ -13,6 +13,8 @@ namespace sse::channel {
 
 /// Queries on the journal's history, used when a client resumes. Owned by the journal. Every function takes the
 /// journal's lock, and may be called by any thread.
+///
+/// A parameter named `log` is a channel log or a *view*, which holds the events of all channels that match a pattern.
 class History {
  public:
   explicit History(const Parts& parts) : parts_(parts) {}
@@ -22,14 +24,15 @@ class History {
   /// Returns the position of the oldest retained event that has the publisher's ID `id` and is visible to the query's
   /// client.
   [[nodiscard]] std::optional<std::uint64_t> beforePublisherId(const Query& query, std::string_view id) const;
-  /// The last `count` events that the query's client may see; all of them if there are fewer.
+  /// Locates the last `count` events that the query's client may see, or all of them if there are fewer. Returns the
+  /// position just before them, and how many there are.
   [[nodiscard]] Newest newest(const Query& query, std::size_t count) const;
   /// Returns true if an event that a client of `log` has not received is no longer available. This includes broadcasts
   /// and events whose channel is unknown. `had` lists the client's newest event of each epoch.
   [[nodiscard]] bool misses(const Log* log, const std::vector<Identity>& had) const;
   /// Returns true if `log` lacks an event that was published after the one at `position`, and was lost before this node
-  /// copied the history from a peer. StoredLog::floor does not show such a loss, because the event never had a position
-  /// on this node. Includes broadcasts.
+  /// copied the history from a peer. The position of the newest evicted event (StoredLog::floor) does not show such a
+  /// loss, because the event never had a position on this node. Includes broadcasts.
   [[nodiscard]] bool lostLater(const Log* log, std::uint64_t position) const;
   /// Returns true if `log` has an event after `position` that is older than a loss (see `lostLater`) in the same
   /// channel. A reader of the retained events would then miss some in the middle.
@@ -46,16 +49,18 @@ class History {
   /// Reconstructs the journal's version vector at `position`. Returns nullopt if later entries are evicted, or if there
   /// are too many of them.
   [[nodiscard]] std::optional<Checkpoint> checkpointAt(std::uint64_t position) const;
-  /// See Intake::pastUntil.
+  /// Returns the position up to which a client that resumes from `position` receives late history. Returns `position`
+  /// itself unless it lies within late history. Intake::addLate has an example.
   [[nodiscard]] std::uint64_t pastUntil(std::uint64_t position) const;
-  /// Returns how many events may be appended in one step, given the cost of matching each against the patterns. An
-  /// event counts once for each of its channels. The result is at least 1.
+  /// Returns how many events may be appended at once, given the cost of matching each against the subscribed patterns.
+  /// An event counts once for each of its channels. The result is at least 1.
   [[nodiscard]] std::size_t eventsPerStep() const;
-  /// See Intake::findKey.
+  /// Returns the ID of an earlier event with this idempotency key and the same content, if it is still remembered.
   [[nodiscard]] std::optional<Identity> findKey(std::string_view key, std::int64_t now_us) const;
   /// Returns true if one of the entry's channels has an open run. It rarely takes the lock if none has.
   [[nodiscard]] bool isForOpenRun(const Entry& entry) const;
-  /// Returns true if the original of a duplicate was published before the run that is now open in one of its channels.
+  /// `duplicate` is a retry of an earlier publish. Returns true if that earlier event precedes the run that is now open
+  /// in one of its channels.
   [[nodiscard]] bool precedesOpenRun(const Submission& duplicate, std::int64_t now_us) const;
   /// Returns true if this node has ever received the event, or knows that it is lost.
   [[nodiscard]] bool hasHad(const Identity& event) const;

@@ -8,7 +8,8 @@
 namespace sse::channel {
 namespace {
 
-constexpr std::size_t kMaxStretches = 64;  // beyond this, the oldest is forgotten and its readers receive the gap
+/// How many ranges of late history are remembered. A client that resumes within an older range receives a `gap`.
+constexpr std::size_t kMaxStretches = 64;
 
 /// Returns the entry's idempotency key, or an empty string.
 std::string_view keyOf(const Entry& entry) { return idempotencyKeyIn(entry.idempotency()); }
@@ -31,7 +32,8 @@ void refuseAsEnded(Submission& submission) {
       Error{Code::AlreadyExists, "channel: it has ended, or it is managed by a protocol plugin"});
 }
 
-/// Records that the newest loss of `log` has no position among its events: see History::lostLater.
+/// Records the publish time of the newest lost event of `log`, in the log and its views. That event never had a
+/// position on this node, so History::lostLater uses the time to find out whether a client has missed it.
 void noteUnplaced(StoredLog& log, Views& views) {
   const auto published_at = log.extra().loss.published_at;
   log.extras().loss.unplaced_at = published_at;
@@ -113,8 +115,9 @@ void Intake::reviewOne(Submission& submission) {
   if (!stored || entry.step() == Step::None) return;
   const bool has_arrived = position <= store_.head();
   if (has_arrived && marks.hasAccepted(position)) return;
-  // The mark is stored, but this node may not know whether it was accepted. A skipped mark (see MarkIntake) is
-  // validated only when its channel is recovered, and evicting a channel discards its list of rejected marks.
+  // The mark is stored, but this node may not know whether it was accepted. A node that started reading in the middle
+  // of a run validates its marks only after loading the run from the event log. Also, evicting a channel discards its
+  // list of rejected marks.
   const bool has_verdicts = has_arrived && run_state != nullptr && !run_state->skips;
   if (has_verdicts && run_state->left_out.contains(position)) return refuseAsEnded(submission);
   if (has_verdicts && log->recovered) return;
@@ -215,8 +218,9 @@ bool Intake::addLoss(const EntryRef& loss, bool quiet, std::int64_t now_us) {
   if (log == nullptr) return false;
   // Record the loss's time even if an entry is added below, because readers do not see an entry after a run's End.
   if (quiet && loss->hasAge()) noteUnplaced(*log, store_.views);
-  // If the channel has entries of a run, add an entry instead of raising the floor above them. A reader receives only
-  // one gap for that floor, so it would not be notified if those chunks were evicted before it had read them.
+  // Without readers, it is normally enough to raise the log's floor, the position up to which events count as evicted.
+  // If the channel has entries of a run, add an entry instead. A reader receives only one gap for a floor above those
+  // entries, so it would not be notified if they were evicted before it had read them.
   const bool has_run_entries = log->growth && log->size() > 0;
   if (!quiet || has_run_entries) return link(*loss, {loss->identity(), now_us});
   log->raiseFloor(std::max(log->floor(), store_.head()));
@@ -241,7 +245,7 @@ bool Intake::addOneLate(const EntryRef& entry, std::int64_t now_us) {
 
 void Intake::addLate(std::span<const EntryRef> entries, std::int64_t now_us) {
   Stretch stretch{store_.head() + 1};
-  std::map<std::string_view, std::uint32_t> channels;  // the age of each channel's gap
+  std::map<std::string_view, std::uint32_t> channels;  // for each channel, the age to store in its gap entry
   for (const auto& entry : entries) {
     if (!addOneLate(entry, now_us)) continue;
     const auto note = [&](std::string_view channel) {
@@ -315,7 +319,7 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
 }
 
 /// On entry, `more` holds the event's additional channels. Appends each view that matches any of the event's channels,
-/// without duplicates. Views whose patterns were not evaluated go to `untried`; see Views::of.
+/// without duplicates. Views whose patterns were skipped for being too slow (see MatchTime) go to `untried`.
 void Intake::addViews(StoredLog& channel, std::vector<StoredLog*>& more, std::vector<StoredLog*>& untried) {
   const auto channels = more.size();
   for (std::size_t i = 0; i <= channels; ++i) {

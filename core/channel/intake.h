@@ -19,6 +19,9 @@ namespace sse::channel {
 
 /// Adds events to the store. It detects duplicates, numbers new events, notifies the loops, and lets Retention enforce
 /// the limits. Owned by the journal; the caller of each function holds the journal's lock.
+///
+/// An event is added to the logs of its channels and to their *views*. A view holds the events of all channels that
+/// match a pattern (see patterns/views.h).
 class Intake {
  public:
   Intake(const Tag& own, const PositionNames& names, Store& store, Retention& retention, WakeList& wakes,
@@ -36,12 +39,14 @@ class Intake {
   void publish(Submission& submission, std::int64_t now_us);
   /// Prepares the CPU's cache for a `publish` of this entry that follows soon.
   void prefetchKey(const Entry& entry) const;
-  /// Validates submissions when the transport has an event log. Rejects those that ValueIntake rejects, and those whose
-  /// channel has ended. An event that is already stored is rejected if it follows the End or its mark was not accepted.
+  /// Validates submissions when the transport has an event log. Rejects those that break the rules for current values
+  /// (see ValueIntake), and those whose channel's run has ended. An event that is already stored is rejected if it
+  /// follows the run's end or its mark was not accepted.
   void review(std::span<Submission> submissions);
   /// Returns the ID of an earlier event with this idempotency key and the same content, if it is still remembered.
   [[nodiscard]] std::optional<Identity> findKey(std::string_view key, std::int64_t now_us) const;
-  /// See History::precedesOpenRun.
+  /// `duplicate` is a retry of an earlier publish. Returns true if that earlier event precedes the run that is now open
+  /// in one of its channels.
   [[nodiscard]] bool precedesOpenRun(const Submission& duplicate, std::int64_t now_us) const;
   /// Adds a peer's event. Returns false if it is a duplicate.
   bool addForeign(const EntryRef& entry, std::int64_t now_us);

@@ -35,7 +35,7 @@ Rank rankOf(const StoredLog& log, Ranking::By by) {
 }  // namespace
 
 std::vector<Listed> busiest(const Listing& listing, const Ranking& ranking, std::size_t max) {
-  std::priority_queue<std::tuple<Rank, std::string>> best;  // the least busy on top
+  std::priority_queue<std::tuple<Rank, std::string>> best;  // the busiest channels so far; the least busy is on top
   const auto visit = [&](const StoredLog& log) {
     if (!isListed(log) || !log.name().starts_with(ranking.prefix)) return;
     const auto rank = rankOf(log, ranking.by);
@@ -64,7 +64,7 @@ void Listing::each(const std::function<void()>& restart, const std::function<voi
 }
 
 std::vector<Listed> Listing::page(std::string_view after, std::size_t max) const {
-  std::priority_queue<std::string> least;  // the greatest on top
+  std::priority_queue<std::string> least;  // the first `max` names in sort order so far; the last is on top
   each([&least] { least = {}; },
        [&](const StoredLog& log) {
          if (!isListed(log) || log.name() <= after || (least.size() == max && log.name() >= least.top())) return;

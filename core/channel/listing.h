@@ -27,9 +27,9 @@ class Listing {
   [[nodiscard]] std::vector<Listed> page(std::string_view after, std::size_t max) const;
   /// Returns nullopt if the channel is unknown. [any]
   [[nodiscard]] std::optional<Listed> find(std::string_view channel) const;
-  /// The last `max` entries of a channel that are kept, oldest first. [any]
+  /// Returns a channel's last `max` retained entries, oldest first, omitting hidden ones and marks without data. [any]
   [[nodiscard]] std::vector<EntryRef> newest(std::string_view channel, std::uint32_t max) const;
-  /// Whether Journal::takeNews would return something. [any]
+  /// Returns true if the journal has new entries that event loop `loop` has not fetched with Journal::takeNews. [any]
   [[nodiscard]] bool hasNews(unsigned loop) const;
   /// [any]
   [[nodiscard]] Totals totals() const;

@@ -23,7 +23,7 @@ class Lookahead {
 
   /// Call this before appending `entries`, of which there may be at most kMost.
   void beforeAppend(std::span<const Entry* const> entries) const;
-  /// Call this before evicting `entry` as the oldest of all. It also prefetches for the entries that follow.
+  /// Call this before evicting `entry` as the journal's oldest entry. It also prefetches for the entries that follow.
   void beforeDrop(const Entry& entry);
 
  private:

@@ -23,7 +23,7 @@ class OlderEvents {
   struct Page {
     std::vector<channel::EntryRef> entries = {};  ///< in the order of positions
     std::uint64_t upto = 0;                       ///< the page has everything up to this position
-    std::uint64_t lost = 0;                       ///< events up to this position are lost; 0 if no requested event is
+    std::uint64_t lost = 0;                       ///< events up to this position are lost; 0 if nothing is missing
     bool failed = false;                          ///< the log cannot be read now
   };
   /// Reads the first page of the requested events. Calls `done` once, on any thread. [any]

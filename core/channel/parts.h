@@ -37,7 +37,7 @@ struct Parts {
   const Tag own;
   const ValueGroups value_groups;
   PositionNames names;        ///< read without the lock, changed with it
-  mutable base::Mutex mutex;  ///< held while references are linked or copied, never across I/O
+  mutable base::Mutex mutex;  ///< held while entries are added or their references copied, never across I/O
   Store store SSE_GUARDED_BY(mutex);
   Retention retention SSE_GUARDED_BY(mutex);
   const OpenRunFilter& open_runs;  ///< read without the lock

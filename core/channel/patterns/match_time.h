@@ -15,7 +15,8 @@ namespace sse::channel {
 ///
 /// Nearly every match takes less than a microsecond, but `.*[0-7].{200}` takes a millisecond for each new long name. A
 /// pattern counts as slow after two such matches, or after many moderately slow ones. Slow patterns share a budget of
-/// 20 ms per step, and are skipped once it is used up. Other patterns are always evaluated.
+/// 20 ms per *step*, such as one loop iteration, and are skipped once it is used up. Other patterns are always
+/// evaluated.
 class MatchTime {
  public:
   using Time = std::chrono::steady_clock::time_point;
