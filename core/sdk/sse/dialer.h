@@ -161,8 +161,8 @@ class DialAttempt {
   Clock::time_point end_;
   std::size_t tried_ = 0;
   int silence_ = 0;                       ///< the TCP_USER_TIMEOUT to restore once `socket_` is connected, in ms
-  std::unique_ptr<SocketStream> socket_;  ///< while TCP connects
-  std::unique_ptr<TlsStream> secure_;     ///< during the handshake
+  std::unique_ptr<SocketStream> socket_;  ///< set while the TCP connection is being established
+  std::unique_ptr<TlsStream> secure_;     ///< set during the TLS handshake
   Wait wait_;
   Code code_ = Code::Unavailable;
   std::set<std::string> reasons_;  ///< sorted, so that the text stays the same when DNS rotates the addresses

@@ -55,7 +55,7 @@ class FillAdapter {
     std::size_t bytes = 0;  ///< total size of `parts`
     std::vector<Loss> losses = {};
     std::map<Tag, std::uint64_t> lost_anywhere = {};
-    std::vector<Identity> reached = {};  ///< sorted by epoch
+    std::vector<Identity> reached = {};  ///< the sending peer's version vector, sorted by epoch
   };
 
   void onFill(const FillChanged& message) {
@@ -116,8 +116,8 @@ class FillAdapter {
     receiver_.caught({fill.reached});
   }
 
-  /// Returns true if the event is known to be new. A fill carries no event ages, so any other event may be older than
-  /// this node's streams.
+  /// Returns true if the event is known to be new to this node's subscribers. A fill carries no event ages, so any
+  /// other event may have been published before their streams opened.
   static bool isNews(const Identity& id, const Fill& fill, const std::vector<Identity>& have) {
     const bool of_young_donor = fill.begun.young && id.origin == fill.begun.donor;
     const bool published_meanwhile = !fill.reached.empty() && id.number > highestOf(fill.reached, id.origin);

@@ -36,7 +36,7 @@ struct FilterEvent {
   std::string_view identity = {};
   /// The input plugin that publishes the event, such as "postgres". Empty for HTTP requests.
   std::string_view input = {};
-  /// Whether the event may be changed. If not, a result that changes it rejects it.
+  /// Whether the filter may change the event. If false, a FilterResult with changes causes the event to be rejected.
   bool may_rewrite = true;
   /// Whether the event has a `retry` field, which changes the reconnection delay of its subscribers.
   bool sets_retry = false;

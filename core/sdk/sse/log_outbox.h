@@ -22,7 +22,8 @@
 namespace sse {
 
 /// Tracks the pending publishes of a transport whose event log is on a server. It decides which event is sent next and
-/// which outcome each publisher receives. It does no I/O and has no timer.
+/// which outcome each publisher receives. It does no I/O and has no timer. Each publish is identified by its *ticket*,
+/// the sequence number that the node assigned to it in EventsOffered.
 ///
 ///     outbox.offer(message, now);                       // from EventsOffered
 ///     while (auto next = outbox.next(now)) send(*next);
@@ -37,7 +38,8 @@ namespace sse {
 /// - A publisher receives the event ID once the event is in this node's journal. After the timeout `patience`, it is
 ///   enough that the server has stored the event.
 /// - Each ticket gets exactly one outcome. Later calls with that ticket do nothing.
-/// - A pack (sse/pack.h) counts as one event, with the ticket of its last chunk. Its chunks succeed or fail together.
+/// - A *pack* holds several chunks of a run in one log record (sse/pack.h). It counts as one event, with the ticket of
+///   its last chunk. Its chunks succeed or fail together.
 ///
 /// Owned by the plugin. [control]
 class LogOutbox {
@@ -207,7 +209,8 @@ class LogOutbox {
         open_, [&fits](const auto& each) { return each.second.state == State::Sent && fits(each.second.event); });
     return place == open_.end() ? 0 : place->first;
   }
-  /// Returns true if a late event is stored but not yet delivered. The log may have evicted it.
+  /// Returns true if an event offered at least kLate ago is stored but has not reached the journal. The log may have
+  /// evicted it.
   [[nodiscard]] bool isOverdue(Clock::time_point now) const {
     return std::ranges::any_of(stored_, [&](const auto& each) {
       const auto place = open_.find(each.second);
@@ -240,7 +243,7 @@ class LogOutbox {
     if (place != open_.end() && place->second.event.isOfInput()) barred_ = std::max(barred_, open_.rbegin()->first);
   }
 
-  /// Keeps `waiting_` and `sent_` in step with the states.
+  /// Sets the state of a publish, and updates `waiting_` and `sent_` to match.
   void change(Open::iterator place, State state) {
     const auto before = std::exchange(place->second.state, state);
     if (before == State::Waiting) waiting_.erase(place->first);
@@ -263,8 +266,8 @@ class LogOutbox {
   }
 
   Terms terms_;
-  Open open_;                        ///< by ticket, so the oldest comes first
-  std::set<std::uint64_t> waiting_;  ///< tickets
+  Open open_;                        ///< publishes without an outcome, by ticket, so the oldest comes first
+  std::set<std::uint64_t> waiting_;  ///< tickets of the events that are waiting to be sent
   std::size_t sent_ = 0;
   std::uint64_t barred_ = 0;                            ///< input events up to this ticket are rejected, not sent
   std::multimap<std::uint64_t, std::uint64_t> stored_;  ///< tickets of stored but undelivered events, by event number

@@ -8,7 +8,7 @@
 
 namespace sse {
 
-/// Returns 8 random Tag characters, with which a persistent transport identifies a new log (LogChanged::log). [any]
+/// Returns a random epoch of 8 characters, with which a persistent transport identifies a new event log. [any]
 inline std::string newLogTag() {
   constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuv";
   std::random_device random;

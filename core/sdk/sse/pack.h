@@ -10,9 +10,10 @@
 
 #include "sse/event.h"
 
-/// A *pack* stores several chunks from one writer as one log record. It has the number of its last chunk, and the
-/// others are numbered backward: pack 12 with three chunks holds the events 10, 11 and 12. It contains each chunk's
-/// mark and body, each preceded by its size as a two-byte little-endian integer. All functions: [any]
+/// A *pack* stores several chunks of a run, all from one writer, as one record of the event log. It has the event
+/// number of its last chunk, and the others are numbered backward: pack 12 with three chunks holds the events 10, 11
+/// and 12. It contains each chunk's mark and body, each preceded by its size as a two-byte little-endian integer. All
+/// functions: [any]
 namespace sse::pack {
 
 inline constexpr std::size_t kMostPieces = 256;

@@ -26,7 +26,7 @@ struct PresentClients {
 
 /// The clients that joined or left on one node.
 struct PresenceChange {
-  bool whole = false;  ///< `here` starts a new list, which replaces all earlier entries of that node
+  bool whole = false;  ///< if true, `here` starts a new list, which replaces all earlier entries of that node
   std::vector<PresentClient> here = {};
   std::vector<PresentClient> gone = {};
 

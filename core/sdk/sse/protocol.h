@@ -65,7 +65,7 @@ struct ProtocolRequest {
   std::span<const HeaderLine> headers;
   std::string_view base;  ///< the node's base URL as the client sees it, such as "https://hub.example.com"
   const Caller& caller;
-  bool foreign = false;  ///< from a page of another origin that http.cors.origins does not list
+  bool foreign = false;  ///< the request comes from a page of another origin that http.cors.origins does not list
   /// The node's JSON validator, which is much faster than a parser on large bodies. It accepts up to 64 levels of
   /// nesting and rejects a byte order mark. The pointer stays valid after the call, and is null in tests. [any]
   bool (*is_json)(std::string_view text) = nullptr;
@@ -112,8 +112,8 @@ struct Subscription {
   /// names are rejected, because they may come from the client's input.
   bool patterns = false;
   std::string last_event_id = {};  ///< where to resume: "earliest" for all retained events, empty for new ones only
-  /// Presence entries for this client while its stream is open. Each has an `about`. Protocol::told turns them into
-  /// events.
+  /// Presence entries for this client while its stream is open. Each must set PresentClient::about. The node calls
+  /// Protocol::told to turn them into join and leave events.
   std::vector<PresentClient> present = {};
   /// Returns the response headers. `complete` is true if no event after `last_event_id` is missing. [loop]
   std::function<HeaderLines(bool complete)> head = {};

@@ -10,7 +10,7 @@ namespace sse {
 /// each change, and before the LinkChanged that reports a new link. For: cluster, which shows it in /status.
 struct ValueCopyChanged {
   static constexpr std::string_view kTopic = "transport.value_copy/1";
-  std::string key;  ///< of PeerAdded
+  std::string key;  ///< identifies the peer; equal to PeerAdded::key
   bool running = false;
 };
 

@@ -20,15 +20,16 @@ inline constexpr std::string_view kRemovalEvent = "sse-cluster-removed";
 
 /// Asks a peer for the values and removals that this node lacks.
 struct ValueQuery {
-  std::uint64_t after = 0;          ///< 0 on a new link, then ValuePage::next
+  std::uint64_t after = 0;          ///< pagination cursor: 0 on a new link, then ValuePage::next
   std::uint64_t groups = 0;         ///< a digest of the requesting node's channel groups
-  std::vector<Identity> have = {};  ///< the events applied to its table, as a version vector sorted by epoch
+  std::vector<Identity> have = {};  ///< version vector of the events applied to the requester's values, sorted by epoch
 };
 
-/// The response to a ValueQuery.
+/// The response to a ValueQuery: one page of values and removals. A *stamp* is a timestamp in microseconds that
+/// resolves conflicts between the values of a channel; the higher one wins.
 struct ValuePage {
   EventBatch batch = {};
-  std::vector<std::uint64_t> stamps = {};  ///< one for each event
+  std::vector<std::uint64_t> stamps = {};  ///< the stamp of each event in `batch`
   std::uint64_t next = 0;
   bool more = false;
   std::vector<Identity> reached = {};    ///< last page only: the requesting node's new ValueQuery::have
@@ -56,12 +57,13 @@ class SSE_PUBLIC ValueSync {
 /// transport treats both as opaque and never expires them.
 struct CopyRow {
   std::string channel;
-  /// Empty in an offer: delete the row. Empty in a response: the row was deleted, even if it was returned earlier.
+  /// The encoded value. In CopyOffered, an empty string deletes the row. In CopyAnswered, it means that the row was
+  /// deleted, even if an earlier page returned it.
   std::string bytes;
 };
 
-/// A request to read the saved copy. The node has at most one request or offer in flight. Published by: kernel. For:
-/// persistent transports, which respond with CopyAnswered.
+/// A request to read the saved copy. The node has at most one CopyWanted or CopyOffered in flight, and the response
+/// repeats its `ticket`. Published by: kernel. For: persistent transports, which respond with CopyAnswered.
 struct CopyWanted {
   static constexpr std::string_view kTopic = "values.wanted/1";
   std::uint64_t ticket = 0;
@@ -70,8 +72,9 @@ struct CopyWanted {
   std::optional<std::string> rows_from = {};
 };
 
-/// A request to save rows, followed by a new state. If another node has saved anything since `version` was read, the
-/// transport must store nothing and report Code::Conflict. Published by: kernel. For: as CopyWanted.
+/// A request to save rows, followed by a new state string. If another node has saved anything since `version` was read,
+/// the transport must store nothing and report Code::Conflict. Published by: kernel. For: persistent transports, which
+/// respond with CopyAnswered.
 struct CopyOffered {
   static constexpr std::string_view kTopic = "values.offered/1";
   std::uint64_t ticket = 0;
@@ -92,9 +95,9 @@ struct CopyAnswered {
   std::string next = {};           ///< the cursor for the next page of rows, or empty after the last page
 };
 
-/// Reports whether the saved copy may lack events that are already old. While it does, the log should suspend eviction
-/// by age if it can. Until the first report, assume that the copy lags if CopyAnswered has a subscriber. Published by:
-/// kernel. For: persistent transports.
+/// Reports whether the saved copy *lags*: the event log may hold old events whose values have not been saved yet. While
+/// the copy lags, the log should suspend eviction by age if it can. Until the first report, assume that the copy lags
+/// if CopyAnswered has a subscriber. Published by: kernel. For: persistent transports.
 struct CopyLagChanged {
   static constexpr std::string_view kTopic = "values.lag/1";
   bool lags = true;

@@ -9,7 +9,7 @@
 
 namespace sse::conformance {
 
-/// A FilterEvent that owns its text. A value.
+/// A FilterEvent that owns its strings, so it can be copied and stored.
 struct FilterCase {
   FilterEvent::Type type = FilterEvent::Type::Event;
   std::vector<std::string> channels = {};
@@ -28,7 +28,7 @@ struct FilterCase {
   [[nodiscard]] std::string describe() const;
 };
 
-/// A sample as an ordinary event of the user "alice".
+/// Converts a sample to an ordinary event that the user "alice" publishes.
 FilterCase caseOfSample(const SampleEvent& sample);
 
 /// Events of every type that a node can pass to a filter, with unusual data, names and recipients. They use the

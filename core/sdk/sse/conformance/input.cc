@@ -12,7 +12,7 @@ namespace {
 
 using Response = InputCluster::Response;
 
-/// Time for a plugin to read ahead, or to acknowledge events at its source.
+/// How long a check waits for the plugin to read ahead, or to acknowledge events at its source.
 constexpr Duration kSettleTime{700};
 constexpr Duration kLongestCommitInterval{10'000};
 

@@ -98,7 +98,8 @@ bool InputCluster::isProducerDone() {
   return true;
 }
 
-/// `limit` starts when the producer command has finished, an attempt is being held, or a minute has passed.
+/// The timeout `limit` starts only when the Subject::produce command has finished, a publish is waiting in `held`, or a
+/// minute has passed.
 bool InputCluster::await(const std::function<bool()>& done, Duration limit) {
   const auto producer_deadline = Clock::now() + std::chrono::minutes(1);
   Stopwatch stopwatch;

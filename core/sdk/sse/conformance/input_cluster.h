@@ -14,9 +14,10 @@
 
 namespace sse::conformance {
 
-/// Plays the nodes of one cluster for an input plugin. It adds numbered events to the source with Subject::produce,
-/// responds to the plugin's publishes, and deduplicates them by key as a cluster does. Events that the source contained
-/// before are accepted and ignored. Lives in one check, on its thread.
+/// Simulates the nodes of one cluster for an input plugin. It adds numbered events to the plugin's *source*, the
+/// external system that the plugin reads, by running the shell command Subject::produce. It responds to the plugin's
+/// publishes, and deduplicates them by idempotency key as a cluster does. Events that were already in the source are
+/// accepted and ignored. Owned by one check and used on its thread.
 class InputCluster {
  public:
   enum class Response : std::uint8_t { Accept, Hold, Unavailable, Reject };
@@ -38,13 +39,13 @@ class InputCluster {
   Instance* startNode();
   /// Starts a node, and waits until it publishes an event from the source.
   Instance* startReadingNode();
-  /// Drains the node, stops the plugin and destroys it. The held attempts are never confirmed.
+  /// Drains the node, stops the plugin and destroys it. The node's attempts in `held` never receive a response.
   void stopNode(Instance& node);
 
   /// Adds `count` events to the source. They are numbered from 1, across all calls. Does not wait for the command,
   /// which may itself wait until the plugin has published the events.
   bool produce(int count);
-  /// Waits until the command has ended.
+  /// Waits until the command that `produce` started has exited.
   bool awaitProducer();
   /// Runs the nodes until `done` returns true. Returns false after Subject::timeout, or if the check has failed.
   bool await(const std::function<bool()>& done) { return await(done, subject_.timeout); }
@@ -63,13 +64,14 @@ class InputCluster {
   /// The node that published last.
   [[nodiscard]] Instance* reader() const { return reader_; }
 
-  /// Decides on each attempt. By default, all are accepted.
+  /// Chooses the response to each attempt. If it is null, all are accepted. Response::Hold adds the attempt to `held`,
+  /// so that the check can respond later.
   std::function<Response(int number)> policy;
   std::vector<Attempt> held;
 
  private:
   bool runProducer(const std::string& lines);
-  /// Returns whether the producer has finished, and fails the check if it did so with an error.
+  /// Returns whether the Subject::produce command has exited, and fails the check if it did so with an error.
   bool isProducerDone();
   void turn();
   void receive(Instance& node, FakeHost::Publish publish);
@@ -77,14 +79,14 @@ class InputCluster {
 
   Check& check_;
   const Subject& subject_;
-  std::string marker_;  ///< precedes the number in the data of each event
+  std::string marker_;  ///< unique text that precedes the number in each produced event's data
   std::list<Instance> nodes_;
   int started_nodes_ = 0;
   std::unique_ptr<ShellCommand> producer_;
   int produced_ = 0;
-  std::map<int, int> attempts_;             ///< by event number; 0 counts the probes of startReadingNode
-  std::map<int, std::string> keys_;         ///< by event number
-  std::map<std::string, std::string> ids_;  ///< of the stored events, by key
+  std::map<int, int> attempts_;             ///< publish count by event number; 0 is the test event of startReadingNode
+  std::map<int, std::string> keys_;         ///< idempotency keys, by event number
+  std::map<std::string, std::string> ids_;  ///< IDs of the stored events, by idempotency key
   std::vector<int> stored_;
   std::uint64_t last_id_ = 0;
   Instance* reader_ = nullptr;

@@ -13,13 +13,13 @@ namespace sse::conformance {
 using LogEvent = FakeJournal::Entry;
 using LogEvents = std::vector<LogEvent>;
 
-/// An `idempotency` that no earlier check has used: 16 bytes that name the key, then 8 that identify the content.
+/// Returns a new value for EventView::idempotency: a random 16-byte key, then 8 bytes that identify the content.
 std::string newIdempotencyKey();
 
 /// An ordinary event with this data.
 LogEvent eventIn(const std::string& channel, const std::string& data);
 
-/// Consecutive chunks of a run, which a transport may store as packs.
+/// Returns consecutive chunks of a run. A transport may store several of them in one record (see sse/pack.h).
 LogEvents chunksIn(const std::string& channel, std::size_t count);
 
 /// An event without a body, like the one that ends a run.

@@ -15,17 +15,21 @@
 
 namespace sse::conformance {
 
-/// Plays the node for a persistent transport: offers events, requests reads, and records the responses. A response that
-/// is malformed, or missing after Subject::timeout, fails the check. Lives in one check, on its thread.
+/// Simulates the node that hosts a persistent transport. It *offers* events, which asks the transport to store them,
+/// requests reads, and records the responses. Each offered event and each read has a *ticket*, a number that identifies
+/// its response. An event is *delivered* when the transport passes it from the event log to the node as PeerEvents.
+///
+/// A response that is malformed, or missing after Subject::timeout, fails the check. Owned by one check and used on its
+/// thread.
 class LogNode {
  public:
   using Entry = FakeJournal::Entry;
   using Outcome = EventsTaken::Outcome;
 
-  /// The pages of one read, joined.
+  /// The combined result of a read that the transport may have returned in several pages.
   struct Read {
     std::vector<Entry> events;
-    std::uint64_t lost = 0;  ///< the highest OlderEventsRead::lost
+    std::uint64_t lost = 0;  ///< the highest event number that a page reported as evicted
   };
 
   LogNode(Check& check, const Subject& subject, const std::string& name);
@@ -61,7 +65,8 @@ class LogNode {
   std::optional<std::uint64_t> beforeNewest(const std::string& channel, std::uint64_t until);
 
   [[nodiscard]] Instance& instance() { return instance_; }
-  /// These two return the fields of the last LogChanged with the state Entered.
+  /// These two return the event log's epoch and the event number after which delivery began, as the transport last
+  /// reported them with LogChanged::State::Entered.
   [[nodiscard]] const Tag& log() const { return entered_.log; }
   [[nodiscard]] std::uint64_t enteredAfter() const { return entered_.after; }
   /// The delivered events, in their order.

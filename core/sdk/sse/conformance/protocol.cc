@@ -106,10 +106,11 @@ std::vector<Errand> errandsOf(const Protocol& protocol) {
   return errands;
 }
 
-/// The byte that overwrites a request after `answer` has returned, to expose dangling views.
+/// The byte that overwrites a request after ChannelProtocol::answer has returned, to expose dangling views.
 constexpr char kStale = '\x7f';
 
-/// Runs the steps of a request. If one violates a rule or throws, fails `check` and returns status 500.
+/// Passes a request to the plugin and runs the resulting steps on `channels`. If a step violates the contract or
+/// throws, fails `check` and returns status 500. `overwrite` fills the request with kStale before the steps run.
 Reply send(Check& check, Protocol& protocol, FakeChannels& channels, const Errand& errand, bool overwrite = false) {
   std::array<std::string, 5> own{errand.method, errand.path, errand.text, "text/plain", "http://localhost"};
   const auto& [method, path, text, type, base] = own;

@@ -6,8 +6,8 @@
 
 namespace sse::conformance {
 
-/// A command of `sh -c` that runs in the background. Its output goes to this process's standard error. The destructor
-/// kills a command that is still running. One thread.
+/// Runs a command with `sh -c` in the background. Its output goes to this process's standard error. The destructor
+/// kills a command that is still running. Not thread-safe.
 class ShellCommand {
  public:
   ShellCommand(const std::string& command, const std::string& standard_input);

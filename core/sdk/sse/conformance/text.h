@@ -7,7 +7,7 @@
 /// Text helpers of the conformance suite. [any]
 namespace sse::conformance {
 
-/// Random lowercase letters, for names that no earlier run has left in the plugin's storage.
+/// Returns random lowercase letters, for names that must not collide with earlier test data in the plugin's storage.
 std::string randomLetters(std::size_t count);
 
 bool isValidUtf8(std::string_view text);

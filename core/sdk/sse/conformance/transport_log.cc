@@ -26,7 +26,7 @@ Entries kinds() {
           {.channel = "c", .body = "data: last\n"}};
 }
 
-/// Events that only some transports carry. All of them are in the channel `c`.
+/// Returns multi-channel and restricted events, which only some transports support. Each includes the channel `c`.
 Entries eventsOfSeveral() {
   return {{.kind = EventKind::Several, .channel = "c", .body = "data: 4\n", .more_channels = "d\na b\n"},
           {.kind = EventKind::Restricted, .channel = "c", .publisher_id = "p", .body = "data: 5\n"},

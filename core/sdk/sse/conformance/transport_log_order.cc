@@ -46,7 +46,7 @@ void expectKnownKey(Check& check, LogNode& node, LogEvent event, const std::stri
                "keep all 24 bytes of `idempotency` with the log");
 }
 
-/// Events that a node has offered, and their first ticket.
+/// Events that a node has asked its transport to store. `ticket` is the request number of the first event.
 struct PendingOffer {
   LogNode* node;
   LogEvents events;
@@ -96,7 +96,7 @@ void checkLogChunks(Check& check, const Subject& subject) {
   LogNode node(check, subject, "a");
   if (!node.run()) return;
   const auto channel = randomLetters(12);
-  auto chunks = chunksIn(channel, 300);  // more than fit into one pack
+  auto chunks = chunksIn(channel, 300);  // more than fit into one log record (pack::kMostPieces)
   if (!node.store(chunks)) return;
   const char* const advice = "give each chunk its own number and mark, also if you store several together";
   expectEvents(check, eventsAfter(node.events(), chunks.front().id.number - 1), chunks, "each chunk to be delivered",
@@ -185,7 +185,7 @@ void checkSharedNotices(Check& check, const Subject& subject) {
   const auto has_notice = [&](const auto& arrived) {
     return std::ranges::find(*arrived, notice, &NoticeArrived::text) != arrived->end();
   };
-  // A transport is allowed to lose a single notice, so resend the notice until it arrives.
+  // A notice is a best-effort presence message to all nodes. The transport may lose it, so resend it until it arrives.
   Clock::time_point resend_at;
   const bool arrived = a.await([&] {
     if (Clock::now() >= resend_at) {

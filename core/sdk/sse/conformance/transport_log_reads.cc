@@ -15,7 +15,7 @@ namespace {
 
 using ChannelNames = std::vector<std::string>;
 
-/// The node sends an `until` of this magnitude to find the end of the log.
+/// To find the end of the log, a node requests a read whose upper bound (`until`) is about this large.
 constexpr std::uint64_t kBeyondTheEnd = (std::uint64_t{1} << 53U) - 1'000;
 constexpr std::uint64_t kLargestFilledLog = std::uint64_t{16} << 20U;
 constexpr std::chrono::seconds kLongestAwaitedAge{10};
@@ -62,7 +62,7 @@ struct DeletionScenario {
   }
   bool storeDeletion(LogNode& node) { return node.store(deletion) && node.store(after); }
 
-  /// The events that remain, with their remaining channels.
+  /// Returns the events that must survive the deletion. Multi-channel events lose the deleted channel.
   [[nodiscard]] LogEvents remaining() const {
     LogEvents events;
     for (auto event : before) {
@@ -106,7 +106,7 @@ struct DeletionScenario {
   }
 };
 
-/// Stores three times `max_bytes`, or a few events if it is 0.
+/// Stores events totaling at least three times `max_bytes`, or a few events if it is 0, and returns them.
 LogEvents overfill(LogNode& node, const std::string& channel, std::uint64_t max_bytes) {
   constexpr std::size_t kEventBytes = 8 << 10;
   constexpr std::size_t kBatchEvents = 16;
@@ -120,7 +120,7 @@ LogEvents overfill(LogNode& node, const std::string& channel, std::uint64_t max_
   return all;
 }
 
-/// Returns whether the oldest event has left the log. Checks only now and then, since eviction may be periodic.
+/// Polls until `oldest` has been evicted, since a transport may evict only periodically. Returns false on timeout.
 bool awaitEviction(LogNode& node, const LogEvent& oldest, Duration timeout) {
   constexpr Duration kInterval{200};
   for (Duration waited{0}; waited < timeout; waited += kInterval) {

@@ -1,4 +1,6 @@
-// Checks of the saved copy of the current values, which a persistent transport keeps next to its log.
+// Checks of the saved copy of the current values, which a persistent transport keeps next to its log. The copy consists
+// of one *row* for each channel and one opaque *state* string. Its *version* lets the transport detect concurrent saves
+// (see sse/values.h).
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -40,7 +42,7 @@ class CopyNode {
 
   std::optional<CopyAnswered> readState() { return expectSuccess(request(CopyWanted{})); }
 
-  /// Offers rows with a state that was never used before.
+  /// Asks the transport to save `rows` with a new, random state string, provided that the copy is still at `version`.
   std::optional<CopyAnswered> offer(const std::string& version, const SavedRows& rows) {
     CopyOffered message{.version = version, .rows = {}, .state = std::string(kOwnState) + randomLetters(12) + "\n2\n"};
     for (const auto& [channel, bytes] : rows) message.rows.push_back({channel, bytes});
@@ -53,7 +55,7 @@ class CopyNode {
     return current && expectSuccess(offer(current->version, rows));
   }
 
-  /// Compares the state, and the rows whose channels begin with `prefix`.
+  /// Checks that the copy's state equals `state`, and that its rows for channels starting with `prefix` equal `rows`.
   void expectCopy(const std::string& prefix, const SavedRows& rows, const std::string& state, const std::string& when) {
     if (const auto current = readState(); current && current->state != state) {
       check_.expect(false, "the state of the last successful save " + when, inQuotes(current->state),
@@ -80,7 +82,7 @@ class CopyNode {
   }
 
   LogNode node;
-  std::string offered_state;  ///< of the last offer
+  std::string offered_state;  ///< the state string that the last call of `offer` sent
 
  private:
   Bus& bus() { return node.instance().host().bus(); }

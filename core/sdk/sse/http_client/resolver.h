@@ -10,7 +10,7 @@
 
 namespace sse::http_client {
 
-using Addresses = std::vector<std::string>;  ///< numeric, the best one first
+using Addresses = std::vector<std::string>;  ///< numeric IP addresses, the preferred one first
 
 /// Finds the addresses of a name. Blocks. [worker]
 using Names = std::function<Result<Addresses>(const std::string& name)>;
