@@ -29,8 +29,8 @@ class Idle {
   bool listed_ = false;
 };
 
-/// The idle connections of one loop, in the order in which they became idle. The longest idle one is closed when
-/// another connection needs its slot. Owned by an HttpServer and used on its loop.
+/// The idle connections of one event loop, in the order in which they became idle. The longest idle one is closed when
+/// the node needs room for another connection. Owned by an HttpServer and used on its loop.
 class IdleList {
  public:
   IdleList(net::EventLoop& loop, net::IdleRegistry& registry, Counter& closed)
@@ -42,7 +42,7 @@ class IdleList {
   IdleList(const IdleList&) = delete;
   IdleList& operator=(const IdleList&) = delete;
 
-  /// [loop]
+  /// Adds the connection as the most recently idle one, or moves it there if it is already listed. [loop]
   void add(Idle& idle) {
     remove(idle);
     idle.listed_ = true;
@@ -76,7 +76,7 @@ class IdleList {
       }
       idle = next;
     }
-    // Notify the registry only after the connection has been destroyed, which frees its slot.
+    // Notify the registry only after the connection has been destroyed, because only then is there room for another.
     loop_.bury(std::shared_ptr<void>(nullptr, [this](void*) { registry_.closed(); }));
   }
 
