@@ -15,7 +15,7 @@
 namespace sse::setup {
 namespace {
 
-/// The options that select plugins. Each is also the <kind> in the name of an option's owner, "<kind>/<name>".
+/// The options that select plugins, one per plugin kind. A plugin's own options have the owner "<kind>/<name>".
 constexpr std::array kChoosing = {"auth", "discovery", "filter", "input", "protocol", "transport"};
 
 std::vector<std::string> chosen(const config::Values& values, const std::string& kind) {

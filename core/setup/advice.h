@@ -16,9 +16,9 @@ struct Advice {
   std::string text;  ///< the options, why they have no effect, and what to do
 };
 
-/// Returns all advice on a configuration, for `start` and `check`. Examples are options of a plugin that is not loaded,
-/// and peers that cannot connect. With `open_auth`, it also warns if anyone may do everything; at startup, the plugin
-/// `open` logs that warning itself. [any]
+/// Returns all advice on a configuration, for the commands `start` and `check`. Examples are options of a plugin that
+/// is not loaded, and peers that cannot connect. With `open_auth`, it also warns if anyone may do everything; at
+/// startup, the plugin `open` logs that warning itself. [any]
 std::vector<Advice> adviceOn(const config::Values& values, bool open_auth = false);
 
 /// Returns the error for a single-node transport if the configuration lists other nodes, or an empty string. [any]
@@ -38,7 +38,8 @@ std::vector<Advice> adviceOnTransport(const config::Values& values, const Guaran
 /// Writes the advice of adviceOn to the log. [any]
 void logAdvice(const config::Values& values, Logger& log, bool open_auth = false);
 
-/// Returns the reason why a ChannelProtocol cannot work with this transport, or an empty string if it can.
+/// Returns the reason why a ChannelProtocol cannot work with this transport, or an empty string if it can. A
+/// ChannelProtocol is a protocol plugin that manages its own channels, and needs a single order for all edits.
 std::string whyNoEdits(const config::Values& values, const Guarantees& guarantees);
 /// Returns a warning that states the retention limits for the channels of a ChannelProtocol.
 Advice adviceOnKeeping(const config::Values& values, const Guarantees& guarantees);

@@ -67,7 +67,7 @@ class ChannelGroups {
   explicit ChannelGroups(const config::Values& values);
 
   [[nodiscard]] const match::PatternList& patterns() const { return patterns_; }
-  /// Adds the groups to the limits of all channels.
+  /// Returns the node-wide `limits`, extended with the pattern and policy of each group.
   [[nodiscard]] channel::Limits in(channel::Limits limits) const;
   /// Returns true if the channel's group enables presence.
   [[nodiscard]] bool hasPresence(std::string_view channel) const;
@@ -81,7 +81,7 @@ class ChannelGroups {
   match::PatternList patterns_;
 };
 
-/// Returns a message for each invalid pattern in `channels`, without the option's source. [any]
+/// Returns a message for each invalid or duplicate pattern in `channels`. It omits where the option was set. [any]
 std::vector<std::string> wrongGroups(const config::Values& values);
 
 /// Returns a message for each group that is unreachable because an earlier group matches all its channels. [any]

@@ -13,7 +13,7 @@ namespace sse::setup {
 
 /// The permissions of clients without credentials. The plugin `open` grants them if `auth` lists it. A value type.
 struct PublicAccess {
-  bool open = false;             ///< `auth` names `open`
+  bool open = false;             ///< the option `auth` lists the plugin `open`
   std::optional<Rights> rights;  ///< from the `open.*` lists; nullopt if none is set, which allows everything
 
   /// [any]
@@ -21,7 +21,7 @@ struct PublicAccess {
 
   /// True if everybody may do everything. [any]
   [[nodiscard]] bool everything() const { return open && !rights; }
-  /// True if everybody may read and publish on every channel. A linked node can do the same. [any]
+  /// True if everybody may read and publish on every channel, which is the access that a connected peer has. [any]
   [[nodiscard]] bool everywhere() const;
 };
 

@@ -65,7 +65,8 @@ bool isDocument(const config::Row& row, std::string_view secret) {
 
 bool hasSeveralLines(std::string_view secret) { return secret.find('\n') < secret.find_last_not_of(kWhiteSpace) + 1; }
 
-/// In a list with one secret per line, the line breaks belong to no secret.
+/// Returns true if the secret ends with white space. In a list with one secret per line, checks each line and ignores
+/// the line breaks.
 bool endsWithWhiteSpace(std::string_view secret, bool is_list_of_lines) {
   if (!is_list_of_lines) return kWhiteSpace.find(secret.back()) != std::string_view::npos;
   const auto text = std::string(secret) + "\n";

@@ -11,7 +11,7 @@ namespace sse::setup {
 /// A warning about a secret that is legal, but probably a mistake. It contains no part of the secret.
 struct SecretAdvice {
   const char* id;    ///< one of kSecretAdviceIds
-  std::string key;   ///< of the option
+  std::string key;   ///< the name of the option that holds the secret
   std::string text;  ///< what is wrong, and what to do
 };
 
