@@ -4,7 +4,7 @@
 
 namespace sse::stream {
 
-/// How a client handles SSE blocks that contain no event.
+/// How a client handles SSE blocks that contain no event. A *block* is a group of lines terminated by a blank line.
 enum class ClientKind : std::uint8_t {
   /// Passes every terminated block to its application, even an empty one, so it is sent no such blocks.
   Plain,
@@ -19,7 +19,7 @@ enum class ClientKind : std::uint8_t {
   EventsOnly,
 };
 
-/// Whether the client gets Entry::plainBlock.
+/// Returns true if the client must not be sent blocks without an event. It receives events as Entry::plainBlock.
 constexpr bool takesPlainBlocks(ClientKind kind) { return kind == ClientKind::Plain || kind == ClientKind::EventsOnly; }
 
 }  // namespace sse::stream

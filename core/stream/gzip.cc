@@ -18,7 +18,7 @@ namespace sse::stream {
 namespace {
 
 constexpr std::size_t kMaxExamples = 4096;  ///< in bytes; every client decompresses the examples with each event
-constexpr std::size_t kWindow = 32768;      ///< how far a match may point back
+constexpr std::size_t kWindow = 32768;      ///< maximum distance of a DEFLATE back-reference, in bytes
 
 const Bytef* bytesOf(std::string_view text) { return reinterpret_cast<const Bytef*>(text.data()); }
 
@@ -45,7 +45,7 @@ class Bits {
  public:
   explicit Bits(std::string& out) : out_(out) {}
 
-  /// A block that repeats `size` bytes, at least 3, from `distance` back. RFC 1951 3.2.5 and 3.2.6.
+  /// Writes a block that copies `size` bytes, at least 3, from `distance` bytes earlier. RFC 1951 3.2.5 and 3.2.6.
   Bits& repeat(unsigned size, unsigned distance) {
     constexpr unsigned kFixedCodes = 0b010;
     put(kFixedCodes, 3);
@@ -162,7 +162,7 @@ struct Packer::Forms {
   channel::EntryRef entry;  ///< keeps the entry alive, because its address is the cache key
   std::atomic<bool> wanted_compressed = false;
   std::array<std::once_flag, 2> made;
-  std::array<Packed, 2> packed;  ///< stored, compressed
+  std::array<Packed, 2> packed;  ///< the uncompressed form at index 0, the compressed form at index 1
 };
 
 Packer::Packer(std::string_view examples, Tag tag, std::uint32_t min_readers, Metrics& metrics)

@@ -15,13 +15,13 @@
 
 /// Compresses each event once for all gzip streams (RFC 1952, RFC 1951). gzip refers back to the bytes that a client
 /// received last, which normally differ between clients. Each compressed event is therefore followed by an SSE comment
-/// that contains the dictionary. All streams then end with the same bytes, to which the next event can refer. See
-/// design decision 0019.
+/// that contains the *dictionary*: the example events from the `stream.dictionary` file. All streams then end with the
+/// same bytes, to which the next event can refer. See docs/internals/decisions/0019-gzip-once-for-all.md.
 namespace sse::stream {
 
 /// A fragment of a gzip stream that clients can share. Immutable, so any thread may read it.
 struct Packed {
-  channel::EntryRef frame;   ///< its bytes, as `block()` and `chunk()`
+  channel::EntryRef frame;   ///< the encoded bytes: `block()` returns them as is, `chunk()` as an HTTP chunk
   std::uint32_t size = 0;    ///< size of the uncompressed text
   std::uint32_t crc = 0;     ///< CRC-32 of the uncompressed text
   std::uint32_t shift = 0;   ///< the operator that advances a CRC by `size` bytes
@@ -54,11 +54,13 @@ class Packer {
   /// The cache's size limit in bytes, for the events and their encoded forms together.
   static constexpr std::size_t kMaxKept = 32UL << 20;
 
-  /// An event is compressed if it has at least `min_readers` recipients. `tag` is the tag in this node's event IDs.
+  /// An event is compressed if it has at least `min_readers` recipients. `examples` is the result of readDictionary,
+  /// and `tag` is the epoch in this node's event IDs.
   Packer(std::string_view examples, Tag tag, std::uint32_t min_readers, Metrics& metrics);
 
-  /// Encodes the entry's `block()`, or its `plainBlock()` if `plain` is set. With too few `readers`, the text is framed
-  /// without compression, unless a compressed form is cached.
+  /// Encodes the entry's SSE text. `plain` selects the variant for clients that must not receive empty SSE blocks (see
+  /// client_kind.h). With too few `readers`, the text is framed without compression, unless a compressed form is
+  /// cached.
   std::shared_ptr<const Packed> pack(const channel::EntryRef& entry, bool plain, std::uint32_t readers);
   /// Returns a fragment with only the dictionary, for a stream that needs it before the next event.
   [[nodiscard]] const Packed& dictionary() const { return dictionary_; }
@@ -76,7 +78,7 @@ class Packer {
   Counter& stored_;
   base::Mutex mutex_;
   std::unordered_map<std::uintptr_t, std::shared_ptr<Forms>> kept_ SSE_GUARDED_BY(mutex_);
-  std::deque<std::uintptr_t> order_ SSE_GUARDED_BY(mutex_);  ///< the oldest first
+  std::deque<std::uintptr_t> order_ SSE_GUARDED_BY(mutex_);  ///< the keys of `kept_`, oldest first
   std::size_t bytes_ SSE_GUARDED_BY(mutex_) = 0;
 };
 

@@ -26,8 +26,8 @@ void OwnLines::begin(Session& session, std::string head) {
 
 void OwnLines::add(std::string& out, const Session& session, std::string_view lines, GzipState& state) const {
   if (!session.gzipped()) return addFramed(out, session, lines);
-  // Heartbeats for these clients do not end the SSE block. If each repeated the dictionary, an idle stream would soon
-  // fill the client's buffer.
+  // Clients that must not receive empty SSE blocks get heartbeats without a blank line, and so keep buffering them. If
+  // each heartbeat repeated the gzip dictionary (see gzip.h), an idle stream would soon fill that buffer.
   if (takesPlainBlocks(session.kind())) state.dictionary = 0;
   addFramed(out, session, settings_.packer->wrap(lines, state));
 }
@@ -36,8 +36,8 @@ void OwnLines::tell(Session& session, std::string_view lines) {
   if (!isBare(session)) add(session.extras().pending, session, lines, stateOf(session));
 }
 
-/// Writes nothing if output is pending: bytes inside a frame would be worse than an abrupt close, and an ID would move
-/// the client past gaps that it has not received.
+/// Writes nothing if output is pending. Inserting bytes into a partly written event would be worse than an abrupt
+/// close, and an event ID would move the client past `gap` events that it has not received.
 void OwnLines::end(Session& session, std::string_view lines) {
   const auto* extra = session.extra();
   if (!fit(session) || (extra != nullptr && (!extra->pending.empty() || !extra->gaps.empty()))) return;

@@ -16,9 +16,11 @@ class OwnLines {
  public:
   explicit OwnLines(const StreamSettings& settings) : settings_(settings) {}
 
-  /// Returns false while the socket is blocked or a frame is partly written, since inserted bytes would corrupt it.
+  /// Returns true if lines may be inserted now: the socket is not blocked, and there is no partly written event that
+  /// they would corrupt.
   [[nodiscard]] static bool fit(const Session& session) { return !session.blocked() && !isHalfWritten(session); }
-  /// Queues the first bytes of a stream. For `head`, see Opening::head.
+  /// Queues the first bytes of a stream. `head` is the HTTP status line and headers, or empty if they were already
+  /// sent.
   void begin(Session& session, std::string head);
   /// Queues lines to be sent before the next event. Requires `fit(session)`.
   void tell(Session& session, std::string_view lines);
@@ -34,7 +36,7 @@ class OwnLines {
 
  private:
   const StreamSettings& settings_;
-  std::vector<GzipState> states_;  ///< by slot
+  std::vector<GzipState> states_;  ///< indexed by Session::slot
   GzipState unused_;
 };
 

@@ -11,7 +11,7 @@
 namespace sse::stream {
 namespace {
 
-constexpr std::size_t kRepairWorkPerTurn = 10'000;  ///< a few milliseconds
+constexpr std::size_t kRepairWorkPerTurn = 10'000;  ///< work limit per loop iteration; takes a few milliseconds
 constexpr std::size_t kWorkPerWrite = 20;
 constexpr std::size_t kBytesPerWork = 256;
 

@@ -20,10 +20,10 @@ namespace sse::stream {
 
 class Streamer;
 
-/// Keeps the client list of each stream with `presence=true` equal to this node's roster. Joins and leaves reach a
-/// stream through the journal, and the roster learns of them separately, so any fault can make the two disagree. This
-/// class tracks what each stream was sent, compares that with the roster, and sends a new `clients` event if a
-/// difference persists. Owned by the Streamer, lives on its loop.
+/// Keeps the client list of each stream with `presence=true` equal to the *roster*, this node's record of the clients
+/// in each channel. Joins and leaves reach a stream through the journal, and the roster learns of them separately, so
+/// any fault can make the two disagree. This class tracks what each stream was sent, compares that with the roster, and
+/// sends a new `clients` event if a difference persists. Owned by the Streamer and used on its loop.
 ///
 /// Polls are not tracked, because each response begins with a new list. A channel that is too large for complete lists
 /// and events (Presence::isFullyReported) is repaired once it has shrunk.
@@ -36,35 +36,37 @@ class PresenceRepair {
 
   /// Starts tracking a new stream that has joined presence channels, and returns its first `clients` events.
   [[nodiscard]] std::string add(const Session& session);
-  /// Call it before the stream leaves its channels.
+  /// Stops tracking a stream. Call it before the stream leaves its channels.
   void remove(const Session& session);
-  /// Call it for each join or leave once its first byte is written.
+  /// Records that the stream was sent the join or leave event `move`. Call it once the event's first byte is written.
   void noteSent(const Session& session, const channel::Entry& move);
-  /// Checks the channels that are due. Continues in later turns if that is too much work for one.
+  /// Checks the channels that are due. If that is too much work for one loop iteration, continues in later ones.
   void tick();
 
  private:
   struct Channel {
     std::string name;
     presence::ReaderLists lists = {};
-    std::uint32_t roster_version = 0;  ///< at the last comparison
-    Clock::time_point due = {};        ///< of the next comparison
-    bool is_sending = false;           ///< compared already, but some readers get their list in the next turn
+    std::uint32_t roster_version = 0;  ///< the roster's version at the last comparison
+    Clock::time_point due = {};        ///< time of the next comparison
+    /// The comparison is done, but some streams get their list in the next iteration.
+    bool is_sending = false;
   };
 
   [[nodiscard]] bool mayBeDropped(const Session& session, const channel::Entry& move) const;
   Channel& track(std::string_view name);
   [[nodiscard]] Channel* find(std::string_view presence_channel) const;
-  /// Returns false if the turn's budget ran out before the channel was done.
+  /// Compares and repairs one channel's lists. Returns false if it reached the work limit of this loop iteration first.
   bool check(Channel& channel);
   bool sendLists(Channel& channel, const presence::Roster::Page& list);
 
   Streamer& owner_;
   Counter& repairs_;
   std::unordered_map<std::string_view, std::unique_ptr<Channel>> channels_;  ///< the key refers to Channel::name
-  std::deque<Channel*> queue_;              ///< each channel once, in the order of `due`
-  std::size_t work_ = 0;                    ///< done in this turn; a unit is one client or reader looked at
-  std::vector<std::int64_t> opened_at_us_;  ///< by the slot of a stream
+  std::deque<Channel*> queue_;  ///< each channel once, in the order of `due`
+  /// Work done in this loop iteration; one unit per client or stream examined.
+  std::size_t work_ = 0;
+  std::vector<std::int64_t> opened_at_us_;  ///< when each stream was opened, indexed by Session::slot
   Registration next_turn_;
 };
 

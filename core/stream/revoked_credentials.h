@@ -9,8 +9,9 @@
 
 namespace sse::stream {
 
-/// The credentials that an auth plugin revoked in one step, as values of Decision::credential. There can be a million,
-/// so all event loops share one sorted copy. Immutable, and cheap to copy. [any]
+/// The credentials that an auth plugin revoked at one time, identified by the numbers that it returned in
+/// Decision::credential. There can be a million, so all event loops share one sorted copy. Immutable, and cheap to
+/// copy. [any]
 class RevokedCredentials {
  public:
   explicit RevokedCredentials(std::vector<std::uint64_t> credentials) {

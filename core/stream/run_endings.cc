@@ -21,7 +21,7 @@ std::string_view between(std::string_view text, std::string_view before, std::st
 }  // namespace
 
 std::string sdkEndOf(std::string_view block) {
-  // The End of an Edit may have an event before it.
+  // If a protocol plugin's edit ended the run, the text may contain another event before the `end` event.
   const auto at = block.rfind("\nevent: end\n");
   if (at == std::string_view::npos) return std::string(block);
   const std::string before(block.substr(0, at + 1));

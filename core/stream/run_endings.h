@@ -17,8 +17,8 @@
 /// because of the `type` field. All functions: [any]
 namespace sse::stream {
 
-/// Rewrites the SSE block of an End for `?ending=sdk`. A `done` End becomes a comment with no blank line after it,
-/// because some SDKs would try to parse the empty block.
+/// Rewrites the SSE text of a run's `end` event for `?ending=sdk`. With the reason `done`, the event becomes a comment
+/// with no blank line after it, because some SDKs would try to parse the resulting empty event.
 [[nodiscard]] std::string sdkEndOf(std::string_view block);
 
 /// Returns the error event that replaces one or more `gap` events with `?ending=sdk`.
@@ -26,7 +26,7 @@ namespace sse::stream {
 
 /// Returns the last event for a stream that closes before its run has ended. The result is empty unless the stream has
 /// `?ending=sdk`, or has `?growing=true` and its client is not an `EventSource`. It is always empty for a stream with a
-/// Tap.
+/// Tap (tap.h), such as a long poll.
 [[nodiscard]] std::string interruptionFor(const StreamOptions& options, ClientKind kind);
 
 }  // namespace sse::stream

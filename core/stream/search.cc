@@ -19,7 +19,7 @@ std::optional<std::size_t> backlogOf(const Session& session, const channel::Jour
   query.client_hash = session.clientHash();
   query.max_events = Search::kMaxBacklog;
   query.max_bytes = SIZE_MAX;
-  // Treat all losses as reported, so that evicted events do not stop the count of retained ones.
+  // Treat all gaps as already reported, so that the read continues past evicted events and counts the retained ones.
   const std::vector<std::uint64_t> told(logs.size(), UINT64_MAX);
   query.told = told;
   query.told_broadcasts = UINT64_MAX;

@@ -28,11 +28,12 @@ class Search {
  public:
   static constexpr std::size_t kSlice = 4096;  ///< maximum number of streams scanned per step
   static constexpr std::size_t kMaxFound = 50;
-  static constexpr std::size_t kMaxBacklog = 1000;  ///< counting stops here
+  static constexpr std::size_t kMaxBacklog = 1000;  ///< FoundStream::backlog is capped at this many events
 
   explicit Search(std::string user) : user_(std::move(user)) {}
 
-  /// Scans the next slice. Returns false when this streamer is finished; the next call starts on another one. [loop]
+  /// Scans up to kSlice more streams of one event loop's Streamer. Returns false when all of them have been scanned;
+  /// pass the next loop's Streamer to the following call. [loop]
   bool step(const Streamer& streamer);
 
   [[nodiscard]] const std::string& user() const { return user_; }

@@ -38,7 +38,7 @@ class SearchQueue {
   const channel::CurrentValues* const values_;
   const std::function<void(Stream)> run_;
   std::deque<Stream> queue_;
-  std::unordered_set<std::uint32_t> queued_;  ///< generations, which are unique on a loop
+  std::unordered_set<std::uint32_t> queued_;  ///< Stream::generation of each queued stream, which is unique on a loop
   Registration timer_;
   bool running_ = false;
 };

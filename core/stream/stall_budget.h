@@ -14,9 +14,9 @@ namespace sse::stream {
 class Session;
 
 /// Accounts for the memory that stalled streams keep alive, so that it can be limited by `stream.stalled_budget`. A
-/// stream is stalled while its socket is full. Only streams whose bytes are rendered for them alone take part. An entry
-/// counts once, however many streams hold it, and whether or not the journal still has it. Owned by the Pump, and must
-/// outlive its claims. [loop]
+/// stream is stalled while its socket is full. Only streams whose output is encoded individually are tracked. A journal
+/// entry counts once, however many streams hold it, and whether or not the journal still has it. Owned by the Pump, and
+/// must outlive its Claim objects. [loop]
 class StallBudget {
  public:
   using Entries = std::vector<channel::EntryRef>;
@@ -64,7 +64,7 @@ class StallBudget {
   void remove(const Entries& entries);
 
   Gauge& gauge_;
-  std::list<Session*> order_;  ///< by last progress, oldest first
+  std::list<Session*> order_;  ///< the stalled streams; the one longest without progress comes first
   std::unordered_map<const channel::Entry*, std::size_t> holders_;
   std::size_t private_bytes_ = 0;
   std::size_t entry_bytes_ = 0;

@@ -14,7 +14,8 @@ namespace sse::stream {
 class ValueReader;
 
 /// A hook that controls what a stream sends and when it ends. It is used for long polling and for protocols with their
-/// own event format. A stream with a tap is always served by the Pump. Owned by its session and used on its loop.
+/// own event format. A stream with a tap is always served by the Pump (pump.h), which writes to each stream
+/// individually. Owned by its session and used on its loop.
 class Tap {
  public:
   virtual ~Tap() = default;
@@ -25,17 +26,17 @@ class Tap {
   virtual std::optional<std::string> render(std::span<const channel::EntryRef> /*entries*/, bool /*current*/) {
     return std::nullopt;
   }
-  /// Called when the stream has caught up. `line` is the result of `currentLine`, which is not sent. It is empty
-  /// without identities, and after the first call.
+  /// Called when the stream has caught up. `line` is the `: current` comment with the node's version vector (naming.h),
+  /// which the tap receives instead of the client. It is empty without `?identities=true`, and after the first call.
   virtual void takeCurrent(std::string_view /*line*/) {}
   /// Called when everything up to `cursor` has been written. Returns true to end the stream.
   virtual bool isOver(std::uint64_t cursor, bool current) = 0;
   /// Returns true if the stream is an ordinary response body, to which the node adds no lines. Such a body is
   /// terminated cleanly only if `isWhole` returns true.
   [[nodiscard]] virtual bool isBare() const { return false; }
-  /// Returns true once `render` has returned the last bytes of a bare body.
+  /// Returns true once `render` has returned the last bytes of the response body. Applies only if `isBare` is true.
   [[nodiscard]] virtual bool isWhole() const { return false; }
-  /// Null if the stream reads events, as most do.
+  /// Returns this tap as a ValueReader if the stream reads current values, or null if it reads events, as most do.
   [[nodiscard]] virtual ValueReader* values() { return nullptr; }
 
   Registration timer;  ///< ends the stream after StreamOptions::life

@@ -1,4 +1,4 @@
-// The two formats in which a ValueReader sends values.
+// The two formats in which a ValueReader sends current values: SSE events, and one JSON document.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -98,7 +98,7 @@ class ValueDocument final : public ValueReader {
 
  private:
   enum class State : std::uint8_t { New, Begun, AfterValue, Whole, Broken };
-  /// Where the rest of a body begins.
+  /// The parser's position in a value's SSE text: before the first `data:` line, inside one, or after one.
   enum class Line : std::uint8_t { BeforeData, InData, AfterData };
   /// Number of input bytes to escape in one step. The escaped text can be up to six times as long.
   static constexpr std::size_t kEscapeStep = 2048;
@@ -121,7 +121,7 @@ class ValueDocument final : public ValueReader {
     return removed ? std::string_view() : entry.body();
   }
 
-  /// The result is `channel::dataOf(body)` as the content of a JSON string.
+  /// Extracts the content of the `data:` lines, as channel::dataOf does, and appends it with JSON string escaping.
   std::size_t addBody(std::string& out, std::string_view body, std::size_t max_bytes) override {
     std::size_t consumed = 0;
     while (consumed < body.size() && out.size() < max_bytes) {

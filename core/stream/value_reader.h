@@ -18,8 +18,9 @@ namespace sse::stream {
 /// it only after the socket has accepted the previous data, so a slow client skips values that were replaced in the
 /// meantime. Owned by its session, and used on the session's event loop.
 ///
-/// The reader fetches a *batch* of references from the table and renders it in chunks, which may end inside a value.
-/// A client that stops reading thus holds the rest of one chunk, and shares the values with everyone else.
+/// The reader fetches a *batch* of references from the node's table of current values and renders it in chunks, which
+/// may end inside a value. A client that stops reading thus holds the rest of one chunk, and shares the values with
+/// everyone else.
 class ValueReader : public Tap {
  public:
   struct Chunk {
@@ -35,9 +36,10 @@ class ValueReader : public Tap {
   [[nodiscard]] const channel::ValueCursor& cursor() const { return cursor_; }
   /// Returns true while a part of the batch has not been rendered. Nothing else may be sent in that time.
   [[nodiscard]] bool isInBatch() const { return rest_ != nullptr; }
-  /// Returns true if the next `read` is likely to be a search; see SearchQueue.
+  /// Returns true if the next `read` is likely to try many pattern matches per value. SearchQueue schedules such reads.
   [[nodiscard]] bool isSearching() const { return searched_ && !isInBatch(); }
-  /// See CurrentValues::Changes::untracked.
+  /// Returns true if the stream's own subscriptions may not signal its next change, so that it must be woken when any
+  /// value changes (CurrentValues::anyChange).
   [[nodiscard]] bool isUntracked() const { return untracked_; }
   /// Returns the entries that the reader keeps alive, or null. First releases the entries that have been rendered,
   /// unless the caller still holds the result of an earlier call.
@@ -54,7 +56,7 @@ class ValueReader : public Tap {
   ValueReader(channel::CurrentValues& values, const channel::ValueCursor& cursor, Format format)
       : cursor_(cursor), values_(values), format_(format) {}
 
-  /// Appends what precedes a batch. `changes` is null if the table is not serving. Returns false to drop the batch.
+  /// Appends what precedes a batch. `changes` is null if the values are unavailable. Returns false to drop the batch.
   virtual bool beginBatch(std::string& out, const Changes* changes) = 0;
   /// Appends what precedes the body of a value, or all of a removal. Returns the body, which is empty for a removal.
   virtual std::string_view beginValue(std::string& out, const channel::Entry& entry, std::uint64_t place) = 0;
@@ -76,9 +78,10 @@ class ValueReader : public Tap {
   channel::CurrentValues& values_;
   const Format format_;
   std::shared_ptr<std::vector<channel::EntryRef>> rest_;  ///< the part of the batch that did not fit its first chunk
-  std::vector<std::uint64_t> places_;                     ///< Value::place of each entry in `rest_`, if needed
-  std::size_t next_ = 0;                                  ///< index in `rest_`
-  std::optional<std::string_view> body_;                  ///< what is left of a value that has been begun
+  /// The `place` argument for each entry in `rest_`; see Format.
+  std::vector<std::uint64_t> places_;
+  std::size_t next_ = 0;                  ///< index of the next entry of `rest_` to render
+  std::optional<std::string_view> body_;  ///< the remaining body of a partly rendered value
   bool current_ = false;
   bool searched_ = false;
   bool untracked_ = false;
@@ -89,7 +92,8 @@ class ValueReader : public Tap {
 std::shared_ptr<ValueReader> valueEvents(channel::CurrentValues& values, const channel::ValueCursor& cursor);
 
 /// Creates a reader that sends the changes after `cursor` as one JSON object and then ends. The response is aborted if
-/// the table stops serving, or if a reset becomes necessary after the object has begun.
+/// the values become unavailable, or if the client would have to discard its values (a reset) after the object has
+/// begun.
 std::shared_ptr<ValueReader> valueDocument(channel::CurrentValues& values, const channel::ValueCursor& cursor);
 
 }  // namespace sse::stream
