@@ -9,7 +9,7 @@
 namespace sse::jwt {
 namespace {
 
-/// Few enough digits for Prometheus to print the number exactly.
+/// How many hex digits of the file's SHA-256 the digest metric holds: few enough for Prometheus to print it exactly.
 constexpr std::size_t kDigestDigits = 12;
 
 }  // namespace

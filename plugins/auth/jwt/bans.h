@@ -44,7 +44,7 @@ class Bans {
   Gauge& failing_;
   StandingWarnings warnings_;
   std::string path_;
-  std::atomic<bool> has_rows_{false};  ///< lets requests skip the lock
+  std::atomic<bool> has_rows_{false};  ///< lets requests skip the lock while the list is empty
   mutable std::shared_mutex mutex_;    ///< guards `list_`, which only the control thread changes
   std::shared_ptr<const DenyList> list_ = std::make_shared<const DenyList>();
   std::optional<Lifetime> watching_;  ///< reset to discard the results that a stopped thread has already posted

@@ -41,7 +41,7 @@ DenyFile::DenyFile(std::string path, std::shared_ptr<const DenyList> current)
 
 Result<DenyFile::Version> DenyFile::read(const std::stop_token& stop) {
   const auto failed = [this](const std::string& why) { return invalid("jwt.deny_file: " + path_ + ": " + why); };
-  // The stamp comes first, so that the next poll notices a write that overlaps this read.
+  // Record the file's metadata first, so that the next poll notices a write that overlaps this read.
   stamp_ = stampOf(path_);
   const auto text = readRegularFile(path_);
   if (!text) return failed(text.error().text);
@@ -61,7 +61,7 @@ Result<DenyFile::Version> DenyFile::read(const std::stop_token& stop) {
 
 std::optional<Result<DenyFile::Version>> DenyFile::poll(const std::stop_token& stop) {
   unchanged_polls_ = stampOf(path_) == stamp_ ? unchanged_polls_ + 1 : 0;
-  // Two cases need another read although the stamp is unchanged. File times are coarse, so a second write can go
+  // Two cases need another read although the metadata is unchanged. File times are coarse, so a second write can go
   // unnoticed: read once more when the file has settled. An error such as EMFILE can clear while the file stays the
   // same: retry periodically.
   const bool read_again =

@@ -26,8 +26,8 @@ class DenyFile {
   /// A valid version of the file.
   struct Version {
     std::shared_ptr<const DenyList> list = std::make_shared<const DenyList>();
-    std::string sha256;                  ///< of the text, in hexadecimal
-    std::vector<std::uint64_t> revoked;  ///< see DenyList::addedSince; relative to the previous version
+    std::string sha256;                  ///< hash of the file's contents, in hexadecimal
+    std::vector<std::uint64_t> revoked;  ///< identity hashes of the users with a new ban since the previous version
   };
 
   /// `current` is the list that is in use until the first successful read.
@@ -44,7 +44,7 @@ class DenyFile {
  private:
   std::string path_;
   std::string stamp_;                     ///< the file's metadata before the last read
-  std::string sha256_;                    ///< of the text that was parsed last
+  std::string sha256_;                    ///< hash of the text that was parsed last
   std::shared_ptr<const DenyList> list_;  ///< the last valid list
   std::string parse_problem_;             ///< why the text with `sha256_` is invalid; empty if it is valid
   std::string problem_;                   ///< why the last read in `poll` failed; empty if it succeeded

@@ -20,7 +20,8 @@ class DenyList {
 
   /// Whether a row rejects this token at the time `now`.
   [[nodiscard]] bool denies(const Grant& grant, Time now) const;
-  /// Returns the sorted credentials of the users who have a row that is in force at `now` and is not in `before`.
+  /// Returns the sorted identity hashes (`credentialOf`) of the users who have a row that is in force at `now` and is
+  /// not in `before`.
   [[nodiscard]] std::vector<std::uint64_t> addedSince(const DenyList& before, Time now) const;
   /// The number of rows in the file, including redundant and expired ones.
   [[nodiscard]] std::size_t rows() const { return rows_; }
@@ -28,19 +29,20 @@ class DenyList {
  private:
   struct Entry {
     std::uint64_t credential;
-    std::uint32_t offset;  ///< of the identity in `identities_`
+    std::uint32_t offset;  ///< where the identity starts in `identities_`
     std::uint32_t size;
     Time issued_before;
     Time until;
   };
 
   [[nodiscard]] std::string_view identityOf(const Entry& entry) const;
-  /// The order of `entries_`: by user, and then with the widest ban first. `theirs` is an entry of `other`.
+  /// Defines the order of `entries_`: by user, then by descending `issued_before` and `until`, so that the widest ban
+  /// comes first. `theirs` is an entry of `other`.
   [[nodiscard]] bool precedes(const Entry& mine, const DenyList& other, const Entry& theirs) const;
   void sortAndRemoveRedundant();
 
   std::vector<Entry> entries_;
-  std::string identities_;  ///< concatenated
+  std::string identities_;  ///< the identities of all rows, concatenated
   std::size_t rows_ = 0;
 };
 

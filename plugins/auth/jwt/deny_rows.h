@@ -18,9 +18,9 @@ struct DenyRow {
   Time until = Time::max();          ///< the row applies only before this time
 };
 
-/// Parses the text of a deny file, and calls `add` for each row until that returns false, which is an error. The text
-/// is a JSON array, so a partly written file is always invalid. No JSON document is built in memory. Errors name the
-/// line or the row. [any]
+/// Parses the text of a deny file, and calls `add` for each row. If `add` returns false, parsing stops with an error.
+/// The text is a JSON array, so a partly written file is always invalid. No JSON document is built in memory. Errors
+/// name the line or the row. [any]
 Result<void> readDenyRows(std::string_view text, const std::function<bool(const DenyRow&)>& add);
 
 }  // namespace sse::jwt
