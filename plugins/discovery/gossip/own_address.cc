@@ -27,7 +27,7 @@ bool isV4(const std::string& address) { return address.find(':') == std::string:
 
 bool isLoopback(const std::string& address) { return address.starts_with("127.") || address == "::1"; }
 
-/// RFC 1918, RFC 6598 and RFC 4193.
+/// Returns true for the private address ranges of RFC 1918, RFC 6598 and RFC 4193.
 bool isPrivate(const std::string& address) {
   const auto bytes = addressBytes(address);
   const auto at = [&](std::size_t i) { return static_cast<unsigned char>(bytes[i]); };

@@ -10,7 +10,7 @@ namespace sse::gossip {
 /// What is known of the network around this node.
 struct Surroundings {
   std::vector<std::string> hosts;    ///< the resolved gossip.hosts, which may include this node
-  std::vector<std::string> members;  ///< other nodes
+  std::vector<std::string> members;  ///< the addresses of the other known nodes
   /// Returns this machine's source address for packets to `to`: `to` itself if it is local, or an empty string if there
   /// is no route.
   std::function<std::string(const std::string& to)> source;

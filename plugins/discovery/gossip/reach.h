@@ -20,7 +20,8 @@ class Reach {
   Reach(const Reach&) = delete;
   Reach& operator=(const Reach&) = delete;
 
-  /// Records the result of a probe. `own` is this node's advertised endpoint. [control]
+  /// Records the result of a probe, gossip's liveness check of a member. `own` is this node's advertised endpoint.
+  /// [control]
   void probed(const ProbeEnded& probe, const Endpoint& own);
   /// Called when the member has been removed from the membership table. [control]
   void forgotten(const std::string& name);
@@ -35,7 +36,7 @@ class Reach {
   void warn(const char* id, const std::string& name, const std::string& text);
 
   Host& host_;
-  std::map<std::string, Way> ways_;  // by name
+  std::map<std::string, Way> ways_;  // probe results, by member name
   StandingWarnings warnings_;
 };
 
