@@ -12,12 +12,13 @@
 
 namespace sse::schema {
 
-/// In a Check's fragment, `{"x-subschema": N}` stands for the subschema with index N.
+/// In Check::fragment, `{"x-subschema": N}` stands for the subschema at index N of the CompiledSchema.
 inline constexpr const char* kSubschemaKeyword = "x-subschema";
 
 /// One condition of a schema: usually one keyword, or a few that only work together.
 struct Check {
-  /// valijson evaluates most checks. The other kinds replace keywords that it evaluates wrongly or in unbounded time.
+  /// The valijson library evaluates the kind Library, which covers most checks. The other kinds replace keywords that
+  /// it evaluates wrongly or in unbounded time.
   enum class Kind : std::uint8_t {
     Library,      ///< evaluates `fragment`
     IntegerType,  ///< like Library, but also accepts any whole number, such as 1.0 or 1e30
@@ -27,7 +28,7 @@ struct Check {
   };
   /// Which error to report if the check fails.
   enum class Report : std::uint8_t {
-    Own,       ///< `problem`
+    Own,       ///< this check's own `problem`
     Mismatch,  ///< `problem`; in a branch of anyOf or oneOf, it suggests that the publisher meant another branch
     First,     ///< the error of the first subschema that failed
     Last,      ///< the error of the last subschema that failed
@@ -39,11 +40,11 @@ struct Check {
   std::shared_ptr<const Json> fragment = {};  ///< a draft 7 schema whose subschemas are all `kSubschemaKeyword`
   std::function<bool(std::string_view)> accepts_string = {};
   std::function<bool(double)> accepts_number = {};
-  std::string problem = {};  ///< the error, relative to the value
+  std::string problem = {};  ///< the error, as `POINTER: problem`; the JSON Pointer is relative to the checked value
 
-  // The cost in steps, not counting subschemas.
+  // The check's cost, excluding subschemas. A *step* is the unit of work with which Validator limits validation time.
   std::size_t steps = 1;
-  std::size_t steps_per_block = 0;   ///< for every `kBlockBytes` of a string
+  std::size_t steps_per_block = 0;   ///< additional steps for every `kBlockBytes` of a string value
   bool compares_containers = false;  ///< `steps_per_block` also applies to arrays and objects
 };
 

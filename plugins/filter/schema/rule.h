@@ -12,15 +12,15 @@
 
 namespace sse::schema {
 
-/// One entry of the rules file, which README.md describes. It has a validator, a stamp or both. Immutable once it has
-/// been parsed. [any]
+/// One entry of the rules file, which README.md describes. It has a schema validator, a *stamp* that writes the
+/// publisher's identity into the data, or both. Immutable once it has been parsed. [any]
 struct Rule {
   std::vector<std::string> channels;
   std::vector<ChannelPattern> patterns;
   std::vector<std::string> events = {"message"};  ///< allowed event names; "*" allows all
   std::vector<std::string> trusted_users;         ///< contains no empty string
   std::vector<std::string> trusted_inputs;        ///< contains no empty string
-  std::size_t max_bytes = 16UL * 1024;            ///< of the data, as published
+  std::size_t max_bytes = 16UL * 1024;            ///< maximum size of the event's data, before stamping
   bool allow_id = false;
   bool allow_removal = false;
   bool allow_runs = false;

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kMaxFileDepth = 128;
 constexpr std::size_t kLargestMaxBytes = 1UL << 20;
 
-// The errors of these functions are relative to `value`, as those of parseStrictly are.
+// The errors of these functions have the form `POINTER: problem`, with a JSON Pointer relative to `value`.
 
 bool isNonEmptyString(const Json& value) { return value.is_string() && !value.get_ref<const std::string&>().empty(); }
 
@@ -61,8 +61,8 @@ Result<void> readSchema(const Json& value, Rule& rule) {
 Result<void> readStamp(const Json& value, Rule& rule) {
   if (!isNonEmptyString(value)) return unexpectedValue("the name of a field", value);
   const auto& field = value.get_ref<const std::string&>();
-  // Only top-level fields can be stamped. Reject a path, whose author would wrongly expect a nested field to be
-  // protected.
+  // A stamp writes the publisher's identity into a top-level field only. Reject a path, whose author would wrongly
+  // expect a nested field to be protected.
   if (field.find_first_of("./") != std::string::npos)
     return unexpectedValue("the name of a top-level field, without . or /", value);
   rule.stamp.emplace(field);
@@ -90,7 +90,7 @@ Result<void> readRuleField(const std::string& key, const Json& value, Rule& rule
       "allow_runs, trusted_users or trusted_inputs");
 }
 
-/// Detects the common case of a schema that would reject every stamped event.
+/// Detects the common case of a schema that forbids the field for the publisher's identity, and so rejects every event.
 bool forbidsField(const Json& schema, const std::string& field) {
   if (!schema.is_object() || schema.value("additionalProperties", Json()) != false) return false;
   return !schema.value("properties", Json::object()).contains(field);

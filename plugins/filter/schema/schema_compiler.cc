@@ -80,7 +80,7 @@ class SchemaCompiler {
   struct Source {
     const Json* schema = nullptr;
     std::string location;
-    std::vector<std::size_t> same_value = {};  ///< the subschemas that it applies to its own value
+    std::vector<std::size_t> same_value = {};  ///< indexes of its subschemas with Scope::SameValue
   };
   /// Whether a subschema applies to the value of its parent, or to a part of it.
   enum class Scope : std::uint8_t { SameValue, Part };
@@ -91,14 +91,16 @@ class SchemaCompiler {
     return entry->second;
   }
 
-  /// Returns the placeholder for `schema`, which is at `path` in the current subschema.
+  /// Queues `schema` for compilation, and returns the `{"x-subschema": N}` placeholder that refers to it. `path` is its
+  /// location in the current subschema.
   Json subschema(const Json& schema, const std::string& path, Scope scope) {
     const auto index = enqueue(schema, sources_[current_].location + path);
     if (scope == Scope::SameValue) sources_[current_].same_value.push_back(index);
     return {{kSubschemaKeyword, index}};
   }
 
-  /// A missing keyword allows anything. It still gets a subschema, so that each value that is visited costs a step.
+  /// Returns the placeholder for the subschema of `keyword`. A missing keyword allows anything. It still gets a
+  /// subschema, so that each visited value counts toward the validator's work limit.
   Json subschemaAt(const std::string& keyword, Scope scope) {
     const auto* schema = find(keyword);
     return subschema(schema != nullptr ? *schema : anything_, "/" + keyword, scope);
@@ -288,9 +290,9 @@ class SchemaCompiler {
   const Json& root_;
   const Json anything_ = Json::object();
   std::vector<Source> sources_;
-  std::map<const Json*, std::size_t> indexes_;  ///< into `sources_`
+  std::map<const Json*, std::size_t> indexes_;  ///< the index of each subschema in `sources_`
   std::size_t current_ = 0;
-  std::vector<Check> checks_;  ///< of the current subschema
+  std::vector<Check> checks_;  ///< the checks compiled so far for the current subschema
   CompiledSchema compiled_;
   std::string error_;
 };

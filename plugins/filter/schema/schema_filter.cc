@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kMaxFileMib = 4;
 constexpr std::size_t kMaxDataDepth = 32;
 
-/// Stamps come first, so that each schema validates exactly what subscribers receive.
+/// Writes the publisher's identity into the data first, so that each schema validates exactly what subscribers receive.
 FilterResult stampAndValidate(const std::vector<const Rule*>& rules, const FilterEvent& event) {
   auto document = parseStrictly(event.data, {.max_depth = kMaxDataDepth});
   if (!document) return FilterResult::reject("data" + document.error().text);

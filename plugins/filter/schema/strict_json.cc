@@ -57,7 +57,7 @@ class DocumentBuilder final : public nlohmann::json_sax<Json> {
  private:
   struct Level {
     Json* container = nullptr;
-    Json::object_t::value_type* member = nullptr;  ///< the newest one, if the container is an object
+    Json::object_t::value_type* member = nullptr;  ///< the member being parsed, if the container is an object
   };
 
   Json& nextValue() {

@@ -15,7 +15,7 @@ namespace sse::schema {
 using Json = nlohmann::json;
 
 struct ParseOptions {
-  std::size_t max_depth = 0;  ///< of nested arrays and objects
+  std::size_t max_depth = 0;  ///< maximum nesting depth of arrays and objects
   bool comments = false;
 };
 

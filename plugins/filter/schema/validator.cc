@@ -24,7 +24,7 @@ namespace sse::schema {
 struct Validator::Program {
   struct Step {
     Check check;
-    std::unique_ptr<valijson::Schema> parsed;  ///< from the check's fragment, if it has one
+    std::unique_ptr<valijson::Schema> parsed;  ///< Check::fragment as parsed by valijson, or null if there is none
   };
   std::vector<std::vector<Step>> subschemas;
   std::size_t steps = 0;  ///< cost of running every check once, in the units of Evaluation::spend
@@ -37,15 +37,16 @@ using Step = Validator::Program::Step;
 
 constexpr std::size_t kBaseSteps = 256;
 constexpr std::size_t kStepsPerByte = 8;
-constexpr std::size_t kMaxNesting = 160;  ///< of subschemas: five for each level of the deepest data
+/// Maximum subschema depth: five for each of the 32 levels that data may have.
+constexpr std::size_t kMaxNesting = 160;
 
 /// Ends the whole validation. Merely failing the current subschema would make an enclosing `not` succeed.
 struct TooComplex {};
 
 /// Why a value is invalid.
 struct Violation {
-  std::string text;       ///< relative to the value
-  std::size_t depth = 0;  ///< of the invalid field below the value
+  std::string text;       ///< `POINTER: problem`, with a JSON Pointer relative to the value
+  std::size_t depth = 0;  ///< how many levels below the value the invalid field is
   bool mismatch = false;  ///< the error suggests that the publisher meant another branch of anyOf or oneOf
 
   /// Ranks the failed branches of anyOf or oneOf: the higher the rank, the more likely the publisher meant that branch.
@@ -60,7 +61,7 @@ class Evaluation {
   Evaluation(const Validator::Program& program, std::size_t bytes)
       : program_(program), bytes_(bytes), steps_left_(kBaseSteps + program.steps + kStepsPerByte * bytes) {}
 
-  /// Throws TooComplex.
+  /// Returns the first violation of the subschema, if any. Throws TooComplex if the step or nesting limit is exceeded.
   std::optional<Violation> evaluate(std::size_t subschema, const Value& value) {
     if (++nesting_ > kMaxNesting) throw TooComplex();
     const auto& steps = program_.subschemas[subschema];
@@ -176,14 +177,14 @@ class Evaluation {
   const std::size_t bytes_;
   std::size_t steps_left_;
   std::size_t nesting_ = 0;
-  Frame* frame_ = nullptr;  ///< of the innermost running check
+  Frame* frame_ = nullptr;  ///< the subschema results of the innermost running check
   valijson::Validator library_;
 };
 
 /// valijson passes no state to custom constraints. This is set for the duration of `validate`.
 thread_local Evaluation* current_evaluation = nullptr;
 
-/// Implements `kSubschemaKeyword`.
+/// Handles the `{"x-subschema": N}` placeholders of a compiled schema by calling back into the current Evaluation.
 class SubschemaConstraint final : public valijson::constraints::PolyConstraint {
  public:
   explicit SubschemaConstraint(std::size_t index) : index_(index) {}
