@@ -58,8 +58,8 @@ void Batch::finish() {
 
 void Batch::repairValues() {
   if (values_ == nullptr) return;
-  // For each channel whose last record may have been stored too early: that record, and the ID of the event after which
-  // it must be published again.
+  // For each channel whose last record may have been stored before an older record: that last record, and the ID of the
+  // event after which it must be published again.
   std::unordered_map<std::string_view, std::pair<Entry*, std::string>> overtaken;
   for (Entry& entry : entries()) {
     if (entry.id.empty()) continue;

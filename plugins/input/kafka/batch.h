@@ -21,7 +21,7 @@ namespace sse::kafka {
 struct Record {
   Partition* partition;
   std::int64_t offset;
-  std::int64_t timestamp_ms;  ///< Unix time; negative: none
+  std::int64_t timestamp_ms;  ///< Unix time, or negative if the record has no timestamp
   Publication event;
 };
 
@@ -33,7 +33,8 @@ struct Record {
 /// IDs reveal that, and the batch publishes `price 2` once more.
 class Batch {
  public:
-  /// `values` is null without a `latest` group. `on_idle` is called when every call of Host::publish has completed.
+  /// `values` is null if no channel group keeps current values. `on_idle` is called when every call of Host::publish
+  /// has completed.
   Batch(Host& host, const ValueSync* values, Monitor& monitor, std::function<void()> on_idle)
       : host_(host), values_(values), monitor_(monitor), on_idle_(std::move(on_idle)) {}
 

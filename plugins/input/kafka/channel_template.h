@@ -27,7 +27,7 @@ class ChannelTemplate {
 
  private:
   struct Placeholder {
-    std::string prefix;  ///< the fixed text before it
+    std::string prefix;  ///< the literal text before the placeholder
     Field field;
     std::string header;
   };

@@ -14,7 +14,7 @@
 namespace sse::kafka {
 namespace {
 
-/// The delivery guarantees depend on these, so users cannot override them.
+/// Returns the librdkafka properties that users cannot override, because the delivery guarantees depend on them.
 std::vector<Property> fixedProperties(const Settings& settings) {
   return {{"group.id", settings.string("kafka.group")},
           {"session.timeout.ms", std::to_string(settings.duration("kafka.session_timeout").count())},
@@ -93,7 +93,7 @@ Result<void> addProperties(const Settings& settings, std::vector<Property>& prop
     if (line.ends_with('\r')) line.pop_back();
     if (line.empty()) continue;
     const auto property = parseProperty(line, fixed);
-    if (!property) {  // its error may quote the value
+    if (!property) {  // do not pass on the parser's error, which may quote the secret
       return invalid("kafka.secret_properties: expected name=value with a librdkafka property that the plugin does " +
                      ("not set itself, but line " + std::to_string(number)) + " is invalid");
     }

@@ -24,13 +24,13 @@ class Consumer {
   using Event = std::unique_ptr<rd_kafka_event_t, void (*)(rd_kafka_event_t*)>;
   using Message = std::unique_ptr<rd_kafka_message_t, void (*)(rd_kafka_message_t*)>;
   struct Commit {
-    std::int64_t offset;  ///< negative: the group has none
+    std::int64_t offset;  ///< negative if the consumer group has not committed an offset
     std::string metadata;
   };
   using Commits = std::map<PartitionId, Commit>;
 
-  /// Leaving the group can take long if the brokers are unreachable, so the last owner's release does that on a
-  /// separate thread. `closed` becomes ready when it has finished.
+  /// Creates a consumer. Leaving the consumer group can take long if the brokers are unreachable, so releasing the last
+  /// shared_ptr destroys the consumer on a separate thread. The future from `closed` becomes ready when that is done.
   static Result<std::shared_ptr<Consumer>> create(const std::vector<Property>& properties);
   [[nodiscard]] std::shared_future<void> closed() const { return closed_; }
 
@@ -56,13 +56,14 @@ class Consumer {
   void unassign();
   /// True if the group has expelled this member, which therefore cannot commit.
   [[nodiscard]] bool isAssignmentLost() const { return rd_kafka_assignment_lost(handle_) != 0; }
-  /// Commits each partition's `safe` offset. Returns true if there was one, in which case an event reports the result.
+  /// Commits each partition's Partition::safe, the offset before which no record is needed again. Returns true if a
+  /// commit was sent, in which case `nextEvent` later returns its result.
   bool commit(const Partitions& partitions, const std::string& metadata);
   /// Fetches the group's offsets. Blocks for up to five seconds. [any]
   [[nodiscard]] Result<Commits> queryCommits(const std::vector<PartitionId>& partitions) const;
-  /// Replaces each value with the partition's current end, if Kafka responds within a second. [any]
+  /// Sets each value in `ends` to that partition's current end offset, if Kafka responds within a second. [any]
   void queryEnds(std::map<PartitionId, std::int64_t>& ends) const;
-  /// The end of the partition as of the last fetch. Negative: unknown.
+  /// Returns the partition's end offset as of the last fetch, or a negative number if it is unknown.
   [[nodiscard]] std::int64_t endOffset(const PartitionId& partition) const;
 
  private:

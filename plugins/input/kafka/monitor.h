@@ -20,7 +20,7 @@ class Monitor {
   void published() { published_.add(); }
   void skipped() { skipped_.add(); }
   void rejected(const Partition& partition, std::int64_t offset, const std::string& reason);
-  /// Reading should have continued at `partition.missing_from`, but continues at `offset`.
+  /// Reports that Kafka no longer has the offset `partition.missing_from`, so reading continues at `offset` instead.
   void missed(const Partition& partition, std::int64_t offset);
 
   /// The cluster cannot accept events. The warning lasts until `resumed`.

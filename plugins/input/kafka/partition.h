@@ -20,11 +20,12 @@ struct Partition {
   std::int64_t next = -1;
   /// The offset to commit: no record before it is needed again. Negative: none is known yet.
   std::int64_t safe = -1;
-  /// The partition's end when it was last queried. Negative: it has not been.
+  /// The partition's end offset when it was last queried, or negative if it is unknown.
   std::int64_t end = -1;
-  /// An offset that Kafka no longer has, until reading resumes and shows how much is missing. Negative: none.
+  /// A requested offset that Kafka no longer has, or negative if there is none. It is kept until the next message shows
+  /// how many offsets are missing.
   std::int64_t missing_from = -1;
-  /// The ID of the newest event that a record of this partition has become.
+  /// The ID of the newest event that was published from this partition.
   std::string newest_id = {};
 };
 

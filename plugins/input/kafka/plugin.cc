@@ -132,7 +132,8 @@ class Kafka final : public Input {
     reader_->replaceConsumer(nullptr);
   }
 
-  /// Waits briefly for the last commit. If the brokers are unreachable, the next owner reads those records again.
+  /// Waits briefly for the last offset commit. If the brokers are unreachable, the node that takes over the partitions
+  /// reads the uncommitted records again.
   void stop() override {
     if (!reader_) return;
     timer_.cancel();

@@ -14,7 +14,8 @@
 namespace sse::kafka {
 namespace {
 
-/// Kafka reports an old client's SCRAM request as invalid credentials, which sends users looking in the wrong place.
+/// Adds a hint to a SCRAM error if librdkafka is old. Kafka misleadingly reports such a client's request as invalid
+/// credentials.
 std::string explain(rd_kafka_resp_err_t error, std::string text) {
   constexpr int kFirstVersionWithCorrectNonce = 0x02060100;
   const bool is_scram = error == RD_KAFKA_RESP_ERR__AUTHENTICATION && text.find("SCRAM") != std::string::npos;
@@ -69,7 +70,7 @@ void Reader::join() {
   timer_ = host_.loop().after(kTick, [this] { step(); });
 }
 
-/// Runs after every change, and at least once per tick.
+/// Handles the consumer's events, then reads, commits and publishes. Runs after every change, and at least every kTick.
 void Reader::step() {
   if (!consumer_) return;
   while (const auto event = consumer_->nextEvent()) handle(event.get());

@@ -26,7 +26,7 @@ namespace sse::kafka {
 class Reader {
  public:
   static constexpr std::size_t kBatchBytes = std::size_t{4} << 20U;
-  static constexpr Duration kTick{250};  ///< between retries, and between updates of the metrics
+  static constexpr Duration kTick{250};  ///< interval between retries, and between updates of the metrics
 
   /// Joins the group when the node is ready.
   Reader(Host& host, Config config, std::shared_ptr<Consumer> consumer);
@@ -42,7 +42,8 @@ class Reader {
   [[nodiscard]] bool isFailing() const { return monitor_.hasFailed(); }
 
  private:
-  static constexpr std::string_view kEpochPrefix = "sse-cluster relay ";  ///< of the metadata of a commit
+  /// With the relay, the metadata of each offset commit is this prefix followed by the node's epoch.
+  static constexpr std::string_view kEpochPrefix = "sse-cluster relay ";
 
   void join();
   void step();
@@ -74,11 +75,11 @@ class Reader {
   std::optional<Lifetime> assigning_;  ///< exists while the offsets of a new assignment are being fetched
   std::optional<Lifetime> querying_ends_;
   bool is_node_ready_ = false;
-  bool is_cut_off_ = false;  ///< see ReachChanged
+  bool is_cut_off_ = false;  ///< this node is cut off from its peers, so committed offsets must not advance
   bool has_log_ = false;     ///< the transport is persistent
-  bool is_revoked_ = false;  ///< the group is waiting for the partitions
+  bool is_revoked_ = false;  ///< a rebalance is waiting for this node to release its partitions
   bool is_leaving_ = false;
-  bool has_progress_ = false;  ///< a safe offset has changed since the last commit
+  bool has_progress_ = false;  ///< an offset to commit (Partition::safe) has changed since the last commit
   int pending_commits_ = 0;
   Clock::time_point commit_sent_at_ = Clock::time_point::min();
   Clock::time_point lease_ends_at_ = Clock::time_point::min();
