@@ -49,7 +49,7 @@ std::shared_ptr<PGconn> connectTo(const std::string& url) {
   }
   std::shared_ptr<PGconn> connection(PQconnectdbParams(names.data(), values.data(), 1), PQfinish);
   // A SQL_ASCII database may contain any bytes. Turn off the server's encoding check, because one row with invalid
-  // UTF-8 would otherwise fail the query for its whole page.
+  // UTF-8 would otherwise fail the whole query.
   if (encodingOf(connection.get()) == "SQL_ASCII") PQsetClientEncoding(connection.get(), "SQL_ASCII");
   return connection;
 }

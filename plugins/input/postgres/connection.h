@@ -29,6 +29,8 @@ class Rows {
 /// A PostgreSQL connection that does not block the control thread. It connects on a worker, because libpq's DNS lookups
 /// block. It runs one query at a time. Any failure closes it, and it can then be reopened. Owned by the plugin. No
 /// callback is called after `close`. [control]
+///
+/// Methods tagged [open] require an open connection, and those tagged [idle] require that `idle` returns true.
 class Connection {
  public:
   static constexpr Duration kTimeout{30'000};  ///< the query timeout
@@ -48,7 +50,7 @@ class Connection {
   /// Blocks until no query is in progress, but no longer than `limit`.
   void finish(Duration limit);
   void close();
-  /// Closes, and calls `failed`.
+  /// Closes the connection and calls Callbacks::failed.
   void fail(const std::string& why);
 
   /// Returns true if the connection is open and no query is in progress.

@@ -20,7 +20,8 @@ class Database {
 
   /// Reconnects if the URL has changed, since it may name another server. No row is lost, as after any disconnection.
   void followUrl();
-  /// Releases the lease, blocking briefly, so that the next node need not wait for it to expire.
+  /// Releases the lease that makes this node the only reader of the outbox table, so that the next node need not wait
+  /// for it to expire. Blocks briefly.
   void end();
 
  private:
@@ -36,7 +37,7 @@ class Database {
 
   Host& host_;
   const std::function<Url()> read_url_;
-  Url url_;  ///< of the current connection; empty before the first
+  Url url_;  ///< the current connection's URL; empty until the first connection attempt
   Statements statements_;
   Gauge& connected_;
   Connection connection_;
