@@ -24,7 +24,7 @@ class Inspector {
   /// Reports whether published rows are being kept in the table because the node cannot reach its peers.
   void reportKept(bool kept);
 
-  /// Whether the last inspection found that this node is not connected to the node with the lease.
+  /// Whether the last inspection found that this node is not connected to the node that reads the outbox table.
   [[nodiscard]] bool isDisconnected() const { return disconnected_; }
   /// The epoch of this node's event log. Empty without a persistent transport.
   [[nodiscard]] const std::string& log() const { return detector_.log(); }

@@ -15,12 +15,13 @@
 
 namespace sse::postgres {
 
-/// Publishes rows one page at a time, and retries those that the node temporarily cannot accept. It remembers recently
-/// published rows and skips them, because after a database crash they may be read again at any later time. Owned by the
-/// Reader. [control]
+/// Publishes outbox rows one *page* (the result of one query) at a time, and retries those that the node temporarily
+/// cannot accept. It remembers recently published rows and skips them, because after a database crash they may be read
+/// again at any later time. Owned by the Reader. [control]
 ///
-/// A channel's current value must be its last row. For example, if the log rejects `price 1`, stores `price 2` and then
-/// stores the retry of `price 1`, `price 2` is published again, with an idempotency key that is the same on every node.
+/// A channel's current value must be its last row. For example, if the event log rejects `price 1`, stores `price 2`
+/// and then stores the retry of `price 1`, `price 2` is published again, with an idempotency key that is the same on
+/// every node.
 class PagePublisher {
  public:
   static constexpr Duration kAgain{500};
@@ -47,7 +48,7 @@ class PagePublisher {
   void offer();
   void settle(Row& row, const Result<std::string>& outcome);
   void remember(const std::string& key, const std::string& event_id);
-  /// The id of the row's event; empty if it is not remembered.
+  /// Returns the event ID of the published row with this idempotency key, or an empty string if it is not remembered.
   [[nodiscard]] std::string recall(const std::string& key) const;
   /// Marks a channel's last row to be published again if an earlier row was stored after it and replaced its value.
   /// Returns true if any row has to be published again.
@@ -61,12 +62,12 @@ class PagePublisher {
   Counter& published_;
   Counter& refused_;
   Lifetime alive_;
-  std::optional<Lifetime> current_;  ///< exists while a page is under way
+  std::optional<Lifetime> current_;  ///< exists while a page is being published
   std::vector<Row> rows_;
   std::size_t open_ = 0;  ///< number of publishes in flight
   Settled page_;
   std::string problem_;                                 ///< why a row has to be retried
-  std::unordered_map<std::string, std::string> newer_;  ///< from a row's key to its event's id
+  std::unordered_map<std::string, std::string> newer_;  ///< event IDs of published rows, by idempotency key
   std::unordered_map<std::string, std::string> older_;
   StandingWarnings warnings_;
   bool warned_ = false;

@@ -124,8 +124,9 @@ void Reader::repairOffset() {
   });
 }
 
-/// A periodic scan of the whole table finds rows that the cursor has already passed, because a policy hid them or
-/// replication added them. The scan also visits dead rows, so it is limited to 1% of the time.
+/// A periodic scan of the whole table finds rows that the cursor has already passed, because a row security policy hid
+/// them or replication added them. The scan also visits deleted rows that are not vacuumed yet, so it is limited to 1%
+/// of the time.
 void Reader::read() {
   const bool passes = now() >= pass_due_ && cursor_.between() && settled_.size() == 0;
   if (passes) cursor_ = {};
@@ -139,7 +140,8 @@ void Reader::read() {
   });
 }
 
-/// Resets the cursor after a failover: a pooler keeps the connection open, but the new server may reuse xids.
+/// Resets the cursor after a failover: a connection pooler keeps the connection open, but the new server may reuse
+/// transaction IDs.
 void Reader::receive(const Rows& rows) {
   const auto server = rows.text(0, "server");
   if (rows.isTrue(0, "ahead") || (!server_.empty() && server != server_)) return rewind();

@@ -11,8 +11,9 @@
 
 namespace sse::postgres {
 
-/// Reads the outbox table while this node holds the lease: it reads a page, publishes the rows, deletes them, and
-/// repeats. Owned by the Database, which keeps the connection open. [control]
+/// Reads a page of rows from the outbox table `sse_events`, publishes the rows, deletes them, and repeats. It does so
+/// only while this node holds the *lease*, an expiring lock in the table `sse_offset` that selects one node as the
+/// reader. Owned by the Database, which keeps the connection open. [control]
 ///
 /// Invariant: it deletes a row only after it has read that exact row, and the row is safely published or rejected.
 class Reader {
@@ -21,13 +22,14 @@ class Reader {
   static constexpr Duration kRenew{3'000};
   static constexpr Duration kPoll{5};              ///< poll interval while events are arriving
   static constexpr Duration kPollUnnotified{100};  ///< poll interval if notifications do not work
-  static constexpr Duration kQuiet{1'000};         ///< idle time before the reader sleeps, and its poll interval then
-  static constexpr Duration kStalled{5'000};       ///< the reader yields the lease if one page takes this long
-  static constexpr Duration kReview{5'000};        ///< between inspections, and between passes over the whole table
+  /// After this long without events, the reader waits for notifications and polls only at this interval.
+  static constexpr Duration kQuiet{1'000};
+  static constexpr Duration kStalled{5'000};  ///< if one page takes this long, other nodes may take the lease
+  static constexpr Duration kReview{5'000};   ///< interval between Inspector checks, and between full table scans
 
   Reader(Host& host, Connection& connection, const Statements& statements);
 
-  /// Called when the connection has opened. `notified` is true if it delivers notifications.
+  /// Called when the connection has opened. `notified` is true if LISTEN/NOTIFY works on it.
   void begin(bool notified);
   /// Called when the connection is lost.
   void interrupt();
@@ -65,7 +67,7 @@ class Reader {
   bool leaving_ = false;
   bool holds_ = false;
   bool cut_off_ = false;  ///< this node is cut off from its peers, so published rows stay in the table
-  Lease lease_;           ///< as last written to the database
+  Lease lease_;           ///< the lease as it was last written to the database
   Cursor cursor_;
   std::string server_;  ///< the server that `cursor_` belongs to
   SettledRows settled_;
@@ -73,7 +75,7 @@ class Reader {
   Clock::time_point renewed_at_{};
   Clock::time_point event_at_{};   ///< time of the last non-empty page or wake-up
   Clock::time_point page_at_{};    ///< when the current page was read
-  Clock::time_point oldest_at_{};  ///< when its first row was written
+  Clock::time_point oldest_at_{};  ///< when the first row of the current page was written
   Clock::time_point due_{};        ///< when to read the next page or try to acquire the lease
   Clock::time_point pass_due_{};
   Clock::time_point inspection_due_{};

@@ -23,7 +23,7 @@ bool SplitDetector::observe(const Holder& holder, const std::string& until) {
     ++renewals_;
   }
   until_ = until;
-  // A holder names no log if it is of version 0.2.0 or earlier, or if it has only just taken the lease.
+  // The lease lacks the event log's epoch if its holder runs version 0.2.0 or earlier, or has only just acquired it.
   const bool is_unknown = holder.process.empty() || (!log_.empty() && holder.log.empty());
   if (is_unknown) return false;
   was_connected_ = was_connected_ || isConnected(holder);

@@ -10,8 +10,9 @@
 
 namespace sse::postgres {
 
-/// Detects that the node with the lease is not connected to this node. Each row is published by one node only, so this
-/// node's subscribers would then miss those events. Owned by the Inspector. Does no I/O. [control]
+/// Detects a *split*: this node is not connected to the *holder*, the one node that has the lease for reading the
+/// outbox table. Only the holder publishes rows, so this node's subscribers would then miss those events. Owned by the
+/// Inspector. Does no I/O. [control]
 ///
 /// With a persistent transport, two nodes are connected if they follow the same epoch of the event log. Otherwise they
 /// are connected if they have had a link, or if events of the one have reached the other.
@@ -19,7 +20,8 @@ namespace sse::postgres {
 /// A holder that was connected once is never reported, because other warnings cover network partitions and failovers.
 class SplitDetector {
  public:
-  /// How often the holder must be seen to renew its lease. A crashed holder leaves a lease that is valid for a while.
+  /// How many lease renewals must be observed before a split is reported. Renewals prove that the holder is running,
+  /// whereas the lease itself stays valid for a while after a crash.
   static constexpr int kRenewals = 2;
   static constexpr std::size_t kMaxLinked = 1024;
 
@@ -32,7 +34,7 @@ class SplitDetector {
   /// The epoch of this node's event log. Empty without a persistent transport.
   [[nodiscard]] const std::string& log() const { return log_; }
 
-  /// Call this once per inspection. `until` is the end of the lease. Returns true if the holder is not connected.
+  /// Call this for each result of Statements::inspect. `until` is the lease's expiry time. Returns true on a split.
   bool observe(const Holder& holder, const std::string& until);
 
  private:

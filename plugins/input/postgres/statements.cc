@@ -44,9 +44,10 @@ SELECT to_regclass('sse_asleep') IS NULL AS old, roles,
   node, until, last < 0 AND abs(last + extract(epoch FROM clock_timestamp())) < 15 AS split
 FROM (SELECT string_agg(role, ', ' ORDER BY role) AS roles FROM open) named LEFT JOIN sse_offset ON true)";
 
-/// Records a split by storing the negated Unix time in `sse_offset.last`, which avoids a new column. `last` is
-/// otherwise unused while `upto` is the empty snapshot '1:1:'. A row from a restored dump is left alone: kTake detects
-/// a restore by `xmin` differing from `written`, and this update would make them equal.
+/// Records that this node is not connected to the lease holder. It stores the negated Unix time in `sse_offset.last`,
+/// which avoids a new column. `last` is otherwise unused while `upto` is the empty snapshot '1:1:'. A row from a
+/// restored dump is left alone: kTake detects a restore by `xmin` differing from `written`, and this update would make
+/// them equal.
 constexpr std::string_view kReportSplit = R"(UPDATE sse_offset
 SET last = -extract(epoch FROM clock_timestamp())::bigint, written = pg_current_xact_id()
 WHERE upto::text = '1:1:' AND xmin = written::xid)";
@@ -54,9 +55,9 @@ WHERE upto::text = '1:1:' AND xmin = written::xid)";
 constexpr std::string_view kYields = " yields";
 constexpr std::string_view kLogPrefix = "log=";
 
-/// Rows from a restored dump have another server's xids, which may even be in the future, so `unread` replaces them. A
-/// node of 0.1.0 preview 3 stores its cursor in `sse_offset` and leaves published rows in the table; `swept` deletes
-/// those.
+/// Acquires the lease. Rows from a restored dump have another server's transaction IDs, which may even be in the
+/// future, so `unread` replaces those IDs. Version 0.1.0 preview 3 stores its cursor in `sse_offset` and leaves
+/// published rows in the table; `swept` deletes those rows.
 constexpr std::string_view kTake = R"(WITH old AS (
   SELECT past, upto, last,
     xmin <> written::xid OR pg_snapshot_xmax(upto) > pg_snapshot_xmax(pg_current_snapshot()) AS restored
@@ -82,7 +83,8 @@ constexpr std::string_view kServer = "(extract(epoch FROM pg_postmaster_start_ti
 constexpr std::string_view kWrittenAt =
     "(CASE WHEN isfinite(at) THEN least(extract(epoch FROM at), 9e12) * 1000000 ELSE 0 END)::bigint";
 
-/// A statement sees exactly the rows that are visible in pg_current_snapshot(). Both branches use the index on xid.
+/// Selects the rows committed since the snapshot `past`. No upper bound is needed, because a statement sees exactly the
+/// rows that are visible in pg_current_snapshot(). Both branches use the index on xid.
 constexpr std::string_view kFirstPage = R"(SELECT id, place FROM (
   SELECT id, ctid AS place FROM sse_events WHERE xid >= pg_snapshot_xmax({past})
   UNION ALL

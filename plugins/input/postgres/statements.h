@@ -27,17 +27,18 @@ struct Cursor {
 /// Rows that were published or rejected, and can be deleted. IDs may be reused after a failover or a TRUNCATE, so the
 /// rows are also identified by their server and write time.
 struct Settled {
-  std::string ids = {};  ///< "7,8,9"
+  std::string ids = {};  ///< comma-separated row IDs, such as "7,8,9"
   std::size_t count = 0;
   std::string server = "0";
-  std::int64_t newest_us = 0;                       ///< when the last of them was written
-  std::map<std::string, std::string> refused = {};  ///< the reason for each id
+  std::int64_t newest_us = 0;                       ///< write time of the newest row, in Unix microseconds
+  std::map<std::string, std::string> refused = {};  ///< the reason for each rejection, by row ID
 
   /// `other` must be from the same server.
   void add(const Settled& other);
 };
 
-/// What a node writes into `sse_offset`.
+/// The *lease* is an expiring lock in the table `sse_offset`, and only its holder reads the events. This is the state
+/// that the holder writes when it renews or releases the lease.
 struct Lease {
   enum class Hold : std::uint8_t {
     Firm,
@@ -45,7 +46,7 @@ struct Lease {
     GivenUp,
   };
   Hold hold = Hold::Firm;
-  bool asleep = false;   ///< the node wants to be notified
+  bool asleep = false;   ///< the holder is idle, and wants a NOTIFY for new rows
   std::string log = {};  ///< the epoch of the node's event log; empty without a persistent transport
 
   bool operator==(const Lease&) const = default;
@@ -54,8 +55,8 @@ struct Lease {
 /// The node that has the lease. `sse_offset.node` names it as `NAME PROCESS[ log=EPOCH][ yields]`.
 struct Holder {
   std::string name = {};
-  std::string process = {};  ///< its tag; empty if no node has the lease
-  std::string log = {};      ///< as in Lease
+  std::string process = {};  ///< the epoch of the holder's process; empty if no node has the lease
+  std::string log = {};      ///< the epoch of the holder's event log, or empty
 
   static Holder parse(std::string_view node);
 };
@@ -99,7 +100,7 @@ class Statements {
 
   std::string node_;
   std::string is_own_;       // an SQL condition: this process has the lease
-  std::string search_path_;  // a statement, or nothing
+  std::string search_path_;  // the SQL statement that sets the search path, or empty
 };
 
 }  // namespace sse::postgres

@@ -33,7 +33,7 @@ class Url {
 
   std::string text_;
   std::string schema_;
-  std::vector<std::string> suspects_;  ///< the words before an "@" that is not where libpq expects it
+  std::vector<std::string> suspects_;  ///< possible password fragments, if the URL has an "@" in an unexpected place
 };
 
 /// Returns a parameter of the connection string `text`: empty if it is not set, nothing if libpq cannot parse the text.
