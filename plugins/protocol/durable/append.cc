@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::size_t kLongestName = 256;  ///< maximum size of a Producer-Id or Stream-Seq, in bytes
 
-/// A writer that numbers its requests. The channel value "producer NAME" stores its latest epoch and sequence number.
+/// A writer that numbers its requests. Its latest Producer-Epoch and Producer-Seq headers are stored with the channel,
+/// under the name "producer NAME" (see Edit::values).
 struct Producer {
   std::string name;  ///< empty if the request has no producer
   std::uint64_t epoch = 0;
@@ -35,7 +36,8 @@ struct Appending {
   JsonCheck json = {};
   mutable std::optional<bool> has_messages = {};
 
-  /// Returns true if the body is JSON other than an empty array. The result is cached, since `decide` may run again.
+  /// Returns true if the body is JSON other than an empty array. The result is cached, because the append is evaluated
+  /// again if another request changes the stream first.
   [[nodiscard]] bool hasMessages() const {
     if (!has_messages) has_messages = json.accepts(body) && !messagesOf(body).empty();
     return *has_messages;

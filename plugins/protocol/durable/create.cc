@@ -1,4 +1,5 @@
-// PUT and DELETE: creates and deletes streams and forks.
+// PUT and DELETE: creates and deletes streams and forks. A *fork* is a stream that inherits the events of a *source*
+// stream up to an offset.
 #include <chrono>
 #include <memory>
 #include <tuple>
@@ -12,7 +13,7 @@ namespace {
 
 constexpr std::size_t kLongestType = 256;
 constexpr std::size_t kMaxSources = 32;
-constexpr std::size_t kToNanoseconds = 29;  ///< bytes of a time such as 2030-01-31T12:00:00.123456789
+constexpr std::size_t kToNanoseconds = 29;  ///< length of a timestamp such as 2030-01-31T12:00:00.123456789
 
 /// The parameters of a PUT. A fork inherits unspecified settings from its source.
 struct Creation {
@@ -25,7 +26,7 @@ struct Creation {
   bool closes = false;
   std::vector<Reading::Stretch> inherited;
   std::string prefix;              ///< the part of the source's next event that the fork inherits
-  std::uint64_t source_first = 0;  ///< the source's Tail::first
+  std::uint64_t source_first = 0;  ///< the number of the Edit that created the source
   JsonCheck json = {};
 };
 using SharedCreation = std::shared_ptr<const Creation>;
@@ -100,8 +101,8 @@ bool isSame(const Creation& creation, const Stream& stream, bool ended) {
          ((fork && wanted.type.empty()) || stream.hasType(wanted.type));
 }
 
-/// Builds the response to a successful PUT. A fork is first registered with its source. `first` is the stream's
-/// Tail::first.
+/// Builds the response to a successful PUT. A fork is first registered with its source. `first` is the number of the
+/// Edit that created the stream.
 Next created(const SharedCreation& creation, bool is_new, std::uint64_t first, const Stream& stream,
              HeaderLines headers) {
   auto answer = reply(is_new ? 201 : 200, std::move(headers));

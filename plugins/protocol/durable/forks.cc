@@ -1,5 +1,6 @@
-// Tracks the forks of a source stream. The source has a numbered slot (`place`) for each fork: its value "fork 7" holds
-// the channel of the fork in slot 7, and its value "has CHANNEL", called a note, records that this fork has a slot.
+// Tracks *forks*, which are streams that inherit the events of a *source* stream up to an offset. The source has a
+// numbered slot (`place`) for each fork, stored in its channel's Edit::values. The value "fork 7" holds the channel of
+// the fork in slot 7. The value "has CHANNEL", called a *note*, records that this fork has a slot.
 #include <memory>
 #include <utility>
 
@@ -18,7 +19,7 @@ std::string noteName(const std::string& fork) { return "has " + fork; }
 struct Search {
   struct Level {
     std::string channel;
-    std::uint64_t first = 0;  ///< as Tail::first
+    std::uint64_t first = 0;  ///< the number of the Edit that created the stream
     std::size_t index = 0;    ///< index among the forks of the parent level
     std::vector<std::string> forks = {};
   };
@@ -88,8 +89,8 @@ Next undo(const SharedFork& fork, const Reply& refused) {
                 }};
 }
 
-/// Returns the Edit that stores the fork's note. The note is the fork's Tail::first, so a concurrent request that found
-/// this fork missing can detect that it was recreated.
+/// Returns the Edit that stores the fork's note. The note is the number of the Edit that created the fork, so a
+/// concurrent request that found this fork missing can detect that it was recreated.
 Edit noting(const SharedFork& fork, const Stream& source, const Tail& tail) {
   auto edit = source.edit(fork->limits.keeps(tail));
   edit.values[noteName(fork->channel)] = std::to_string(fork->first);

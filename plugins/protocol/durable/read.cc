@@ -36,7 +36,7 @@ using SharedParams = std::shared_ptr<const ReadParams>;
 struct Reader {
   SharedParams params;
   Stream stream;
-  std::uint64_t first = 0;      ///< as Tail::first
+  std::uint64_t first = 0;      ///< the number of the Edit that created the stream
   std::uint64_t after = 0;      ///< the client has received all events up to this number
   bool ended = false;           ///< the stream was closed already when the read began
   std::string held = {};        ///< with live=sse, buffered text after `after` that ends inside a UTF-8 character
@@ -62,8 +62,8 @@ Result<void> readQuery(std::string_view query, ReadParams& params) {
   return {};
 }
 
-/// Returns the next cursor: the number of 20 s intervals since 9 October 2024, but always more than the client's
-/// cursor, so that a cache cannot serve the client an earlier response.
+/// Returns the next Stream-Cursor, which clients put into their next URL. It is the number of 20 s intervals since 9
+/// October 2024, but always more than the client's cursor, so that a cache cannot serve the client an earlier response.
 std::string cursorAfter(std::uint64_t known) {
   constexpr std::int64_t kFirstSecond = 1'728'432'000;
   const auto now =

@@ -17,7 +17,8 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kDigits = 16;
-/// Bytes added to a source's value allowance for each fork, so that forks do not use up the space for producers.
+/// Each fork raises the size limit for its source's channel values by this many bytes. The list of forks therefore does
+/// not use up the space in which the sequence numbers of producers are stored.
 constexpr std::size_t kMaxOfFork = 750;
 constexpr std::int64_t kLongestTime = std::int64_t{1} << 60U;  ///< in ms; the sum of two does not overflow
 constexpr std::size_t kOfEachReply = 3;                        ///< number of headers that reply() adds
@@ -68,7 +69,7 @@ bool needsParser(std::string_view body) {
   return body.find("\\ud") != std::string_view::npos || body.find("\\uD") != std::string_view::npos;
 }
 
-/// The number of possible log tags, which have eight base-32 digits.
+/// The number of possible event log epochs, which have eight base-32 digits.
 constexpr std::uint64_t kLogs = std::uint64_t{1} << 40U;
 
 /// Also accepts `code + 1`, because the Yjs server of Durable Streams adds 1 to the second half of an offset to
@@ -84,8 +85,9 @@ std::optional<Offset> Offset::parse(std::string_view text) {
   return number && log ? std::optional(Offset{*number, *log}) : std::nullopt;
 }
 
-/// After a possible data loss, a log skips at least a million event numbers, so `loss` divided by a million is enough
-/// to distinguish losses. Codes repeat after 9 billion event numbers.
+/// Encodes the event log's epoch and the last data loss in one number. After a possible data loss, a log skips at least
+/// a million event numbers, so `loss` divided by a million is enough to distinguish losses. Codes repeat after 9
+/// billion event numbers.
 std::uint64_t Era::code() const {
   std::uint64_t code = loss == 0 ? 0 : 1 + loss / 1'000'000 % 9000;
   for (const char c : log) code = code * 32 + static_cast<std::uint64_t>(c <= '9' ? c - '0' : c - 'a' + 10);

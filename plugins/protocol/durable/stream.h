@@ -10,6 +10,10 @@
 #include "sse/channel_protocol.h"
 
 /// Declarations shared by the plugin's source files. All functions: [any]
+///
+/// Here, a *stream* is a stored Durable Stream, which is kept in a channel. A *fork* is a stream that inherits the
+/// events of a *source* stream up to an offset. A *channel value* is a named string that an Edit stores with the
+/// channel. A Tail is a snapshot of the channel's state (see sse/channel_protocol.h).
 namespace sse::durable {
 
 inline constexpr std::string_view kPath = "/v1/stream";
@@ -18,7 +22,7 @@ inline constexpr std::string_view kPath = "/v1/stream";
 /// because numbers from another log are meaningless: `0000000000000042_0000012345678901`.
 struct Offset {
   std::uint64_t number = 0;
-  std::uint64_t log = 0;  ///< as Era::code; 0: any
+  std::uint64_t log = 0;  ///< the event log and its last data loss, encoded by Era::code; 0 in the start offset
 
   static std::optional<Offset> parse(std::string_view text);
   [[nodiscard]] std::string text() const;
@@ -29,7 +33,7 @@ struct Offset {
 /// presents the old offset must have received it before the failover, and gets status 410.
 struct Era {
   Tag log{};
-  std::uint64_t loss = 0;  ///< as Tail::loss
+  std::uint64_t loss = 0;  ///< the log may have lost events before this number; 0 if no loss is known
 
   [[nodiscard]] Offset at(std::uint64_t number) const { return number == 0 ? Offset() : Offset{number, code()}; }
   [[nodiscard]] std::uint64_t code() const;
@@ -55,7 +59,7 @@ struct DurableConfig {
 struct Stream : DurableConfig {
   std::int64_t used_ms = 0;    ///< Unix time of the last recorded write or read
   std::string seq;             ///< the last Stream-Seq
-  std::string closer;          ///< the producer, epoch and sequence number that closed the stream
+  std::string closer;          ///< the Producer-Id, -Epoch and -Seq of the request that closed the stream
   std::size_t forks = 0;       ///< number of slots allocated for forks; see forks.cc
   std::size_t next_place = 0;  ///< the slot at which the search for a free one starts
   std::size_t depth = 0;       ///< length of the stream's chain of sources
@@ -67,7 +71,7 @@ struct Stream : DurableConfig {
   /// Returns an Edit that stores this metadata and renews the TTL. `keeps` is the retention time for streams.
   [[nodiscard]] Edit edit(Duration keeps) const;
 
-  /// Neither deleted nor expired.
+  /// Returns true if the stream is neither deleted nor expired.
   [[nodiscard]] bool lives() const;
   /// Returns true if a read must renew the TTL now. Reads renew it only once per interval, and the stream lives one
   /// interval longer to compensate.
@@ -111,7 +115,7 @@ Next absent(int status);
 /// Checks that a request body is JSON. Unlike `quick`, the full parser accepts deep nesting and a byte order mark, but
 /// it would block the loop for too long on bodies above 1 MiB.
 struct JsonCheck {
-  bool (*quick)(std::string_view) = nullptr;  ///< as ProtocolRequest::is_json
+  bool (*quick)(std::string_view) = nullptr;  ///< the node's fast JSON validator, or null
 
   [[nodiscard]] bool accepts(std::string_view body) const;
 };
@@ -135,8 +139,8 @@ inline constexpr std::string_view kNoSource = "Stream-Forked-From: there is no s
 /// A fork that a PUT has created, or that already existed.
 struct NewFork {
   std::string channel;
-  std::uint64_t first = 0;  ///< its Tail::first
-  bool is_new = false;      ///< this PUT created the fork, from the source whose Tail::first is `source_first`
+  std::uint64_t first = 0;  ///< the number of the Edit that created the fork
+  bool is_new = false;      ///< this PUT created the fork, from the source that the Edit `source_first` created
   std::string source;
   std::uint64_t source_first = 0;
   Limits limits;

@@ -62,7 +62,7 @@ class Selector {
     return ofForms(host, &ChannelPattern::urlPatternName, forms);
   }
 
-  /// `channel` is a result of channelOf.
+  /// `channel` is a topic that channelOf has converted to a channel name.
   [[nodiscard]] bool matches(std::string_view channel) const {
     return every_ || channel == exact_ ||
            std::ranges::any_of(patterns_, [channel](const auto& channels) { return channels->has(channel); });
@@ -155,10 +155,10 @@ struct Grants {
 /// The context for reading a token's claims, including what Mercure 1 checks besides the signature.
 struct TokenConfig {
   std::string_view type;                     ///< the `typ` in the token's header
-  const std::vector<std::string>& audience;  ///< one of them must be in `aud`
+  const std::vector<std::string>& audience;  ///< the token's `aud` must contain one of these URLs
   Host& host;                                ///< compiles patterns
-  std::string_view origin;                   ///< the hub's origin; see Selector::ofUrlPattern
-  bool has_rights;                           ///< as Caller::has_rights
+  std::string_view origin;                   ///< the hub's origin, against which relative patterns are resolved
+  bool has_rights;                           ///< the token has permissions in an auth plugin's own format
   UnreadPatterns& unread;                    ///< logs unparsable patterns; the token's other patterns still apply
 };
 
@@ -427,7 +427,7 @@ Result<std::vector<std::string>> topicsOf(Host& host, std::string_view origin, c
   return every ? std::vector{std::string(kEveryChannel)} : topics;
 }
 
-/// Returns the matchers of a subscribe request that topicsOf has validated.
+/// Returns the topics and patterns of a subscribe request that topicsOf has validated.
 std::vector<Matcher> matchersIn(const Fields& fields) {
   std::vector<Matcher> matchers;
   for (const auto& [name, value] : fields.list()) {

@@ -35,7 +35,7 @@ struct Matcher {
 /// subscription. `known` lists the subscriptions whose paths start with `collectionOf(path)`. [any]
 [[nodiscard]] std::optional<std::string> documentOf(std::string_view path, const std::vector<PresentClient>& known);
 
-/// The path of the matcher to which `path` belongs, or kSubscriptions. [any]
+/// Returns `path` without its subscriber ID, which leaves the path of a matcher or kSubscriptions itself. [any]
 [[nodiscard]] std::string_view collectionOf(std::string_view path);
 
 /// A subscription's path contains its percent-encoded topic, so it can exceed the maximum length of a channel name. The
