@@ -32,7 +32,7 @@ class Rereader {
   Host& host_;
   const std::string option_;
   const Read read_;
-  std::string problem_;  ///< of the last read, or empty
+  std::string problem_;  ///< the error of the last read, or empty
   StandingWarnings warnings_;
   Registration retry_;
 };

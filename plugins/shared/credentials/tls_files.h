@@ -31,7 +31,7 @@ class TlsFiles {
   /// Call it for each new connection. [control] [started]
   void reread() { rereader_.reread(); }
   [[nodiscard]] const std::shared_ptr<const TlsClient>& client() const { return client_; }
-  /// For libraries that implement TLS themselves.
+  /// Returns the last valid contents of the files, for libraries that implement TLS themselves.
   [[nodiscard]] const Contents& contents() const { return valid_; }
 
  private:
@@ -40,9 +40,9 @@ class TlsFiles {
   Host& host_;
   const TlsClientSettings settings_;
   std::shared_ptr<const TlsClient> client_;
-  Contents valid_;        ///< from which `client_` was created
-  Contents latest_;       ///< as they were last loaded, successfully or not
-  Result<void> outcome_;  ///< of loading `latest_`
+  Contents valid_;        ///< the contents from which `client_` was created
+  Contents latest_;       ///< the contents that were loaded last, valid or not
+  Result<void> outcome_;  ///< the result of loading `latest_`
   Rereader rereader_;
 };
 

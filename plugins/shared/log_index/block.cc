@@ -243,7 +243,7 @@ Range Directory::select(Hash hash, Range range, Direction direction, std::size_t
   auto end = first + found.size();
   while (first < end && rangeOf(first).upto <= range.after) ++first;
   while (first < end && rangeOf(end - 1).after >= range.upto) --end;
-  // One more list than `limit` needs, because only a part of the first one may be in the range.
+  // Select one more list than `limit` needs, because only a part of the first one may be in the range.
   const auto needed = (limit - 1) / kListLength + 2;
   if (end - first > needed && direction == Direction::Forward) {
     end = first + needed;

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-/// The stored format of the index. A *block* lists, for each channel, the locations of its events in a range of event
-/// numbers. Integers are little-endian.
+/// The stored format of the index that finds a channel's events in an event log. A *block* lists, for each channel, the
+/// locations of its events in a range of event numbers. Integers are little-endian.
 ///
 ///     header      "SLI1", u32 flags, u64 after, u64 upto, u32 lists, u32 continuations, u32 size of the block
 ///     directory   per list: u32 hash, u32 offset; sorted by hash
@@ -18,8 +18,8 @@
 ///                               with flag 1 also: varint zigzag(record - number), varint offset, varint size
 ///                 u32 checksum of the list
 ///
-/// A channel with more than 256 locations has several lists, so that a page reads only a small part of the block. Each
-/// list after the first is a *continuation*, which holds numbers above its `after`.
+/// A channel with more than 256 locations has several lists, so that a query reads only a small part of the block. Each
+/// list after the first is a *continuation*, which holds event numbers above its `after`.
 namespace sse::log_index {
 
 using Hash = std::uint32_t;
@@ -36,7 +36,7 @@ struct Range {
 /// Where an event is stored. A store that finds events by number leaves `record`, `offset` and `size` at zero.
 struct Location {
   std::uint64_t number = 0;  ///< below 2^63
-  std::uint64_t record = 0;  ///< cheapest to store if it is close to `number`
+  std::uint64_t record = 0;  ///< identifies the stored record with the event; encodes smallest if close to `number`
   std::uint32_t offset = 0;
   std::uint32_t size = 0;
   bool counted = false;  ///< whether `?last=N` counts the event; set by the index

@@ -12,7 +12,8 @@
 
 namespace sse::log_index {
 
-/// The default of the `index_span` options: how many event numbers a block covers.
+/// The default of the `index_span` options. The *span* is how many event numbers one block of the index covers. A
+/// *block* lists where each channel's events in that range are stored (see block.h).
 inline constexpr std::uint64_t kDefaultSpan = 65'536;
 
 /// An encoded block that is ready to be stored.
@@ -34,16 +35,17 @@ class BlockBuilder {
   BlockBuilder(const Hasher& hasher, std::uint64_t span, std::uint64_t after);
 
   /// Adds the next event of the log; `location.number` is its number. A number that is already covered is ignored.
-  /// An event with several channels is listed under each. Broadcasts, holes and unknown kinds are listed under the
-  /// empty name, which every query includes.
+  /// An event with several channels is listed under each. Broadcasts, markers of lost events (EventKind::Hole) and
+  /// unknown kinds are listed under the empty name, which every query includes.
   void add(const EventView& event, Location location);
   /// Declares that the log has no further events up to `number`.
   void advance(std::uint64_t number);
   /// Forgets the events up to `number`, which may be beyond the last one added.
   void dropUpTo(std::uint64_t number);
 
-  /// The end of the first block, once all of its events have been added. Blocks end at multiples of the span, so that
-  /// all nodes choose the same ranges. They end earlier if events with many channels would make them too large.
+  /// Returns the event number at which the first block ends, once all of its events have been added. Blocks end at
+  /// multiples of the span, so that all nodes choose the same ranges. They end earlier if events with many channels
+  /// would make them too large.
   [[nodiscard]] std::optional<std::uint64_t> completeUpTo() const;
   /// Encodes the events up to `upto`, which must be in `range()`. Call `dropUpTo` when the block is stored.
   [[nodiscard]] Block encode(std::uint64_t upto) const;
@@ -55,7 +57,7 @@ class BlockBuilder {
   [[nodiscard]] std::size_t memoryUsage() const;
 
  private:
-  /// Nodes are numbered from 1 in the order in which they were added.
+  /// An element of the hash table. Nodes are numbered from 1 in the order in which they were added.
   struct Node {
     Entry entry;
     std::uint64_t previous = 0;  ///< the previous node in the same bucket

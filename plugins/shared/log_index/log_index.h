@@ -16,19 +16,22 @@ namespace sse::log_index {
 
 /// A request for the locations of some channels' events.
 struct Query {
-  std::vector<Hash> hashes;  ///< from LogIndex::hashesOf
+  std::vector<Hash> hashes;  ///< hashes of the channel names, from LogIndex::hashesOf
   Range range;
   std::size_t limit = 1;                     ///< maximum number of locations; at least 1
   Direction direction = Direction::Forward;  ///< whether the oldest or the newest events in `range` are wanted
 };
 
-/// What must be read for the next part of a query. It is a value, and stays usable when the index changes.
+/// What must be read for the next part of a query. A plan stays usable when the index changes.
+///
+/// The index is stored in *blocks*, each of which covers a range of event numbers. A block's *directory* is kept in
+/// memory and points to its *slices*, each of which lists event locations for one channel hash (see block.h).
 struct Plan {
-  Range range;  ///< the start of the query's range, or its end for Direction::Backward
+  Range range;  ///< the first part of the query's range, or the last part for Direction::Backward
   /// No block covers `range`, so the caller must scan the log itself. There are no slices or locations then.
   bool scan = false;
-  std::vector<Slice> slices;        ///< to be read from the stored blocks
-  std::vector<Location> locations;  ///< found in memory
+  std::vector<Slice> slices;        ///< the slices that the caller must read from the stored blocks
+  std::vector<Location> locations;  ///< the locations that were found in memory
   std::size_t limit = 1;
   Direction direction = Direction::Forward;
 };
@@ -59,12 +62,14 @@ struct Candidates {
 ///     auto plan = index.plan({index.hashesOf(channels), {after, until}, 256});
 ///     auto found = resolve(hasher, plan, read(plan.slices));  // unless plan.scan; read `lost` after the events
 ///
-/// A number is covered by a block, by the *tail* (the newest events, which are indexed in memory), or by nothing. The
-/// index never reports an uncovered range as empty: it asks for a scan, and lists the range in `firstMissing`.
+/// An event number is covered by a block, by the *tail* (the newest events, which are indexed in memory), or by
+/// nothing. The index never reports an uncovered range as empty: it requests a scan, and lists the range in
+/// `firstMissing`.
 ///
-/// Each block records its own range, and blocks may overlap or arrive in any order. The span can therefore change
-/// between restarts and differ between nodes. Nodes that share a store should store a block under `range.after` unless
-/// one exists there, and then add the directory of the block that the store holds.
+/// Each block records its own range, and blocks may overlap or arrive in any order. The *span*, which is how many event
+/// numbers a new block covers, can therefore change between restarts and differ between nodes. Nodes that share a store
+/// should store a block under `range.after` unless one exists there, and then add the directory of the block that the
+/// store holds.
 ///
 /// Owned by a transport. Not thread-safe.
 class LogIndex {
@@ -94,7 +99,8 @@ class LogIndex {
   /// The oldest range before the tail that no block covers. Rebuild it with a BlockBuilder.
   [[nodiscard]] std::optional<Range> firstMissing() const;
 
-  /// The hashes of `channels` and of the events for all channels. kEveryChannel needs a scan, not the index.
+  /// Returns the hashes of `channels`, and the hash under which broadcasts are listed. The index cannot serve
+  /// kEveryChannel; scan the log for it instead.
   [[nodiscard]] std::vector<Hash> hashesOf(std::span<const std::string> channels) const;
   /// Plans the next part of a query. Unless the query's range is empty, the plan's range is not empty either.
   [[nodiscard]] Plan plan(const Query& query) const;
@@ -109,7 +115,7 @@ class LogIndex {
  private:
   using Blocks = std::map<std::uint64_t, Directory>;
   enum class Source : std::uint8_t { Trimmed, Block, Tail, Missing };
-  /// Consecutive numbers with the same source.
+  /// Consecutive event numbers that are all trimmed, all in one block, all in the tail, or all missing from the index.
   struct Segment {
     Source source = Source::Missing;
     Range range;
@@ -123,7 +129,8 @@ class LogIndex {
 
   Hasher hasher_;
   BlockBuilder tail_;
-  Blocks blocks_;  ///< by the end of their range; none contains another, so their starts are in order too
+  /// Keyed by the end of each block's range. No block contains another, so their starts are in order too.
+  Blocks blocks_;
   std::uint64_t lost_ = 0;
   std::size_t directory_bytes_ = 0;
 };
