@@ -7,7 +7,7 @@
 namespace sse::disk {
 namespace {
 
-constexpr std::size_t kPartBytes = 4000;  ///< of a row of `index_block`; a part of the stored format
+constexpr std::size_t kPartBytes = 4000;  ///< bytes of a block per row of `index_block`; fixed by the file format
 
 }  // namespace
 

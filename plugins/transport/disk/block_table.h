@@ -13,25 +13,25 @@
 
 namespace sse::disk {
 
-/// The table `index_block`, through one connection. A block is split into rows that fit a database page each, so that
-/// reading a list does not walk a long chain of overflow pages. Used by one thread at a time, and throws as described
-/// at `Failure`.
+/// Accesses the table `index_block` through one connection. A *block* lists each channel's events in a range of event
+/// numbers (see log_index/block.h). It is split into rows that fit a database page each, so that reading one channel's
+/// list does not walk a long chain of overflow pages. Used by one thread at a time. Throws on errors (see sqlite.h).
 class BlockTable {
  public:
   BlockTable(SQLite::Database& database, ChannelIndex& index) : db_(database), index_(index) {}
 
-  /// Executes a plan of the index. Make the plan before the transaction's first read, so that its blocks are visible.
-  /// If a block is damaged or has just been trimmed, it scans the events instead. A damaged block is removed from the
-  /// index, which causes its rebuild.
+  /// Returns the events that may match a query, given its plan from ChannelIndex. Create the plan before the
+  /// transaction's first read, so that its blocks are visible. If a block is damaged or has just been trimmed, this
+  /// function scans the events instead. A damaged block is removed from the index, which causes its rebuild.
   [[nodiscard]] log_index::Candidates find(const log_index::Plan& plan);
 
-  /// Returns the number before the oldest stored event. No blocks are needed up to this number. It is greater than
-  /// EventFile::lost if the oldest events were erased because their channels were deleted.
+  /// Returns the number before the oldest stored event. No blocks are needed up to this number. It can be beyond the
+  /// events that retention has deleted, if the oldest events were erased because their channels were deleted.
   [[nodiscard]] std::uint64_t emptyUpTo();
 
-  /// The ends of all stored blocks, in ascending order.
+  /// Returns the last event number of each stored block's range, in ascending order.
   [[nodiscard]] std::vector<std::uint64_t> list();
-  /// The directory of the block that ends at `upto`, or nothing if it is damaged.
+  /// Reads the table of contents of the block that ends at `upto`. Returns nothing if it is damaged.
   [[nodiscard]] std::optional<log_index::Directory> directory(std::uint64_t upto);
 
   /// Stores a block in place of all that end in its range. Call it in a transaction.

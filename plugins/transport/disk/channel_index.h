@@ -8,14 +8,14 @@
 
 namespace sse::disk {
 
-/// A channel in a query. Blocks keep listing the events of a deleted channel, so a plan skips those by their numbers.
+/// A channel in a query. The index keeps listing the events of a deleted channel, so queries skip those by number.
 struct QueriedChannel {
   log_index::Hash hash = 0;
   std::uint64_t deleted_upto = 0;  ///< the channel has no events up to this number
 };
 
-/// The in-memory part of a database's index by channel. It describes only what is committed. An EventFile updates it,
-/// and shares it with its EventReader. [any]
+/// The in-memory part of the index that finds a channel's events in the database (see log_index/log_index.h). It
+/// describes only what is committed. An EventFile updates it, and shares it with its EventReader. [any]
 class ChannelIndex {
  public:
   ChannelIndex(const log_index::Hasher& hasher, std::uint64_t span) : hasher_(hasher), index_(hasher, span, 0) {}
@@ -27,7 +27,7 @@ class ChannelIndex {
     return use(index_);
   }
 
-  /// Plans the next part of a query for `channels` and for the events to all channels. Ignores `query.hashes`.
+  /// Returns what must be read to find the next events of `channels` and the next broadcasts. Ignores `query.hashes`.
   [[nodiscard]] log_index::Plan plan(std::span<const QueriedChannel> channels, log_index::Query query);
 
   /// Forgets the events up to `number`. Their removal must be committed.

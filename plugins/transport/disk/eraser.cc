@@ -10,7 +10,7 @@
 namespace sse::disk {
 namespace {
 
-constexpr std::size_t kErasedTogether = 16;  ///< events that are deleted between two looks at the clock
+constexpr std::size_t kErasedTogether = 16;  ///< events that are deleted between two deadline checks
 /// A deleted channel with this many entries in the index gets a row in `index_erased`, so that queries skip them.
 constexpr std::size_t kLargeChannel = 1024;
 
@@ -48,8 +48,8 @@ bool Eraser::eraseSome(std::uint64_t lost) {
   if (leaveSome(erasure.channel, deletion)) return true;
   if (erasure.found >= kLargeChannel) StatementRun(add_erased_, deletion, erasure.channel).finish();
   StatementRun(done_, erasure.channel).finish();
-  // Request two scrubs of the files: one now, and one after retention has removed the deletion event, because that
-  // event contains the channel's name.
+  // Request that the Scrubber overwrite the deleted data twice: now, and after retention has removed the deletion
+  // event, because that event contains the channel's name.
   StatementRun(request_scrub_, deletion).finish();
   erasure_.reset();
   return true;
@@ -74,7 +74,7 @@ bool Eraser::leaveSome(std::string_view channel, std::uint64_t deletion) {
   return !shared.empty();
 }
 
-/// An event with several channels is erased with the last of them.
+/// Removes `channel` from an event with several channels, and erases the event if no channel remains.
 void Eraser::leave(std::string_view channel, std::uint64_t number) {
   StatementRun(leave_, channel, number).finish();
   std::string others;

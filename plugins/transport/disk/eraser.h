@@ -22,7 +22,7 @@ struct EraseStep {
 };
 
 /// Deletes the oldest events and those of deleted channels. It works in small steps, because publishes wait for each.
-/// Owned by an EventFile. Each call is a part of the owner's transaction, and throws as described at `Failure`.
+/// Owned by an EventFile. Each call is a part of the owner's transaction, and throws on errors (see sqlite.h).
 class Eraser {
  public:
   Eraser(SQLite::Database& database, ChannelIndex& index) : db_(database), index_(index), blocks_(database, index) {}
@@ -32,20 +32,20 @@ class Eraser {
   /// Erases events of channels whose deletion is committed. The log has no events up to `lost`. Returns true if more
   /// remain.
   bool eraseChannels(std::uint64_t lost, const EraseStep& step);
-  /// Must be called when a transaction has failed, because the events that it erased are back.
+  /// Must be called when a transaction has failed, because the rollback restores the events that it erased.
   void rollBack() { erasure_.reset(); }
 
   struct Limits {
-    std::uint64_t bytes = 0;  ///< that the database may use
+    std::uint64_t bytes = 0;  ///< maximum space that the database may use
     std::uint64_t slack = 0;  ///< additional bytes to free once `bytes` is exceeded, so that events are trimmed in bulk
-    Duration age{};           ///< of an event
-    std::uint64_t newest = 0;  ///< this event is never deleted, because it records the current number
+    Duration age{};           ///< maximum age of an event
+    std::uint64_t newest = 0;  ///< the newest event, which is never deleted because numbering continues from it
   };
   struct Trimmed {
     std::uint64_t upto = 0;  ///< the number of the last deleted event, or 0
     bool more = false;       ///< the limits may still be exceeded
   };
-  /// Deletes the oldest events, and the index blocks that list only those.
+  /// Deletes the oldest events, and the parts of the channel index that list only those events.
   Trimmed trim(const Limits& limits, const EraseStep& step);
 
   /// Bytes that the events and their index use in the file.
@@ -57,8 +57,9 @@ class Eraser {
   struct Erasure {
     std::string channel;
     std::uint64_t searched_upto = 0;
-    std::vector<std::uint64_t> candidates;  ///< found up to `searched_upto` and not erased yet; the oldest is last
-    std::size_t found = 0;                  ///< all candidates so far
+    /// Numbers of the events up to `searched_upto` that may belong to the channel and are not erased yet, newest first.
+    std::vector<std::uint64_t> candidates;
+    std::size_t found = 0;  ///< total number of candidates found so far
   };
 
   bool eraseSome(std::uint64_t lost);
@@ -96,7 +97,7 @@ class Eraser {
 
   std::optional<Erasure> erasure_;
   std::uint64_t future_upto_ = 0;  ///< the oldest events up to this number are dated in the future
-  std::int64_t future_until_ = 0;  ///< the latest of those dates
+  std::int64_t future_until_ = 0;  ///< the latest timestamp of those events, in Unix microseconds
 };
 
 }  // namespace sse::disk

@@ -31,9 +31,10 @@ using SQLite::Statement;
 using SQLite::Transaction;
 using SQLite::TransactionBehavior;
 
-constexpr std::uint64_t kSkipped = 1'000'000;      ///< more numbers than a power failure can lose
+/// How many event numbers are skipped after a power failure. This is more than such a failure can lose.
+constexpr std::uint64_t kSkipped = 1'000'000;
 constexpr std::uint64_t kMargin = 256UL * 1024;    ///< bytes that stay free, so that deletions have room
-constexpr std::uint64_t kMaxSlack = 256UL * 1024;  ///< bytes that are trimmed ahead of need
+constexpr std::uint64_t kMaxSlack = 256UL * 1024;  ///< maximum extra bytes to free once the size limit is reached
 constexpr std::size_t kTrimmedPerStep = 4096;
 constexpr std::size_t kErasedPerStep = 256;
 constexpr std::uint64_t kWalPages = 1000;            ///< size of the WAL that triggers a checkpoint
@@ -65,7 +66,7 @@ std::string bootId() {
 
 }  // namespace
 
-/// Everything that needs the tables. It is destroyed before the connection.
+/// The objects whose prepared statements require the tables to exist. They are destroyed before the connection.
 struct EventFile::Tables {
   Tables(SQLite::Database& db, Scrubber& scrubber, ChannelIndex& index, const DiskConfig& config, log_index::Range kept,
          IndexWriter::HasRoom has_room)
@@ -194,7 +195,7 @@ void EventFile::load() {
 /// are skipped, and clients that resume from one of them, or from the last stored event, receive a gap.
 void EventFile::markRunning(const std::string& previous_boot) {
   const auto boot = config_.sync == Sync::Always ? std::string() : bootId();
-  if (previous_boot == boot) return;  // nothing is written, so that a full disk can be read
+  if (previous_boot == boot) return;  // avoid a write, so that the file can be opened on a full disk
   syncNext(true);
   Transaction transaction(*connection_, TransactionBehavior::IMMEDIATE);
   if (!previous_boot.empty() && previous_boot != bootId()) {
@@ -362,13 +363,14 @@ Result<bool> EventFile::runMaintenance() {
   index_->trim(lost_);
   headroom_ = 0;
   return attempt([&] {
-    // Blocks need no sync, because they are built again after a power failure.
+    // The channel index needs no sync, because its missing parts are rebuilt after a power failure.
     syncNext(false);
     const bool more_to_index = tables_->index_writer.step();
     const bool more_keys = tables_->keys.maintain({lost_, last_}, nowUs());
     const bool more_to_scrub = tables_->scrubs.step(lost_);
     // Keep reporting an error until the rejected append would fit. This check comes last because it throws: smaller
-    // appends may still succeed, and without the steps above their blocks and keys would pile up in memory.
+    // appends may still succeed, and without the steps above their index entries and idempotency keys would pile up in
+    // memory.
     if (rejected_bytes_ != kNone) requireRoom(rejected_bytes_);
     rejected_bytes_ = kNone;
     return *more_to_delete || more_to_index || more_keys || more_to_scrub;

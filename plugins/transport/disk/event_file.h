@@ -37,8 +37,8 @@ struct DiskConfig {
 
 /// The outcome of one appended event.
 struct Stored {
-  std::uint64_t number = 0;  ///< 0 if its key was already used for different content
-  bool repeated = false;     ///< its key is known, and `number` is that of the earlier event
+  std::uint64_t number = 0;  ///< 0 if the event's idempotency key was already used for different content
+  bool repeated = false;     ///< the idempotency key is a duplicate, and `number` is that of the earlier event
 };
 
 /// Metric readings, and what has happened since the last call of EventFile::takeStatus.
@@ -49,11 +49,11 @@ struct Status {
   std::size_t keys = 0;
   std::size_t evicted_keys = 0;
   bool erasing = false;           ///< the files may still contain events of a deleted channel
-  std::string migration_problem;  ///< why the key index of an older version was kept, or empty
+  std::string migration_problem;  ///< why an older version's index of idempotency keys was not replaced, or empty
 };
 
 /// The writing connection to the SQLite database that numbers and stores the events of one node. README.md describes
-/// its tables. Every call blocks, so use it on a worker thread, one call at a time. `Failure` lists the errors.
+/// its tables. Every call blocks, so use it on a worker thread, one call at a time. sqlite.h lists the errors.
 class EventFile {
  public:
   /// Opens or creates the file, locks it against other nodes, and migrates it if an older version wrote it.
@@ -66,16 +66,17 @@ class EventFile {
 
   /// Stores all of `events` or none, and assigns their numbers.
   Result<std::vector<Stored>> append(std::span<const EventView> events);
-  /// Syncs what was stored, deletes expired and surplus events and those of deleted channels, scrubs the files, and
-  /// stores index blocks. Call it once a second, and again soon if it returns true: it works for only a few
-  /// milliseconds at a time. After a failed append, it returns an error until there is room for that append.
+  /// Syncs what was stored, applies the age and size limits, erases the events of deleted channels and overwrites their
+  /// remains in the files, and stores new parts of the channel index. Call it once a second, and again soon if it
+  /// returns true: it works for only a few milliseconds at a time. After a failed append, it returns an error until
+  /// there is room for that append.
   Result<bool> runMaintenance();
   /// Does not block.
   [[nodiscard]] Status takeStatus();
 
-  /// The epoch, which stays the same for as long as the file's numbers mean the same events.
+  /// The event log's epoch, which stays the same for as long as the file's event numbers refer to the same events.
   [[nodiscard]] const Tag& tag() const { return tag_; }
-  /// The newest number.
+  /// The number of the newest event.
   [[nodiscard]] std::uint64_t last() const { return last_; }
   /// Events up to this number may have been deleted by retention.
   [[nodiscard]] std::uint64_t lost() const { return lost_; }
@@ -119,7 +120,7 @@ class EventFile {
   Tag tag_{};
   std::uint64_t last_ = 0;
   std::uint64_t lost_ = 0;
-  bool syncs_ = true;                   ///< the last argument of syncNext
+  bool syncs_ = true;                   ///< commits are currently synced to disk
   bool unsynced_ = false;               ///< events were committed without a sync
   std::uint64_t idle_wal_ = 0;          ///< bytes of the WAL that the next transaction can reuse
   std::uint64_t headroom_ = 0;          ///< bytes that can be written before the limits must be checked again

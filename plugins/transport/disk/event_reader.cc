@@ -87,7 +87,7 @@ class Collector {
   std::shared_ptr<std::deque<std::string>> texts_ = std::make_shared<std::deque<std::string>>();
 };
 
-/// The `upto` and `lost` of a Page.
+/// A page is complete up to the event number `upto`. Retention may have deleted the events up to `lost`.
 struct Extent {
   std::uint64_t upto = 0;
   std::uint64_t lost = 0;
@@ -121,7 +121,7 @@ struct EventReader::Database {
     return {collector.full() ? collector.last() : range.upto, selectNumber(lost)};
   }
 
-  /// Collects the events of `channels` through the index. Each plan needs a snapshot of its own.
+  /// Collects the events of `channels` using the index. Each call of `find` needs a new transaction.
   Extent collect(const std::vector<std::string>& channels, log_index::Query query, Collector& collector) {
     // Other readers wait while this page is read, so limit the candidates that it examines. Many of them may turn out
     // to be erased or to belong to other channels.
@@ -157,7 +157,8 @@ struct EventReader::Database {
     return queried;
   }
 
-  /// Must be the first read of its transaction, so that the snapshot contains every block in the plan.
+  /// Returns the next events that may belong to `channels`. This must be the first read of its transaction, so that the
+  /// snapshot contains all stored index data that the in-memory index refers to.
   log_index::Candidates find(const std::vector<QueriedChannel>& channels, const log_index::Query& query) {
     const auto plan = index->plan(channels, query);
     visibility.refresh();

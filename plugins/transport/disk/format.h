@@ -7,7 +7,7 @@
 
 #include "sse/event.h"
 
-/// The schema of the database, which README.md documents. Functions throw as described at `Failure`.
+/// The schema of the database, which README.md documents. Functions throw on errors (see sqlite.h).
 namespace sse::disk {
 
 /// The greatest number that SQLite can store.
@@ -28,9 +28,11 @@ void replaceKeyIndex(SQLite::Database& database);
 
 /// The value of the column `time` for a new event: microseconds since the Unix epoch.
 [[nodiscard]] std::int64_t nowUs();
-/// Interprets the column `kind`. A kind that only a later version knows is a hole, so readers receive a gap.
+/// Interprets the column `kind`. A kind that only a later version knows becomes EventKind::Hole, for which readers
+/// receive a gap.
 [[nodiscard]] EventKind kindOf(std::uint64_t column);
-/// Whether events of this kind list all their channels in the column `channel`, and have rows in `also`.
+/// Whether events of this kind list all their channels in the column `channel`. The table `also` then has a row for
+/// each of those channels.
 [[nodiscard]] inline bool hasChannelList(EventKind kind) { return kind > EventKind::Hole; }
 /// Points the channels of `event` into the text of the column `channel`. The event's kind must be set.
 void setChannels(EventView& event, std::string_view column);

@@ -19,7 +19,7 @@ namespace sse::disk {
 /// against the event's row, so the key of a deleted event no longer applies. After a restart, the keys are read from
 /// the log again. The keys of events from input plugins never expire, and are found through an SQL index.
 ///
-/// Owned by an EventFile. Throws as described at `Failure`. Times are microseconds since the Unix epoch.
+/// Owned by an EventFile. Throws on errors (see sqlite.h). Times are microseconds since the Unix epoch.
 class IdempotencyKeys {
  public:
   struct Match {
@@ -31,13 +31,14 @@ class IdempotencyKeys {
   IdempotencyKeys(SQLite::Database& database, const log_index::Hasher& hasher, std::size_t limit, log_index::Range kept)
       : db_(database), hasher_(hasher), limit_(limit), unloaded_(kept), expired_upto_(kept.after) {}
 
-  /// The newest event with the key of `event`. Finishes loading first, if the event has a key.
+  /// Returns the newest stored event with the key of `event`. After a restart, the first lookup of a publisher's key
+  /// loads all remaining keys from the log.
   [[nodiscard]] std::optional<Match> find(const EventView& event, std::int64_t now);
   /// Remembers the key of an event that `find` has not found, and that was inserted as `number`.
   void add(const EventView& event, std::uint64_t number);
   /// Forgets the keys of the events after `last`, whose transaction has failed.
   void rollBack(std::uint64_t last) { table_.dropAfter(last); }
-  /// Applies the limit. Call it after each commit.
+  /// Evicts the oldest keys that exceed the limit. Call it after each commit.
   void enforceLimit() { evicted_ += table_.shrinkTo(limit_); }
   /// Forgets expired keys, and loads some more after a restart. Returns true if more remain to be loaded.
   bool maintain(log_index::Range kept, std::int64_t now);

@@ -61,7 +61,7 @@ void IndexWriter::forget(log_index::Range range) {
   StatementRun(forget_erased_, range.after, range.upto).finish();
 }
 
-/// Returns false if the disk is full. The events then stay in the tail.
+/// Stores all completed blocks. Returns false if the disk is full; their events then stay indexed in memory.
 bool IndexWriter::storeCompleted() {
   while (const auto block = index_.locked([](LogIndex& index) { return index.nextBlock(); })) {
     if (!store(*block)) return false;

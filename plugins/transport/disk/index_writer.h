@@ -15,12 +15,13 @@
 
 namespace sse::disk {
 
-/// Loads the index at startup, stores its completed blocks, and rebuilds missing ones from the table `event`.
+/// Loads the channel index at startup, stores its completed blocks, and rebuilds missing ones from the table `event`. A
+/// *block* lists each channel's events in a range of event numbers (see log_index/block.h).
 ///
 /// Each block is stored in a transaction of its own, after its events, and enters the in-memory index only once it is
 /// committed. A crash can therefore only leave events that no block covers, and `load` indexes those again.
 ///
-/// Owned by an EventFile. Call it outside of transactions. Throws as described at `Failure`.
+/// Owned by an EventFile. Call it outside of transactions. Throws on errors (see sqlite.h).
 class IndexWriter {
  public:
   /// Returns whether the disk has room for that many more bytes.
@@ -29,7 +30,8 @@ class IndexWriter {
   IndexWriter(SQLite::Database& database, ChannelIndex& index, std::uint64_t span, HasRoom has_room)
       : db_(database), index_(index), blocks_(database, index), span_(span), has_room_(std::move(has_room)) {}
 
-  /// Loads the stored directories, and indexes the later events. `last` is the number of the newest event.
+  /// Loads each stored block's table of contents, and indexes the events after the last block. `last` is the number of
+  /// the newest event.
   void load(std::uint64_t last);
   /// Deletes the blocks that list no stored event any more, stores the completed ones, and continues a rebuild for a
   /// few milliseconds. Returns true if work remains.

@@ -37,7 +37,7 @@ class KeyTable {
   using Link = std::uint32_t;
   struct Node {
     std::uint32_t hash = 0;
-    std::uint32_t number = 0;  ///< the low bits; all numbers are within 2^32 of `newest_`
+    std::uint32_t number = 0;  ///< the low 32 bits of the event number, which is within 2^32 of `newest_`
     Link previous = 0;         ///< the previous node in the same bucket
   };
   static constexpr std::size_t kMinBuckets = 256;

@@ -87,11 +87,11 @@ void PageWiper::wipe(std::uint32_t number) {
   }
 }
 
-/// Only a database on which someone has enabled `auto_vacuum` has such pages.
+/// Pointer map pages exist only in a database on which someone has enabled `auto_vacuum`.
 bool PageWiper::isPointerMap(std::uint32_t number) const {
   if (!has_pointer_maps_ || number < 2) return false;
   const auto regular = number - (number - 2) % (usable_ / 5 + 1);
-  const auto lock_page = (1UL << 30U) / page_size_ + 1;  // SQLite never uses it
+  const auto lock_page = (1UL << 30U) / page_size_ + 1;  // the lock-byte page, in which SQLite stores nothing
   return number == (regular == lock_page ? regular + 1 : regular);
 }
 

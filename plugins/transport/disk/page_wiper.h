@@ -16,7 +16,7 @@ namespace sse::disk {
 /// a byte that is in use, so readers are not affected, and an interrupted write does no harm.
 ///
 /// For as long as it exists, the WAL must be fully checkpointed and the connection must hold the write lock. Used by a
-/// Scrubber for one step. Throws as described at `Failure`.
+/// Scrubber for one step. Throws on errors (see sqlite.h).
 class PageWiper {
  public:
   explicit PageWiper(sqlite3* database);
@@ -41,13 +41,15 @@ class PageWiper {
   [[nodiscard]] std::string read(std::uint32_t number, std::size_t bytes) const;
   void writeIfChanged(std::uint32_t number, const std::string& page, bool changed);
 
-  sqlite3_file* file_ = nullptr;  ///< SQLite's own, because closing another descriptor would release its locks
+  /// SQLite's own file handle. Opening and closing a second descriptor would release SQLite's locks on the file.
+  sqlite3_file* file_ = nullptr;
   std::size_t page_size_ = 0;
-  std::size_t usable_ = 0;  ///< bytes of a page without its reserved end
+  std::size_t usable_ = 0;  ///< the page size minus the bytes reserved at the end of each page
   std::uint32_t page_count_ = 0;
   bool has_pointer_maps_ = false;
-  std::vector<bool> free_;                       ///< by page number
-  std::map<std::uint32_t, std::size_t> trunks_;  ///< the free pages that hold the list, with the bytes that it uses
+  std::vector<bool> free_;  ///< whether each page is free, by page number
+  /// The number of bytes in use on each trunk page, by page number. Trunk pages store the list of free pages.
+  std::map<std::uint32_t, std::size_t> trunks_;
   std::size_t written_ = 0;
 };
 

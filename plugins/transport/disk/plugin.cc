@@ -31,7 +31,7 @@ constexpr std::size_t kPage = 256;
 constexpr std::size_t kMaxCounted = 100'000;  ///< how far `?last=N` goes back
 
 constexpr std::size_t kGroupBytes = 1UL << 20;  ///< approximate limit of the events in one transaction
-constexpr Duration kInterval{1'000};            ///< between maintenance runs, and between attempts to open the file
+constexpr Duration kInterval{1'000};            ///< interval for maintenance, and for retries to open the file
 constexpr Duration kStallTimeout{10'000};
 
 /// Whether the file must be reopened after this error.
@@ -138,10 +138,10 @@ class Disk final : public Transport {
   struct Connections {
     File writer;
     Reader reader;
-    Reader loader;  ///< fills the journal, which already requests older events through `reader` meanwhile
+    Reader loader;  ///< loads the journal, so that `reader` can serve requests for older events meanwhile
   };
 
-  /// Runs `work` on a worker, and then calls `done` here with what it returned, unless the plugin has stopped.
+  /// Runs `work` on a worker, and passes its result to `done` on the control thread, unless the plugin has stopped.
   template <typename Work, typename Done>
   void onWorker(Work work, Done done) {
     using Outcome = decltype(work());
@@ -267,7 +267,7 @@ class Disk final : public Transport {
     }
   }
 
-  /// The publishes that have waited longest.
+  /// Removes the oldest queued publishes, and returns them as the next group.
   [[nodiscard]] Group nextGroup() {
     std::size_t bytes = 0;
     std::size_t count = 0;
@@ -383,7 +383,8 @@ class Disk final : public Transport {
     });
   }
 
-  /// Scrubs removed values from the files. A failed step is retried by the maintenance timer within a second.
+  /// Overwrites the remains of removed current values on disk. The maintenance timer retries a failed step within a
+  /// second.
   void scrubValues() {
     if (scrubbing_values_ || !current_ || !values_->needsScrub()) return;
     scrubbing_values_ = true;
@@ -424,10 +425,11 @@ class Disk final : public Transport {
   File writer_;
   Reader reader_;
   std::shared_ptr<ValueFile> values_;
-  bool copy_lags_ = false;                 ///< the last value of CopyLagChanged::lags
-  std::vector<EventsOffered> offered_;     ///< the next group to write
-  std::vector<OlderEventsWanted> wanted_;  ///< to be read next
-  Identity delivered_;                     ///< the journal has the events of this file up to here
+  /// True while the saved copy of the current values may lack old events. No event is then deleted because of its age.
+  bool copy_lags_ = false;
+  std::vector<EventsOffered> offered_;     ///< publishes that wait to be written
+  std::vector<OlderEventsWanted> wanted_;  ///< requests for older events that wait for the next read
+  Identity delivered_;                     ///< the journal has the events of this file up to this ID
   std::size_t group_limit_ = kUnlimited;   ///< maximum number of publishes in the next group
   bool writing_ = false;
   Clock::time_point began_;  ///< when the writer started its current call

@@ -61,7 +61,7 @@ struct Checksum {
 
 /// Accesses the pages of a database directly, to free space on a full volume in ways that SQLite cannot. The only other
 /// writer may be one connection of the caller. Close that connection first: the destructor closes the file, which
-/// releases all of the process's locks on it. Methods throw as described at `Failure`.
+/// releases all of the process's locks on it. Methods throw on errors (see sqlite.h).
 class PageFile {
  public:
   explicit PageFile(const std::string& path) : path_(path), file_(::open(path.c_str(), O_RDWR | O_CLOEXEC)) {

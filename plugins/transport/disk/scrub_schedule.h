@@ -8,9 +8,10 @@
 
 namespace sse::disk {
 
-/// Runs the Scrubber on the event database when a request is due. The Eraser adds requests to the table `scrub`. A
-/// request stays in the table until a whole pass has finished, so it survives a crash. Owned by an EventFile. No
-/// transaction may be open. Throws as described at `Failure`.
+/// Runs the Scrubber, which overwrites deleted data, on the event database when a request is due. The Eraser adds
+/// requests to the table `scrub` when it has erased a channel. A request stays in the table until a whole pass over the
+/// file has finished, so it survives a crash. Owned by an EventFile. No transaction may be open. Throws on errors (see
+/// sqlite.h).
 class ScrubSchedule {
  public:
   ScrubSchedule(SQLite::Database& database, Scrubber& scrubber) : db_(database), scrubber_(scrubber) {}

@@ -11,9 +11,10 @@ namespace sse::disk {
 namespace {
 
 constexpr Duration kScrubStep{5};
-constexpr std::size_t kWipedPerStep = 256;  ///< pages, which the step then has to sync
-constexpr int kReaderWaitMs = 20;           ///< enough for the node's own readers, but not for a backup
-constexpr int kPauseFactor = 20;            ///< the pause after a pass is this many times as long as its steps took
+constexpr std::size_t kWipedPerStep = 256;  ///< limits the pages that a step writes and then has to sync
+/// How long a checkpoint waits for readers. This is enough for the node's own readers, but not for a backup.
+constexpr int kReaderWaitMs = 20;
+constexpr int kPauseFactor = 20;  ///< the pause after a pass is this many times as long as its steps took
 
 }  // namespace
 
@@ -107,7 +108,7 @@ bool Scrubber::wipeSome(PageWiper& wiper, std::size_t max_pages) {
   return false;
 }
 
-/// Returns false if a reader prevents it.
+/// Checkpoints the WAL. Returns false if a reader blocks the checkpoint.
 bool Scrubber::checkpoint(int mode) {
   db_.setBusyTimeout(kReaderWaitMs);
   const int status = sqlite3_wal_checkpoint_v2(db_.getHandle(), "main", mode, nullptr, nullptr);

@@ -16,12 +16,13 @@ class PageWiper;
 /// Removes deleted rows from a database's files. SQLite leaves copies of them in free pages, in the unused parts of
 /// other pages, and in the WAL. `PRAGMA secure_delete` misses some of those, and would slow down retention.
 ///
-/// A *pass* wipes every page and then truncates the WAL. When it ends, the files contain nothing that was deleted
-/// before it began. It runs in steps, between which the owner may write. Those writes can move leftovers to a page that
-/// was already wiped, so each step also wipes the pages that were written since the last one.
+/// A *pass* wipes every page, which sets its unused bytes to zero, and then truncates the WAL. When it ends, the files
+/// contain nothing that was deleted before it began. It runs in steps, between which the owner may write. Those writes
+/// can move deleted data to a page that was already wiped, so each step also wipes the pages that were written since
+/// the last one.
 ///
 /// Owned together with the only writing connection, whose WAL hook it takes over. One thread at a time, and no
-/// transaction may be open. Throws as described at `Failure`.
+/// transaction may be open. Throws on errors (see sqlite.h).
 class Scrubber {
  public:
   explicit Scrubber(SQLite::Database& database);
@@ -29,7 +30,7 @@ class Scrubber {
   Scrubber(const Scrubber&) = delete;
   Scrubber& operator=(const Scrubber&) = delete;
 
-  /// Replaces `PRAGMA wal_autocheckpoint`, which would remove the hook.
+  /// Sets the WAL size that triggers a checkpoint. Do not use `PRAGMA wal_autocheckpoint`, which removes the WAL hook.
   void checkpointAfter(std::uint64_t pages) { checkpoint_pages_ = pages; }
 
   [[nodiscard]] bool isRunning() const { return pass_.has_value(); }
@@ -51,7 +52,7 @@ class Scrubber {
     /// order a page that is freed during the pass could be missed.
     bool wipes_free_pages = false;
     std::uint32_t wiped_upto = 0;
-    std::set<std::uint32_t> written;  ///< since the last step
+    std::set<std::uint32_t> written;  ///< the pages that SQLite has written since the last step
     std::size_t page_size = 0;        ///< 0 before the first step
     std::string wal_salt;             ///< changes when SQLite starts the WAL over
     int wal_frames = 0;               ///< how many frames of the current WAL were added to `written`

@@ -15,7 +15,7 @@ struct sqlite3;
 
 namespace sse::disk {
 
-/// The classes in this folder throw internally, as SQLite's wrapper does, and return errors to the plugin:
+/// The classes in this folder throw Failure or SQLite::Exception internally. The plugin receives these as errors:
 /// Code::LimitReached if the disk is full, Code::NotFound if the file was deleted, Code::Conflict if it is damaged,
 /// Code::Unavailable if another node has locked it, Code::Unsupported if a newer version or another program wrote it,
 /// and Code::System for everything else.
@@ -44,7 +44,7 @@ auto guarded(const std::string& path, Call call, sqlite3* database = nullptr) ->
   }
 }
 
-/// How long a connection waits for another one to the same file.
+/// How long a connection waits for a lock that another connection holds.
 inline constexpr int kBusyTimeoutMs = 1'000;
 
 /// Binary data, which is NULL if empty. It is not copied, so it must outlive the StatementRun.

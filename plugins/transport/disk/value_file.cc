@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kAnswerRows = 1000;
 constexpr std::size_t kAnswerBytes = 1 << 20;
-/// The state record is stored in the row with an empty channel name.
+/// The row with an empty channel name stores the metadata that the node saves with the values (CopyOffered::state).
 constexpr std::string_view kOfState;
 
 bool hasMoved(const SQLite::Database& database) {

@@ -22,7 +22,7 @@ class ValueFile {
   Result<CopyAnswered> answer(const CopyWanted& wanted);
   Result<CopyAnswered> answer(const CopyOffered& offered);
 
-  /// Whether the files may still contain a value that was removed. Does not block. [any]
+  /// Whether the files may still contain the bytes of a removed value, which `scrub` overwrites. Does not block. [any]
   [[nodiscard]] bool needsScrub() const { return needs_scrub_; }
   /// Works for a few milliseconds on removing such values from the files. Returns true if it should be called again
   /// soon.
@@ -39,11 +39,11 @@ class ValueFile {
   [[nodiscard]] std::string state();
 
   const std::string path_;
-  std::mutex request_mutex_;  ///< held during a request; the node retries one that takes too long
+  std::mutex request_mutex_;  ///< held during a request, so that a retry of a slow request fails instead of waiting
   std::mutex mutex_;          ///< protects the following fields
   std::unique_ptr<SQLite::Database> database_;
   std::unique_ptr<Scrubber> scrubber_;
-  bool needs_new_pass_ = false;  ///< a value may have been removed since the last pass began
+  bool needs_new_pass_ = false;  ///< a value may have been removed since the Scrubber last began a pass over the file
   std::atomic<bool> needs_scrub_ = false;
 };
 

@@ -11,8 +11,8 @@ bool Visibility::isFor(const ChannelNames& channels, const StatementRun& row) {
   if (kind == EventKind::Hole || column.empty()) return true;
   if (!hasChannelList(kind)) return channels.contains(column) && !isDeleted(column, number);
   bool found = false;
-  // Check the table `also` too. When version 0.1.0 preview 2 deletes a channel, it removes the channel's row there, but
-  // leaves its name in the event's channel list.
+  // Also check the table `also`, which has a row for each channel of such an event. When version 0.1.0 preview 2
+  // deletes a channel, it removes the channel's row there, but leaves its name in the event's channel list.
   forEachName(column, [&](std::string_view name) {
     found = found || (channels.contains(name) && !isDeleted(name, number) && selectNumber(also_, name, number) != 0);
   });

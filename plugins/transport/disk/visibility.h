@@ -13,7 +13,7 @@ namespace sse::disk {
 using ChannelNames = std::unordered_set<std::string_view>;
 
 /// Decides which channels a row of `event` still belongs to. The events of a deleted channel are erased in the
-/// background, and must be invisible until then. Owned by an EventReader. Throws as described at `Failure`.
+/// background, and must be invisible until then. Owned by an EventReader. Throws on errors (see sqlite.h).
 class Visibility {
  public:
   explicit Visibility(SQLite::Database& database) : db_(database) {}
@@ -25,8 +25,8 @@ class Visibility {
     return has_deletions_ && number < selectNumber(deletion_, channel);
   }
 
-  /// The channel has no visible events up to this number. That stays true in later transactions. It is 0 for a small
-  /// channel whose erasure has finished.
+  /// Returns an event number up to which the channel has no visible events, in this and all later transactions. Returns
+  /// 0 if no deletion is recorded. Once its events are erased, a deletion stays recorded only for a large channel.
   [[nodiscard]] std::uint64_t deletedUpTo(std::string_view channel) { return selectNumber(deleted_upto_, channel); }
 
   /// Whether a reader of `channels` receives an event. The first columns of `row` are number, kind and channel.
