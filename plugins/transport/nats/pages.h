@@ -23,9 +23,9 @@ namespace sse::nats {
 class Reader;
 struct Page;
 
-/// Serves the node's requests for older events. Each client that pages through the history has a Reader, which is
-/// cached between pages. Requests and responses use event numbers, whereas a Reader uses the sequence numbers of
-/// messages (see Layout). Owned by the plugin; lives on the control thread.
+/// Serves the node's requests for older events. Each client that pages through the history has a Reader (in pages.cc),
+/// which is cached between pages. Requests and responses use event numbers, whereas a Reader uses the sequence numbers
+/// of messages (see Layout). Owned by the plugin; lives on the control thread.
 class Pages {
  public:
   using Done = std::function<void(OlderEventsRead)>;
@@ -38,19 +38,20 @@ class Pages {
   void begin(const Tag& log);
   /// Suspends all requests until `begin`, because the connection has ended and their responses will never arrive.
   void pause();
-  /// The node follows a new log, and will report every deletion after the event `number`.
+  /// Records that the node now follows a new event log. `forget` must be called for each deletion after event `number`.
   void enterLog(std::uint64_t number) { deletions_.beginAfter(number); }
   /// Records that the event `number` has deleted `channel`, and discards the channel's prefetched events.
   void forget(std::string_view channel, std::uint64_t number);
 
  private:
-  /// The progress of a request with `last`, which reads ever older ranges of the stream.
+  /// The progress of a search for the newest N events (OlderEventsWanted::last). The search reads one range of messages
+  /// at a time, and moves to older ranges until it has found enough.
   struct Count {
     std::uint64_t after = 0;                ///< the sequence number after which the current range starts
     std::vector<std::uint64_t> found = {};  ///< the event numbers found in the current range
     std::size_t total = 0;                  ///< how many events the finished ranges have contributed
-    std::uint64_t oldest = 0;               ///< the number of the oldest of those
-    std::size_t skipped = 0;                ///< messages outside of the first range that were read but do not count
+    std::uint64_t oldest = 0;               ///< the number of the oldest event counted in `total`
+    std::size_t skipped = 0;                ///< messages read after the first range that had no event to count
     std::uint64_t floor = 0;                ///< the messages up to this sequence number are evicted or not needed
   };
   struct Open {
@@ -69,7 +70,7 @@ class Pages {
   void arrived(std::uint64_t ticket, Page page);
   void deliver(OlderEventsRead page);
   void count(std::uint64_t ticket, const Page& page);
-  /// Continues in a range that has been read up to the sequence number `upto`.
+  /// Continues the search for the newest N events, whose current range has been read up to sequence number `upto`.
   void continueRange(Open& open, std::uint64_t upto);
   void startRange(Open& open, std::uint64_t after);
   void finishCount(const Open& open);
@@ -84,7 +85,7 @@ class Pages {
   const Asking asking_;
   const Done done_;
   DeletionFilter deletions_{asking_};
-  std::map<std::uint64_t, Open> open_;       ///< by ticket
+  std::map<std::uint64_t, Open> open_;       ///< unfinished requests, by OlderEventsWanted::ticket
   std::list<std::shared_ptr<Reader>> kept_;  ///< idle readers, with the most recently used one last
   Registration forget_;
   std::optional<Tag> log_;  ///< the epoch; unset while there is no connection

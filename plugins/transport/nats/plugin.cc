@@ -50,15 +50,15 @@ constexpr Duration kSettled{500};           ///< time for the server to process 
 constexpr Duration kResend{250};            ///< delay before sending again after the server has rejected an event
 constexpr std::size_t kMaxSent = 4096;      ///< limit of unacknowledged messages; servers allow 10,000 in total
 constexpr std::uint64_t kNewest = 200'000;  ///< events read at startup; `history.*` limits how many are kept
-constexpr std::size_t kMaxJumps = 8;        ///< checking more ranges than this takes longer than a new connection
+constexpr std::size_t kMaxJumps = 8;        ///< checking more skipped ranges than this is slower than reconnecting
 constexpr Duration kAskAgain{500};
 constexpr Duration kElection{1'500};  ///< how long a stream may have no leader before another server is tried
 constexpr Duration kFresh{1'000};     ///< how long a new stream's epoch must stay unchanged before it is used
 constexpr Duration kDoubt{4'000};     ///< a former epoch that persists for this long indicates a restored stream
 
-/// How many messages hold about kNewest events.
+/// Returns how many messages to read at startup to get about kNewest events.
 std::uint64_t readAtStart(const StreamState& stream, Layout layout) {
-  constexpr std::uint64_t kUsualPiece = 256;  // bytes
+  constexpr std::uint64_t kUsualPiece = 256;  // typical size of one chunk of a run, in bytes
   return layout.packs ? kNewest * kUsualPiece / std::max(stream.mean_bytes, kUsualPiece) : kNewest;
 }
 
@@ -79,6 +79,9 @@ Duration pauseBeforeConnecting() {
 
 /// Stores the events of all nodes in a NATS JetStream stream, which numbers them. Each node follows the whole stream,
 /// and keeps the newest part in its journal. Lives on the control thread.
+///
+/// The *feed* (feed.h) delivers the stream's messages to this node through a JetStream consumer. A *ticket* is the
+/// number that identifies one of this node's publishes.
 ///
 /// There is one way to recover from any failure: the plugin closes the connection, opens a new one, and requests the
 /// stream's epoch and last number.
@@ -144,7 +147,7 @@ class Nats final : public Transport {
   [[nodiscard]] Identity idOf(std::uint64_t sequence) const {
     return {feed_->last().origin, config_.layout.numberOf(sequence)};
   }
-  /// The time for `health_`, `stalls_` and `forbidden_`.
+  /// Returns the time for `health_`, `stalls_` and `forbidden_`. It excludes periods in which this thread did not run.
   Clock::time_point runningTime() { return clock_.read(host_->loop().now()); }
   void send();
   void answer();
@@ -184,13 +187,13 @@ class Nats final : public Transport {
   Tag fresh_{};                              ///< the epoch last seen on an empty, replicated stream
   bool started_ = false;                     ///< `current_` has been true at least once
   bool differs_ = false;                     ///< the log has reused numbers that this node has already received
-  bool needs_new_consumer_ = false;          ///< see `checkJump`
+  bool needs_new_consumer_ = false;          ///< reconnect when idle, as the consumer may have skipped messages
   std::set<Tag> former_;                     ///< epochs of the stream that are no longer valid
   Clock::time_point ask_again_at_ = kNever;  ///< when to repeat `askStream`
   Clock::time_point doubt_until_ = kNever;   ///< deadline for the servers to stop reporting a former epoch
   Clock::time_point settle_at_ = kNever;     ///< when unconfirmed publishes of earlier connections count as lost
   Clock::time_point try_at_ = kNever;        ///< when to test whether the server accepts writes again
-  Forbidden forbidden_;                      ///< the last permission error not caused by an event, notice or value
+  Forbidden forbidden_;                      ///< the last permission error that no specific operation accounts for
   std::string problem_;                      ///< why events cannot be stored, or empty
 };
 
@@ -336,7 +339,8 @@ void Nats::confirm(std::uint64_t ticket, std::uint64_t number) {
   });
 }
 
-/// The event is no longer in the stream. Its publisher gets the ID only if the stream has not been replaced.
+/// Completes a publish whose event was acknowledged but is no longer in the stream. The publisher receives the event's
+/// ID only if the stream has not been replaced.
 void Nats::confirmDeleted(std::uint64_t ticket, std::uint64_t number) {
   ask("STREAM.INFO", "", [this, ticket, number, read = feed_->last().number](const Message& answer) {
     const auto stream = readStream(answer);
@@ -375,7 +379,7 @@ void Nats::fed(const Result<void>& outcome) {
   if (!current_ && (feed_->atEnd() || feed_->last().number >= head_)) becomeCurrent();
 }
 
-/// The journal receives the events before their publishers receive a response.
+/// Passes the feed's new events to the journal. This happens before their publishers receive a response.
 void Nats::deliver() {
   auto news = feed_->news();
   for (const auto& subject : news.replies) connection_->send(Message(subject, "", ""));
@@ -386,7 +390,8 @@ void Nats::deliver() {
     PeerEvents message;
     message.peer = "nats";
     message.batch = std::move(news.events);
-    // Other nodes may have read the evicted events. A Hole event would mean that the log has lost them for all nodes.
+    // Report events that were evicted before this node read them in `message.hole`, because other nodes may have read
+    // them. An EventKind::Hole would mean that the log has lost them for all nodes.
     auto& events = message.batch.events;
     if (started_ && events.front().kind == EventKind::Hole && events.front().id.number < idOf(oldest_).number) {
       message.hole = events.front().id;
@@ -438,9 +443,9 @@ void Nats::findMissing(std::uint64_t overdue) {
   });
 }
 
-/// Checks whether the consumer has skipped messages before `target` that still exist (see Feed::takeJump). If so, a new
-/// consumer is created to deliver them. A new consumer is also used if many jumps are waiting, because it needs no
-/// check for messages that were deleted before its creation.
+/// Checks a *jump*: a range of sequence numbers before `target` that the consumer did not deliver (see Feed::takeJump).
+/// If any of those messages still exist, a new consumer is created to deliver them. A new consumer is also used if many
+/// jumps are waiting, because it needs no check for messages that were deleted before its creation.
 void Nats::checkJump(std::uint64_t target) {
   const auto request = nextOf(config_.name + ".>", feed_->last().number + 1);
   ask("STREAM.MSG.GET", request, [this, target](const Message& response) {
@@ -525,7 +530,8 @@ void Nats::reconnectIfIdle() {
   ask("STREAM.INFO", "", [](const Message&) {});
 }
 
-/// Events that were sent on the old connection and were stored will arrive through the new connection's feed.
+/// Closes the connection, and opens a new one after `pause`. Events that were sent on the old connection and were
+/// stored will arrive through the new connection's feed.
 void Nats::reconnect(Duration pause) {
   notices_->use(nullptr);
   values_->use(nullptr);
@@ -573,7 +579,8 @@ void Nats::markHealthy() {
 
 // Before the node follows the stream, it determines the epoch and checks that none of the events it knows were lost.
 
-/// No server responds during a leader election, so the request is repeated and the first response is used.
+/// Requests the stream's state. No server responds during a leader election, so the request is repeated and the first
+/// response is used.
 void Nats::askStream() {
   ask_again_at_ = host_->loop().now() + kAskAgain;
   ask("STREAM.INFO", "", [this](const Message& answer) {
@@ -589,7 +596,7 @@ void Nats::askStream() {
   });
 }
 
-/// All nodes may call this concurrently, because the server creates the stream only once.
+/// Creates the stream. All nodes may call this concurrently, because the server creates the stream only once.
 void Nats::makeStream(unsigned replicas) {
   ask("STREAM.CREATE", newStream(config_, replicas), [this, replicas](const Message& answer) {
     const auto outcome = readOutcome(answer);
@@ -625,8 +632,8 @@ void Nats::found(const StreamState& stream) {
   follow(stream);
 }
 
-/// Verifies that the stream has lost events, because the responding server may merely lag behind. Storing a marker
-/// message requires a majority of the replicas, so its sequence number shows where the stream really ends.
+/// Verifies that the stream has lost events, because the responding server may merely lag behind. Storing an empty
+/// marker message requires a majority of the replicas, so its sequence number shows where the stream really ends.
 void Nats::prove(const StreamState& stream) {
   if (doubt_until_ == kNever) doubt_until_ = host_->loop().now() + kDoubt;
   connection_->request(marksOf(config_.name), "", [this, stream](const Message& answer) {

@@ -26,7 +26,8 @@ class RequestWindow {
   RequestWindow(const RequestWindow&) = delete;
   RequestWindow& operator=(const RequestWindow&) = delete;
 
-  /// Returns an Asking whose requests for messages pass through this window. It must not outlive this object.
+  /// Returns a copy of `direct` whose STREAM.MSG.GET requests are subject to this limit. The copy must not outlive this
+  /// object.
   [[nodiscard]] Asking asking();
   /// Drops all requests, because the connection has ended.
   void clear();
@@ -46,7 +47,7 @@ class RequestWindow {
   std::deque<Request> waiting_;
   std::size_t size_ = kInitial;
   std::size_t in_flight_ = 0;
-  std::uint64_t generation_ = 0;  ///< responses to requests of earlier generations are no longer counted
+  std::uint64_t generation_ = 0;  ///< incremented when the requests in flight are given up as lost
   Registration timeout_;
 };
 

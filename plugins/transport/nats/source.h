@@ -17,12 +17,12 @@ namespace sse::nats {
 struct Asking;
 
 /// Prefetches the messages of one subject, starting at a sequence number, in one of two ways. A request returns one
-/// message from the stream's leader, the only server that knows whether more exist. A consumer delivers thousands at
-/// once, but may run on a replica that lags behind. A source therefore starts with requests, switches to a consumer,
-/// and returns to requests where the consumer ends. Owned by its reader; lives on the control thread.
+/// message from the stream's leader, the only server that knows whether more exist. A JetStream consumer delivers
+/// thousands at once, but may run on a replica that lags behind. A source therefore starts with requests, switches to a
+/// consumer, and returns to requests where the consumer ends. Owned by its reader; lives on the control thread.
 class Source : public std::enable_shared_from_this<Source> {
  public:
-  static constexpr std::size_t kLimit = 4'096;  ///< limit of the messages that consumers send per client and fetch
+  static constexpr std::size_t kLimit = 4'096;  ///< maximum number of messages that consumers send per client and fetch
 
   /// `asking` must outlive this object.
   Source(const Asking& asking, std::string subject, std::uint64_t from);
@@ -83,19 +83,22 @@ class Source : public std::enable_shared_from_this<Source> {
 /// and must not be delayed by the messages of many consumers.
 struct Turns {
   static constexpr std::size_t kLimit = 2;
-  static constexpr Duration kTimeout{2'000};  ///< timeout for a consumer's first message; then requests take over
-  static constexpr Duration kSlow{300};       ///< timeout for all further messages; a fast consumer needs a tenth
+  /// Timeout for a consumer's first message, after which the source falls back to single requests.
+  static constexpr Duration kTimeout{2'000};
+  /// Timeout for all further messages together; a fast consumer needs about a tenth of this time.
+  static constexpr Duration kSlow{300};
   std::size_t taken = 0;
   std::deque<std::weak_ptr<Source>> waiting = {};
 };
 
-/// The access to the server that is needed to read stored messages. No callback runs after its connection has ended.
+/// The stream's name and the functions that are needed to read its stored messages from the server. No callback runs
+/// after its connection has ended.
 struct Asking {
   std::string stream;
   Loop& loop;
-  /// See Connection::request.
+  /// Sends a request, and passes the response to `answer`. See Connection::request.
   std::function<void(const std::string& subject, const std::string& body, Connection::Answer answer)> ask;
-  /// See Connection::openInbox.
+  /// Opens an inbox, which is a subject on which a consumer can deliver messages. See Connection::openInbox.
   std::function<Connection::Inbox(std::function<void(std::vector<Message>)> arrived)> open;
   Layout layout = {};
   std::shared_ptr<Turns> turns = std::make_shared<Turns>();

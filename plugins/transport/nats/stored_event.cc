@@ -46,7 +46,7 @@ std::optional<Mark> markOf(std::string_view text) {
 }
 
 /// Whether this version knows `kind` and expects it in such a message. `shared` means that the message is on the
-/// subject of `sharedOf`, and `listed` that it has a channel list.
+/// subject for broadcasts and events with several channels, and `listed` that it has a channel list.
 bool isKnown(unsigned kind, bool shared, bool listed) {
   if (kind == static_cast<unsigned>(EventKind::Broadcast)) return shared && !listed;
   if (kind == static_cast<unsigned>(EventKind::Several)) return shared && listed;
@@ -142,7 +142,7 @@ std::string_view StoredEvents::keep(std::string_view part) {
   return texts_->others.emplace_back(textOf(part));
 }
 
-/// Sets the channels of an event from its list.
+/// Sets the channels of an event from `list`, the value of the header Sse-Channels.
 void StoredEvents::setChannels(EventView& event, std::string_view list) {
   const auto end = std::min(list.find(' '), list.size());
   event.channel = keep(list.substr(0, end));
@@ -152,7 +152,8 @@ void StoredEvents::setChannels(EventView& event, std::string_view list) {
   event.more_channels = texts_->others.emplace_back(textOf(more + "\n"));
 }
 
-/// Restores `event.idempotency` from the headers if it holds a mark, such as a run's metadata, or the key of an input.
+/// Restores `event.idempotency` from the headers if it holds a mark, such as a run's metadata, or the idempotency key
+/// of an event from an input plugin.
 void StoredEvents::setMark(EventView& event, const Message& message) {
   constexpr std::size_t kContentOfKey = 16;  // hex digits of Sse-Content for an ordinary idempotency key
   const auto content = message.header(kContent);

@@ -29,16 +29,17 @@ std::string sharedOf(const std::string& stream);
 std::string subjectOf(const std::string& stream, const EventView& event);
 /// Whether the server's error `text` denies publishing to `subject`. The text may be truncated within the subject.
 bool forbids(std::string_view text, std::string_view subject);
-/// The subject of marker messages, which make nodes check the log's epoch.
+/// The subject of marker messages. These are empty messages that make every node check the log's epoch.
 std::string marksOf(const std::string& stream);
 
 /// Encodes an event as a message for the stream.
 Message stored(const std::string& stream, const EventView& event, const Publish& publish, const std::string& reply);
-/// Encodes a pack from LogOutbox as a message for the stream.
+/// Encodes a *pack*, which holds several chunks of a run (see sse/pack.h), as one message for the stream.
 Message storedPack(const std::string& stream, const EventView& pack, const Publish& publish, const std::string& reply);
 /// Whether the message deletes its channel. Such a message replaces all earlier ones on its subject.
 bool isDeletion(const Message& stored);
-/// Whether a stored event matches the part of `idempotency` that identifies the content.
+/// Whether a stored event has the same content as a new publish. `idempotency` is the new event's
+/// EventView::idempotency, whose first bytes identify the idempotency key and whose rest identifies the content.
 bool hasContent(const Message& stored, std::string_view idempotency);
 
 /// Decodes messages of the stream into events, and owns their strings. Each `number` is a message's sequence number.
@@ -46,13 +47,13 @@ class StoredEvents {
  public:
   StoredEvents(std::string stream, const Tag& log, Layout layout = {});
 
-  /// Adds the events in `message`, if any. A kind that only a later version knows becomes a hole, so readers receive a
-  /// gap. Returns the publish that the message came from, if a node stored it.
+  /// Adds the events in `message`, if any. An event kind that only a later version knows becomes an EventKind::Hole, so
+  /// readers receive a gap. Returns the publish that the message came from, if a node stored it.
   std::optional<Publish> add(std::uint64_t number, Message message);
   /// Return and remove the most recently added event, respectively. At least one event must exist.
   [[nodiscard]] const EventView& last() const { return batch_.events.back(); }
   void dropLast();
-  /// Adds a hole, which reports the events up to `number` as lost.
+  /// Adds an EventKind::Hole, which reports the events up to `number` as lost.
   void addLost(std::uint64_t number);
 
   [[nodiscard]] std::size_t size() const { return batch_.events.size(); }

@@ -11,7 +11,8 @@
 
 namespace sse::nats {
 
-/// Decides the size limit of the stream of values, for accounts that require one. Owned by ValueStream. [control]
+/// Decides the size limit of the JetStream stream that stores current values, for NATS accounts that require one. Owned
+/// by ValueStream. [control]
 ///
 /// The limit is twice `latest.budget` plus 16 MiB, which leaves room for headers and removal markers. It is raised when
 /// the budget is raised or the stream is nearly full. It is never lowered, because the server would then discard
@@ -25,11 +26,12 @@ class ValueCapacity {
 
   /// The limit that the stream should have at least.
   [[nodiscard]] std::uint64_t wanted() const;
-  /// Takes note of the stream's state. Returns the new limit if it is time to try to raise it.
+  /// Records the stream's current size and limit. Returns a new limit if the caller should now try to raise it.
   [[nodiscard]] std::optional<std::uint64_t> update(const StreamState& stream);
   /// Warns that the server has rejected the new limit.
   void warnNotRaised(const Error& error);
-  /// Code::LimitReached if `bytes` more would come close to the limit, where older servers discard the oldest message.
+  /// Returns Code::LimitReached if storing `bytes` more would bring the stream close to its limit. At the limit, older
+  /// NATS servers discard the oldest message.
   [[nodiscard]] Result<void> checkRoom(std::uint64_t bytes) const;
   /// Explains why the stream could not be created with the limit `max_bytes`, which may be 0.
   [[nodiscard]] Error creationError(const Error& error, std::uint64_t max_bytes) const;

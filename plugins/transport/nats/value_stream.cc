@@ -24,7 +24,8 @@ Error away() { return {Code::Unavailable, "the connection to NATS was closed"}; 
 Error busy() { return {Code::Conflict, "another node is saving"}; }
 Error unreadable() { return {Code::Unavailable, "the values stream cannot be read"}; }
 
-/// Returns the number in a floor or claim message, or 0 if there is no such message.
+/// Returns the sequence number that a message contains as its data, or 0 if there is no such message. That number is
+/// either the floor or the end of a *claim*, the range of numbers that a chain has reserved.
 Result<std::uint64_t> readNumber(const Message& answer) {
   const auto found = readFound(answer);
   if (!found && found.error().code != Code::NotFound) return found.error();
@@ -99,7 +100,7 @@ void ValueStream::answer(CopyAnswered answer) {
   if (answer.ticket != 0) host_.bus().publish(std::move(answer));
 }
 
-/// Reads the version (the stream's last number) before the state record. If another node saves between the two
+/// Reads the copy's version (the stream's last number) before the state record. If another node saves between the two
 /// requests, the version is outdated, and this node's next save fails.
 void ValueStream::readState() {
   source_.reset();
@@ -205,8 +206,9 @@ void ValueStream::yieldToClaim(std::uint64_t last, std::uint64_t claimed) {
   const auto now = host_.loop().now();
   if (blocked_.at != last) blocked_ = {last, now};
   if (now < blocked_.since + kAbandoned) return answer({.outcome = busy()});
-  // The chain is abandoned, so fill its claimed numbers. It may have failed because storage is full. To detect that,
-  // send the first filler as a chain of its own, which waits for the server's acknowledgement.
+  // The chain is abandoned, so store empty filler messages at the numbers that it has reserved. It may have failed
+  // because storage is full. To detect that, send the first filler as a chain of its own, which waits for the server's
+  // acknowledgement.
   const auto filler = asking_.stream + ".filler";
   beginChain(last, [=, this](std::uint64_t filled) {
     fillClaim(*connection_, filler, filled, claimed);

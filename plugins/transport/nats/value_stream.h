@@ -21,7 +21,9 @@ namespace sse::nats {
 /// The saved copy of the current values. It is a second stream, which keeps one message per subject and has no age
 /// limit, and is created on the node's first request. Owned by the plugin; lives on the control thread.
 ///
-/// A save is a Chain that ends with the state record, so the state is unchanged if another node interrupts the save.
+/// The copy consists of one *row* for each channel with a value, and a *state record* with the copy's metadata (see
+/// sse/values.h). A save writes a *chain*: a series of messages that can be stored only at the expected sequence
+/// numbers (see chain.h). The state record comes last, so it is unchanged if another node interrupts the save.
 ///
 /// A removed row is stored as an empty message, which cannot simply be deleted: after a crash, the server recovers
 /// replaced messages, and drops them only if their subject has a newer one. Instead, the stream is compacted from its
@@ -43,7 +45,8 @@ class ValueStream {
   void use(std::shared_ptr<Connection> connection);
   /// If the server's permission error `text` concerns this stream, fails the pending request and returns true.
   bool forbidden(std::string_view text);
-  /// See `purgesSafely`. Without purges, the messages before the floor stay on the servers.
+  /// Sets whether compacted messages may be purged, which is unsafe on old servers (see versions.h). Without purges,
+  /// the messages before the floor stay on the servers.
   void allowPurges(bool allowed) { compaction_.may_purge = allowed; }
 
  private:
@@ -60,12 +63,12 @@ class ValueStream {
   [[nodiscard]] std::string_view storedOf(const CopyRow& row) const;
   void yieldToClaim(std::uint64_t last, std::uint64_t claimed);
   void beginChain(std::uint64_t after, std::function<void(std::uint64_t last)> stored);
-  /// `state` is the sequence number of the state record that this node has just stored.
+  /// Reads the messages to compact. `state` is the sequence number of the state record that this node has just stored.
   void readOldest(std::uint64_t state);
   void readRecent(std::uint64_t state, Clock::time_point deadline);
   void compactIfSameStream(std::uint64_t state);
   void compact(std::uint64_t state);
-  /// `first` is the sequence number of the stream's oldest message.
+  /// Schedules a purge of the messages before the floor. `first` is the sequence number of the stream's oldest message.
   void purgeLater(std::uint64_t first);
   void purge(std::uint64_t floor);
 
@@ -86,7 +89,7 @@ class ValueStream {
   ValueCapacity capacity_{host_, asking_.stream};
   std::string created_;             ///< the stream's creation time when the state was last read
   std::uint64_t state_number_ = 0;  ///< sequence number of the newest state record that was read
-  std::optional<Error> no_room_;    ///< why a save has failed, until any node stores a state record
+  std::optional<Error> no_room_;    ///< the out-of-space error of a save, until any node stores a state record
   std::unique_ptr<Chain> chain_;
   struct {
     std::uint64_t at = 0;  ///< the stream's last number when an unfinished chain was found

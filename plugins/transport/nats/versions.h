@@ -18,8 +18,8 @@ constexpr std::string_view kGoodVersion = "2.10.27";
 
 /// Checks the `greeting` that a server sends to each client before authentication. If the server is in a cluster and
 /// older than kGoodVersion, returns its name and version, such as "nats-1 2.9.10"; otherwise returns an empty string.
-/// With `has_values`, an old standalone server is also reported, because after a crash it may drop a subject's newest
-/// message instead of an older one. [any]
+/// If the node stores current values (`has_values`), an old standalone server is also reported, because after a crash
+/// it may drop a subject's newest message instead of an older one. [any]
 std::string tooOld(std::string_view greeting, bool has_values = false);
 
 /// Whether the greeting reports kGoodVersion or later. An older server, even a standalone one, miscounts the messages
@@ -29,7 +29,7 @@ bool purgesSafely(std::string_view greeting);
 /// Warns of servers that are too old, for as long as there are some. Owned by the plugin; lives on the control thread.
 ///
 /// A server that is down keeps the version that it reported last. One that has never reported a version may be an old
-/// replica, so it prevents purges, with a warning.
+/// replica, so it prevents purges of the stream that stores current values, with a warning.
 class Versions {
  public:
   /// Probes `servers` immediately and then every minute, or more often while a required version is unknown. After each
